@@ -19,7 +19,17 @@ constexpr std::size_t kBytesMax = 1u << 20;  // thousands of names, where there 
 
 /// An engine makes and deletes files on threads of its own.
 std::mutex change_mutex;
-std::map<std::string, FileList, std::less<>> kept;  ///< by path, under it
+struct KeptList {
+  FileList list;
+  bool is_written = true;  ///< False after a failed write: the file may then have the old list or the new one.
+};
+std::map<std::string, KeptList, std::less<>> kept;  ///< by path, under it
+
+Result<void> write_kept(const std::string& path, KeptList& known) {
+  Result<void> written = write_list(path, known.list);
+  known.is_written = written.has_value();
+  return written;
+}
 
 /// The last line, by those before.
 std::string sum_of(std::string_view lines) { return fmt::format("{:016x}\n", XXH3_64bits(lines.data(), lines.size())); }
@@ -63,7 +73,9 @@ Result<void> write_list(const std::string& path, const FileList& list) {
 Result<void> change_list(const std::string& path, const std::function<bool(FileList&)>& change) {
   const std::lock_guard lock(change_mutex);
   if (const auto known = kept.find(path); known != kept.end()) {
-    return change(known->second) ? write_list(path, known->second) : Result<void>();
+    // A repeated change finds nothing to do in memory, but its caller relies on the file: it may delete a log next.
+    const bool is_changed = change(known->second.list);
+    return is_changed || !known->second.is_written ? write_kept(path, known->second) : Result<void>();
   }
   HF_TRY(FileList list, read_list_if_any(path));
   return change(list) ? write_list(path, list) : Result<void>();
@@ -76,7 +88,7 @@ KeptLists::~KeptLists() {
 
 Result<void> KeptLists::keep(const std::string& path) {
   const std::lock_guard lock(change_mutex);
-  HF_TRY(kept[path], read_list_if_any(path));
+  HF_TRY(kept[path].list, read_list_if_any(path));
   paths_.push_back(path);
   return {};
 }
@@ -84,14 +96,14 @@ Result<void> KeptLists::keep(const std::string& path) {
 FileList KeptLists::known(const std::string& path) const {
   const std::lock_guard lock(change_mutex);
   const auto known = kept.find(path);
-  return known == kept.end() ? FileList() : known->second;
+  return known == kept.end() ? FileList() : known->second.list;
 }
 
 Result<bool> KeptLists::mend(const std::string& path) {
   const std::lock_guard lock(change_mutex);
   const auto there = read_list(path);
-  if (there && *there == kept[path]) return false;
-  HF_CHECK(write_list(path, kept[path]));
+  if (there && *there == kept[path].list) return false;
+  HF_CHECK(write_kept(path, kept[path]));
   return true;
 }
 

@@ -5,6 +5,7 @@
 
 #include "storage/local/disk.h"
 #include "storage/rocksdb/killed_test.h"
+#include "storage/rocksdb/wal.h"
 
 namespace holdfast::storage {
 namespace {
@@ -55,6 +56,28 @@ TEST(Files, restarts_without_writes_leave_one_log_whose_loss_is_still_detected) 
     std::filesystem::rename(scratch / "aside", log);
   }
   EXPECT_TRUE(open_rocksdb(scratch / "store"));
+}
+
+TEST(Files, a_log_is_not_deleted_until_the_list_on_disk_has_dropped_it) {
+  const Scratch scratch;
+  const std::string list = scratch / kListFile;
+  const std::string log = scratch / "000104.log";
+  ASSERT_TRUE(write_list(list, {{"000104.log", 1}}));
+  std::ofstream(log).close();
+  KeptLists lists;
+  ASSERT_TRUE(lists.keep(list));
+
+  // A folder in the list's place makes each write fail, as a full disk does. RocksDB retries the deletion.
+  std::filesystem::rename(list, scratch / "aside");
+  std::filesystem::create_directory(list);
+  EXPECT_FALSE(logs_env()->DeleteFile(log).ok());
+  EXPECT_FALSE(logs_env()->DeleteFile(log).ok());
+  EXPECT_TRUE(std::filesystem::exists(log));
+
+  std::filesystem::remove(list);
+  std::filesystem::rename(scratch / "aside", list);
+  EXPECT_TRUE(logs_env()->DeleteFile(log).ok());
+  EXPECT_EQ(*read_list(list), FileList());
 }
 
 TEST(Files, a_journal_that_is_gone_is_named_and_nothing_is_made_in_its_place) {
