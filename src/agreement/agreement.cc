@@ -6,6 +6,7 @@
 #include "agreement/other_packs.h"
 #include "agreement/spelling.h"
 #include "agreement/terms.h"
+#include "agreement/workload_channels.h"
 #include "base/hash.h"
 
 namespace holdfast::agreement {
@@ -57,7 +58,7 @@ void read_log(const Node& node, Draft& draft) {
 void read_document(const Node& root, Draft& draft) {
   const Terms terms(root, "an agreement",
                     {"holdfast", "agreement", "version", "until", "subjects", "log", "auditors", "witnesses", "parties",
-                     "collections", "flows", "under", "prohibitions", "categories", "uses", "changes"},
+                     "collections", "flows", "workloads", "under", "prohibitions", "categories", "uses", "changes"},
                     draft.findings);
   if (!terms.is_map()) return;
   read_head(terms, draft);
@@ -71,17 +72,26 @@ void read_document(const Node& root, Draft& draft) {
     draft.has_witnesses = true;
     read_witnesses(*node, draft);
   }
-  if (const Node* node = terms.required("collections", "what is kept")) read_collections(*node, draft);
+  // A workload with its own database needs neither collections nor flows.
+  const auto vault_section = [&](std::string_view term, std::string_view expected) {
+    return terms.optional("workloads") ? terms.optional(term) : terms.required(term, expected);
+  };
+  draft.collections.readable = terms.optional("workloads") != nullptr;
+  if (const Node* node = vault_section("collections", "what is kept")) read_collections(*node, draft);
   const Node* const changes = terms.optional("changes");
   draft.has_emergency = changes && changes->find("emergency");
-  if (const Node* node = terms.required("flows", "what may leave")) read_flows(*node, draft);
+  if (const Node* node = vault_section("flows", "what may leave")) read_flows(*node, draft);
+  read_workloads(root, draft);
   if (const Node* node = terms.optional("under")) read_under(*node, draft);
   if (const Node* node = terms.optional("prohibitions")) read_prohibitions(*node, draft);
   if (const Node* node = terms.required("changes", "who signs a change: {agreement: {signed-by: …}}")) {
     read_changes(*node, draft);
   }
   // A document with findings may have gaps where its names did not resolve.
-  if (draft.findings.empty()) draft.plan.channels = list_channels(draft.plan);
+  if (draft.findings.empty()) {
+    draft.plan.channels = list_channels(draft.plan);
+    find_workload_holdings(draft.plan);
+  }
   apply_prohibitions(draft);
   apply_rules(draft);
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "agreement/form.h"
+#include "agreement/workload_channels.h"
 
 namespace holdfast::agreement {
 namespace {
@@ -169,6 +170,7 @@ std::vector<Channel> list_channels(const Plan& plan) {
     if (plan.parties[party].role != Role::trustee) continue;
     out.push_back({ChannelKind::custody, party, {}, {}, plan.parties[party].line});
   }
+  list_workload_channels(plan, out);
   list_log_channels(plan, out);
   return out;
 }
@@ -211,6 +213,11 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
     case ChannelKind::link:
     case ChannelKind::custody:
       return everything_held(plan, channel);
+    case ChannelKind::destination:
+    case ChannelKind::published_port:
+    case ChannelKind::workload_host:
+    case ChannelKind::workload_audit:
+      return carried_by_workload(plan, channel);
     case ChannelKind::receipts:  // A party knows already whom it asked about.
       return {};
     case ChannelKind::log:
@@ -233,6 +240,8 @@ std::string_view category_of(const Plan& plan, const Datum& datum) {
     case Datum::Kind::deposit_time:
     case Datum::Kind::activity:
       return kActivityCategory;
+    case Datum::Kind::collected:
+      return plan.collected[datum.field].category;
     case Datum::Kind::status:
       break;
   }
@@ -252,6 +261,9 @@ std::string name_of(const Plan& plan, const Datum& datum) {
       return "subject ids";
     case Datum::Kind::status:
       return "a person's status and choices";
+    case Datum::Kind::collected:
+      return fmt::format("the {} data that workload '{}' collects", plan.collected[datum.field].category,
+                         plan.workloads[plan.collected[datum.field].workload].name);
     case Datum::Kind::activity:
       break;
   }
@@ -302,6 +314,14 @@ std::string_view to_string(Channel::Kind kind) {
       return "audit";
     case ChannelKind::log:
       return "log";
+    case ChannelKind::destination:
+      return "destination";
+    case ChannelKind::published_port:
+      return "published-port";
+    case ChannelKind::workload_host:
+      return "workload-host";
+    case ChannelKind::workload_audit:
+      return "workload-audit";
   }
   return {};
 }
@@ -350,6 +370,11 @@ std::string describe(const Plan& plan, const Channel& channel) {
       return "reads the private parts of its own log entries";
     case ChannelKind::audit:
       return "reads the private parts of all log entries, which link each person's entries by a pseudonym";
+    case ChannelKind::destination:
+    case ChannelKind::published_port:
+    case ChannelKind::workload_host:
+    case ChannelKind::workload_audit:
+      return describe_workload_channel(plan, channel);
     case ChannelKind::log:
       break;
   }
@@ -375,7 +400,11 @@ bool closes_on_suspension(Channel::Kind kind) {
     case ChannelKind::choices:
     case ChannelKind::receipts:
     case ChannelKind::audit:
+    case ChannelKind::destination:
+    case ChannelKind::published_port:
+    case ChannelKind::workload_audit:
       return true;
+    case ChannelKind::workload_host:
     case ChannelKind::deposit_results:
     case ChannelKind::request_results:
     case ChannelKind::notices:
@@ -410,6 +439,10 @@ bool is_logged_per_subject(Channel::Kind kind) {
     case ChannelKind::receipts:
     case ChannelKind::audit:
     case ChannelKind::log:
+    case ChannelKind::destination:
+    case ChannelKind::published_port:
+    case ChannelKind::workload_host:
+    case ChannelKind::workload_audit:
       return false;
   }
   return false;
@@ -433,10 +466,13 @@ std::vector<Channel> channels_of_release(const Plan& plan, FlowIndex flow, std::
   return out;
 }
 
-const Channel* find_channel(const Plan& plan, Channel::Kind kind, PartyIndex party) {
-  const auto found =
-      std::ranges::find_if(plan.channels, [&](const Channel& each) { return each.kind == kind && each.to == party; });
-  return found == plan.channels.end() ? nullptr : &*found;
+std::string_view use_of(const Plan& plan, const Channel& channel) {
+  if (channel.flow) return plan.flows[*channel.flow].use;
+  if (!channel.workload) return {};
+  const Workload& workload = plan.workloads[*channel.workload];
+  if (channel.kind == ChannelKind::destination) return workload.destinations[channel.endpoint].use;
+  if (channel.kind == ChannelKind::published_port) return workload.ports[channel.endpoint].use;
+  return {};
 }
 
 }  // namespace holdfast::agreement

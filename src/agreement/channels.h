@@ -17,8 +17,9 @@ struct Datum {
     key,           ///< of a record
     deposit_time,  ///< of a record
     subject_id,
-    status,    ///< whether the person is known, restricted or erased, and what they chose
-    activity,  ///< when the person's data was deposited, read or changed
+    status,     ///< whether the person is known, restricted or erased, and what they chose
+    activity,   ///< when the person's data was deposited, read or changed
+    collected,  ///< by a workload from its users; `field` is an index into Plan::collected
   };
   Kind kind = Kind::field;
   CollectionIndex collection = 0;  ///< of field, key and deposit_time
@@ -56,7 +57,7 @@ bool returns_own_data(const Plan& plan, const Channel& channel);
 /// for a lookup.
 std::vector<Channel> channels_of_release(const Plan& plan, FlowIndex flow, std::optional<CollectionIndex> page_of,
                                          bool found);
-/// The channel of this kind to `party`; null if there is none.
-const Channel* find_channel(const Plan& plan, Channel::Kind kind, PartyIndex party);
+/// The use that the agreement states for the channel; empty if it states none.
+std::string_view use_of(const Plan& plan, const Channel& channel);
 
 }  // namespace holdfast::agreement

@@ -91,6 +91,10 @@ void read_collections(const Node& node, Draft& draft);
 /// The fields of `collection`, which is read so far, that people are found by.
 void read_find_by(const Node& node, Collection& collection, Draft& draft);
 void read_flows(const Node& node, Draft& draft);
+/// The required term `use`; empty after a finding.
+std::string read_use(const Terms& terms, Draft& draft);
+/// Parties, auditors and flows must have been read.
+void read_workloads(const Node& root, Draft& draft);
 /// What becomes of the field's values of before, whose type is known.
 void read_conversion(const Node& node, Field& field, Draft& draft);
 /// Those that a flow lets its recipient find people by.

@@ -297,14 +297,7 @@ void read_flow(const Node::Member& member, Draft& draft) {
   } else if (const Node* node = terms.required("to", "who receives: a party, or 'subject via' a party")) {
     to = read_recipient(*node, flow, draft);
   }
-  if (const Node* node = terms.required("use", "what for, such as essential.service")) {
-    const std::string* use = text_of(*node, "a use such as essential.service", findings);
-    if (use && !draft.uses.has(*use)) {
-      findings.add_unknown("agreement.use.unknown", node->at, *use,
-                           "is not a use of Fideslang, nor of this agreement's own", draft.uses.keys());
-    }
-    if (use) flow.use = *use;
-  }
+  flow.use = read_use(terms, draft);
   if (const Node* node = terms.optional("basis")) read_basis(*node, flow, draft);
   if (terms.is_map()) {
     const Node* kind = read_kind(member, terms, flow, draft);
@@ -327,6 +320,16 @@ void read_flow(const Node::Member& member, Draft& draft) {
 }
 
 }  // namespace
+
+std::string read_use(const Terms& terms, Draft& draft) {
+  const Node* node = terms.required("use", "what for, such as essential.service");
+  const std::string* use = node ? text_of(*node, "a use such as essential.service", draft.findings) : nullptr;
+  if (use && !draft.uses.has(*use)) {
+    draft.findings.add_unknown("agreement.use.unknown", node->at, *use,
+                               "is not a use of Fideslang, nor of this agreement's own", draft.uses.keys());
+  }
+  return use ? *use : "";
+}
 
 void read_flows(const Node& node, Draft& draft) {
   draft.flows.readable = node.kind == Node::Kind::map;

@@ -24,6 +24,7 @@ using CollectionIndex = std::uint16_t;
 using FieldIndex = std::uint16_t;
 using FlowIndex = std::uint16_t;
 using LimitIndex = std::uint16_t;
+using WorkloadIndex = std::uint16_t;
 
 enum class Role : std::uint8_t { operator_, trustee, overseer, recipient };
 std::string_view to_string(Role);  ///< "operator", "trustee", …
@@ -291,6 +292,63 @@ struct Carried {
   std::uint32_t line = 0;  ///< in the document, where it is read
 };
 
+/// A number of bytes per calendar window (UTC).
+struct ByteLimit {
+  std::uint64_t bytes = 0;
+  Limit::Window window = Limit::Window::day;
+  std::string text;  ///< as written: "10MiB per day", "100MiB per address and hour"
+};
+
+/// A server that a workload may connect to.
+struct Destination {
+  enum class Protocol : std::uint8_t { tls, tcp, smtp };
+  std::string name;
+  std::string host;  ///< a DNS name in lower case, or an IP address
+  std::uint16_t port = 0;
+  Protocol protocol = Protocol::tls;
+  PartyIndex party = 0;
+  std::string use;
+  ByteLimit limit;  ///< of what the workload sends, on all machines together
+  std::uint32_t line = 0;
+  /// "mail.example:587".
+  std::string address() const;
+};
+std::string_view to_string(Destination::Protocol);  ///< "tls", "tcp", "smtp"
+
+/// A port of a workload that accepts connections from outside.
+struct PublishedPort {
+  std::string name;
+  std::uint16_t port = 0;
+  std::optional<PartyIndex> party;  ///< nothing: it is published to subjects
+  std::string use;                  ///< empty for subjects
+  std::vector<std::string> from;    ///< address ranges; empty: any address
+  ByteLimit limit;                  ///< of what the workload sends to one address, on one machine
+  std::uint32_t line = 0;
+};
+
+struct Datum;
+
+/// Containers with the operator's code that run confined on the trustee's machines.
+struct Workload {
+  std::string name;
+  PartyIndex party = 0;                 ///< whose flows and deposits it uses; only its gateway can call as this party
+  std::vector<FieldIndex> collects;     ///< indices into Plan::collected: what it receives from users directly
+  bool is_collection_declared = false;  ///< the agreement states `collects`, which rests on the operator's word
+  std::vector<Destination> destinations;
+  std::vector<PublishedPort> ports;
+  std::shared_ptr<const std::vector<Datum>> holds;  ///< everything that can reach it (channels.h)
+  std::uint32_t line = 0;
+
+  const Destination* find_destination(std::string_view wanted) const;
+  const PublishedPort* find_port(std::string_view wanted) const;
+};
+
+/// A category of data that a workload receives from users directly.
+struct Collected {
+  WorkloadIndex workload = 0;
+  std::string category;
+};
+
 /// Who must sign a change: every one of `all`, and at least `any` of the signing parties.
 struct Quorum {
   std::vector<PartyIndex> all;
@@ -359,12 +417,18 @@ struct Channel {
     receipts,         ///< a party reads the private parts of its own entries
     audit,            ///< an auditor reads the private parts of all entries
     log,              ///< anybody reads the log's leaves
+    destination,      ///< a workload can send everything that it holds to the party behind a destination
+    published_port,   ///< likewise to the party to which a port is published
+    workload_host,    ///< the trustee runs a workload on its machines, and reads its output
+    workload_audit,   ///< an auditor reads a workload's byte counts and blocked attempts, which can spell data
   };
   Kind kind = Kind::fields;
   std::optional<PartyIndex> to;  ///< nothing: anybody
   std::optional<FlowIndex> flow{};
   std::optional<CollectionIndex> collection{};
   std::uint32_t line = 0;  ///< that opens it in the document; 0: none does
+  std::optional<WorkloadIndex> workload{};
+  std::uint16_t endpoint = 0;  ///< index into the workload's destinations or ports
 };
 
 /// The revision of the checks and of the ledger's rules that this program applies. The log records it, and each entry
@@ -416,6 +480,8 @@ struct Plan {
   std::vector<Collection> collections;
   std::vector<Flow> flows;
   std::vector<Limit> limits;
+  std::vector<Workload> workloads;
+  std::vector<Collected> collected;
   std::vector<Prohibition> prohibitions;       ///< held already: what the flows do is within them
   std::vector<std::uint32_t> served_by_lines;  ///< in the document, as served_by
   std::vector<AdoptedPack> packs;
@@ -436,6 +502,9 @@ struct Plan {
   std::optional<PartyIndex> find_party(std::string_view name) const;
   std::optional<CollectionIndex> find_collection(std::string_view name) const;
   std::optional<FlowIndex> find_flow(std::string_view name) const;
+  const Workload* find_workload(std::string_view name) const;
+  /// The workload that runs as `party`; null if there is none.
+  const Workload* workload_of(PartyIndex party) const;
   /// When `flow` ends: by itself, or with the agreement if that is sooner. What shows people their own data does not
   /// end with the agreement.
   std::optional<Until> until_of(const Flow& flow) const;

@@ -14,7 +14,8 @@ constexpr std::string_view kTimesCategory = "user.behavior.activity_times";
 
 bool RuleItem::is_under(const RulePack::Rule& rule) const {
   if (category.empty()) return false;
-  if (!rule.types.empty() && std::ranges::count(rule.types, type) == 0) return false;
+  const bool has_type = std::get<Datum::Kind>(id) != Datum::Kind::collected;
+  if (has_type && !rule.types.empty() && std::ranges::count(rule.types, type) == 0) return false;
   if (given_as && std::ranges::find_first_of(*given_as, rule.revealed_by) != given_as->end()) return true;
   // An item of a broader category than the rule's may hold what the rule is about, so it counts as holding it.
   return std::ranges::any_of(
@@ -59,12 +60,13 @@ RuleItem RuleItems::of(const Datum& datum) const {
     case Datum::Kind::key:
     case Datum::Kind::subject_id:
     case Datum::Kind::status:
+    case Datum::Kind::collected:
       break;
   }
   const std::string_view category = category_of(plan_, datum);
   // A subject id is the same item in every collection.
   const CollectionIndex collection = datum.kind == Datum::Kind::key ? datum.collection : 0;
-  return {{datum.kind, collection, 0}, category, nearest_listed(category)};
+  return {{datum.kind, collection, datum.field}, category, nearest_listed(category)};
 }
 
 std::string_view RuleItems::nearest_listed(std::string_view category) const {

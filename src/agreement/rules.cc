@@ -84,6 +84,10 @@ Treatment treatment_of(Channel::Kind kind) {
     case Kind::custody:
     case Kind::receipts:
     case Kind::audit:
+    case Kind::destination:
+    case Kind::published_port:
+    case Kind::workload_host:
+    case Kind::workload_audit:
       return Treatment::uncounted;
     case Kind::link:
     case Kind::log:
@@ -153,6 +157,7 @@ class Holder {
   }
 
   static bool is_checked_for_any_pack(const Channel& channel, const Datum& datum) {
+    if (channel.workload) return true;
     if (datum.kind == Datum::Kind::field) return channel.kind == Channel::Kind::custody;
     return datum.kind == Datum::Kind::key || datum.kind == Datum::Kind::subject_id;
   }
@@ -491,8 +496,8 @@ class Holder {
 
   /// Reports each party once, by the first channel that breaks `rule`.
   void check_exposures(const Rule& rule, bool exports_checked) {
-    // Agreements were adopted under the other packs before this check existed.
-    Findings& findings = pack_.covers_all_channels ? draft_.findings : draft_.corrected();
+    // Agreements were adopted under the other packs before this check existed. None of them had workloads.
+    Findings& findings = pack_.covers_all_channels || !plan_.workloads.empty() ? draft_.findings : draft_.corrected();
     std::set<PartyIndex> reported;
     for (const Exposure& exposure : exposures_) {
       const Channel& channel = *exposure.channel;
@@ -511,6 +516,8 @@ class Holder {
 
   /// True if the recipient or a related party also gets another identifier, or data that a bulk rule is about.
   bool is_combined(const Rule& rule, const Exposure& exposure) const {
+    // What a workload collects under one category may be several identifiers.
+    if (exposure.datum.kind == Datum::Kind::collected && !within(rule.alone, exposure.item.category)) return true;
     const auto combines = [&](PartyIndex to, const RuleItem& other, Level level, const std::optional<Form>& form) {
       if (party_links_[to] != party_links_[*exposure.channel->to] || other.id == exposure.item.id) return false;
       const auto applies = [&](const Rule& each) { return other.is_under(each) && !allows(each, level, form); };

@@ -75,12 +75,18 @@ std::optional<std::chrono::seconds> parse_duration(std::string_view text) {
   return std::chrono::hours(static_cast<std::int64_t>(*count) * hours);
 }
 
-std::optional<std::size_t> parse_size(std::string_view text) {
+std::optional<std::uint64_t> parse_bytes(std::string_view text) {
+  static constexpr std::array<std::string_view, 5> kUnits{"B", "KiB", "MiB", "GiB", "TiB"};
   const auto [digits, unit] = split_number(text);
   const auto count = parse_count(digits);
-  const std::size_t bytes = unit == "B" ? 1 : unit == "KiB" ? 1u << 10 : unit == "MiB" ? 1u << 20 : 0;
-  if (!count || bytes == 0 || *count > kSizeBytesMax / bytes) return std::nullopt;
-  return *count * bytes;
+  const auto shift = 10 * (std::find(kUnits.begin(), kUnits.end(), unit) - kUnits.begin());
+  if (!count || shift == 50 || *count > (std::uint64_t{1} << (50 - shift))) return std::nullopt;
+  return *count << shift;
+}
+
+std::optional<std::size_t> parse_size(std::string_view text) {
+  const auto bytes = parse_bytes(text);
+  return bytes && *bytes <= kSizeBytesMax ? std::optional<std::size_t>(*bytes) : std::nullopt;
 }
 
 std::optional<double> parse_decimal(std::string_view text) {

@@ -21,6 +21,8 @@ std::optional<std::uint64_t> parse_count(std::string_view text);
 std::optional<std::chrono::seconds> parse_duration(std::string_view text);
 /// "512B", "16KiB", "2MiB"; at most 64 MiB.
 std::optional<std::size_t> parse_size(std::string_view text);
+/// The same with "GiB" and "TiB" too; at most 1024 TiB.
+std::optional<std::uint64_t> parse_bytes(std::string_view text);
 /// A decimal number as JSON writes it, not negative.
 std::optional<double> parse_decimal(std::string_view text);
 std::optional<Limit::Window> parse_window(std::string_view text);

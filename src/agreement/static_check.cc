@@ -115,6 +115,10 @@ Judged judge(const Plan& plan, const Channel& channel, const Datum& datum) {
     case Channel::Kind::log:
       return Judged::never;
     case Channel::Kind::audit:
+    case Channel::Kind::destination:
+    case Channel::Kind::published_port:
+    case Channel::Kind::workload_host:
+    case Channel::Kind::workload_audit:
       return Judged::always;
     case Channel::Kind::custody:
       return Judged::corrected;

@@ -46,6 +46,10 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::receipts:
     case Channel::Kind::audit:
     case Channel::Kind::log:
+    case Channel::Kind::destination:
+    case Channel::Kind::published_port:
+    case Channel::Kind::workload_host:
+    case Channel::Kind::workload_audit:
       break;
   }
   return std::nullopt;

@@ -63,7 +63,9 @@ void Ledger::apply(std::uint64_t index, const Entry& entry) {
   State& state = *state_;
   state.unread.reset();
   state.revision = std::max(state.revision, stated_revision(entry.event));
-  if (entry.is_withheld()) {
+  if (is_about_workload(entry.event)) {
+    state.take_workload(index, entry);
+  } else if (entry.is_withheld()) {
     state.take_withheld(entry);
   } else if (const auto* adopted = std::get_if<AgreementAdopted>(&entry.event)) {
     // Time is not looked at: an adoption with its quorum is one, even in a log whose times are wrong.
@@ -145,7 +147,6 @@ void Ledger::State::take_withheld(const Entry& entry) {
   }
 }
 
-std::uint32_t Ledger::revision() const { return state_->revision; }
 bool Ledger::is_partial() const { return state_->partial; }
 const std::optional<Error>& Ledger::unread() const { return state_->unread; }
 

@@ -42,6 +42,8 @@ inline bool is_against_choice(const Error& error) {
 enum class Choice : std::uint8_t { none, objected, consented };
 std::string_view to_string(Choice);  ///< "objected", "consented"; empty for none
 
+class Workloads;
+
 /// What the log says is so: agreement in force, limits spent, restrictions, erasures asked and done. A fold over the
 /// entries: the trustee runs it to decide, verify runs the same code to judge. Not thread-safe by itself.
 class Ledger {
@@ -64,8 +66,6 @@ class Ledger {
   /// by it.
   const std::optional<Error>& unread() const;
 
-  /// The revision of the rules that the newest entry was judged under.
-  std::uint32_t revision() const;
   /// True once an entry was applied without its private part. From then on, the rules about single people are skipped
   /// (ledger/partial.h), and what is counted per person is incomplete.
   bool is_partial() const;
@@ -253,6 +253,15 @@ class Ledger {
   /// What flows that run `module` run: its newest release; null without one, and when it was withdrawn.
   const ReleasedModule* released_module(std::string_view module) const;
 
+  /// ledger/workloads.h. Their releases are among the modules above.
+  const Workloads& workloads() const;
+  /// The workload, if this instance of it has not stopped and runs the release in force. Errors:
+  /// "workload.undeclared", "workload.instance.unknown", "workload.instance.stopped", "workload.release".
+  Result<const agreement::Workload*> current_workload(std::string_view name, std::uint64_t instance) const;
+  /// Can `workload` send to the party `to`, or without one to subjects? Errors: "agreement.ended", "party.suspended".
+  Result<void> may_send(const agreement::Workload& workload, std::optional<agreement::PartyIndex> to,
+                        UnixMillis now) const;
+
   /// The whole state but the documents: equal states have equal snapshots.
   Bytes snapshot() const;
   /// corrupt ("ledger.snapshot.corrupt") for anything else than a snapshot; fetches the agreement in force.
@@ -261,6 +270,7 @@ class Ledger {
  private:
   struct State;
   friend class Rules;
+  friend class WorkloadRules;
   std::unique_ptr<State> state_;
 };
 

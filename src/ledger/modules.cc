@@ -11,10 +11,10 @@ using namespace evidence;
 
 namespace {
 
-/// Does any flow of `plan` run a module of this name?
+/// Does `plan` have a workload of this name, or a flow that runs such a module?
 Result<void> declared(const agreement::Plan& plan, std::string_view module) {
   const bool run = std::ranges::any_of(plan.flows, [&](const agreement::Flow& flow) { return flow.runs(module); });
-  if (run) return {};
+  if (run || plan.find_workload(module)) return {};
   return fail(Code::refused, "module.undeclared", shown(module),
               "no flow of the agreement in force runs a module of this name");
 }
@@ -26,8 +26,13 @@ tl::unexpected<Error> unknown(std::string_view module) {
 
 /// Is `signed_statement` about what the entry says?
 template <class Event>
-Result<void> says(const SignedStatement& signed_statement, const Event& event) {
+Result<void> says(const agreement::Plan& plan, const SignedStatement& signed_statement, const Event& event) {
   const sealed::ModuleStatement& statement = signed_statement.statement;
+  if (statement.workload.has_value() != (plan.find_workload(event.module) != nullptr)) {
+    return fail(Code::refused, "module.statement.other", shown(event.module),
+                statement.workload ? "the statement is about a workload, but this name is a sealed module's"
+                                   : "the statement is about a sealed module, but this name is a workload's");
+  }
   if (statement.name == event.module && statement.module == event.hash && statement.version == event.version) return {};
   return fail(Code::refused, "module.statement.other", shown(event.module),
               "the statement is about another module, hash or version than the entry");
@@ -97,7 +102,7 @@ Result<void> Ledger::State::may_submit(std::string_view party, const ModuleSubmi
   }
   HF_CHECK(unused(event.module, event.version));
   HF_TRY(const SignedStatement statement, read_statement(documents, event.statement));
-  HF_CHECK(says(statement, event));
+  HF_CHECK(says(*plan, statement, event));
   if (known != submitted.end() && known->second.said == statement.said) {
     return fail(Code::conflict, "module.known", shown(event.module), "this module is submitted already");
   }
@@ -121,7 +126,7 @@ Result<void> Ledger::State::may_release(std::string_view party, const ModuleRele
   }
   HF_CHECK(unused(event.module, event.version));
   HF_TRY(const SignedStatement statement, read_statement(documents, event.statement));
-  HF_CHECK(says(statement, event));
+  HF_CHECK(says(*plan, statement, event));
   if (statement.said != known->second.said) {
     return fail(Code::refused, "module.statement.other", shown(event.module),
                 "the statement is not the one that was submitted and shown");

@@ -237,6 +237,14 @@ class Rules {
     return state_.notices.may_acknowledge(entry_.party, acknowledged);
   }
 
+  Result<void> operator()(const WorkloadStarted&) const { return of_workload(); }
+  Result<void> operator()(const WorkloadStopped&) const { return of_workload(); }
+  Result<void> operator()(const WorkloadConnected&) const { return of_workload(); }
+  Result<void> operator()(const WorkloadReserved&) const { return of_workload(); }
+  Result<void> operator()(const WorkloadTraffic&) const { return of_workload(); }
+  Result<void> operator()(const WorkloadBlocked&) const { return of_workload(); }
+  Result<void> operator()(const WorkloadLogRead&) const { return of_workload(); }
+
   /// An entry about a person is split exactly if the agreement in force names auditors.
   Result<void> split_as_agreed() const {
     const bool is_split = entry_.salt || entry_.commitment;
@@ -253,6 +261,10 @@ class Rules {
  private:
   /// True if the rules about single people cannot be applied, because private parts are not known.
   bool is_partial() const { return state_.partial || entry_.is_withheld(); }
+  Result<void> of_workload() const {
+    HF_CHECK(version_in_force());
+    return state_.judge_workload(entry_);
+  }
   Result<void> revision_holds(const std::optional<std::uint32_t>& stated) const {
     const std::uint32_t revision = stated.value_or(1);
     if (revision < state_.revision) {

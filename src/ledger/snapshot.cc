@@ -6,15 +6,14 @@
 // The snapshot, in the encodings of base/bytes.h:
 //   u8 6 + parts | u64 newest time | adoptions | restricted | erasing | erased | tallies | modules submitted | modules
 //   released | jobs | products | aggregates | numbers of subjects, of devices | choices | orders | emergencies |
-//   tickets | notices | revision and whether it is partial | spending of every limit
-// The six from choices to the revision are there only if they hold something. `parts` has a bit for each, from the
-// lowest.
+//   tickets | notices | workloads | revision and whether it is partial | spending of every limit
+// The seven from choices to the revision are there only if they hold something. `parts` has a bit for each.
 // The last adoption is the agreement in force; its limits say how each spending is read.
 
 namespace holdfast::ledger {
 namespace {
 
-constexpr unsigned kVersion = 6, kAllParts = 63, kRevisionPart = 32;
+constexpr unsigned kVersion = 6, kAllParts = 127, kRevisionPart = 32;
 
 /// Calls `visit` with each part that a snapshot may lack, and its bit.
 template <class State, class Visit>
@@ -24,6 +23,7 @@ void each_optional_part(State& state, Visit visit) {
   visit(state.emergencies, 4u);
   visit(state.tickets, 8u);
   visit(state.notices, 16u);
+  visit(state.workloads, 64u);
 }
 
 tl::unexpected<Error> corrupt() {

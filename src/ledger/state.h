@@ -13,6 +13,7 @@
 #include "ledger/orders.h"
 #include "ledger/spending.h"
 #include "ledger/tickets.h"
+#include "ledger/workloads.h"
 #include "sealed/provenance/statement.h"
 
 namespace holdfast::ledger {
@@ -50,6 +51,7 @@ struct Ledger::State {
   Emergencies emergencies;
   Tickets tickets;
   Notices notices;
+  Workloads workloads;
 
   std::map<Hash, SubmittedModule> submitted;
   std::map<std::string, ReleasedModule, std::less<>> module_releases;  // by name
@@ -156,6 +158,10 @@ struct Ledger::State {
   /// Is `subject` counted by it already, or has it room for another?
   Result<void> within_ticket(const std::optional<std::uint64_t>& number, const Pseudonym& subject) const;
   void take_ticket(std::uint64_t index, const evidence::Entry& entry, const evidence::TicketAsked& asked);
+
+  // workload_rules.cc: entries of the kinds "workload.…".
+  Result<void> judge_workload(const evidence::Entry& entry) const;
+  void take_workload(std::uint64_t index, const evidence::Entry& entry);
 
   // ends.cc: the last days of the agreement and its flows.
   /// May anything leave for a party at all? Refused "agreement.ended".

@@ -49,7 +49,14 @@ constexpr std::array<std::string_view, std::variant_size_v<Event>> kKinds = {"ag
                                                                              "emergency.ended",
                                                                              "ticket.asked",
                                                                              "ticket.ended",
-                                                                             "notices.acknowledged"};
+                                                                             "notices.acknowledged",
+                                                                             "workload.started",
+                                                                             "workload.stopped",
+                                                                             "workload.connected",
+                                                                             "workload.reserved",
+                                                                             "workload.traffic",
+                                                                             "workload.blocked",
+                                                                             "workload.log-read"};
 
 template <class T, class Kind>
 concept Is = std::same_as<std::remove_const_t<T>, Kind>;
@@ -488,6 +495,90 @@ void members(Json& json, E& entry, T& event) {
   json.secret("through", event.through);
 }
 
+template <class Json, class E, Is<WorkloadStarted> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json("hash", event.hash);
+  json("images", event.images);
+  middle(json, entry);
+  json("machine", event.machine);
+  json("party", entry.party);
+  json("version", event.version);
+  json("workload", event.workload);
+}
+
+template <class Json, class E, Is<WorkloadStopped> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json("instance", event.instance);
+  middle(json, entry);
+  json("party", entry.party);
+  json("workload", event.workload);
+}
+
+template <class T>
+concept Reserves = Is<T, WorkloadConnected> || Is<T, WorkloadReserved>;
+
+template <class Json, class E, Reserves T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json.secret("bytes", event.reserved.bytes);
+  json("destination", event.reserved.destination);
+  json("instance", event.reserved.instance);
+  middle(json, entry);
+  json("party", entry.party);
+  json.commitment();
+  json.salt();
+  json("to", event.reserved.to);
+  json("workload", event.reserved.workload);
+}
+
+template <class Json, class E, Is<WorkloadTraffic> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json.secret("connections", event.connections);
+  json("endpoint", event.endpoint);
+  json("instance", event.instance);
+  middle(json, entry);
+  json("party", entry.party);
+  json.commitment();
+  json.secret("received", event.received);
+  json.secret("returned", event.returned);
+  json.salt();
+  json.secret("sent", event.sent);
+  json("workload", event.workload);
+}
+
+template <class Json, class E, Is<WorkloadBlocked> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json.secret("attempts", event.attempts);
+  json.secret("counts", event.counts);
+  json("instance", event.instance);
+  middle(json, entry);
+  json("party", entry.party);
+  json.commitment();
+  json.salt();
+  json("workload", event.workload);
+}
+
+template <class Json, class E, Is<WorkloadLogRead> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json("digest", event.digest);
+  middle(json, entry);
+  json("party", entry.party);
+  json.commitment();
+  json.salt();
+  json.secret("size", event.size_bytes);
+  json("workload", event.workload);
+}
+
+/// The kinds that have private members although they name no subject.
+template <class T>
+concept AlwaysPrivate = Is<T, NoticesAcknowledged> || Reserves<T> || Is<T, WorkloadTraffic> || Is<T, WorkloadBlocked> ||
+    Is<T, WorkloadLogRead>;
+
 /// The kind named in `json`, before anything else of it is known. The last occurrence is the entry's own: what comes
 /// after it are strings, in which a quotation mark has a backslash before it.
 std::string_view kind_in(ByteView json) {
@@ -535,7 +626,8 @@ const Pseudonym* Entry::subject() const {
 }
 
 bool Entry::has_private_members() const {
-  return is_withheld() || subject() != nullptr || std::holds_alternative<NoticesAcknowledged>(event);
+  return is_withheld() || subject() != nullptr ||
+         std::visit([]<class Kind>(const Kind&) { return AlwaysPrivate<Kind>; }, event);
 }
 
 Result<void> Entry::encode_to(Bytes& out) const {

@@ -245,13 +245,61 @@ struct NoticesAcknowledged {
   std::uint64_t notices = 0;  ///< how many these are
 };
 
+// A confined workload is submitted, shown, released and withdrawn with the entries of a module. Its gateway then logs
+// the following under the workload's party. The workload controls host names and byte counts, so those are private.
+struct WorkloadStarted {  // "workload.started": the entry's index names the instance
+  std::string workload;
+  std::uint32_t version = 0;
+  Hash hash;                 ///< of the release
+  std::vector<Hash> images;  ///< in the order of the containers
+  std::string machine;       ///< An earlier instance on this machine ends with this entry.
+};
+struct WorkloadStopped {  // "workload.stopped": by its gateway, or by the trustee
+  std::string workload;
+  std::uint64_t instance = 0;
+};
+/// Bytes that a gateway takes from a destination's limit before it sends them. They expire with the limit's window.
+struct Reservation {
+  std::string workload;
+  std::uint64_t instance = 0;
+  std::string destination;
+  std::string to;           ///< the party behind the destination
+  std::uint64_t bytes = 0;  ///< private
+};
+struct WorkloadConnected {  // "workload.connected": logged before the gateway connects; it may reserve no bytes
+  Reservation reserved;
+};
+struct WorkloadReserved {  // "workload.reserved": for connections that are open already
+  Reservation reserved;
+};
+struct WorkloadTraffic {  // "workload.traffic": totals since the last such entry; the numbers are private
+  std::string workload;
+  std::uint64_t instance = 0;
+  std::string endpoint;  ///< a destination or a published port
+  std::uint64_t connections = 0, sent = 0, received = 0;
+  std::uint64_t returned = 0;  ///< reserved bytes that the instance gives back
+};
+struct WorkloadBlocked {  // "workload.blocked": what the gateway refused since the last such entry; private
+  std::string workload;
+  std::uint64_t instance = 0;
+  std::vector<std::string> attempts;  ///< "dns telemetry.example", "tcp 192.0.2.1:443" …
+  std::vector<std::uint64_t> counts;  ///< one for each attempt
+};
+struct WorkloadLogRead {  // "workload.log-read": the trustee read the containers' output
+  std::string workload;
+  Hash digest;                   ///< salted
+  std::uint64_t size_bytes = 0;  ///< private
+};
+
 using Event =
     std::variant<AgreementAdopted, ServerStarted, Deposited, Released, Refused, SubjectExported, SubjectRestricted,
                  SubjectUnrestricted, ErasureAsked, ErasureDone, RetentionSwept, RootKeyRotated, BackupTaken,
                  ModuleSubmitted, ModuleShown, ModuleReleased, ModuleWithdrawn, RunFailed, ModuleLogRead, JobStarted,
                  JobFinished, JobFailed, JobCancelled, AggregateReleased, RecordCorrected, RecordRemoved,
                  SubjectsListed, LookupMissed, SubjectObjected, SubjectConsented, ChoiceWithdrawn, SessionOpened,
-                 OrderGiven, EmergencyEnded, TicketAsked, TicketEnded, NoticesAcknowledged>;
+                 OrderGiven, EmergencyEnded, TicketAsked, TicketEnded, NoticesAcknowledged, WorkloadStarted,
+                 WorkloadStopped, WorkloadConnected, WorkloadReserved, WorkloadTraffic, WorkloadBlocked,
+                 WorkloadLogRead>;
 
 using PrivateSalt = Fixed<16, struct PrivateSaltTag>;
 

@@ -23,11 +23,6 @@ std::string signed_bytes(std::string_view payload) {
 
 bool is_plain(std::string_view text) { return !text.empty() && text.size() <= kTextBytesMax && is_plain_line(text); }
 
-bool is_module_name(std::string_view name) {
-  return !name.empty() && name.size() <= 64 && name.front() >= 'a' && name.front() <= 'z' &&
-         std::ranges::all_of(name, [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-'; });
-}
-
 tl::unexpected<Error> bad_statement(std::string where, std::string what) {
   return fail(Code::invalid, "sealed.statement.malformed", std::move(where), std::move(what));
 }
@@ -36,10 +31,15 @@ tl::unexpected<Error> bad_envelope(std::string what) {
 }
 
 Result<void> check(const ModuleStatement& statement) {
-  if (!is_module_name(statement.name)) {
+  if (!is_release_name(statement.name)) {
     return bad_statement("subject.name", "a module's name has a-z, 0-9 and '-', begins with a letter, has at most 64");
   }
   if (statement.version == 0) return bad_statement("predicate.version", "expected a number from 1");
+  if (statement.workload) {
+    HF_CHECK(check_spec(*statement.workload));
+    if (statement.workload->hash(statement.name) == statement.module) return {};
+    return bad_statement("subject.digest", "the digest is not that of the containers in the predicate");
+  }
   if (statement.source.files == 0 || statement.source.files > kSourceFilesMax) {
     return bad_statement("predicate.source.files", "expected 1 to 1000000 files");
   }
@@ -49,6 +49,17 @@ Result<void> check(const ModuleStatement& statement) {
     return bad_statement("predicate.flags", "expected at most 256 lines of text, 4096 bytes each");
   }
   return {};
+}
+
+json::object predicate_of(const ModuleStatement& statement) {
+  if (statement.workload) return {{"version", statement.version}, {"containers", spec_to_json(*statement.workload)}};
+  return {{"version", statement.version},
+          {"source", json::object{{"algorithm", std::string(kSourceAlgorithm)},
+                                  {"root", hex(statement.source.root)},
+                                  {"files", statement.source.files}}},
+          {"builder", statement.builder},
+          {"compiler", statement.compiler},
+          {"flags", json::value_from(statement.flags)}};
 }
 
 /// protocol.md: signers may use either alphabet. Padding tells nothing, and some leave it out.
@@ -69,14 +80,17 @@ Result<std::string> to_json(const ModuleStatement& statement) {
       json::object{{"_type", "https://in-toto.io/Statement/v1"},
                    {"subject", json::array{json::object{{"name", statement.name},
                                                         {"digest", json::object{{"sha256", hex(statement.module)}}}}}},
-                   {"predicateType", std::string(kStatementPredicate)},
-                   {"predicate", json::object{{"version", statement.version},
-                                              {"source", json::object{{"algorithm", std::string(kSourceAlgorithm)},
-                                                                      {"root", hex(statement.source.root)},
-                                                                      {"files", statement.source.files}}},
-                                              {"builder", statement.builder},
-                                              {"compiler", statement.compiler},
-                                              {"flags", json::value_from(statement.flags)}}}});
+                   {"predicateType", std::string(statement.workload ? kWorkloadPredicate : kStatementPredicate)},
+                   {"predicate", predicate_of(statement)}});
+}
+
+ModuleStatement workload_statement(std::string name, std::uint32_t version, WorkloadSpec spec) {
+  ModuleStatement out;
+  out.module = spec.hash(name);
+  out.name = std::move(name);
+  out.version = version;
+  out.workload = std::move(spec);
+  return out;
 }
 
 Result<ModuleStatement> parse_statement(std::string_view text) {
@@ -84,8 +98,9 @@ Result<ModuleStatement> parse_statement(std::string_view text) {
   if (!document) return bad_statement("", "the statement is no JSON, or too long");
   ModuleStatement out;
   Members top(&*document);
-  const bool types =
-      top.text("_type") == "https://in-toto.io/Statement/v1" && top.text("predicateType") == kStatementPredicate;
+  const std::string predicate_type = top.text("predicateType");
+  const bool types = top.text("_type") == "https://in-toto.io/Statement/v1" &&
+                     (predicate_type == kStatementPredicate || predicate_type == kWorkloadPredicate);
   const json::array* subjects = top.list("subject");
   Members predicate(top.at("predicate"));
   if (!types || !top.done() || subjects->size() != 1) {
@@ -99,6 +114,13 @@ Result<ModuleStatement> parse_statement(std::string_view text) {
   if (!subject.done() || !digest.done()) return bad_statement("subject", "expected {name, digest: {sha256}}");
   const std::uint64_t version = predicate.number("version");
   out.version = version <= std::numeric_limits<std::uint32_t>::max() ? static_cast<std::uint32_t>(version) : 0;
+  if (predicate_type == kWorkloadPredicate) {
+    const json::array* containers = predicate.list("containers");
+    if (!predicate.done()) return bad_statement("predicate", "expected {version, containers}");
+    HF_TRY(out.workload, spec_from_json(*containers));
+    HF_CHECK(check(out));
+    return out;
+  }
   Members source(predicate.at("source"));
   const bool algorithm = source.text("algorithm") == kSourceAlgorithm;
   out.source.root = source.hash("root");

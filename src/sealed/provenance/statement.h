@@ -6,11 +6,13 @@
 
 #include "base/note.h"
 #include "sealed/provenance/source.h"
+#include "sealed/provenance/workload_spec.h"
 
 namespace holdfast::sealed {
 
 /// What is said of a module when it is submitted: an in-toto statement v1, https://in-toto.io/Statement/v1.
 inline constexpr std::string_view kStatementPredicate = "urn:holdfast:sealed-module:1";
+inline constexpr std::string_view kWorkloadPredicate = "urn:holdfast:workload:1";
 inline constexpr std::string_view kStatementMediaType = "application/vnd.in-toto+json";
 inline constexpr std::size_t kEnvelopeBytesMax = 256u << 10;
 inline constexpr std::size_t kEnvelopeSignaturesMax = 64;
@@ -24,8 +26,13 @@ struct ModuleStatement {
   std::string builder;             ///< who built it, and where
   std::string compiler;            ///< "Debian clang version 14.0.6"
   std::vector<std::string> flags;  ///< what the compiler was given
+  /// Set if the statement is about a confined workload. `module` is then WorkloadSpec::hash, and the source, builder,
+  /// compiler and flags are empty.
+  std::optional<WorkloadSpec> workload{};
   bool operator==(const ModuleStatement&) const = default;
 };
+
+ModuleStatement workload_statement(std::string name, std::uint32_t version, WorkloadSpec spec);
 
 /// Errors: invalid "sealed.statement.malformed": texts that are empty, no plain line (base/plain.h), or of more than
 /// 4096 bytes; more than 256 flags; a name that is none.

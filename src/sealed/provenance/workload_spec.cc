@@ -1,0 +1,221 @@
+#include "sealed/provenance/workload_spec.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <set>
+
+#include "base/plain.h"
+#include "sealed/provenance/json_members.h"
+
+namespace holdfast::sealed {
+namespace {
+
+constexpr std::size_t kSettingsMax = 256, kSettingBytesMax = 8192;
+constexpr std::uint64_t kMemoryBytesMin = 8U << 20, kMemoryBytesMax = std::uint64_t{1} << 44, kProcessesMax = 1U << 20;
+constexpr std::string_view kDigestPrefix = "sha256:";
+
+tl::unexpected<Error> bad_spec(const std::string& container, std::string_view setting, std::string what) {
+  std::string where = container.empty() ? "containers" : "containers." + to_plain(container.substr(0, 64));
+  if (!setting.empty()) where.append(".").append(setting);
+  return fail(Code::invalid, "workload.spec.malformed", std::move(where), std::move(what));
+}
+
+/// Signers read these values, so nothing may hide in them.
+bool is_readable(std::string_view text) { return text.size() <= kSettingBytesMax && to_plain(text, "\n\t") == text; }
+
+bool is_word(std::string_view text, std::string_view punctuation) {
+  return !text.empty() && text.size() <= 128 && std::ranges::all_of(text, [&](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+           punctuation.find(c) != std::string_view::npos;
+  });
+}
+
+bool is_absolute_path(const std::string& path) {
+  const std::string closed = path + "/";
+  return path.starts_with('/') && path.size() <= 1024 && is_plain_line(path) &&
+         closed.find("//") == std::string::npos && closed.find("/./") == std::string::npos &&
+         closed.find("/../") == std::string::npos;
+}
+
+bool is_mount_point(const std::string& path) {
+  const auto is_within = [closed = path + "/"](std::string_view folder) { return closed.starts_with(folder); };
+  return is_absolute_path(path) && !is_within("/proc/") && !is_within("/sys/") && !is_within("/dev/") &&
+         !is_within("/run/secrets/") && !is_within("/run/holdfast/");
+}
+
+Result<void> check_mounts(const ContainerSpec& container) {
+  constexpr const char* kPath =
+      "expected an absolute path without a trailing slash, outside /proc, /sys, /dev, "
+      "/run/secrets and /run/holdfast";
+  for (const auto& [path, volume] : container.volumes) {
+    if (!is_mount_point(path)) return bad_spec(container.name, "volumes", kPath);
+    if (!is_release_name(volume)) {
+      return bad_spec(container.name, "volumes",
+                      "expected a volume's name (a-z, 0-9 and '-'); a folder of the host cannot be mounted");
+    }
+  }
+  for (const std::string& path : container.tmpfs) {
+    if (!is_mount_point(path)) return bad_spec(container.name, "tmpfs", kPath);
+    if (container.volumes.contains(path)) return bad_spec(container.name, "tmpfs", path + " is a volume too");
+  }
+  for (const std::string& secret : container.secrets) {
+    if (!is_word(secret, "-_.") || secret.starts_with('.')) {
+      return bad_spec(container.name, "secrets", "expected file names with letters, digits, '-', '_' and '.'");
+    }
+  }
+  return {};
+}
+
+Result<void> check_container(const ContainerSpec& container) {
+  const std::string& name = container.name;
+  if (!is_release_name(name)) return bad_spec(name, "", "a name begins with a letter and has a-z, 0-9 and '-'");
+  if (std::max({container.command.size(), container.environment.size(), container.volumes.size(),
+                container.tmpfs.size(), container.secrets.size()}) > kSettingsMax) {
+    return bad_spec(name, "", "a list or mapping has more than 256 items");
+  }
+  if (!std::ranges::all_of(container.command, is_readable)) {
+    return bad_spec(name, "command", "expected words without control characters, of at most 8192 bytes");
+  }
+  for (const auto& [variable, value] : container.environment) {
+    if (!is_word(variable, "_.-") || !is_readable(value)) {
+      return bad_spec(name, "environment", "expected NAME: value, without control characters, of at most 8192 bytes");
+    }
+  }
+  if (!container.user.empty() && !is_word(container.user, "_.-:")) {
+    return bad_spec(name, "user", "expected USER or USER:GROUP, as names or numbers");
+  }
+  if (!container.workdir.empty() && container.workdir != "/" && !is_absolute_path(container.workdir)) {
+    return bad_spec(name, "workdir", "expected an absolute path without a trailing slash");
+  }
+  if (container.memory_bytes < kMemoryBytesMin || container.memory_bytes > kMemoryBytesMax) {
+    return bad_spec(name, "memory", "expected 8MiB to 16TiB");
+  }
+  if (container.processes == 0 || container.processes > kProcessesMax) {
+    return bad_spec(name, "processes", "expected 1 to 1048576");
+  }
+  return check_mounts(container);
+}
+
+boost::json::object to_object(const std::map<std::string, std::string>& texts) {
+  boost::json::object out;
+  for (const auto& [name, value] : texts) out[name] = value;
+  return out;
+}
+
+bool read_list(const boost::json::array* list, std::vector<std::string>& out) {
+  if (!list || !std::ranges::all_of(*list, &boost::json::value::is_string)) return false;
+  for (const boost::json::value& each : *list) out.emplace_back(each.get_string());
+  return true;
+}
+
+bool read_map(const boost::json::value* object, std::map<std::string, std::string>& out) {
+  if (!object || !object->is_object()) return false;
+  for (const auto& [name, value] : object->get_object()) {
+    if (!value.is_string()) return false;
+    out.emplace(name, value.get_string());
+  }
+  return true;
+}
+
+}  // namespace
+
+bool is_release_name(std::string_view name) {
+  return !name.empty() && name.size() <= 64 && name.front() >= 'a' && name.front() <= 'z' &&
+         std::ranges::all_of(name, [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-'; });
+}
+
+std::string image_digest_text(const Hash& image) { return std::string(kDigestPrefix) + hex(image); }
+
+std::optional<Hash> parse_image_digest(std::string_view text) {
+  const auto raw = text.starts_with(kDigestPrefix) ? from_hex(text.substr(kDigestPrefix.size())) : std::nullopt;
+  return raw ? Hash::from(*raw) : std::nullopt;
+}
+
+std::vector<Hash> WorkloadSpec::images() const {
+  std::vector<Hash> out;
+  out.reserve(containers.size());
+  for (const ContainerSpec& container : containers) out.push_back(container.image);
+  return out;
+}
+
+Hash WorkloadSpec::hash(std::string_view workload) const {
+  Bytes encoded = "holdfast workload 1\n";
+  const auto put_list = [&encoded](const std::vector<std::string>& list) {
+    put_varint(encoded, list.size());
+    for (const std::string& each : list) put_sized(encoded, each);
+  };
+  const auto put_map = [&encoded](const std::map<std::string, std::string>& map) {
+    put_varint(encoded, map.size());
+    for (const auto& [name, value] : map) {
+      put_sized(encoded, name);
+      put_sized(encoded, value);
+    }
+  };
+  put_sized(encoded, workload);
+  for (const ContainerSpec& each : containers) {
+    put_list({each.name, std::string(each.image.view()), each.user, each.workdir});
+    for (const auto* list : {&each.command, &each.tmpfs, &each.secrets}) put_list(*list);
+    put_map(each.environment);
+    put_map(each.volumes);
+    put_varint(encoded, each.memory_bytes);
+    put_varint(encoded, each.processes);
+  }
+  return sha256(encoded);
+}
+
+Result<void> check_spec(const WorkloadSpec& spec) {
+  if (spec.containers.empty() || spec.containers.size() > kContainersMax) {
+    return bad_spec("", "", "a workload has 1 to 16 containers");
+  }
+  std::set<std::string_view> names;
+  for (const ContainerSpec& container : spec.containers) {
+    HF_CHECK(check_container(container));
+    if (!names.insert(container.name).second) return bad_spec(container.name, "", "two containers have this name");
+  }
+  return {};
+}
+
+boost::json::array spec_to_json(const WorkloadSpec& spec) {
+  boost::json::array out;
+  for (const ContainerSpec& each : spec.containers) {
+    out.push_back(boost::json::object{{"name", each.name},
+                                      {"image", image_digest_text(each.image)},
+                                      {"command", boost::json::value_from(each.command)},
+                                      {"environment", to_object(each.environment)},
+                                      {"user", each.user},
+                                      {"workdir", each.workdir},
+                                      {"volumes", to_object(each.volumes)},
+                                      {"tmpfs", boost::json::value_from(each.tmpfs)},
+                                      {"secrets", boost::json::value_from(each.secrets)},
+                                      {"memory_bytes", each.memory_bytes},
+                                      {"processes", each.processes}});
+  }
+  return out;
+}
+
+Result<WorkloadSpec> spec_from_json(const boost::json::array& containers) {
+  WorkloadSpec out;
+  for (const boost::json::value& each : containers) {
+    Members members(&each);
+    ContainerSpec& container = out.containers.emplace_back();
+    container.name = members.text("name");
+    const auto image = parse_image_digest(members.text("image"));
+    container.user = members.text("user");
+    container.workdir = members.text("workdir");
+    container.memory_bytes = members.number("memory_bytes");
+    container.processes = members.number("processes");
+    const bool has_lists = read_list(members.list("command"), container.command) &&
+                           read_list(members.list("tmpfs"), container.tmpfs) &&
+                           read_list(members.list("secrets"), container.secrets) &&
+                           read_map(members.at("environment"), container.environment) &&
+                           read_map(members.at("volumes"), container.volumes);
+    if (!image || !has_lists || !members.done()) {
+      return bad_spec(container.name, "", "a member is missing, unknown or of another type");
+    }
+    container.image = *image;
+  }
+  HF_CHECK(check_spec(out));
+  return out;
+}
+
+}  // namespace holdfast::sealed

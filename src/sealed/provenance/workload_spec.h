@@ -1,0 +1,56 @@
+// What the parties sign for a confined workload: its images, and how each container is run.
+#pragma once
+
+#include <boost/json/fwd.hpp>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/result.h"
+
+namespace holdfast::sealed {
+
+inline constexpr std::size_t kContainersMax = 16;
+
+struct ContainerSpec {
+  std::string name;
+  /// The image ID: the SHA-256 of the image's configuration, which names each uncompressed layer. Unlike a manifest's
+  /// digest, it is the same in every archive format.
+  Hash image;
+  std::vector<std::string> command{};                ///< replaces the image's entry point and command; empty: keep them
+  std::map<std::string, std::string> environment{};  ///< added to the image's
+  std::string user{};                                ///< "postgres", "1000:1000"; empty: the image's
+  std::string workdir{};                             ///< empty: the image's
+  std::map<std::string, std::string> volumes{};      ///< path in the container, to the volume's name
+  std::vector<std::string> tmpfs{};                  ///< writable paths in memory, besides /tmp and /run
+  std::vector<std::string> secrets{};                ///< names of files under /run/secrets
+  std::uint64_t memory_bytes = std::uint64_t{1} << 30;
+  std::uint64_t processes = 512;
+  bool operator==(const ContainerSpec&) const = default;
+};
+
+struct WorkloadSpec {
+  std::vector<ContainerSpec> containers;
+  bool operator==(const WorkloadSpec&) const = default;
+
+  std::vector<Hash> images() const;
+  /// Identifies a release, as a file's hash identifies a module.
+  Hash hash(std::string_view workload) const;
+};
+
+/// invalid "workload.spec.malformed", with the container and the setting in `where`.
+Result<void> check_spec(const WorkloadSpec& spec);
+boost::json::array spec_to_json(const WorkloadSpec& spec);
+/// Errors: as check_spec. Every member is required, and unknown ones are refused.
+Result<WorkloadSpec> spec_from_json(const boost::json::array& containers);
+
+/// "sha256:" and 64 hex digits.
+std::string image_digest_text(const Hash& image);
+std::optional<Hash> parse_image_digest(std::string_view text);
+/// True for a name of a module, workload, container or volume: a letter, then a-z, 0-9 and '-'; at most 64.
+bool is_release_name(std::string_view name);
+
+}  // namespace holdfast::sealed
