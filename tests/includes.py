@@ -6,7 +6,8 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 SOURCE = ROOT / "src"
 # Third-party headers that one room alone may see, and the files that may.
-ONLY_IN = {"rocksdb/": "storage/rocksdb/", "rados/": "storage/rados/", "curl/": "fetch/", "yaml-cpp/": ("agreement/", "config/config"), "zstd": "evidence/compress",
+ONLY_IN = {"rocksdb/": "storage/rocksdb/", "rados/": "storage/rados/", "curl/": "fetch/", "yaml-cpp/": ("agreement/", "config/config"),
+           "zstd": ("evidence/compress", "workload/image/decompress"),
            "js/": "sealed/worker/", "jsapi.h": "sealed/worker/", "seccomp.h": "sealed/worker/"}
 
 

@@ -5,6 +5,7 @@
 
 #include "server/http/problem.h"
 #include "server/http/request.h"
+#include "server/routes/gateway_access.h"
 #include "server/routes/guards.h"
 #include "trustee/trustee.h"
 
@@ -126,12 +127,14 @@ Result<void> Session::check_peer() {
   const std::uint64_t taken = trustee.orders_taken() + 1;
   if (taken == peer_checked_) return {};
   HF_CHECK(trustee.may_connect(peer_.caller.value_or(trustee::Caller{}), peer_.serial, peer_.issued));
+  if (peer_.caller) HF_CHECK(trustee.check_confinement(*peer_.caller));
   peer_checked_ = taken;
   return {};
 }
 
 void Session::heed_orders() {
   if (!check_peer()) return cut_off();
+  if (signed_in_ && !core_.shared().service.trustee.check_confinement(caller())) return cut_off();
   if (!may_reach() && (answering_ || transport_.unsent() > 0)) cut_off();
 }
 
@@ -332,7 +335,7 @@ Result<void> Session::admit(const Match& match) {
   const Audience audience = core_.shared().operations[match.route].audience;
   const bool is_open = audience == Audience::anyone_plain || audience == Audience::console ||
                        (audience == Audience::anyone && door_ != Door::console);
-  if (is_open || signed_in_) return {};
+  if (is_open || signed_in_) return core_.shared().service.trustee.check_confinement(caller());
   if (door_ == Door::console) {
     return fail(Code::unauthenticated, "session.none", "",
                 "nobody is signed in here, or no more: sign in again. A page sends 'Holdfast-Console: 1' with each "
@@ -364,6 +367,7 @@ Async<Result<void>> Session::call(Exchange& exchange) {
   if (!admitted) co_return tl::unexpected<Error>(admitted.error());
   Shared& shared = core_.shared();
   const Operation& operation = shared.operations[exchange.match().route];
+  if (exchange.caller().is_gateway) HF_CO_CHECK(check_gateway_access(operation, exchange, peer_));
   // The ledger checks a flow's suspension together with the flow's own. All other channels are checked here, before
   // any error can show whether a subject exists.
   if (!operation.route.path.starts_with("/v1/flows/")) {

@@ -84,6 +84,7 @@ Result<Caller> Caller::from_spiffe(std::string_view uri, std::string_view trust_
   if (!name || name->empty() || !is_text(*name))
     return unknown("the name in the certificate's URI is empty or not well encoded");
   if (kind == "party") return Caller{Kind::party, std::move(*name)};
+  if (kind == "gateway") return Caller{Kind::party, std::move(*name), true};
   if (kind == "subject") return Caller{Kind::subject, std::move(*name)};
   return unknown("the certificate's URI must end in /party/<name> or /subject/<id>");
 }
@@ -91,7 +92,7 @@ Result<Caller> Caller::from_spiffe(std::string_view uri, std::string_view trust_
 std::string Caller::to_spiffe(std::string_view trust_domain) const {
   HF_ASSERT(kind != Kind::nobody);
   std::string out(kScheme);
-  out.append(trust_domain).append(kind == Kind::party ? "/party/" : "/subject/");
+  out.append(trust_domain).append(is_gateway ? "/gateway/" : kind == Kind::party ? "/party/" : "/subject/");
   if (is_segment(name)) return out.append(name);
   HF_ASSERT(kind == Kind::subject);  // no agreement names a party so
   return out.append(kEncoded).append(to_base64url(name));

@@ -10,10 +10,11 @@ namespace holdfast::trustee {
 /// Who calls: what the client certificate says, nothing else.
 struct Caller {
   enum class Kind : unsigned char { nobody, party, subject } kind = Kind::nobody;
-  std::string name;  ///< the party's name, or the subject's id
+  std::string name;         ///< the party's name, or the subject's id
+  bool is_gateway = false;  ///< of a party: the certificate is that of its workload's gateway
 
-  /// From the URI in a certificate's SAN: spiffe://<trust_domain>/party/<name>, …/subject/<id>, or …/subject/base64url/
-  /// and the id in that code. Escapes (%20) are read too: certificates had them before.
+  /// From the URI in a certificate's SAN: spiffe://<trust_domain>/party/<name>, …/gateway/<party>, …/subject/<id>, or
+  /// …/subject/base64url/ and the id in that code. Escapes (%20) are read too: certificates had them before.
   /// unauthenticated "caller.unknown" for anything else.
   static Result<Caller> from_spiffe(std::string_view uri, std::string_view trust_domain);
   /// The inverse, of a party or a subject. A SPIFFE ID's path has letters, digits, '.', '-' and '_' only, and no

@@ -60,7 +60,9 @@ Result<void> State::follow(std::uint64_t index, const evidence::Entry& entry) {
     if (const auto& unread = ledger_->unread()) return tl::unexpected<Error>(*unread);
     if (std::holds_alternative<evidence::AgreementAdopted>(entry.event)) activate();
   }
-  if (std::holds_alternative<evidence::OrderGiven>(entry.event) ||
+  // A new agreement can confine a party, and a release or a stop ends a workload's connections, as an order does.
+  if (std::holds_alternative<evidence::OrderGiven>(entry.event) || changes_modules(entry) ||
+      std::holds_alternative<evidence::WorkloadStopped>(entry.event) ||
       std::holds_alternative<evidence::EmergencyEnded>(entry.event) ||
       std::holds_alternative<evidence::TicketEnded>(entry.event)) {
     orders_taken_.fetch_add(1, std::memory_order_release);

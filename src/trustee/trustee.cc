@@ -17,6 +17,7 @@
 #include "trustee/upkeep/recovery.h"
 #include "trustee/upkeep/upkeep.h"
 #include "trustee/upkeep/whole.h"
+#include "trustee/workloads/workloads.h"
 #include "trustee/write/writes.h"
 
 namespace holdfast::trustee {
@@ -61,6 +62,7 @@ struct Trustee::Facades {
   Governance governance{impl};
   Upkeep upkeep{impl};
   Modules modules{impl};
+  Workloads workloads{impl};
   Evidence evidence{impl};
   Replication replication{impl};
 };
@@ -74,6 +76,7 @@ ConsoleSessions& Trustee::console_sessions() { return facades_->console_sessions
 Governance& Trustee::governance() { return facades_->governance; }
 Upkeep& Trustee::upkeep() { return facades_->upkeep; }
 Modules& Trustee::modules() { return facades_->modules; }
+Workloads& Trustee::workloads() { return facades_->workloads; }
 Evidence& Trustee::evidence() { return facades_->evidence; }
 Replication& Trustee::replication() { return facades_->replication; }
 

@@ -29,6 +29,7 @@ class Reads;
 class Replication;
 class Rights;
 class Upkeep;
+class Workloads;
 class Writes;
 
 /// Something about the clock that a person should know.
@@ -81,6 +82,7 @@ class Trustee {
   Governance& governance();             ///< governance/governance.h
   Upkeep& upkeep();                     ///< upkeep/upkeep.h
   Modules& modules();                   ///< jobs/modules.h
+  Workloads& workloads();               ///< workloads/workloads.h
   Evidence& evidence();                 ///< read/evidence.h
   Replication& replication();           ///< replication.h
 
@@ -94,6 +96,9 @@ class Trustee {
   Result<void> require_open(const Caller& caller, agreement::Channel::Kind channel);
   /// Does an order stop this certificate? Ledger::may_connect.
   Result<void> may_connect(const Caller& caller, std::string_view serial, UnixMillis issued) const;
+  /// Only a gateway can call as a workload's party, and a gateway as no other. Errors, which are recorded: refused
+  /// "caller.confined", "caller.gateway".
+  Result<void> check_confinement(const Caller& caller) const;
   /// Ends all waits in Reads::follow, now and in later calls. The server calls it when it stops.
   void end_following();
 

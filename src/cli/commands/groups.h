@@ -25,6 +25,7 @@ void add_agreement_terms(CLI::App& group, Session& session);      ///< terms, of
 void add_agreement_key(CLI::App& group, Session& session);        ///< replace-key, of the group `agreement`
 void add_notices(CLI::App& program, Session& session);
 void add_module(CLI::App& program, Session& session);
+void add_workload(CLI::App& program, Session& session);
 void add_key(CLI::App& program, Session& session);
 void add_key_authority(CLI::App& group, Session& session);  ///< authority, of the group `key`
 void add_backup(CLI::App& program, Session& session);

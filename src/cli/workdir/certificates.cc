@@ -231,7 +231,10 @@ std::string subject_profile(std::string_view subject_id) {
 
 CertificateWish wish_of(const trustee::Caller& caller, std::string_view trust_domain, int days) {
   const bool party = caller.kind == trustee::Caller::Kind::party;
-  return {party ? "party " + caller.name : "a subject", caller.to_spiffe(trust_domain), {}, days};
+  return {party ? (caller.is_gateway ? "gateway of " : "party ") + caller.name : "a subject",
+          caller.to_spiffe(trust_domain),
+          {},
+          days};
 }
 
 struct Authority::Impl {

@@ -74,6 +74,15 @@ std::string serial_of(const X509* certificate) {
   return out;
 }
 
+Bytes der_of(const X509* certificate) {
+  const int size = certificate ? i2d_X509(certificate, nullptr) : 0;
+  if (size <= 0) return {};
+  Bytes out(static_cast<std::size_t>(size), '\0');
+  auto* at = reinterpret_cast<unsigned char*>(out.data());
+  i2d_X509(certificate, &at);
+  return out;
+}
+
 Peer peer_of(X509* certificate, std::string_view trust_domain) {
   std::tm since{};
   const bool dated = ASN1_TIME_to_tm(X509_get0_notBefore(certificate), &since) == 1;
@@ -87,6 +96,7 @@ Peer peer_of(X509* certificate, std::string_view trust_domain) {
   auto uri = only_uri(certificate);
   if (uri) {
     out.caller = trustee::Caller::from_spiffe(*uri, trust_domain);
+    if (out.caller && out.caller->is_gateway) out.gateway_certificate = der_of(certificate);
   } else {
     out.caller = tl::unexpected<Error>(std::move(uri).error());
   }
@@ -195,15 +205,7 @@ Peer identify(const SSL* connection, std::string_view trust_domain) {
   return peer_of(certificate.get(), trust_domain);
 }
 
-Bytes certificate_of(const SSL* connection) {
-  const X509* const certificate = SSL_get0_peer_certificate(connection);
-  const int size = certificate ? i2d_X509(certificate, nullptr) : 0;
-  if (size <= 0) return {};
-  Bytes out(static_cast<std::size_t>(size), '\0');
-  auto* at = reinterpret_cast<unsigned char*>(out.data());
-  i2d_X509(certificate, &at);
-  return out;
-}
+Bytes certificate_of(const SSL* connection) { return der_of(SSL_get0_peer_certificate(connection)); }
 
 Peer identify(ByteView certificate, std::string_view trust_domain) {
   const auto* at = reinterpret_cast<const unsigned char*>(certificate.data());

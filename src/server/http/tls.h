@@ -28,10 +28,12 @@ std::vector<std::string> ending_soon(std::time_t certificate, std::time_t author
 
 /// Who is at the other end, by the client certificate; asked once a connection.
 struct Peer {
-  Result<trustee::Caller> caller;  ///< kind nobody when there is no certificate
-  std::time_t not_after = 0;       ///< the certificate's end
-  std::string serial = {};         ///< its number in hex, as OpenSSL prints it; empty when there is none
-  UnixMillis issued = 0;           ///< since when it is valid
+  Result<trustee::Caller> caller;          ///< kind nobody when there is no certificate
+  std::time_t not_after = 0;               ///< the certificate's end
+  std::string serial = {};                 ///< its number in hex, as OpenSSL prints it; empty when there is none
+  UnixMillis issued = 0;                   ///< since when it is valid
+  Bytes gateway_certificate = {};          ///< in DER; empty for other callers
+  mutable std::string gateway_proof = {};  ///< the one that was verified last on this connection
 };
 Peer identify(const SSL* connection, std::string_view trust_domain);
 /// The client's certificate in DER, for the leader; empty if there is none.

@@ -82,6 +82,7 @@ std::vector<Operation> governing_routes();
 std::vector<Operation> proposal_routes();
 std::vector<Operation> module_routes();
 std::vector<Operation> module_log_routes();
+std::vector<Operation> workload_routes();
 std::vector<Operation> job_routes();
 std::vector<Operation> evidence_routes();
 std::vector<Operation> order_routes();

@@ -153,7 +153,7 @@ Result<std::uint64_t> submit(Trustee::Impl& self, std::mutex& admitting, std::mu
                 "the statement does not bear the signature of the party that submits it; next: holdfast module sign");
   }
   const Hash hash = sha256(file);
-  if (hash != said.statement.module) {
+  if (said.statement.workload || hash != said.statement.module) {
     return fail(Code::invalid, "module.hash.other", "", "the statement is about another file: its SHA-256 differs");
   }
   if (!self.options.sealed) {
@@ -187,6 +187,31 @@ Result<std::uint64_t> submit(Trustee::Impl& self, std::mutex& admitting, std::mu
   HF_TRY(const auto appended,
          self.append_now(caller.name, evidence::ModuleSubmitted{said.statement.name, said.statement.version, hash,
                                                                 said.hash, file.size()}));
+  documents.keep();
+  return appended.index;
+}
+
+/// The images stay on the machines that run them, so a workload's submission is its statement alone.
+Result<std::uint64_t> submit_statement(Trustee::Impl& self, std::mutex& module_documents, const Caller& caller,
+                                       const std::string& envelope) {
+  HF_TRY(const auto active, self.active());
+  HF_CHECK(self.party(*active, caller));
+  HF_TRY(const Said said, read_envelope(envelope, *active->plan));
+  const sealed::ModuleStatement& statement = said.statement;
+  if (!statement.workload) {
+    return fail(Code::invalid, "module.statement.other", statement.name,
+                "the statement is about a sealed module; submit it with 'holdfast module submit'");
+  }
+  if (!active->plan->find_workload(statement.name)) {
+    return fail(Code::refused, "workload.undeclared", statement.name,
+                "the agreement in force declares no such workload; add it under 'workloads'");
+  }
+  const std::lock_guard together(module_documents);
+  Documents documents(self.store);
+  HF_CHECK(documents.put({{ledger::document_path(ledger::DocumentKind::statement, said.hash), said.bytes},
+                          {report_blob(said.hash), "{}"}}));
+  HF_TRY(const auto appended, self.append_now(caller.name, evidence::ModuleSubmitted{statement.name, statement.version,
+                                                                                     statement.module, said.hash, 0}));
   documents.keep();
   return appended.index;
 }
@@ -243,6 +268,12 @@ Task<std::uint64_t> Modules::submit_module(Caller caller, std::string submission
   });
 }
 
+Task<std::uint64_t> Modules::submit_workload(Caller caller, std::string envelope) {
+  co_return co_await await_job(impl_->jobs, [&]() -> Result<std::uint64_t> {
+    return recorded(*impl_, caller, "module-submit", submit_statement(*impl_, documents_, caller, envelope));
+  });
+}
+
 Task<std::uint64_t> Modules::release_module(Caller caller, std::string hash_hex, std::string envelope) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<std::uint64_t> {
     HF_TRY(const Hash hash, parse_module_hash(hash_hex));
@@ -296,6 +327,7 @@ Task<std::string> Modules::show_module(Caller caller, std::string hash_hex) {
              impl_->store.get_blob(ledger::document_path(ledger::DocumentKind::statement, released->statement)));
       if (of_release) in_force->as_object()["envelope"] = json::parse(*of_release);
     }
+    if (said.statement.workload) out["kind"] = "workload";
     out["signed_by"] = json::value_from(agreement::names_of(plan, signed_by));
     out["needs"] = plan.change_module ? agreement::describe(plan, *plan.change_module) : "nobody can release it";
     out["to_be_shown_to"] = json::value_from(agreement::names_of(plan, plan.module_seen_by));
@@ -314,6 +346,7 @@ Result<std::string> Modules::modules(const Caller& caller) const {
     for (const auto& [hash, module] : ledger.submitted_modules()) {
       const auto released = ledger.module_releases().find(module.module);
       modules.push_back(describe(module, released == ledger.module_releases().end() ? nullptr : &released->second));
+      if (active->plan->find_workload(module.module)) modules.back().as_object()["kind"] = "workload";
     }
   });
   return json::serialize(json::object{{"modules", std::move(modules)}});

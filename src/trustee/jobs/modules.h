@@ -23,6 +23,8 @@ class Modules {
   /// admit_module and the ledger; module.unsigned, module.hash.other, module.known. Not on record: unavailable
   /// module.busy.
   Task<std::uint64_t> submit_module(Caller caller, std::string submission);
+  /// Submits a workload's statement. It is shown, released and withdrawn as a module is.
+  Task<std::uint64_t> submit_workload(Caller caller, std::string envelope);
   /// Statement, signatures and report of a submitted module, as JSON; that the caller was shown it is on record.
   Task<std::string> show_module(Caller caller, std::string hash_hex);
   /// From its entry on, flows run it. `envelope`: the statement as it was submitted, with the signatures it needs.

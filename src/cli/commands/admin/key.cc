@@ -25,7 +25,7 @@ namespace json = boost::json;
 struct KeyOptions {
   std::string name, out, file;
   bool passphrase = false;
-  std::string dir, party, subject;
+  std::string dir, party, gateway, subject;
   bool server = false;
   std::vector<std::string> hosts;
   int days = 365;
@@ -84,14 +84,15 @@ Result<int> show_key(const KeyOptions& options, bool as_json) {
 
 Result<int> certify_caller(const KeyOptions& options, const WorkDir& dir, const std::string& trust_domain,
                            bool as_json) {
-  const bool of_party = !options.party.empty();
-  const std::string& name = of_party ? options.party : options.subject;
+  const bool of_gateway = !options.gateway.empty(), of_party = of_gateway || !options.party.empty();
+  const std::string& name = of_gateway ? options.gateway : of_party ? options.party : options.subject;
   HF_CHECK(of_party ? check_party(name) : check_subject(name));
   HF_TRY(const Authority authority, open_authority(dir));
   using Kind = trustee::Caller::Kind;
-  const CertificateWish wish = wish_of({of_party ? Kind::party : Kind::subject, name}, trust_domain, options.days);
+  const CertificateWish wish =
+      wish_of({of_party ? Kind::party : Kind::subject, name, of_gateway}, trust_domain, options.days);
   HF_TRY(const PemPair pair, authority.issue(wish));
-  const std::string profile = of_party ? name : subject_profile(name);
+  const std::string profile = of_gateway ? "gateway-" + name : of_party ? name : subject_profile(name);
   const std::string base = options.out.empty() ? dir.path() + "/clients/" + profile : options.out;
   std::error_code ignored;
   const auto parent = std::filesystem::path(base).parent_path();
@@ -182,6 +183,12 @@ void add_certificate(CLI::App& group, Session& session, const std::shared_ptr<Ke
       command->add_option("--subject", options->subject, "Issue a client certificate for the subject with this id");
   auto* server = command->add_flag("--server", options->server,
                                    "Replace the server's key and certificate; send SIGHUP to reload them");
+  command
+      ->add_option("--gateway", options->gateway,
+                   "Issue the certificate for the gateway of the workload that runs as this party")
+      ->excludes(party)
+      ->excludes(subject)
+      ->excludes(server);
   party->excludes(subject)->excludes(server);
   subject->excludes(server);
   command
@@ -197,8 +204,8 @@ void add_certificate(CLI::App& group, Session& session, const std::shared_ptr<Ke
       ->check(CLI::Range(1, 3650))
       ->capture_default_str();
   command->parse_complete_callback([options] {
-    if (!options->server && options->party.empty() == options->subject.empty()) {
-      throw CLI::ValidationError("give --party NAME, --subject ID or --server");
+    if (!options->server && options->gateway.empty() && options->party.empty() == options->subject.empty()) {
+      throw CLI::ValidationError("give --party NAME, --subject ID or --server; for a workload, --gateway PARTY");
     }
   });
 }

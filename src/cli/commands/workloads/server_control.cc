@@ -1,0 +1,137 @@
+#include "cli/commands/workloads/server_control.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+
+#include "base/gateway_proof.h"
+
+namespace holdfast::cli {
+namespace {
+
+/// The gateway's lease is shorter, so a server that hangs opens nothing meanwhile.
+constexpr std::chrono::seconds kControlTimeout{10}, kControlConnectTimeout{2};
+
+workload::Policy::Entry parse_endpoint(const boost::json::value& endpoint) {
+  using Protocol = agreement::Destination::Protocol;
+  workload::Policy::Entry out;
+  workload::EndpointRule& rule = out.rule;
+  rule.name = json_text(endpoint, "name");
+  rule.host = json_text(endpoint, "host");
+  rule.port = static_cast<std::uint16_t>(json_number(endpoint, "port"));
+  rule.party = json_text(endpoint, rule.host.empty() ? "to" : "party");
+  rule.limit = json_text(endpoint, "limit");
+  rule.limit_bytes = json_number(endpoint, "limit_bytes");
+  for (const boost::json::value& range : json_items(endpoint, "from")) {
+    rule.from.emplace_back(range.is_string() ? std::string_view(range.get_string()) : "");
+  }
+  const std::string protocol = json_text(endpoint, "protocol");
+  rule.protocol = protocol == "tls" ? Protocol::tls : protocol == "smtp" ? Protocol::smtp : Protocol::tcp;
+  if (!rule.host.empty() && protocol != to_string(rule.protocol))
+    out.closed = "this gateway does not know its protocol";
+  if (json_member(endpoint, "open") != true) out.closed = json_text(endpoint, "closed") + ".";
+  return out;
+}
+
+}  // namespace
+
+ServerControl::ServerControl(Settings settings) : settings_(std::move(settings)) {
+  settings_.http.timeout = kControlTimeout;
+  settings_.http.connect_timeout = kControlConnectTimeout;
+}
+
+Result<boost::json::value> ServerControl::send(const char* method, const std::string& path,
+                                               const boost::json::object& body) {
+  std::unique_lock lock(mutex_);
+  if (idle_.empty()) idle_.emplace_back(settings_.http);
+  fetch::HttpClient client = std::move(idle_.back());
+  idle_.pop_back();
+  lock.unlock();
+  fetch::Request request{method, settings_.server + path, {{std::string(kGatewayProofField), settings_.proof}}, {}};
+  if (!body.empty()) {
+    request.headers.push_back(kJsonBody.front());
+    request.body = boost::json::serialize(body);
+  }
+  const Result<fetch::Response> response = client.send(request);
+  lock.lock();
+  idle_.push_back(std::move(client));
+  lock.unlock();
+  if (response && !response->ok()) return tl::unexpected<Error>(error_of(*response));
+  return parse_response(response);
+}
+
+std::string ServerControl::instance_path() const {
+  return fmt::format("/v1/workloads/{}/instances/{}", settings_.workload, instance_.load());
+}
+
+Result<sealed::ModuleStatement> ServerControl::fetch_release() {
+  HF_TRY(const auto listed, send("GET", "/v1/workloads"));
+  HF_TRY(const auto workload, find_listed_workload(listed, settings_.workload));
+  const boost::json::value& release = json_member(workload, "release");
+  if (!release.is_object()) {
+    return fail(Code::refused, "workload.release", settings_.workload,
+                "no release of this workload is in force: none was released, or it was withdrawn");
+  }
+  HF_TRY(const auto document, send("GET", "/log/statement/" + json_text(release, "statement")));
+  HF_TRY(const auto envelope, sealed::Envelope::parse(boost::json::serialize(document)));
+  HF_TRY(release_, sealed::parse_statement(envelope.payload));
+  if (release_.workload && to_hex(release_.module.view()) == json_text(release, "hash")) return release_;
+  return fail(Code::refused, "workload.release", settings_.workload, "the release in force is not this workload's");
+}
+
+Result<void> ServerControl::start() {
+  boost::json::array images;
+  for (const Hash& image : release_.workload.value_or(sealed::WorkloadSpec{}).images()) {
+    images.emplace_back(sealed::image_digest_text(image));
+  }
+  HF_TRY(const auto response, send("POST", "/v1/workloads/" + settings_.workload + "/instances",
+                                   {{"version", release_.version},
+                                    {"hash", to_hex(release_.module.view())},
+                                    {"images", std::move(images)},
+                                    {"machine", settings_.machine}}));
+  instance_ = json_number(response, "receipt");
+  return {};
+}
+
+Result<workload::Policy> ServerControl::policy(const std::string& seen) {
+  const std::string query = "?machine=" + settings_.machine + (seen.empty() ? "" : "&seen=" + seen);
+  HF_TRY(const auto response, send("GET", instance_path() + query));
+  workload::Policy out{json_text(response, "tag"), json_number(response, "agreement"), {}};
+  for (const char* kind : {"destinations", "ports"}) {
+    for (const boost::json::value& each : json_items(response, kind)) out.endpoints.push_back(parse_endpoint(each));
+  }
+  return out;
+}
+
+Result<workload::Grant> ServerControl::reserve(const workload::ReserveCall& call) {
+  const auto asked = std::chrono::steady_clock::now();
+  HF_TRY(const auto response,
+         send("POST", instance_path() + (call.connects ? "/connections" : "/reservations"),
+              {{"destination", call.destination}, {"agreement", call.agreement}, {"bytes", call.bytes}}));
+  return workload::Grant{json_number(response, "bytes"), static_cast<UnixMillis>(json_number(response, "window_end")),
+                         asked + std::chrono::milliseconds(json_number(response, "valid_ms"))};
+}
+
+Result<void> ServerControl::report(const workload::Report& report) {
+  boost::json::array traffic, blocked;
+  for (const auto& [name, totals] : report.traffic) {
+    traffic.push_back(boost::json::object{{"name", name},
+                                          {"connections", totals.connections},
+                                          {"sent_bytes", totals.sent},
+                                          {"received_bytes", totals.received},
+                                          {"returned_bytes", totals.returned}});
+  }
+  for (const auto& [attempt, count] : report.blocked) {
+    blocked.push_back(boost::json::object{{"attempt", attempt}, {"count", count}});
+  }
+  HF_CHECK(
+      send("POST", instance_path() + "/reports", {{"traffic", std::move(traffic)}, {"blocked", std::move(blocked)}}));
+  return {};
+}
+
+Result<void> ServerControl::stop() {
+  HF_CHECK(send("DELETE", instance_path()));
+  return {};
+}
+
+}  // namespace holdfast::cli

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <atomic>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "cli/commands/workloads/workload.h"
+#include "sealed/provenance/statement.h"
+#include "workload/gateway/control.h"
+
+namespace holdfast::cli {
+
+/// A gateway's calls to the server, over a pool of kept-alive connections.
+class ServerControl final : public workload::Control {
+ public:
+  struct Settings {
+    fetch::HttpOptions http;
+    std::string server, proof, workload, machine;
+  };
+  explicit ServerControl(Settings settings);
+
+  /// Fetches the release in force, which the next start() names. Errors: not_found "workload.undeclared"; refused
+  /// "workload.release".
+  Result<sealed::ModuleStatement> fetch_release();
+
+  Result<void> start() override;
+  Result<workload::Policy> policy(const std::string& seen) override;
+  Result<workload::Grant> reserve(const workload::ReserveCall& call) override;
+  Result<void> report(const workload::Report& report) override;
+  Result<void> stop() override;
+
+ private:
+  Result<boost::json::value> send(const char* method, const std::string& path, const boost::json::object& body = {});
+  std::string instance_path() const;
+
+  Settings settings_;
+  sealed::ModuleStatement release_;
+  std::atomic<std::uint64_t> instance_ = 0;
+  std::mutex mutex_;
+  std::vector<fetch::HttpClient> idle_;  ///< under mutex_
+};
+
+}  // namespace holdfast::cli

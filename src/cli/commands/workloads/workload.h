@@ -1,0 +1,40 @@
+// What the `workload` commands share.
+#pragma once
+
+#include <boost/json/value.hpp>
+#include <string>
+#include <string_view>
+
+#include "cli/frame/client.h"
+#include "cli/frame/command.h"
+
+namespace holdfast::cli {
+
+inline constexpr const char* kWorkloadStateDefault = "/var/lib/holdfast-workloads";
+inline const fetch::Headers kJsonBody{{"Content-Type", "application/json"}};
+
+void add_workload_approval(CLI::App& group, Session& session);  ///< submit, show, sign, release, withdraw
+void add_workload_status(CLI::App& group, Session& session);    ///< list, logs, stop
+void add_workload_run(CLI::App& group, Session& session);
+void add_workload_try(CLI::App& group, Session& session);
+
+/// Declares --image-limit.
+void add_image_limit(CLI::App& command, std::string& limit);
+/// Errors: invalid "cli.usage".
+Result<std::uint64_t> parse_image_limit(const std::string& limit);
+/// The name is part of paths. Errors: invalid "cli.usage".
+Result<void> check_workload_name(const std::string& name);
+
+/// Errors: corrupt "cli.answer".
+Result<boost::json::value> parse_response(const Result<fetch::Response>& response);
+/// The entry of `name` in the response of GET /v1/workloads. Errors: not_found "workload.undeclared".
+Result<boost::json::value> find_listed_workload(const boost::json::value& listed, const std::string& name);
+
+// These read a response, and give an empty value for what is absent or of another type.
+const boost::json::value& json_member(const boost::json::value& object, std::string_view name);
+const boost::json::array& json_items(const boost::json::value& object, std::string_view name);
+/// Safe to print.
+std::string json_text(const boost::json::value& object, std::string_view name);
+std::uint64_t json_number(const boost::json::value& object, std::string_view name);
+
+}  // namespace holdfast::cli

@@ -1,0 +1,254 @@
+// holdfast workload submit|show|sign|release|withdraw. A release is approved through the routes of a sealed module.
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+#include <filesystem>
+#include <memory>
+
+#include "base/plain.h"
+#include "cli/commands/modules/module.h"
+#include "cli/commands/workloads/workload.h"
+#include "cli/commands/workloads/workload_file.h"
+#include "cli/frame/passphrase.h"
+#include "cli/frame/progress.h"
+#include "workload/image/archive.h"
+
+namespace holdfast::cli {
+namespace {
+
+struct ApprovalOptions {
+  std::string file, name, key, out, image_limit;
+  std::uint32_t version = 0;
+  ClientOptions client;
+};
+
+/// Everything that a signer agrees to.
+void print_containers(const sealed::WorkloadSpec& spec) {
+  for (const sealed::ContainerSpec& container : spec.containers) {
+    const auto row = [](std::string_view label, const std::string& value) {
+      if (!value.empty()) print_line(fmt::format("  {:12}{}", label, value));
+    };
+    // A line break in a value must not pass for another row.
+    const auto one_line = [](const std::string& text) {
+      return is_plain_line(text) ? shell_word(text) : boost::json::serialize(boost::json::string(text));
+    };
+    print_line("container " + container.name);
+    row("image", sealed::image_digest_text(container.image));
+    std::string command;
+    for (const std::string& word : container.command) command += (command.empty() ? "" : " ") + one_line(word);
+    row("command", command.empty() ? "the image's" : command);
+    row("user", container.user);
+    row("workdir", container.workdir);
+    for (const auto& [name, value] : container.environment) row("environment", name + "=" + one_line(value));
+    for (const auto& [path, volume] : container.volumes) row("volume", fmt::format("{} at {}", volume, path));
+    row("tmpfs", fmt::format("{}", fmt::join(container.tmpfs, ", ")));
+    row("secrets", fmt::format("{}", fmt::join(container.secrets, ", ")));
+    row("limits", fmt::format("{} of memory, {} processes", size_text(container.memory_bytes), container.processes));
+  }
+}
+
+Result<StatementFile> read_workload_statement(const std::string& path) {
+  HF_CHECK(require_input(path));
+  Result<StatementFile> file = read_statement_file(path);
+  if (file && file->statement.workload) return file;
+  return fail(
+      Code::invalid, "workload.statement", path,
+      "this is not a workload's statement; 'holdfast workload submit' and 'holdfast workload show -o' write one");
+}
+
+Result<sealed::ModuleStatement> make_statement(const ApprovalOptions& options) {
+  HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
+  HF_TRY(WorkloadFile file, read_workload_file(options.file));
+  std::error_code ignored;
+  const std::string scratch = std::filesystem::temp_directory_path(ignored);
+  for (std::size_t i = 0; i < file.images.size(); ++i) {
+    fmt::print(stderr, "checking {}\n", file.images[i].path);
+    HF_TRY(const auto archive, workload::ImageArchive::open(file.images[i].path, scratch, bytes_max));
+    HF_TRY(const workload::Image* const image, archive.choose(file.images[i].digest));
+    HF_CHECK(archive.verify_layers(*image));
+    file.spec.containers[i].image = image->id;
+  }
+  return sealed::workload_statement(file.name, file.version, std::move(file.spec));
+}
+
+void print_release_json(const sealed::ModuleStatement& statement, boost::json::object more) {
+  more["workload"] = statement.name;
+  more["version"] = statement.version;
+  more["hash"] = to_hex(statement.module.view());
+  print_json(more);
+}
+
+Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
+  HF_TRY(Client client, Client::create(options.client));
+  HF_TRY(const SigningKey key, load_key(options.key));
+  HF_TRY(const sealed::ModuleStatement statement, make_statement(options));
+  const std::string out =
+      options.out.empty() ? fmt::format("{}-{}.statement", statement.name, statement.version) : options.out;
+  HF_CHECK(require_output(out, {options.file}));
+  sealed::Envelope envelope;
+  HF_TRY(envelope.payload, sealed::to_json(statement));
+  envelope.sign(key);
+  HF_TRY(const auto response, parse_response(client.call("POST", "/v1/workloads", envelope.encode(), kJsonBody)));
+  HF_CHECK(write_output(out, envelope.encode() + "\n"));
+  if (as_json) {
+    print_release_json(statement, {{"file", out}, {"receipt", json_number(response, "receipt")}});
+    return exit_ok;
+  }
+  print_containers(statement.workload.value_or(sealed::WorkloadSpec{}));
+  print_line(
+      fmt::format("submitted: {} version {}, log entry {}. These settings are public; keep passwords in secrets.",
+                  statement.name, statement.version, json_number(response, "receipt")));
+  print_line(
+      fmt::format("Next: give the image files to the trustee, and have the other parties sign:\n"
+                  "  holdfast workload sign {} --key THEIR.key",
+                  shell_word(out)));
+  return exit_ok;
+}
+
+/// The hash of the submission with the given version; without one, of the newest, or of the one in force.
+Result<std::string> find_submission(Client& client, const ApprovalOptions& options, bool prefers_in_force) {
+  HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/modules")));
+  std::string hash;
+  std::uint64_t best = 0;
+  for (const boost::json::value& each : json_items(listed, "modules")) {
+    const std::uint64_t version = json_number(each, "version");
+    if (json_text(each, "module") != options.name || json_text(each, "kind") != "workload") continue;
+    if (options.version != 0 && version != options.version) continue;
+    if (prefers_in_force && json_member(each, "in_force").is_object()) return json_text(each, "hash");
+    if (version < best) continue;
+    best = version;
+    hash = json_text(each, "hash");
+  }
+  if (!hash.empty()) return hash;
+  return fail(Code::not_found, "module.unknown", to_plain(options.name),
+              "no such release of a workload is submitted; 'holdfast workload list' shows what there is");
+}
+
+std::string joined_names(const boost::json::value& object, std::string_view name) {
+  std::vector<std::string> names;
+  for (const boost::json::value& each : json_items(object, name)) {
+    if (each.is_string()) names.push_back(to_plain(each.get_string()));
+  }
+  return names.empty() ? "nobody" : fmt::format("{}", fmt::join(names, ", "));
+}
+
+Result<int> show_workload(const ApprovalOptions& options, bool as_json) {
+  HF_CHECK(require_output(options.out, files_of(options.client)));
+  HF_TRY(Client client, Client::create(options.client));
+  HF_TRY(const std::string hash, find_submission(client, options, false));
+  HF_TRY(const auto shown, parse_response(client.call("GET", "/v1/modules/" + hash)));
+  HF_TRY(const auto envelope, sealed::Envelope::parse(boost::json::serialize(json_member(shown, "envelope"))));
+  HF_TRY(const auto statement, sealed::parse_statement(envelope.payload));
+  if (!options.out.empty()) HF_CHECK(write_output(options.out, envelope.encode() + "\n"));
+  if (as_json) {
+    print_json(shown);
+    return exit_ok;
+  }
+  print_line(fmt::format("{} version {}: {}", statement.name, statement.version, json_text(shown, "state")));
+  print_containers(statement.workload.value_or(sealed::WorkloadSpec{}));
+  print_line(fmt::format("signed by     {}\nneeds         {}\nshown to      {}", joined_names(shown, "signed_by"),
+                         json_text(shown, "needs"), joined_names(shown, "shown_to")));
+  return exit_ok;
+}
+
+Result<int> sign_workload(const ApprovalOptions& options, bool as_json) {
+  const std::string out = options.out.empty() ? options.file : options.out;
+  HF_TRY(StatementFile file, read_workload_statement(options.file));
+  HF_CHECK(require_output(out));
+  HF_TRY(const SigningKey key, load_key(options.key));
+  file.envelope.sign(key);
+  HF_CHECK(write_output(out, file.envelope.encode() + "\n"));
+  if (as_json) {
+    print_release_json(file.statement, {{"file", out}});
+    return exit_ok;
+  }
+  print_containers(file.statement.workload.value_or(sealed::WorkloadSpec{}));
+  print_line(fmt::format("{}: {} version {}, signed by {}; it now has {}", out, file.statement.name,
+                         file.statement.version, key.verifier().name(),
+                         counted(file.envelope.signatures.size(), "signature", "signatures")));
+  return exit_ok;
+}
+
+Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
+  HF_TRY(const StatementFile file, read_workload_statement(options.file));
+  HF_TRY(Client client, Client::create(options.client));
+  const std::string path = "/v1/modules/" + to_hex(file.statement.module.view()) + "/release";
+  HF_TRY(const auto response, parse_response(client.call("POST", path, file.envelope.encode(), kJsonBody)));
+  if (as_json) {
+    print_release_json(file.statement, {{"receipt", json_number(response, "receipt")}});
+  } else {
+    print_line(fmt::format("released: {} version {}, log entry {}. Running instances switch to it.",
+                           file.statement.name, file.statement.version, json_number(response, "receipt")));
+  }
+  return exit_ok;
+}
+
+Result<int> withdraw_workload(const ApprovalOptions& options, bool as_json) {
+  HF_TRY(Client client, Client::create(options.client));
+  HF_TRY(const std::string hash, find_submission(client, options, true));
+  HF_TRY(const auto response, parse_response(client.call("DELETE", "/v1/modules/" + hash)));
+  if (as_json) {
+    print_json(response);
+  } else {
+    print_line(fmt::format("withdrawn: log entry {}. Instances of this release stop, and it cannot be released again.",
+                           json_number(response, "receipt")));
+  }
+  return exit_ok;
+}
+
+}  // namespace
+
+void add_workload_approval(CLI::App& group, Session& session) {
+  const auto options = std::make_shared<ApprovalOptions>();
+  const auto add = [&](const char* name, const char* what, const char* examples, auto action) {
+    return add_command(group, session, name, what, examples,
+                       [&session, options, action] { return action(*options, session.json); });
+  };
+  CLI::App* submit =
+      add("submit", "Check a workload's images, sign its settings and submit them for approval",
+          "  holdfast workload submit workload.yaml --sign-with bytedance.key --as bytedance\n"
+          "  holdfast workload submit workload.yaml --sign-with bytedance.key --as bytedance -o site.statement",
+          submit_workload);
+  submit->add_option("FILE", options->file, "Workload file, in YAML")->required();
+  submit->add_option("--output,-o", options->out, "Statement file to write (default: NAME-VERSION.statement)");
+  add_image_limit(*submit, options->image_limit);
+
+  CLI::App* show = add("show", "Show a submitted release and its signatures (recorded in the evidence log)",
+                       "  holdfast workload show site --as treasury\n"
+                       "  holdfast workload show site --as treasury -o site.statement     # to sign it",
+                       show_workload);
+  show->add_option("--output,-o", options->out, "Write the statement to this file");
+
+  CLI::App* sign = add("sign", "Add a signature to a workload's statement; does not need a server",
+                       "  holdfast workload sign site-1.statement --key treasury.key\n"
+                       "  holdfast workload sign site-1.statement --key oracle.key -o site.signed",
+                       sign_workload);
+  sign->add_option("--output,-o", options->out, "Output file (default: update STATEMENT in place)");
+
+  CLI::App* release = add("release", "Release a workload that has all required signatures",
+                          "  holdfast workload release site-1.statement --as bytedance\n"
+                          "  holdfast workload release site.signed --as oracle --json",
+                          release_workload);
+  CLI::App* withdraw = add("withdraw", "Withdraw a release, which stops its instances",
+                           "  holdfast workload withdraw site --as treasury\n"
+                           "  holdfast workload withdraw site --release 3 --as oracle",
+                           withdraw_workload);
+
+  // In a command that calls the server, --key is the client certificate's key.
+  submit->add_option("--sign-with,-k", options->key, "Private key file of the submitting party")->required();
+  sign->add_option("--key,-k", options->key, "Private key file of the signer")->required();
+  for (CLI::App* command : {sign, release}) {
+    command->add_option("STATEMENT", options->file, "Statement file, as written by submit, show or sign")->required();
+  }
+  for (CLI::App* command : {show, withdraw}) {
+    command->add_option("NAME", options->name, "Name of the workload")->required();
+    command
+        ->add_option("--release", options->version,
+                     command == show ? "Version of the release (default: the newest)"
+                                     : "Version of the release (default: the one in force)")
+        ->check(whole_number());
+  }
+  for (CLI::App* command : {submit, show, release, withdraw}) add_client_options(*command, options->client);
+}
+
+}  // namespace holdfast::cli

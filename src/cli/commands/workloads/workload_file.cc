@@ -1,0 +1,128 @@
+#include "cli/commands/workloads/workload_file.h"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include "agreement/spelling.h"
+#include "agreement/terms.h"
+#include "base/file.h"
+#include "cli/frame/command.h"
+
+namespace holdfast::cli {
+namespace {
+
+using agreement::Node;
+
+class WorkloadFileReader {
+ public:
+  WorkloadFileReader(const std::string& path, agreement::Findings& findings)
+      : folder_(std::filesystem::path(path).parent_path()), findings_(findings) {}
+
+  WorkloadFile read(const Node& root) {
+    const agreement::Terms terms(root, "a workload file", {"workload", "version", "containers"}, findings_);
+    if (const Node* node = terms.required("workload", "the workload's name in the agreement")) {
+      out_.name = text(*node, "a name");
+      if (!sealed::is_release_name(out_.name)) expected(*node, "a name with a-z, 0-9 and '-'");
+    }
+    if (const Node* node = terms.required("version", "a whole number, higher for each release")) {
+      out_.version = static_cast<std::uint32_t>(number(*node));
+    }
+    if (const Node* node = terms.required("containers", "the containers, by name")) {
+      agreement::each_named(*node, "container", sealed::kContainersMax, findings_,
+                            [this](const Node::Member& member) { read_container(member); });
+    }
+    return std::move(out_);
+  }
+
+ private:
+  void expected(const Node& node, std::string_view what) {
+    agreement::add_expected("workload.file", node, what, findings_);
+  }
+
+  std::string text(const Node& node, std::string_view what) {
+    const std::string* found = agreement::text_of(node, what, findings_);
+    return found ? *found : "";
+  }
+
+  std::uint64_t number(const Node& node) {
+    return agreement::number_of(node, "a whole number above 0", 1'000'000'000, findings_).value_or(1);
+  }
+
+  std::vector<std::string> list(const Node* node, std::string_view what) {
+    std::vector<std::string> out;
+    if (!node) return out;
+    if (node->kind != Node::Kind::list) expected(*node, what);
+    for (const Node& item : node->items) out.push_back(text(item, what));
+    return out;
+  }
+
+  std::map<std::string, std::string> mapping(const Node* node, std::string_view what) {
+    std::map<std::string, std::string> out;
+    if (!node) return out;
+    if (node->kind != Node::Kind::map) expected(*node, what);
+    for (const Node::Member& member : node->members) out[member.key] = text(member.value, what);
+    return out;
+  }
+
+  void read_image(const agreement::Terms& terms) {
+    WorkloadFile::ImageSource& source = out_.images.emplace_back();
+    if (const Node* node = terms.required("image", "the file that 'docker save' wrote, or an OCI layout")) {
+      source.path = folder_ / text(*node, "a path");
+    }
+    if (const Node* node = terms.optional("digest")) {
+      source.digest = sealed::parse_image_digest(node->text);
+      if (!source.digest) expected(*node, "an image ID: 'sha256:' and 64 hex digits");
+    }
+  }
+
+  void read_container(const Node::Member& member) {
+    const agreement::Terms terms(member.value, "a container",
+                                 {"image", "digest", "command", "environment", "user", "workdir", "volumes", "tmpfs",
+                                  "secrets", "memory", "processes"},
+                                 findings_);
+    read_image(terms);
+    sealed::ContainerSpec& container = out_.spec.containers.emplace_back();
+    container.name = member.key;
+    container.command = list(terms.optional("command"), "a list of words, such as [gunicorn, app.wsgi]");
+    container.environment = mapping(terms.optional("environment"), "a mapping of NAME: value");
+    container.volumes =
+        mapping(terms.optional("volumes"), "a mapping of paths to volume names, such as {/data: uploads}");
+    container.tmpfs = list(terms.optional("tmpfs"), "a list of paths");
+    container.secrets = list(terms.optional("secrets"), "a list of file names");
+    if (const Node* node = terms.optional("user")) container.user = text(*node, "USER or USER:GROUP");
+    if (const Node* node = terms.optional("workdir")) container.workdir = text(*node, "a path");
+    if (const Node* node = terms.optional("processes")) container.processes = number(*node);
+    if (const Node* node = terms.optional("memory")) {
+      container.memory_bytes = agreement::parse_bytes(node->text).value_or(0);
+      if (container.memory_bytes == 0) expected(*node, "a size such as 512MiB or 2GiB");
+    }
+  }
+
+  std::filesystem::path folder_;
+  agreement::Findings& findings_;
+  WorkloadFile out_;
+};
+
+}  // namespace
+
+Result<WorkloadFile> read_workload_file(const std::string& path) {
+  HF_CHECK(require_input(path));
+  HF_TRY(const std::string document, read_input(path, agreement::kDocumentBytesMax));
+  agreement::Findings findings;
+  const std::optional<Node> root = agreement::read_yaml(document, findings);
+  WorkloadFile out = root ? WorkloadFileReader(path, findings).read(*root) : WorkloadFile{};
+  if (!findings.empty()) {
+    const std::vector<agreement::Finding> all = findings.take(document);
+    std::string message = all.front().message;
+    for (std::size_t i = 1; i < all.size(); ++i) {
+      message += fmt::format("\n{}:{}:{}: {}", path, all[i].line, all[i].column, all[i].message);
+    }
+    return fail(Code::invalid, "workload.file", fmt::format("{}:{}:{}", path, all.front().line, all.front().column),
+                message);
+  }
+  HF_CHECK(of_file(sealed::check_spec(out.spec), path));
+  return out;
+}
+
+}  // namespace holdfast::cli

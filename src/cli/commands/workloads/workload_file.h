@@ -1,0 +1,28 @@
+// The file in which an author describes a release of a workload (docs/workloads.md).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sealed/provenance/workload_spec.h"
+
+namespace holdfast::cli {
+
+struct WorkloadFile {
+  struct ImageSource {
+    std::string path;
+    std::optional<Hash> digest;
+  };
+  std::string name;
+  std::uint32_t version = 1;
+  sealed::WorkloadSpec spec;        ///< The image IDs are not filled in.
+  std::vector<ImageSource> images;  ///< one for each container
+};
+
+/// Paths in the file are relative to its folder. Errors: invalid "workload.file", with every finding;
+/// "workload.spec.malformed"; those of read_input.
+Result<WorkloadFile> read_workload_file(const std::string& path);
+
+}  // namespace holdfast::cli

@@ -1,0 +1,229 @@
+// holdfast workload run
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
+#include <sys/prctl.h>
+
+#include <boost/asio/ip/host_name.hpp>
+#include <boost/json.hpp>
+#include <boost/url/parse.hpp>
+#include <filesystem>
+#include <memory>
+
+#include "base/file.h"
+#include "base/gateway_proof.h"
+#include "base/secret.h"
+#include "cli/commands/workloads/server_control.h"
+#include "cli/commands/workloads/workload_settings.h"
+#include "cli/workdir/certificates.h"
+#include "ledger/workloads.h"
+#include "workload/runner.h"
+#include "workload/sandbox/output_log.h"
+
+namespace holdfast::cli {
+namespace {
+
+/// The authority inside a sandbox exists only in the gateway's memory, so its certificates need no renewal.
+constexpr int kSandboxCertificateDays = 3650;
+
+struct WorkloadRunOptions {
+  std::string name, machine, secrets, image_limit, state = kWorkloadStateDefault;
+  std::vector<std::string> images;
+  GatewayFlags gateway;
+  unsigned stop_timeout_s = 10;
+  ClientOptions client;
+};
+
+/// Gives the workload credentials that only this gateway accepts.
+Result<void> add_vault_access(const ServerControl::Settings& settings, workload::Launch& launch) {
+  const auto url = boost::urls::parse_uri(settings.server);
+  if (!url) return fail(Code::invalid, "cli.client.server", settings.server, "this is not a valid URL");
+  constexpr const char* kDomain = "sandbox.internal";
+  HF_TRY(const PemPair root, Authority::create(kDomain, kSandboxCertificateDays));
+  HF_TRY(const Authority authority, Authority::open(root));
+  HF_TRY(const PemPair server,
+         authority.issue({workload::kVaultHost, "", {workload::kVaultHost}, kSandboxCertificateDays}));
+  HF_TRY(const PemPair client,
+         authority.issue(wish_of({trustee::Caller::Kind::party, settings.workload}, kDomain, kSandboxCertificateDays)));
+  launch.gateway.vault = {url->host_address(),
+                          url->has_port() ? url->port_number() : std::uint16_t{443},
+                          settings.http.ca_file,
+                          settings.http.cert_file,
+                          settings.http.key_file,
+                          server.certificate,
+                          server.key,
+                          root.certificate};
+  launch.pod.credentials = {
+      {"ca.crt", root.certificate}, {"client.crt", client.certificate}, {"client.key", client.key}};
+  launch.pod.environment = {{"HOLDFAST_SERVER", std::string("https://") + workload::kVaultHost},
+                            {"HOLDFAST_CA", "/run/holdfast/ca.crt"},
+                            {"HOLDFAST_CERT", "/run/holdfast/client.crt"},
+                            {"HOLDFAST_KEY", "/run/holdfast/client.key"}};
+  return {};
+}
+
+Result<ServerControl::Settings> control_settings(const WorkloadRunOptions& options) {
+  ServerControl::Settings out;
+  out.workload = options.name;
+  out.machine = options.machine.empty() ? boost::asio::ip::host_name() : options.machine;
+  if (!ledger::is_machine_name(out.machine)) {
+    return fail(Code::invalid, "cli.usage", "--machine", "expected a name of letters, digits, '-', '_' and '.'");
+  }
+  HF_TRY(out.http, find_credentials(options.client));
+  HF_TRY(out.server, find_server(options.client));
+  HF_TRY(const std::string certificate, read_file(out.http.cert_file));
+  HF_TRY(const CertificateFacts facts, of_file(read_certificate(certificate), out.http.cert_file));
+  if (facts.names.empty() || facts.names.front().find("/gateway/") == std::string::npos) {
+    return fail(Code::invalid, "workload.certificate", out.http.cert_file,
+                "this is not a gateway's certificate; create one with 'holdfast key certificate --gateway PARTY' for "
+                "the party that the workload runs as, and use it with --as gateway-PARTY");
+  }
+  HF_TRY(std::string key, read_file(out.http.key_file));
+  Result<std::string> proof = of_file(make_gateway_proof(key), out.http.key_file);
+  wipe(key);
+  HF_TRY(out.proof, std::move(proof));
+  return out;
+}
+
+/// One process runs a workload in a state folder, because two would write to the same volumes.
+Result<workload::Descriptor> lock_workload(const std::string& folder) {
+  HF_CHECK(workload::make_folder(folder));
+  workload::Descriptor lock(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (lock && flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return lock;
+  return fail(Code::conflict, "workload.running", folder,
+              "another process runs this workload on this machine; stop it with 'holdfast workload stop'");
+}
+
+/// The files given with --image, then those in the machine's inbox, newest first.
+std::vector<std::string> image_candidates(const WorkloadRunOptions& options, const std::string& inbox) {
+  std::vector<std::filesystem::directory_entry> waiting;
+  std::error_code ignored;
+  for (const auto& file : std::filesystem::directory_iterator(inbox, ignored)) waiting.push_back(file);
+  std::ranges::sort(waiting, std::greater(), [&ignored](const auto& file) { return file.last_write_time(ignored); });
+  std::vector<std::string> out = options.images;
+  for (const auto& file : waiting) out.push_back(file.path());
+  return out;
+}
+
+Result<void> import_missing_images(const WorkloadRunOptions& options, const workload::Launch& launch,
+                                   const std::string& folder) {
+  HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
+  const workload::ImageStore store(launch.images_folder);
+  const auto is_missing = [&store](const sealed::ContainerSpec& each) { return !store.has(each.image); };
+  const std::string scratch = folder + "/scratch", inbox = folder + "/inbox";
+  std::error_code ignored;
+  std::filesystem::remove_all(scratch, ignored);  // A killed process may have left an import behind.
+  for (const std::string& each : {scratch, inbox}) HF_CHECK(workload::make_folder(each));
+  std::string others;
+  for (const std::string& path : image_candidates(options, inbox)) {
+    if (std::ranges::none_of(launch.spec.containers, is_missing)) break;
+    launch.gateway.notify("reading " + path);
+    const auto archive = workload::ImageArchive::open(path, scratch, bytes_max);
+    if (!archive && std::ranges::count(options.images, path) > 0) return tl::unexpected<Error>(archive.error());
+    if (!archive) launch.gateway.notify("skipped " + archive.error().text());
+    for (const workload::Image& image : archive ? archive->images() : std::vector<workload::Image>()) {
+      if (std::ranges::count(launch.spec.images(), image.id) == 0) {
+        others += fmt::format("; {} has {}", path, sealed::image_digest_text(image.id));
+      } else if (!store.has(image.id)) {
+        HF_CHECK(store.import(*archive, image, scratch));
+      }
+    }
+  }
+  const auto missing = std::ranges::find_if(launch.spec.containers, is_missing);
+  if (missing == launch.spec.containers.end()) return {};
+  return fail(Code::invalid, "workload.image.digest", missing->name,
+              fmt::format("the release needs the image {}, which is not on this machine{}. Pass its file with --image, "
+                          "or copy it to {}. Nothing was started",
+                          sealed::image_digest_text(missing->image), others, inbox));
+}
+
+Result<workload::Launch> make_launch(const WorkloadRunOptions& options, const std::string& state, bool as_json) {
+  workload::Launch out;
+  HF_TRY(out.gateway, gateway_options(options.gateway));
+  out.gateway.notify = [as_json](const std::string& message) {
+    if (as_json) {
+      print_json(boost::json::object{{"message", message}});
+    } else {
+      print_line(message);
+    }
+    std::fflush(stdout);
+  };
+  const std::string folder = state + "/workloads/" + options.name;
+  out.images_folder = state + "/images";
+  out.pod.name = options.name;
+  out.pod.runtime_folder = folder + "/run";
+  out.pod.volumes_folder = folder + "/volumes";
+  out.pod.secrets_folder = options.secrets.empty() ? folder + "/secrets" : options.secrets;
+  out.stop_grace = std::chrono::seconds(options.stop_timeout_s);
+  const auto output = std::make_shared<workload::OutputLog>(folder);
+  out.events.on_output = [output](const std::string& container, std::string_view line) {
+    output->append(container, line);
+  };
+  // The exit code is the workload's choice, so it goes only to its output, which is read on record.
+  out.events.on_exit = [output, notify = out.gateway.notify](const std::string& container, int exit_code) {
+    output->append(container, fmt::format("[exited with code {}]", exit_code));
+    notify(fmt::format("container '{}' exited and will be restarted; 'holdfast workload logs' shows why", container));
+    return true;
+  };
+  return out;
+}
+
+Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
+  HF_CHECK(check_workload_name(options.name));
+  std::error_code ignored;
+  const std::string state =
+      std::filesystem::weakly_canonical(std::filesystem::absolute(options.state, ignored), ignored);
+  HF_TRY(workload::Launch launch, make_launch(options, state, as_json));
+  HF_CHECK(workload::prepare_host());
+  prctl(PR_SET_DUMPABLE, 0);  // A core dump would hold keys and the workload's traffic.
+  HF_TRY(const ServerControl::Settings settings, control_settings(options));
+  HF_CHECK(add_vault_access(settings, launch));
+  ServerControl control(settings);
+  const std::string folder = state + "/workloads/" + options.name;
+  HF_TRY(sealed::ModuleStatement release, control.fetch_release());
+  HF_TRY(const workload::Descriptor lock, lock_workload(folder));
+  while (true) {
+    launch.spec = release.workload.value_or(sealed::WorkloadSpec{});
+    HF_CHECK(import_missing_images(options, launch, folder));
+    launch.gateway.notify(fmt::format("starting {} version {} on {}", options.name, release.version, settings.machine));
+    HF_TRY(const workload::RunEnd end, workload::run_instance(launch, control));
+    if (end == workload::RunEnd::stopped) break;
+    HF_TRY(release, control.fetch_release());
+  }
+  launch.gateway.notify("stopped " + options.name);
+  return exit_ok;
+}
+
+}  // namespace
+
+void add_workload_run(CLI::App& group, Session& session) {
+  const auto options = std::make_shared<WorkloadRunOptions>();
+  CLI::App* run =
+      add_command(group, session, "run", "Run the released version of a workload on this machine, confined; needs root",
+                  "  sudo holdfast workload run site --image web.tar --image db.tar --as gateway-app-us\n"
+                  "  sudo holdfast workload run site --publish web=0.0.0.0:443 --as gateway-app-us",
+                  [&session, options] { return run_workload(*options, session.json); });
+  run->add_option("NAME", options->name, "Name of the workload in the agreement")->required();
+  const auto add_list = [run](const char* name, std::vector<std::string>& values, const char* what) {
+    run->add_option(name, values, what)->allow_extra_args(false);
+  };
+  add_list("--image", options->images, "Image file or OCI layout to import if the release needs it; repeatable");
+  add_list("--publish", options->gateway.publish,
+           "Where a published port listens: NAME=ADDRESS:PORT (default: on 127.0.0.1)");
+  add_list("--allow-address", options->gateway.allowed,
+           "Private, local or link-local range that destinations may resolve to");
+  add_list("--own-address", options->gateway.own,
+           "Public range of the trustee, which destinations must not resolve to");
+  add_list("--resolve", options->gateway.resolve, "Use a fixed address for a destination's host: HOST=ADDRESS");
+  run->add_option("--state", options->state,
+                  "Folder for images, volumes and output (default: /var/lib/holdfast-workloads)");
+  run->add_option("--secrets", options->secrets,
+                  "Folder with one file for each secret (default: STATE/workloads/NAME/secrets)");
+  run->add_option("--machine", options->machine, "Name of this machine in the public log (default: the host name)");
+  run->add_option("--stop-timeout", options->stop_timeout_s, "Seconds that containers get to stop (default: 10)")
+      ->check(whole_number());
+  add_image_limit(*run, options->image_limit);
+  add_client_options(*run, options->client);
+}
+
+}  // namespace holdfast::cli

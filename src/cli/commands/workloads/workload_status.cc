@@ -1,0 +1,189 @@
+// holdfast workload list|logs|stop
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+#include <memory>
+
+#include "base/hash.h"
+#include "base/plain.h"
+#include "base/secret.h"
+#include "cli/commands/workloads/workload.h"
+#include "cli/frame/progress.h"
+#include "workload/sandbox/output_log.h"
+
+namespace holdfast::cli {
+namespace {
+
+struct WorkloadStatusOptions {
+  std::string name, machine, state = kWorkloadStateDefault;
+  std::size_t lines = 200;
+  ClientOptions client;
+};
+
+/// What an attempt's first word means, for a reader who is no programmer.
+std::string_view explain_attempt(std::string_view attempt) {
+  static constexpr std::pair<std::string_view, std::string_view> kMeanings[] = {
+      {"dns", "looked up a name that is not agreed"},
+      {"tcp", "connected to an address that is not agreed"},
+      {"udp", "sent a datagram; only TCP can be agreed"},
+      {"server-name", "asked an agreed server for another site"},
+      {"not-tls", "did not use TLS, as agreed"},
+      {"limit", "the byte limit was used up"},
+      {"closed", "suspended, expired or without contact to the server"},
+      {"range", "a client outside the agreed address ranges"},
+      {"address", "the trustee has not allowed this address (--allow-address)"},
+      {"unresolved", "the agreed name has no address"},
+      {"unreachable", "the agreed server did not accept the connection"}};
+  for (const auto& [word, meaning] : kMeanings) {
+    if (attempt.substr(0, attempt.find(' ')) == word) return meaning;
+  }
+  return "";
+}
+
+void print_endpoint(const boost::json::value& endpoint, const boost::json::array& usage, const std::string& heading) {
+  const std::string closed = json_text(endpoint, "closed");
+  print_line(
+      fmt::format("  {}, {}{}", heading, json_text(endpoint, "limit"), closed.empty() ? "" : "; CLOSED: " + closed));
+  for (const boost::json::value& each : usage) {
+    if (json_text(each, "name") != json_text(endpoint, "name")) continue;
+    const bool has_limit = json_member(each, "left_bytes").is_number();
+    print_line(fmt::format("               {}, {} sent, {} received{}",
+                           counted(json_number(each, "connections"), "connection", "connections"),
+                           size_text(json_number(each, "sent_bytes")), size_text(json_number(each, "received_bytes")),
+                           has_limit ? fmt::format("; {} left until {}", size_text(json_number(each, "left_bytes")),
+                                                   json_text(each, "renews"))
+                                     : ""));
+  }
+}
+
+void print_workload(const boost::json::value& workload, const boost::json::value& modules) {
+  const boost::json::value& release = json_member(workload, "release");
+  const boost::json::value& activity = json_member(workload, "activity");
+  const std::string name = json_text(workload, "workload");
+  print_line(fmt::format("{}: runs as {}; {}", name, json_text(workload, "party"),
+                         release.is_object() ? fmt::format("version {} is released", json_number(release, "version"))
+                                             : "no release is in force"));
+  for (const boost::json::value& each : json_items(modules, "modules")) {
+    if (json_text(each, "module") != name || json_text(each, "state") != "submitted") continue;
+    print_line(fmt::format("  submitted    version {} waits for signatures", json_number(each, "version")));
+  }
+  for (const boost::json::value& each : json_items(workload, "instances")) {
+    print_line(fmt::format("  instance     {}: {}, version {}, started {}", json_text(each, "machine"),
+                           json_text(each, "state"), json_number(each, "version"), json_text(each, "started")));
+  }
+  for (const boost::json::value& each : json_items(workload, "destinations")) {
+    print_endpoint(
+        each, json_items(activity, "destinations"),
+        fmt::format("destination  {}: {} port {} ({}) of {}", json_text(each, "name"), json_text(each, "host"),
+                    json_number(each, "port"), json_text(each, "protocol"), json_text(each, "party")));
+  }
+  for (const boost::json::value& each : json_items(workload, "ports")) {
+    print_endpoint(each, json_items(activity, "ports"),
+                   fmt::format("port         {}: {} to {}", json_text(each, "name"), json_number(each, "port"),
+                               json_text(each, "to")));
+  }
+  for (const boost::json::value& each : json_items(activity, "blocked")) {
+    const std::string attempt = json_text(each, "attempt");
+    const std::string_view meaning = explain_attempt(attempt);
+    print_line(fmt::format("  blocked      {}: {}, last at {}{}", attempt,
+                           counted(json_number(each, "count"), "time", "times"), json_text(each, "last"),
+                           meaning.empty() ? "" : fmt::format(" ({})", meaning)));
+  }
+  if (!activity.is_object()) print_line("  Only auditors and the trustee see byte counts and blocked attempts.");
+}
+
+Result<int> list_workloads(const WorkloadStatusOptions& options, bool as_json) {
+  HF_TRY(Client client, Client::create(options.client));
+  HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/workloads")));
+  boost::json::array workloads = json_items(listed, "workloads");
+  for (boost::json::value& each : workloads) {
+    if (!each.is_object() || json_member(listed, "sees_activity") != true) continue;
+    const std::string path = "/v1/workloads/" + json_text(each, "workload") + "/activity";
+    HF_TRY(each.get_object()["activity"], parse_response(client.call("GET", path)));
+  }
+  if (as_json) {
+    boost::json::object out;
+    out["workloads"] = std::move(workloads);
+    print_json(out);
+    return exit_ok;
+  }
+  HF_TRY(const auto modules, parse_response(client.call("GET", "/v1/modules")));
+  if (workloads.empty()) print_line("The agreement in force declares no workloads.");
+  for (const boost::json::value& each : workloads) print_workload(each, modules);
+  return exit_ok;
+}
+
+std::string_view last_lines(std::string_view text, std::size_t lines) {
+  std::size_t start = text.size();
+  for (; lines > 0 && start > 0; --lines) start = start < 2 ? 0 : text.rfind('\n', start - 2) + 1;
+  return text.substr(start);
+}
+
+Result<int> print_workload_logs(const WorkloadStatusOptions& options, bool as_json) {
+  HF_CHECK(check_workload_name(options.name));
+  HF_TRY(Client client, Client::create(options.client));
+  HF_TRY(const std::string all, workload::OutputLog(options.state + "/workloads/" + options.name).read());
+  const std::string_view shown = options.lines == 0 ? all : last_lines(all, options.lines);
+  Bytes salt(16, '\0');
+  random_bytes(salt.data(), salt.size());
+  const boost::json::object read{{"digest", to_hex(sha256({salt, shown}).view())}, {"size_bytes", shown.size()}};
+  HF_TRY(const auto response, parse_response(client.call("POST", "/v1/workloads/" + options.name + "/log-reads",
+                                                         boost::json::serialize(read), kJsonBody)));
+  const std::uint64_t receipt = json_number(response, "receipt");
+  if (as_json) {
+    print_json(boost::json::object{{"receipt", receipt}, {"salt", to_hex(salt)}, {"output", shown}});
+  } else {
+    print_text(shown);
+    fmt::print(stderr, "This read is log entry {}.\n", receipt);
+  }
+  return exit_ok;
+}
+
+Result<int> stop_workload(const WorkloadStatusOptions& options, bool as_json) {
+  HF_TRY(Client client, Client::create(options.client));
+  HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/workloads")));
+  HF_TRY(const auto workload, find_listed_workload(listed, options.name));
+  boost::json::array stopped;
+  for (const boost::json::value& each : json_items(workload, "instances")) {
+    const std::string machine = json_text(each, "machine");
+    if (json_text(each, "state") == "stopped" || (!options.machine.empty() && machine != options.machine)) continue;
+    const std::string path = fmt::format("/v1/workloads/{}/instances/{}", options.name, json_number(each, "instance"));
+    HF_TRY(const auto response, parse_response(client.call("DELETE", path)));
+    stopped.push_back(boost::json::object{{"machine", machine}, {"receipt", json_number(response, "receipt")}});
+    if (!as_json) print_line(fmt::format("stopped on {}: log entry {}", machine, json_number(response, "receipt")));
+  }
+  if (stopped.empty()) {
+    return fail(Code::not_found, "workload.instance.unknown", options.name,
+                options.machine.empty() ? "this workload does not run" : "this workload does not run on that machine");
+  }
+  if (as_json) print_json(boost::json::object{{"workload", options.name}, {"stopped", std::move(stopped)}});
+  return exit_ok;
+}
+
+}  // namespace
+
+void add_workload_status(CLI::App& group, Session& session) {
+  const auto options = std::make_shared<WorkloadStatusOptions>();
+  CLI::App* list =
+      add_command(group, session, "list", "List workloads with their instances, destinations and blocked attempts",
+                  "  holdfast workload list --as treasury\n"
+                  "  holdfast workload list --as oracle --json",
+                  [&session, options] { return list_workloads(*options, session.json); });
+  CLI::App* logs = add_command(group, session, "logs",
+                               "Print a workload's output on this machine (trustee only; recorded in the evidence log)",
+                               "  sudo holdfast workload logs site --as oracle\n"
+                               "  sudo holdfast workload logs site --as oracle --lines 0",
+                               [&session, options] { return print_workload_logs(*options, session.json); });
+  logs->add_option("--lines,-n", options->lines, "Print only the last lines (default: 200; 0 prints all)")
+      ->check(whole_number());
+  logs->add_option("--state", options->state, "State folder, as given to 'workload run'");
+  CLI::App* stop = add_command(group, session, "stop", "Stop a workload's instances, from any machine (trustee only)",
+                               "  holdfast workload stop site --as oracle\n"
+                               "  holdfast workload stop site --machine web-2 --as oracle",
+                               [&session, options] { return stop_workload(*options, session.json); });
+  stop->add_option("--machine", options->machine, "Stop only the instance on this machine");
+  for (CLI::App* command : {logs, stop}) command->add_option("NAME", options->name, "Name of the workload")->required();
+  for (CLI::App* command : {list, logs, stop}) add_client_options(*command, options->client);
+}
+
+}  // namespace holdfast::cli

@@ -1,0 +1,170 @@
+// holdfast workload try
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+#include <filesystem>
+#include <memory>
+#include <set>
+
+#include "agreement/spelling.h"
+#include "base/plain.h"
+#include "cli/commands/workloads/workload.h"
+#include "cli/commands/workloads/workload_file.h"
+#include "cli/commands/workloads/workload_settings.h"
+#include "workload/runner.h"
+
+namespace holdfast::cli {
+namespace {
+
+/// A container that keeps failing is given up, but one that waits for its database gets a few more starts.
+constexpr int kTrialStartsMax = 5;
+
+struct WorkloadTryOptions {
+  std::string image, secrets = "secrets", image_limit;
+  std::vector<std::string> command, publish;
+  unsigned seconds = 0;
+};
+
+Result<WorkloadFile> describe_trial(const WorkloadTryOptions& options) {
+  if (options.image.ends_with(".yaml") || options.image.ends_with(".yml")) {
+    if (options.command.empty()) return read_workload_file(options.image);
+    return fail(Code::invalid, "cli.usage", "COMMAND",
+                "a workload file has its own commands; give one only with an image");
+  }
+  WorkloadFile out{"trial", 1, {}, {{options.image, std::nullopt}}};
+  out.spec.containers.push_back({"app", Hash{}, options.command});
+  HF_CHECK(sealed::check_spec(out.spec));
+  return out;
+}
+
+Result<void> unpack_trial_images(const WorkloadTryOptions& options, const std::string& scratch, WorkloadFile& file) {
+  HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
+  const workload::ImageStore store(scratch + "/images");
+  for (std::size_t i = 0; i < file.images.size(); ++i) {
+    fmt::print(stderr, "unpacking {}\n", file.images[i].path);
+    HF_TRY(const auto archive, workload::ImageArchive::open(file.images[i].path, scratch, bytes_max));
+    HF_TRY(const workload::Image* const image, archive.choose(file.images[i].digest));
+    if (!store.has(image->id)) HF_CHECK(store.import(archive, *image, scratch));
+    file.spec.containers[i].image = image->id;
+  }
+  return {};
+}
+
+/// "8000" or "8000=127.0.0.1:18000".
+Result<std::vector<workload::EndpointRule>> trial_ports(const WorkloadTryOptions& options, GatewayFlags& flags) {
+  std::vector<workload::EndpointRule> out;
+  for (const std::string& each : options.publish) {
+    workload::EndpointRule& rule = out.emplace_back();
+    rule.name = each.substr(0, each.find('='));
+    const std::uint64_t port = agreement::parse_count(rule.name).value_or(0);
+    if (port == 0 || port > 65535) {
+      return fail(Code::invalid, "cli.usage", "--publish", "expected a port such as 8000, or 8000=127.0.0.1:18000");
+    }
+    rule.port = static_cast<std::uint16_t>(port);
+    rule.limit_bytes = ~std::uint64_t{0};
+    if (rule.name != each) flags.publish.push_back(each);
+  }
+  return out;
+}
+
+std::string_view usual_protocol(std::string_view port) {
+  if (port == "25" || port == "587") return "smtp";
+  return port == "443" || port == "465" || port == "8443" || port == "993" ? "tls" : "tcp";
+}
+
+void print_attempts(const workload::Report& report) {
+  if (report.blocked.empty()) return print_line("The workload tried to reach nothing outside its sandbox.");
+  print_line("The workload tried to reach the following. Nothing left the sandbox.");
+  std::string suggested;
+  int number = 0;
+  for (const auto& [attempt, count] : report.blocked) {
+    print_line(fmt::format("  {:>6} x {}", count, attempt));
+    const std::size_t colon = attempt.rfind(':');
+    if (!attempt.starts_with("tcp ") || colon == std::string::npos) continue;
+    std::string host = attempt.substr(4, colon - 4);
+    if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
+    const std::string port = attempt.substr(colon + 1);
+    suggested += fmt::format(
+        "  destination-{}: {{host: \"{}\", port: {}, protocol: {}, party: PARTY, use: USE, limit: 10MiB per day}}\n",
+        ++number, host, port, usual_protocol(port));
+  }
+  if (suggested.empty()) return;
+  print_text("\nTo allow these, the parties add them to the workload in the agreement:\ndestinations:\n" + suggested);
+}
+
+void print_trial_json(const workload::Report& report, const sealed::WorkloadSpec& spec,
+                      const std::map<std::string, int>& exit_codes) {
+  boost::json::array attempts, containers;
+  for (const auto& [attempt, count] : report.blocked) {
+    attempts.push_back(boost::json::object{{"attempt", attempt}, {"count", count}});
+  }
+  for (const sealed::ContainerSpec& each : spec.containers) {
+    boost::json::object container{{"name", each.name}, {"image", sealed::image_digest_text(each.image)}};
+    if (exit_codes.contains(each.name)) container["exit_code"] = exit_codes.at(each.name);
+    containers.push_back(std::move(container));
+  }
+  print_json(boost::json::object{{"containers", std::move(containers)}, {"blocked", std::move(attempts)}});
+}
+
+Result<int> try_workload(const WorkloadTryOptions& options, bool as_json) {
+  HF_TRY(WorkloadFile file, describe_trial(options));
+  GatewayFlags flags;
+  HF_TRY(const auto ports, trial_ports(options, flags));
+  workload::Launch launch;
+  HF_TRY(launch.gateway, gateway_options(flags));
+  HF_CHECK(workload::prepare_host());
+  const char* temporary = std::getenv("TMPDIR");
+  std::error_code ignored;
+  HF_TRY(const auto scratch,
+         workload::TemporaryFolder::create(std::filesystem::absolute(temporary ? temporary : "/var/tmp", ignored)));
+  HF_CHECK(unpack_trial_images(options, scratch.path(), file));
+  launch.spec = file.spec;
+  launch.images_folder = scratch.path() + "/images";
+  launch.pod = {file.name, scratch.path() + "/run", scratch.path() + "/volumes", options.secrets, {}, {}, {}};
+  launch.stop_grace = std::chrono::seconds(2);
+  launch.gateway.resolves_all_names = true;
+  launch.gateway.notify = [](const std::string& message) { fmt::print(stderr, "{}\n", message); };
+  launch.events.on_output = [](const std::string& container, std::string_view line) {
+    fmt::print(stderr, "{}: {}\n", container, to_plain(line, "\t"));
+  };
+  std::map<std::string, int> exit_codes, starts;
+  launch.events.on_exit = [&](const std::string& container, int exit_code) {
+    const bool restarts = exit_code != 0 && file.spec.containers.size() > 1 && ++starts[container] < kTrialStartsMax;
+    fmt::print(stderr, "container '{}' exited with code {}{}\n", container, exit_code,
+               restarts ? "; restarting it" : "");
+    if (!restarts) exit_codes[container] = exit_code;
+    return restarts;
+  };
+  fmt::print(stderr, "running confined, without a vault; Ctrl-C stops it and lists what it tried to reach\n");
+  const auto duration = options.seconds > 0 ? std::optional(std::chrono::seconds(options.seconds)) : std::nullopt;
+  HF_TRY(const workload::Report report, workload::run_trial(launch, ports, duration));
+  if (as_json) {
+    print_trial_json(report, file.spec, exit_codes);
+  } else {
+    print_attempts(report);
+  }
+  const bool has_failed = std::ranges::any_of(exit_codes, [](const auto& each) { return each.second != 0; });
+  return has_failed ? exit_error : exit_ok;
+}
+
+}  // namespace
+
+void add_workload_try(CLI::App& group, Session& session) {
+  const auto options = std::make_shared<WorkloadTryOptions>();
+  CLI::App* command = add_command(
+      group, session, "try", "Run an image confined, without a server, and list what it tried to reach; needs root",
+      "  sudo holdfast workload try app.tar --seconds 30\n"
+      "  sudo holdfast workload try workload.yaml --publish 8000",
+      [&session, options] { return try_workload(*options, session.json); });
+  command->add_option("IMAGE", options->image, "Image file, OCI layout, or workload file (.yaml)")->required();
+  command->add_option("COMMAND", options->command, "Command to run instead of the image's, after --");
+  command
+      ->add_option("--publish", options->publish, "Publish a port on 127.0.0.1: PORT, or PORT=ADDRESS:PORT; repeatable")
+      ->allow_extra_args(false);
+  command->add_option("--seconds", options->seconds, "Stop after this time (default: at Ctrl-C, or when it exits)")
+      ->check(whole_number());
+  command->add_option("--secrets", options->secrets, "Folder with one file for each secret (default: ./secrets)");
+  add_image_limit(*command, options->image_limit);
+}
+
+}  // namespace holdfast::cli

@@ -1,0 +1,41 @@
+#include "server/routes/gateway_access.h"
+
+#include <algorithm>
+#include <array>
+
+#include "base/gateway_proof.h"
+#include "base/secret.h"
+
+namespace holdfast::server {
+namespace {
+
+constexpr std::array<std::string_view, 8> kBackendPaths{"/v1/flows/",    "/v1/collections/", "/v1/subjects/",
+                                                        "/v1/erasures",  "/v1/objections/",  "/v1/notices",
+                                                        "/v1/receipts/", "/v1/entries/"};
+
+bool is_for_backends(const Operation& operation) {
+  const Route& route = operation.route;
+  const bool is_public = operation.audience == Audience::anyone || operation.audience == Audience::anyone_plain;
+  if (route.method == "GET" && (is_public || route.path == "/v1/agreement")) return true;
+  return std::ranges::any_of(kBackendPaths, [&](std::string_view path) { return route.path.starts_with(path); });
+}
+
+bool has_proof(const Exchange& exchange, const Peer& peer) {
+  const std::string_view proof = exchange.field(kGatewayProofField);
+  if (proof.empty()) return false;
+  if (equal_in_constant_time(proof, peer.gateway_proof)) return true;
+  if (!is_gateway_proof(proof, peer.gateway_certificate)) return false;
+  peer.gateway_proof = proof;
+  return true;
+}
+
+}  // namespace
+
+Result<void> check_gateway_access(const Operation& operation, const Exchange& exchange, const Peer& peer) {
+  if (is_for_backends(operation)) return {};
+  if (operation.route.path.starts_with("/v1/workloads") && has_proof(exchange, peer)) return {};
+  return fail(Code::refused, "caller.workload", "",
+              "a confined workload can use only flows, collections, subject requests, notices and receipts");
+}
+
+}  // namespace holdfast::server

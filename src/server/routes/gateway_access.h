@@ -1,0 +1,13 @@
+#pragma once
+
+#include "server/http/tls.h"
+#include "server/routes/routes.h"
+
+namespace holdfast::server {
+
+/// For a request under a gateway's certificate. The workload reaches only the routes of an app's backend: tickets and
+/// proposals, for example, would publish its text. The routes of workloads need the gateway's proof. Errors: refused
+/// "caller.workload".
+Result<void> check_gateway_access(const Operation& operation, const Exchange& exchange, const Peer& peer);
+
+}  // namespace holdfast::server

@@ -1,0 +1,210 @@
+// The calls that a workload's gateway makes.
+#include <boost/asio/steady_timer.hpp>
+
+#include "ledger/window.h"
+#include "ledger/workloads.h"
+#include "sealed/provenance/json_members.h"
+#include "sealed/provenance/workload_spec.h"
+#include "trustee/workloads/requests.h"
+#include "trustee/workloads/workloads.h"
+
+namespace holdfast::trustee {
+namespace {
+
+namespace json = boost::json;
+
+/// A waiting gateway learns of an order within kPolicyCheckEvery, and hears from the server once per kPolicyWait.
+constexpr std::chrono::milliseconds kPolicyWait{1000}, kPolicyCheckEvery{50};
+/// Another machine can reserve the last bytes first. The call then tries again with what is left.
+constexpr int kReserveTriesMax = 4;
+constexpr std::size_t kTotalsPerReportMax = 128;
+
+Result<const agreement::Workload*> own_workload(const agreement::Plan& plan, const Caller& caller,
+                                                const std::string& name) {
+  const agreement::Workload* workload = plan.find_workload(name);
+  if (workload && caller.is_gateway && plan.parties[workload->party].name == caller.name) return workload;
+  return fail(Code::refused, "caller.gateway", caller.name,
+              "only the gateway of a workload in the agreement in force can do this, for that workload");
+}
+
+/// A restored log may lack the instance, or have given its index to another machine. The gateway then registers again,
+/// unless a later start on its own machine has replaced it.
+Result<void> check_machine(const ledger::Workloads& state, const Workloads::InstanceId& id,
+                           const std::string& machine) {
+  const ledger::Workloads::Instance* own = state.find(id.index);
+  if (own && own->machine == machine) return {};
+  for (const auto& [index, other] : state.instances()) {
+    if (index < id.index || other.workload != id.workload || other.machine != machine) continue;
+    return fail(Code::conflict, "workload.instance.replaced", machine,
+                "another process started this workload under the same machine name; give each machine its own name "
+                "with --machine");
+  }
+  return fail(Code::not_found, "workload.instance.unknown", std::to_string(id.index), "the log has no such instance");
+}
+
+Result<json::object> policy_of(const ledger::Ledger& ledger, const Workloads::InstanceId& id,
+                               const std::string& machine, UnixMillis now) {
+  HF_CHECK(check_machine(ledger.workloads(), id, machine));
+  HF_TRY(const agreement::Workload* const workload, ledger.current_workload(id.workload, id.index));
+  json::object out = describe_endpoints(ledger, *workload, now);
+  out["agreement"] = ledger.plan()->version;
+  return out;
+}
+
+struct ReserveRequest {
+  std::string destination;
+  std::uint64_t agreement = 0, bytes = 0;
+};
+
+Result<ReserveRequest> parse_reserve_request(const std::string& request) {
+  const auto parsed = sealed::parse_json(request);
+  sealed::Members members(parsed ? &*parsed : nullptr);
+  ReserveRequest out{members.text("destination"), members.number("agreement"), members.number("bytes")};
+  if (!members.done()) return malformed_workload_request("{destination, agreement, bytes}");
+  return out;
+}
+
+Result<evidence::Event> parse_start(const std::string& workload, const std::string& request) {
+  const auto parsed = sealed::parse_json(request);
+  sealed::Members members(parsed ? &*parsed : nullptr);
+  const std::uint64_t version = members.number("version");
+  evidence::WorkloadStarted out{
+      workload, static_cast<std::uint32_t>(version), members.hash("hash"), {}, members.text("machine")};
+  const json::array* images = members.list("images");
+  const auto malformed = [] { return malformed_workload_request("{version, hash, images, machine}"); };
+  if (!members.done() || version != out.version) return malformed();
+  for (const json::value& each : *images) {
+    const auto image = each.is_string() ? sealed::parse_image_digest(each.get_string()) : std::nullopt;
+    if (!image) return malformed();
+    out.images.push_back(*image);
+  }
+  return out;
+}
+
+Result<std::vector<evidence::Event>> parse_report(const Workloads::InstanceId& id, const std::string& request) {
+  const auto malformed = [] { return malformed_workload_request("{traffic: […], blocked: […]}"); };
+  const auto parsed = sealed::parse_json(request);
+  sealed::Members members(parsed ? &*parsed : nullptr);
+  const json::array* traffic = members.list("traffic");
+  const json::array* blocked = members.list("blocked");
+  if (!members.done() || traffic->size() > kTotalsPerReportMax) return malformed();
+  std::vector<evidence::Event> out;
+  evidence::WorkloadBlocked attempts{id.workload, id.index, {}, {}};
+  for (const json::value& each : *blocked) {
+    sealed::Members item(&each);
+    attempts.attempts.push_back(item.text("attempt"));
+    attempts.counts.push_back(item.number("count"));
+    if (!item.done()) return malformed();
+  }
+  if (!blocked->empty()) out.emplace_back(std::move(attempts));
+  for (const json::value& each : *traffic) {
+    sealed::Members item(&each);
+    out.emplace_back(evidence::WorkloadTraffic{id.workload, id.index, item.text("name"), item.number("connections"),
+                                               item.number("sent_bytes"), item.number("received_bytes"),
+                                               item.number("returned_bytes")});
+    if (!item.done()) return malformed();
+  }
+  return out;
+}
+
+/// A reservation may have expired on its way here. The totals are then still logged, without the expired bytes.
+void cap_returned(const Trustee::Impl& self, const agreement::Workload& workload, evidence::WorkloadTraffic& traffic) {
+  const agreement::Destination* destination = workload.find_destination(traffic.endpoint);
+  const UnixMillis now = self.clock.now();
+  self.state->ledger([&](const ledger::Ledger& ledger) {
+    const ledger::Workloads::Instance* instance = ledger.workloads().find(traffic.instance);
+    const std::uint64_t most =
+        instance && destination ? ledger::Workloads::returnable(*instance, *destination, traffic.sent, ledger.time(now))
+                                : 0;
+    traffic.returned = std::min(traffic.returned, most);
+  });
+}
+
+}  // namespace
+
+Task<std::uint64_t> Workloads::start(Caller caller, std::string workload, std::string request) {
+  HF_CO_TRY(const auto active, impl_->active());
+  HF_CO_CHECK(own_workload(*active->plan, caller, workload));
+  HF_CO_TRY(evidence::Event event, parse_start(workload, request));
+  HF_CO_TRY(const std::uint64_t instance, co_await append_for_workload(*impl_, caller, std::move(event)));
+  note_contact(instance);
+  co_return instance;
+}
+
+Task<std::string> Workloads::policy(Caller caller, InstanceId id, std::string machine, std::string seen) {
+  boost::asio::steady_timer pause(co_await boost::asio::this_coro::executor);
+  const auto until = std::chrono::steady_clock::now() + kPolicyWait;
+  while (true) {
+    HF_CO_TRY(const auto active, impl_->active());
+    HF_CO_CHECK(own_workload(*active->plan, caller, id.workload));
+    // A server that cannot log an order must not keep connections open either.
+    HF_CO_CHECK(impl_->clock.known());
+    if (const auto failure = impl_->log_failure.load()) co_return tl::unexpected<Error>(*failure);
+    const std::uint64_t orders = impl_->state->orders_taken();
+    const UnixMillis now = impl_->clock.now();
+    const auto read = [&](const ledger::Ledger& ledger) { return policy_of(ledger, id, machine, now); };
+    HF_CO_TRY(json::object current, impl_->state->ledger(read));
+    note_contact(id.index);
+    const std::string tag = sealed::hex(sha256(json::serialize(current))).substr(0, 32);
+    if (tag != seen || std::chrono::steady_clock::now() >= until) {
+      current["tag"] = tag;
+      co_return json::serialize(current);
+    }
+    do {
+      pause.expires_after(kPolicyCheckEvery);
+      co_await pause.async_wait(kNoThrow);
+    } while (impl_->state->orders_taken() == orders && std::chrono::steady_clock::now() < until);
+  }
+}
+
+Task<std::string> Workloads::reserve(Caller caller, InstanceId id, bool connects, std::string request) {
+  HF_CO_TRY(const auto active, impl_->active());
+  const agreement::Plan& plan = *active->plan;
+  HF_CO_TRY(const agreement::Workload* const workload, own_workload(plan, caller, id.workload));
+  HF_CO_TRY(const ReserveRequest wanted, parse_reserve_request(request));
+  const agreement::Destination* destination = workload->find_destination(wanted.destination);
+  // Under another version the same name may stand for another host.
+  if (wanted.agreement != plan.version || !destination) {
+    co_return fail(Code::conflict, "agreement.version.stale", "",
+                   "the agreement in force is another version, or has no such destination; fetch the policy again");
+  }
+  for (int tries = 1;; ++tries) {
+    const UnixMillis now = impl_->clock.now();
+    const auto read_left = [&](const ledger::Ledger& ledger) {
+      return ledger.workloads().left(workload->name, *destination, ledger.time(now));
+    };
+    // With nothing left, one byte is asked for, so that the ledger gives its own refusal.
+    const std::uint64_t bytes = std::min(wanted.bytes, std::max<std::uint64_t>(impl_->state->ledger(read_left), 1));
+    const evidence::Reservation reservation{id.workload, id.index, destination->name,
+                                            plan.parties[destination->party].name, bytes};
+    evidence::Entry entry = impl_->entry(*active, caller.name, evidence::WorkloadReserved{reservation});
+    if (connects) entry.event = evidence::WorkloadConnected{reservation};
+    const Result<evidence::Appended> appended = co_await impl_->append(std::move(entry));
+    if (appended) {
+      const UnixMillis window_end = ledger::calendar_window(destination->limit.window, appended->at).end;
+      const json::object granted{{"receipt", appended->index},
+                                 {"bytes", bytes},
+                                 {"window_end", window_end},
+                                 {"valid_ms", window_end - appended->at}};
+      co_return json::serialize(granted);
+    }
+    if (!ledger::is_over_byte_limit(appended.error()) || bytes == 1 || tries == kReserveTriesMax) {
+      co_return tl::unexpected<Error>(appended.error());
+    }
+  }
+}
+
+Task<void> Workloads::report(Caller caller, InstanceId id, std::string request) {
+  HF_CO_TRY(const auto active, impl_->active());
+  HF_CO_TRY(const agreement::Workload* const workload, own_workload(*active->plan, caller, id.workload));
+  HF_CO_TRY(std::vector<evidence::Event> events, parse_report(id, request));
+  Result<void> out;
+  for (evidence::Event& event : events) {
+    if (auto* traffic = std::get_if<evidence::WorkloadTraffic>(&event)) cap_returned(*impl_, *workload, *traffic);
+    const Result<std::uint64_t> appended = co_await append_for_workload(*impl_, caller, std::move(event));
+    if (!appended && out) out = tl::unexpected<Error>(appended.error());
+  }
+  co_return out;
+}
+
+}  // namespace holdfast::trustee

@@ -1,0 +1,22 @@
+// What the operations on workloads share.
+#pragma once
+
+#include <boost/json.hpp>
+#include <string>
+
+#include "trustee/impl.h"
+
+namespace holdfast::trustee {
+
+inline tl::unexpected<Error> malformed_workload_request(const std::string& expected) {
+  return fail(Code::invalid, "request.json", "", "expected " + expected);
+}
+
+/// Appends an entry of the caller's under the agreement in force, and records a refusal.
+Task<std::uint64_t> append_for_workload(Trustee::Impl& self, Caller caller, evidence::Event event);
+
+/// The workload's `destinations` and `ports`, each with whether it is open at `now`.
+boost::json::object describe_endpoints(const ledger::Ledger& ledger, const agreement::Workload& workload,
+                                       UnixMillis now);
+
+}  // namespace holdfast::trustee

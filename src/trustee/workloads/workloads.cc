@@ -1,0 +1,210 @@
+// What parties see of workloads and do to them.
+#include "trustee/workloads/workloads.h"
+
+#include "ledger/window.h"
+#include "ledger/workloads.h"
+#include "sealed/provenance/json_members.h"
+#include "trustee/workloads/requests.h"
+
+namespace holdfast::trustee {
+namespace {
+
+namespace json = boost::json;
+
+/// A gateway asks for its policy every second.
+constexpr std::chrono::seconds kContactLasts{5};
+
+bool sees_activity(const agreement::Plan& plan, agreement::PartyIndex party) {
+  return plan.is_auditor(party) || party == plan.trustee();
+}
+
+json::object describe_destination(const agreement::Plan& plan, const agreement::Destination& destination) {
+  return {{"name", destination.name},
+          {"host", destination.host},
+          {"port", destination.port},
+          {"protocol", to_string(destination.protocol)},
+          {"party", plan.parties[destination.party].name},
+          {"use", destination.use},
+          {"limit", destination.limit.text},
+          {"limit_bytes", destination.limit.bytes}};
+}
+
+json::object describe_port(const agreement::Plan& plan, const agreement::PublishedPort& port) {
+  return {{"name", port.name},
+          {"port", port.port},
+          {"to", port.party ? plan.parties[*port.party].name : "subjects"},
+          {"from", json::value_from(port.from)},
+          {"limit", port.limit.text},
+          {"limit_bytes", port.limit.bytes}};
+}
+
+void add_endpoint_state(json::object& endpoint, const Result<void>& may_send) {
+  endpoint["open"] = may_send.has_value();
+  if (!may_send) endpoint["closed"] = may_send.error().text();
+}
+
+json::object describe_workload(const ledger::Ledger& ledger, const agreement::Workload& workload, UnixMillis now) {
+  json::object out = describe_endpoints(ledger, workload, now);
+  out["workload"] = workload.name;
+  out["party"] = ledger.plan()->parties[workload.party].name;
+  if (const auto* release = ledger.released_module(workload.name)) {
+    out["release"] = json::object{{"version", release->version},
+                                  {"hash", sealed::hex(release->hash)},
+                                  {"statement", sealed::hex(release->statement)},
+                                  {"released", to_rfc3339(release->at)}};
+  }
+  return out;
+}
+
+json::object describe_usage(const ledger::Workloads& state, const std::string& workload, const std::string& endpoint) {
+  const ledger::Workloads::Usage usage = state.usage(workload, endpoint);
+  return {{"name", endpoint},
+          {"connections", usage.connections},
+          {"sent_bytes", usage.sent},
+          {"received_bytes", usage.received}};
+}
+
+json::object describe_activity(const ledger::Workloads& state, const agreement::Workload& workload, UnixMillis now) {
+  json::array destinations, ports, blocked;
+  for (const agreement::Destination& each : workload.destinations) {
+    json::object described = describe_usage(state, workload.name, each.name);
+    described["limit_bytes"] = each.limit.bytes;
+    described["left_bytes"] = state.left(workload.name, each, now);
+    described["renews"] = to_rfc3339(ledger::calendar_window(each.limit.window, now).end);
+    destinations.push_back(std::move(described));
+  }
+  for (const agreement::PublishedPort& each : workload.ports) {
+    ports.push_back(describe_usage(state, workload.name, each.name));
+  }
+  for (const auto& [key, attempt] : state.attempts()) {
+    if (key.first != workload.name) continue;
+    blocked.push_back(json::object{{"attempt", key.second},
+                                   {"count", attempt.count},
+                                   {"first", to_rfc3339(attempt.first_at)},
+                                   {"last", to_rfc3339(attempt.last_at)}});
+  }
+  return {{"workload", workload.name},
+          {"destinations", std::move(destinations)},
+          {"ports", std::move(ports)},
+          {"blocked", std::move(blocked)}};
+}
+
+}  // namespace
+
+json::object describe_endpoints(const ledger::Ledger& ledger, const agreement::Workload& workload, UnixMillis now) {
+  const agreement::Plan& plan = *ledger.plan();
+  json::array destinations, ports;
+  for (const agreement::Destination& each : workload.destinations) {
+    destinations.push_back(describe_destination(plan, each));
+    add_endpoint_state(destinations.back().as_object(), ledger.may_send(workload, each.party, now));
+  }
+  for (const agreement::PublishedPort& each : workload.ports) {
+    ports.push_back(describe_port(plan, each));
+    add_endpoint_state(ports.back().as_object(), ledger.may_send(workload, each.party, now));
+  }
+  return {{"destinations", std::move(destinations)}, {"ports", std::move(ports)}};
+}
+
+Task<std::uint64_t> append_for_workload(Trustee::Impl& self, Caller caller, evidence::Event event) {
+  HF_CO_TRY(const auto active, self.active());
+  HF_CO_CHECK(self.party(*active, caller));
+  evidence::Entry entry = self.entry(*active, caller.name, std::move(event));
+  const Result<evidence::Appended> appended = co_await self.append(std::move(entry));
+  if (appended) co_return appended->index;
+  self.refuse(caller, "workload", {}, appended.error());
+  co_return tl::unexpected<Error>(appended.error());
+}
+
+Result<void> Trustee::check_confinement(const Caller& caller) const {
+  if (caller.kind != Caller::Kind::party) return {};
+  const auto active = impl_->state->active();
+  const auto party = active ? active->plan->find_party(caller.name) : std::nullopt;
+  const agreement::Workload* workload = party ? active->plan->workload_of(*party) : nullptr;
+  if (caller.is_gateway == (workload != nullptr)) return {};
+  Error error{Code::refused, "caller.gateway", caller.name,
+              "this is a gateway's certificate, but no workload of the agreement in force runs as its party"};
+  if (workload) {
+    error = {Code::refused, "caller.confined", caller.name,
+             "workload '" + workload->name +
+                 "' runs as this party, so only its gateway can call; use the HOLDFAST_* "
+                 "credentials inside the workload"};
+  }
+  impl_->refuse(caller, "workload", {}, error);
+  return tl::unexpected<Error>(std::move(error));
+}
+
+Result<std::string> Workloads::list(const Caller& caller) const {
+  HF_TRY(const auto active, impl_->active());
+  HF_TRY(const auto party, impl_->party(*active, caller));
+  const UnixMillis now = impl_->clock.now();
+  const bool may_receive = impl_->state->ledger(
+      [&](const ledger::Ledger& ledger) { return ledger.may_receive(caller.name, now).has_value(); });
+  json::array all;
+  impl_->state->ledger([&](const ledger::Ledger& ledger) {
+    for (const agreement::Workload& workload : ledger.plan()->workloads) {
+      json::array instances;
+      for (const auto& [index, instance] : ledger.workloads().instances()) {
+        if (instance.workload != workload.name) continue;
+        const char* state = !instance.stopped_by.empty() ? "stopped" : has_contact(index) ? "running" : "no contact";
+        instances.push_back(json::object{{"instance", index},
+                                         {"machine", instance.machine},
+                                         {"version", instance.version},
+                                         {"started", to_rfc3339(instance.started_at)},
+                                         {"state", state}});
+      }
+      all.push_back(describe_workload(ledger, workload, now));
+      all.back().as_object()["instances"] = std::move(instances);
+    }
+  });
+  return json::serialize(json::object{{"workloads", std::move(all)},
+                                      {"sees_activity", may_receive && sees_activity(*active->plan, party)}});
+}
+
+Result<std::string> Workloads::activity(const Caller& caller, const std::string& workload) const {
+  HF_TRY(const auto active, impl_->active());
+  HF_TRY(const auto party, impl_->party(*active, caller));
+  if (!sees_activity(*active->plan, party)) {
+    Error error{Code::refused, "caller.auditor", caller.name,
+                "only the agreement's 'auditors' and the trustee see a workload's byte counts and blocked attempts"};
+    impl_->refuse(caller, "audit", {}, error);
+    return tl::unexpected<Error>(std::move(error));
+  }
+  const agreement::Workload* declared = active->plan->find_workload(workload);
+  if (!declared) {
+    return fail(Code::not_found, "workload.undeclared", "", "the agreement in force declares no such workload");
+  }
+  const UnixMillis now = impl_->clock.now();
+  return json::serialize(impl_->state->ledger([&](const ledger::Ledger& ledger) {
+    return describe_activity(ledger.workloads(), *declared, ledger.time(now));
+  }));
+}
+
+Task<std::uint64_t> Workloads::stop(Caller caller, InstanceId id) {
+  evidence::Event event = evidence::WorkloadStopped{std::move(id.workload), id.index};
+  co_return co_await append_for_workload(*impl_, std::move(caller), std::move(event));
+}
+
+Task<std::uint64_t> Workloads::record_log_read(Caller caller, std::string workload, std::string request) {
+  HF_CO_CHECK(impl_->require_trustee(caller, "workload"));
+  const auto parsed = sealed::parse_json(request);
+  sealed::Members members(parsed ? &*parsed : nullptr);
+  evidence::Event event =
+      evidence::WorkloadLogRead{std::move(workload), members.hash("digest"), members.number("size_bytes")};
+  if (!members.done()) co_return malformed_workload_request("{digest, size_bytes}");
+  co_return co_await append_for_workload(*impl_, std::move(caller), std::move(event));
+}
+
+void Workloads::note_contact(std::uint64_t instance) {
+  const auto now = std::chrono::steady_clock::now();
+  const std::lock_guard lock(contact_mutex_);
+  const bool is_new = last_contact_.insert_or_assign(instance, now).second;
+  if (is_new) std::erase_if(last_contact_, [now](const auto& each) { return each.second + kContactLasts < now; });
+}
+
+bool Workloads::has_contact(std::uint64_t instance) const {
+  const std::lock_guard lock(contact_mutex_);
+  const auto found = last_contact_.find(instance);
+  return found != last_contact_.end() && std::chrono::steady_clock::now() <= found->second + kContactLasts;
+}
+
+}  // namespace holdfast::trustee

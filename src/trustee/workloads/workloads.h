@@ -1,0 +1,54 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <string>
+
+#include "trustee/loops/task.h"
+#include "trustee/trustee.h"
+
+namespace holdfast::trustee {
+
+/// The server's side of confined workloads. Requests and responses are JSON, as docs/openapi.yaml describes them.
+class Workloads {
+ public:
+  explicit Workloads(Trustee::Impl& impl) : impl_(&impl) {}
+
+  /// Names one instance in a request.
+  struct InstanceId {
+    std::string workload;
+    std::uint64_t index = 0;
+  };
+
+  // ---- for parties
+  /// Every workload with its release, endpoints and instances. It has nothing that a workload controls.
+  Result<std::string> list(const Caller& caller) const;
+  /// Byte counts and blocked attempts, for auditors and the trustee.
+  Result<std::string> activity(const Caller& caller, const std::string& workload) const;
+  /// For the instance's gateway and the trustee. Returns the entry's index.
+  Task<std::uint64_t> stop(Caller caller, InstanceId id);
+  /// Records that the trustee is about to read a workload's output.
+  Task<std::uint64_t> record_log_read(Caller caller, std::string workload, std::string request);
+
+  // ---- for gateways
+  /// Returns the index of the new instance.
+  Task<std::uint64_t> start(Caller caller, std::string workload, std::string request);
+  /// What the instance may do now. If that is still the policy tagged `seen`, waits up to a second for a change.
+  Task<std::string> policy(Caller caller, InstanceId id, std::string machine, std::string seen);
+  /// Logs a connection or a further reservation. Grants fewer bytes than wanted if the limit has fewer left.
+  Task<std::string> reserve(Caller caller, InstanceId id, bool connects, std::string request);
+  /// Logs totals and blocked attempts.
+  Task<void> report(Caller caller, InstanceId id, std::string request);
+
+ private:
+  void note_contact(std::uint64_t instance);
+  bool has_contact(std::uint64_t instance) const;
+
+  Trustee::Impl* impl_;
+  mutable std::mutex contact_mutex_;
+  std::map<std::uint64_t, std::chrono::steady_clock::time_point> last_contact_;  ///< under contact_mutex_
+};
+
+}  // namespace holdfast::trustee

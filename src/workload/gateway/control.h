@@ -1,0 +1,69 @@
+// What a gateway asks of the Holdfast server.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "agreement/plan.h"
+#include "base/result.h"
+#include "workload/filter/allowances.h"
+
+namespace holdfast::workload {
+
+/// A destination or a published port, as the agreement in force defines it.
+struct EndpointRule {
+  std::string name;
+  std::string host{};  ///< empty for a published port
+  std::uint16_t port = 0;
+  agreement::Destination::Protocol protocol = agreement::Destination::Protocol::tcp;
+  std::string party{};
+  std::vector<std::string> from{};  ///< of a published port
+  std::string limit{};
+  std::uint64_t limit_bytes = 0;
+  bool operator==(const EndpointRule&) const = default;
+};
+
+struct Policy {
+  struct Entry {
+    EndpointRule rule;
+    std::string closed{};  ///< why nothing may pass now; empty if it is open
+  };
+  std::string tag;  ///< changes with the rest
+  std::uint64_t agreement = 0;
+  std::vector<Entry> endpoints;
+};
+
+struct Totals {
+  std::uint64_t connections = 0, sent = 0, received = 0, returned = 0;
+};
+
+/// What has happened since the last report.
+struct Report {
+  std::map<std::string, Totals> traffic;         ///< by endpoint
+  std::map<std::string, std::uint64_t> blocked;  ///< by attempt
+  bool empty() const { return traffic.empty() && blocked.empty(); }
+};
+
+struct ReserveCall {
+  std::string destination;
+  std::uint64_t agreement = 0, bytes = 0;
+  bool connects = false;
+};
+
+/// The server's side of one instance. The calls block, and several threads make them at once.
+class Control {
+ public:
+  virtual ~Control() = default;
+  /// Logs a start. The other calls are about the instance of the last start.
+  virtual Result<void> start() = 0;
+  /// Waits up to a second while the policy still has the tag `seen`.
+  virtual Result<Policy> policy(const std::string& seen) = 0;
+  /// Returns once the entry is on disk.
+  virtual Result<Grant> reserve(const ReserveCall& call) = 0;
+  virtual Result<void> report(const Report& report) = 0;
+  virtual Result<void> stop() = 0;
+};
+
+}  // namespace holdfast::workload

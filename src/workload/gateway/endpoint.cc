@@ -1,0 +1,41 @@
+#include "workload/gateway/endpoint.h"
+
+namespace holdfast::workload {
+
+void reset_on_close(Tcp::socket& socket, bool resets) {
+  // Asio clears a linger option that was set through it when it destroys the socket.
+  const linger option{resets ? 1 : 0, 0};
+  if (socket.is_open()) setsockopt(socket.native_handle(), SOL_SOCKET, SO_LINGER, &option, sizeof option);
+}
+
+Connection::Connection(const asio::any_io_executor& loop, std::shared_ptr<Endpoint> of)
+    : inside(loop), outside(loop), endpoint(std::move(of)) {
+  endpoint->connections.push_back(*this);
+}
+
+void Connection::abort() {
+  is_aborted = true;
+  for (Tcp::socket* socket : {&outside, &inside}) {
+    reset_on_close(*socket);
+    boost::system::error_code ignored;
+    socket->close(ignored);  // NOLINT(bugprone-unused-return-value)
+  }
+}
+
+Endpoint::Endpoint(const asio::any_io_executor& loop, EndpointRule defined)
+    : rule(std::move(defined)),
+      credit(rule.limit_bytes),
+      reserved(loop, Moment::max()),
+      quota(rule.limit_bytes),
+      listener(loop) {
+  for (const std::string& text : rule.from) {
+    if (const auto range = AddressRange::parse(text)) ranges.push_back(*range);
+  }
+}
+
+void Endpoint::close(std::string reason) {
+  closed = std::move(reason);
+  for (Connection& connection : connections) connection.abort();
+}
+
+}  // namespace holdfast::workload

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <boost/intrusive/list.hpp>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "workload/gateway/control.h"
+#include "workload/gateway/loop.h"
+
+namespace holdfast::workload {
+
+struct Endpoint;
+
+/// The two sockets of one connection through the gateway. The tasks that serve it share its ownership.
+struct Connection : boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
+  Connection(const asio::any_io_executor& loop, std::shared_ptr<Endpoint> of);
+  /// Resets both sockets, which discards what the kernel has not sent yet.
+  void abort();
+
+  Tcp::socket inside, outside;
+  std::shared_ptr<Endpoint> endpoint;
+  IpAddress client;  ///< of a published port
+  bool is_aborted = false;
+  int directions_open = 2;
+};
+
+/// The state of one destination or published port. A new definition in the agreement gets a new object.
+struct Endpoint {
+  Endpoint(const asio::any_io_executor& loop, EndpointRule defined);
+  bool is_destination() const { return !rule.host.empty(); }
+  /// Aborts its connections, and refuses new ones until `closed` is cleared.
+  void close(std::string reason);
+
+  EndpointRule rule;
+  std::string closed;  ///< why nothing may pass; empty if it is open
+  boost::intrusive::list<Connection, boost::intrusive::constant_time_size<false>> connections;
+
+  // ---- of a destination
+  Credit credit;
+  bool is_reserving = false;
+  asio::steady_timer reserved;  ///< cancelled when a reservation returns
+  bool is_exhausted = false;    ///< The last reservation was refused for the limit.
+  Moment retry_at;              ///< The server is not asked again before.
+
+  // ---- of a published port
+  AddressQuota quota;
+  std::vector<AddressRange> ranges;
+  Tcp::acceptor listener;
+};
+
+/// Makes closing the socket reset the connection, also when the process is killed. `resets` false undoes it.
+void reset_on_close(Tcp::socket& socket, bool resets = true);
+
+}  // namespace holdfast::workload

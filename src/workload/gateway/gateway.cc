@@ -1,0 +1,230 @@
+#include "workload/gateway/gateway.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/resource.h>
+
+#include "ledger/workloads.h"
+#include "workload/filter/dns.h"
+#include "workload/gateway/vault_proxy.h"
+
+namespace holdfast::workload {
+namespace {
+
+constexpr std::size_t kRelayBufferBytes = 256U << 10, kHostsMax = 60'000;
+constexpr std::uint32_t kFirstHostAddress = 0x7f4d0001;  // 127.77.0.1
+/// Connections leave this many descriptors to the calls to the server and to the containers.
+constexpr int kDescriptorsKept = 256;
+/// SO_ORIGINAL_DST and IP6T_SO_ORIGINAL_DST. Their kernel headers conflict with the C library's.
+constexpr int kOriginalDestination = 80;
+constexpr std::uint16_t kVaultPort = 443;
+
+/// Where the workload wanted to connect before the sandbox redirected it.
+std::optional<ListenAddress> original_destination(Tcp::socket& socket) {
+  boost::system::error_code failed;
+  Tcp::endpoint target = socket.local_endpoint(failed);
+  auto size = static_cast<socklen_t>(target.size());
+  const int level = target.address().is_v4() ? SOL_IP : SOL_IPV6;
+  if (failed || getsockopt(socket.native_handle(), level, kOriginalDestination, target.data(), &size) != 0) {
+    return std::nullopt;
+  }
+  return ListenAddress{IpAddress::from(*target.data()).value_or(IpAddress{}), target.port()};
+}
+
+template <class Socket>
+Result<Socket> bind_inside(const asio::any_io_executor& loop, const SandboxNetwork& network,
+                           const typename Socket::endpoint_type& address) {
+  Descriptor opened = network.open_socket(address.protocol().family(), address.protocol().type());
+  if (!opened || bind(opened.get(), address.data(), static_cast<socklen_t>(address.size())) != 0 ||
+      (address.protocol().type() == SOCK_STREAM && ::listen(opened.get(), SOMAXCONN) != 0)) {
+    return system_failure("listen inside the sandbox");
+  }
+  return Socket(loop, address.protocol(), opened.release());
+}
+
+}  // namespace
+
+Gateway::Gateway(asio::io_context& loop, asio::thread_pool& pool, const SandboxNetwork& network, Control* control,
+                 GatewayOptions options)
+    : loop_(loop.get_executor()),
+      pool_(pool),
+      network_(network),
+      control_(control),
+      options_(std::move(options)),
+      lease_timer_(loop),
+      buffer_(kRelayBufferBytes, '\0') {
+  rlimit files{};
+  getrlimit(RLIMIT_NOFILE, &files);
+  descriptors_max_ = static_cast<int>(std::min<rlim_t>(files.rlim_cur, 1U << 20)) - kDescriptorsKept;
+}
+
+Gateway::~Gateway() = default;
+
+Result<void> Gateway::listen() {
+  if (options_.vault) {
+    HF_TRY(vault_, VaultProxy::create(*options_.vault, pool_));
+    address_for(kVaultHost);
+  }
+  std::vector<asio::ip::address> addresses{asio::ip::address_v4::loopback()};
+  if (network_.has_ipv6()) addresses.emplace_back(asio::ip::address_v6::loopback());
+  for (const asio::ip::address& address : addresses) {
+    HF_TRY(auto catch_all, bind_inside<Tcp::acceptor>(loop_, network_, {address, kCatchAllPort}));
+    start_task(loop_, accept_inside(std::move(catch_all)));
+    for (const std::uint16_t port : {kResolverPort, kUdpSinkPort}) {
+      HF_TRY(auto socket, bind_inside<Udp::socket>(loop_, network_, {address, port}));
+      start_task(loop_, serve_udp(std::move(socket), port == kResolverPort));
+    }
+  }
+  return {};
+}
+
+void Gateway::set_closed(Endpoint& endpoint, const std::string& reason) const {
+  if (endpoint.closed == reason) return;
+  options_.notify(fmt::format("{} '{}' is {}", endpoint.is_destination() ? "destination" : "port", endpoint.rule.name,
+                              reason.empty() ? "open again" : "closed: " + reason));
+  if (reason.empty()) return endpoint.closed.clear();
+  endpoint.close(reason);
+}
+
+Result<void> Gateway::apply(const Policy& policy, Moment lease_end) {
+  agreement_ = policy.agreement;
+  lease_end_ = lease_end;
+  lease_timer_.expires_at(lease_end);
+  lease_timer_.async_wait([this](const boost::system::error_code& cancelled) {
+    if (!cancelled && steady_now() >= lease_end_) close_all("the server does not respond");
+  });
+  std::erase_if(endpoints_, [&](const auto& each) {
+    Endpoint& endpoint = *each.second;
+    if (std::ranges::count(policy.endpoints, endpoint.rule, &Policy::Entry::rule) > 0) return false;
+    set_closed(endpoint, "the agreement has changed or removed it");
+    boost::system::error_code ignored;
+    endpoint.listener.close(ignored);  // NOLINT(bugprone-unused-return-value)
+    return true;
+  });
+  Result<void> out;
+  for (const auto& [rule, closed] : policy.endpoints) {
+    std::shared_ptr<Endpoint>& endpoint = endpoints_[rule.name];
+    if (!endpoint) endpoint = std::make_shared<Endpoint>(loop_, rule);
+    set_closed(*endpoint, closed);
+    if (endpoint->is_destination() || endpoint->listener.is_open()) continue;
+    if (Result<void> published = publish(endpoint); !published) out = std::move(published);
+  }
+  return out;
+}
+
+void Gateway::close_all(const std::string& reason) {
+  lease_end_ = {};
+  for (const auto& [name, endpoint] : endpoints_) {
+    if (endpoint->closed.empty()) set_closed(*endpoint, reason);
+  }
+}
+
+void Gateway::drop_credit(bool to_return) {
+  for (const auto& [name, endpoint] : endpoints_) {
+    const std::uint64_t left = endpoint->credit.available(steady_now());
+    endpoint->credit.spend(left);
+    if (to_return && left > 0) unreported_.traffic[name].returned += left;
+  }
+}
+
+void Gateway::count_blocked(const std::string& attempt, std::uint64_t count) {
+  std::map<std::string, std::uint64_t>& blocked = unreported_.blocked;
+  const std::string text = attempt.substr(0, ledger::kAttemptBytesMax);
+  const std::size_t distinct_max = options_.resolves_all_names ? kHostsMax : ledger::kAttemptsPerEntryMax - 1;
+  blocked[blocked.size() < distinct_max || blocked.contains(text) ? text : "other attempts"] += count;
+}
+
+/// The kernel hands out the lowest free descriptor, so its number says whether the table is nearly full.
+bool Gateway::has_room() const {
+  const Descriptor probe(fcntl(network_.descriptor(), F_DUPFD_CLOEXEC, 0));
+  return probe && probe.get() < descriptors_max_;
+}
+
+Result<void> Gateway::publish(const std::shared_ptr<Endpoint>& endpoint) {
+  const EndpointRule& rule = endpoint->rule;
+  const auto configured = options_.listen.find(rule.name);
+  const ListenAddress where = configured != options_.listen.end()
+                                  ? configured->second
+                                  : ListenAddress{IpAddress::from_v4(INADDR_LOOPBACK), rule.port};
+  try {
+    endpoint->listener = Tcp::acceptor(loop_, to_endpoint(where.address, where.port));
+  } catch (const boost::system::system_error& error) {
+    return fail(
+        Code::unavailable, "workload.publish", where.address.text(where.port),
+        fmt::format("port '{}' cannot be published here ({}); choose another address with --publish {}=ADDRESS:PORT",
+                    rule.name, error.code().message(), rule.name));
+  }
+  options_.notify(fmt::format("port '{}' is published at {}", rule.name,
+                              where.address.text(endpoint->listener.local_endpoint().port())));
+  start_task(loop_, accept_outside(endpoint));
+  return {};
+}
+
+Async<void> Gateway::accept_inside(Tcp::acceptor listener) {
+  while (true) {
+    auto [error, socket] = co_await listener.async_accept(kTuple);
+    if (error) {
+      co_await pause_for(std::chrono::milliseconds(100));
+    } else {
+      dispatch(std::move(socket));
+    }
+  }
+}
+
+void Gateway::dispatch(Tcp::socket socket) {
+  reset_on_close(socket);
+  const auto target = original_destination(socket);
+  if (!target) return count_blocked("tcp to an unknown address");
+  const auto named = host_of_address_.find(target->address);
+  const std::string host = named == host_of_address_.end() ? target->address.text() : named->second;
+  if (!has_room()) return count_blocked("too many connections");
+  if (vault_ && host == kVaultHost && target->port == kVaultPort) {
+    return start_task(loop_, vault_->serve(std::move(socket)));
+  }
+  for (const auto& [name, endpoint] : endpoints_) {
+    if (endpoint->rule.host != host || endpoint->rule.port != target->port) continue;
+    if (!is_open(*endpoint)) return count_blocked("closed " + name);
+    auto connection = std::make_shared<Connection>(loop_, endpoint);
+    connection->inside = std::move(socket);
+    return start_task(loop_, serve_outbound(std::move(connection)));
+  }
+  count_blocked("tcp " + (named == host_of_address_.end() ? target->address.text(target->port)
+                                                          : fmt::format("{}:{}", host, target->port)));
+}
+
+Async<void> Gateway::serve_udp(Udp::socket socket, bool is_resolver) {
+  Bytes packet(2048, '\0');
+  while (true) {
+    Udp::endpoint sender;
+    const auto [error, size] = co_await socket.async_receive_from(asio::buffer(packet), sender, kTuple);
+    if (error) continue;
+    const auto query = is_resolver ? parse_dns_query({packet.data(), size}) : std::nullopt;
+    if (!query) {
+      count_blocked("udp");
+      continue;
+    }
+    const Bytes response = dns_response(*query, resolve_inside(query->name));
+    sendto(socket.native_handle(), response.data(), response.size(), MSG_DONTWAIT, sender.data(),
+           static_cast<socklen_t>(sender.size()));
+  }
+}
+
+std::optional<IpAddress> Gateway::resolve_inside(const std::string& name) {
+  if (name == "localhost") return IpAddress::from_v4(INADDR_LOOPBACK);
+  const auto is_its_host = [&](const auto& each) { return each.second->rule.host == name; };
+  const bool is_agreed =
+      !name.empty() && ((vault_ && name == kVaultHost) || std::ranges::any_of(endpoints_, is_its_host));
+  if (!is_agreed) count_blocked("dns " + name);
+  return is_agreed || options_.resolves_all_names ? address_for(name) : std::nullopt;
+}
+
+std::optional<IpAddress> Gateway::address_for(const std::string& host) {
+  if (const auto known = address_of_host_.find(host); known != address_of_host_.end()) return known->second;
+  if (address_of_host_.size() == kHostsMax) return std::nullopt;
+  const IpAddress address = IpAddress::from_v4(kFirstHostAddress + static_cast<std::uint32_t>(address_of_host_.size()));
+  address_of_host_.emplace(host, address);
+  host_of_address_.emplace(address, host);
+  return address;
+}
+
+}  // namespace holdfast::workload

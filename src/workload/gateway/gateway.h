@@ -1,0 +1,103 @@
+#pragma once
+
+#include <boost/asio/ip/udp.hpp>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "workload/gateway/endpoint.h"
+#include "workload/gateway/options.h"
+#include "workload/sandbox/network.h"
+
+namespace holdfast::workload {
+
+class VaultProxy;
+
+/// The only path between a sandbox and anything else. It starts closed, and stays open only as long as `apply` renews
+/// its lease. Only the loop's thread may call it. Its owner must stop the loop, join `pool`, and destroy the loop's
+/// pending tasks before the gateway.
+class Gateway {
+ public:
+  /// `control` may be null if no policy has a destination.
+  Gateway(asio::io_context& loop, asio::thread_pool& pool, const SandboxNetwork& network, Control* control,
+          GatewayOptions options);
+  Gateway(const Gateway&) = delete;
+  Gateway& operator=(const Gateway&) = delete;
+  ~Gateway();
+
+  /// Opens the listeners inside the sandbox. Errors: unavailable "workload.system"; those of VaultProxy.
+  Result<void> listen();
+  /// Closes the connections that `policy` no longer allows. Errors: unavailable "workload.publish"; the rest of the
+  /// policy then applies.
+  Result<void> apply(const Policy& policy, Moment lease_end);
+  /// Closes every destination and port until the next `apply`.
+  void close_all(const std::string& reason);
+  /// Drops the reserved bytes. With `to_return`, the next report gives them back.
+  void drop_credit(bool to_return);
+
+  /// What has not been reported yet.
+  Report& unreported() { return unreported_; }
+  void count_blocked(const std::string& attempt, std::uint64_t count = 1);
+
+ private:
+  using ConnectionPtr = std::shared_ptr<Connection>;
+  using Udp = asio::ip::udp;
+
+  // ---- gateway.cc: the policy and the listeners
+  bool is_open(const Endpoint& endpoint) const { return endpoint.closed.empty() && steady_now() < lease_end_; }
+  bool has_room() const;
+  void set_closed(Endpoint& endpoint, const std::string& reason) const;
+  Result<void> publish(const std::shared_ptr<Endpoint>& endpoint);
+  Async<void> accept_inside(Tcp::acceptor listener);
+  void dispatch(Tcp::socket socket);
+  Async<void> serve_udp(Udp::socket socket, bool is_resolver);
+  std::optional<IpAddress> resolve_inside(const std::string& name);
+  std::optional<IpAddress> address_for(const std::string& host);
+
+  // ---- outbound.cc
+  Async<void> serve_outbound(ConnectionPtr connection);
+  Async<bool> check_server_name(Connection& connection, Bytes& first_bytes);
+  bool refuses_for_limit(const Endpoint& endpoint);
+  Async<bool> connect_outside(Connection& connection);
+  Async<bool> reserve(Endpoint& endpoint, bool connects);
+  /// Blocks. The addresses that the guard lets through, or the attempt to count.
+  Result<std::vector<IpAddress>> resolve_outside(const EndpointRule& rule);
+
+  // ---- inbound.cc
+  Async<void> accept_outside(std::shared_ptr<Endpoint> endpoint);
+  Async<void> serve_inbound(ConnectionPtr connection);
+
+  // ---- relay.cc
+  void relay(const ConnectionPtr& connection, Bytes first_bytes);
+  Async<void> pass_out(ConnectionPtr connection, Bytes pending);
+  Async<void> pass_in(ConnectionPtr connection);
+  std::uint64_t allowance(Connection& connection);
+  void charge(Connection& connection, std::size_t bytes);
+  Async<bool> send_out(Connection& connection, Bytes bytes);
+
+  asio::any_io_executor loop_;
+  asio::thread_pool& pool_;
+  const SandboxNetwork& network_;
+  Control* control_;
+  const GatewayOptions options_;
+  std::unique_ptr<VaultProxy> vault_;
+
+  std::uint64_t agreement_ = 0;
+  Moment lease_end_;
+  asio::steady_timer lease_timer_;
+  std::map<std::string, std::shared_ptr<Endpoint>> endpoints_;
+  /// Inside the sandbox, each host has an address of its own. It keeps it, because clients cache addresses.
+  std::map<std::string, IpAddress> address_of_host_;
+  std::map<IpAddress, std::string> host_of_address_;
+  Report unreported_;
+  /// All connections read into this one buffer, so an idle connection has none.
+  Bytes buffer_;
+  int descriptors_max_ = 0;
+
+  std::mutex local_mutex_;
+  std::vector<IpAddress> local_addresses_;  ///< under local_mutex_, for the pool's threads
+  Moment local_addresses_expire_;           ///< under local_mutex_
+};
+
+}  // namespace holdfast::workload

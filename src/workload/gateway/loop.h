@@ -1,0 +1,64 @@
+// The gateway runs on one thread. Calls that block, to the server and to the system's resolver, run on a pool.
+#pragma once
+
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/awaitable.hpp>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/thread_pool.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "base/address.h"
+#include "base/result.h"
+#include "workload/filter/allowances.h"
+
+namespace holdfast::workload {
+
+namespace asio = boost::asio;
+using Tcp = asio::ip::tcp;
+template <class T>
+using Async = asio::awaitable<T>;
+/// Makes an operation return `[error_code, …]` instead of throwing.
+inline constexpr auto kTuple = asio::as_tuple(asio::use_awaitable);
+
+inline Moment steady_now() { return std::chrono::steady_clock::now(); }
+
+/// Runs `task` on the loop. An exception ends the loop, and with it every connection.
+inline void start_task(const asio::any_io_executor& loop, Async<void> task) {
+  asio::co_spawn(loop, std::move(task), [](const std::exception_ptr& error) {
+    if (error) std::rethrow_exception(error);
+  });
+}
+
+/// Runs `work` on `pool` and resumes with its result. g++ 12 destroys some temporaries of a co_await expression twice,
+/// so callers pass a named function object.
+template <class Work>
+auto run_blocking(asio::thread_pool& pool, const Work& work) -> Async<decltype(work())> {
+  std::optional<decltype(work())> result;
+  asio::steady_timer done(co_await asio::this_coro::executor, Moment::max());
+  asio::post(pool, [&, loop = done.get_executor()] {
+    result.emplace(work());
+    asio::post(loop, [&done] { done.cancel(); });
+  });
+  co_await done.async_wait(kTuple);
+  co_return std::move(*result);  // NOLINT(bugprone-unchecked-optional-access): only the work cancels the timer
+}
+
+inline Async<void> pause_for(std::chrono::milliseconds time) {
+  asio::steady_timer timer(co_await asio::this_coro::executor, time);
+  co_await timer.async_wait(kTuple);
+}
+
+inline Tcp::endpoint to_endpoint(const IpAddress& address, std::uint16_t port) {
+  const asio::ip::address_v6 wide(address.bytes);
+  if (address.is_v4()) return {asio::ip::make_address_v4(asio::ip::v4_mapped, wide), port};
+  return {wide, port};
+}
+
+}  // namespace holdfast::workload

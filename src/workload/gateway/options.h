@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "base/address.h"
+#include "workload/filter/address_guard.h"
+
+namespace holdfast::workload {
+
+/// The name under which a workload reaches the vault, on port 443.
+inline constexpr const char* kVaultHost = "holdfast.internal";
+
+struct VaultAccess {
+  std::string host;  ///< of the Holdfast server
+  std::uint16_t port = 0;
+  std::string authority_file;              ///< empty: the system's authorities
+  std::string certificate_file, key_file;  ///< the gateway's
+  /// In PEM: what the gateway shows to the workload, and the authority of the workload's certificate.
+  std::string inside_certificate, inside_key, inside_authority;
+};
+
+struct ListenAddress {
+  IpAddress address;
+  std::uint16_t port = 0;
+};
+
+/// The trustee's settings for one machine. None of them opens anything that the agreement does not.
+struct GatewayOptions {
+  AddressGuard guard;
+  std::map<std::string, IpAddress> fixed_addresses;  ///< by host name; used instead of the system's resolver
+  std::map<std::string, ListenAddress> listen;       ///< by published port; default: its number on 127.0.0.1
+  std::optional<VaultAccess> vault;
+  /// True: every name resolves inside the sandbox, so that the attempts show ports too. Nothing is forwarded.
+  bool resolves_all_names = false;
+  /// Gets messages for the trustee. They contain nothing that the workload chose.
+  std::function<void(const std::string&)> notify = [](const std::string&) {};
+};
+
+}  // namespace holdfast::workload

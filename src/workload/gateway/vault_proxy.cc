@@ -1,0 +1,91 @@
+#include "workload/gateway/vault_proxy.h"
+
+#include <boost/asio/ssl/host_name_verification.hpp>
+#include <boost/asio/ssl/stream.hpp>
+#include <boost/asio/write.hpp>
+
+#include "workload/gateway/endpoint.h"
+#include "workload/gateway/resolve.h"
+
+namespace holdfast::workload {
+namespace {
+
+using TlsStream = asio::ssl::stream<Tcp::socket>;
+
+struct TlsPair {
+  TlsStream workload, server;
+};
+
+/// Copies until `from` ends, and then ends the other stream's socket in the same way. A failed write ends only this
+/// direction, because the server may have responded before it read the whole request.
+Async<void> copy_tls(std::shared_ptr<TlsPair> pair, bool to_server) {
+  TlsStream& from = to_server ? pair->workload : pair->server;
+  TlsStream& to = to_server ? pair->server : pair->workload;
+  Bytes record(16U << 10, '\0');
+  while (true) {
+    const auto [ended, size] = co_await from.async_read_some(asio::buffer(record), kTuple);
+    if (ended) {
+      const bool is_orderly = ended == asio::error::eof || ended == asio::ssl::error::stream_truncated;
+      reset_on_close(to.next_layer(), !is_orderly);
+      boost::system::error_code ignored;
+      to.next_layer().close(ignored);  // NOLINT(bugprone-unused-return-value)
+      co_return;
+    }
+    const auto [failed, sent] = co_await asio::async_write(to, asio::buffer(record.data(), size), kTuple);
+    if (failed) co_return;
+  }
+}
+
+}  // namespace
+
+Result<std::unique_ptr<VaultProxy>> VaultProxy::create(const VaultAccess& access, asio::thread_pool& pool) {
+  std::unique_ptr<VaultProxy> out(new VaultProxy(access, pool));
+  try {
+    out->inside_.use_certificate_chain(asio::buffer(access.inside_certificate));
+    out->inside_.use_private_key(asio::buffer(access.inside_key), asio::ssl::context::pem);
+    out->inside_.add_certificate_authority(asio::buffer(access.inside_authority));
+    out->inside_.set_verify_mode(asio::ssl::verify_peer | asio::ssl::verify_fail_if_no_peer_cert);
+    SSL_CTX_set_num_tickets(out->inside_.native_handle(), 0);
+    out->outside_.use_certificate_chain_file(access.certificate_file);
+    out->outside_.use_private_key_file(access.key_file, asio::ssl::context::pem);
+    if (access.authority_file.empty()) {
+      out->outside_.set_default_verify_paths();
+    } else {
+      out->outside_.load_verify_file(access.authority_file);
+    }
+    out->outside_.set_verify_mode(asio::ssl::verify_peer);
+    out->outside_.set_verify_callback(asio::ssl::host_name_verification(access.host));
+  } catch (const boost::system::system_error& error) {
+    return fail(Code::invalid, "workload.certificate", access.certificate_file,
+                std::string("the gateway's certificate or key cannot be used: ") + error.what());
+  }
+  return out;
+}
+
+Async<void> VaultProxy::serve(Tcp::socket socket) {
+  const asio::any_io_executor loop = socket.get_executor();
+  const auto pair = std::make_shared<TlsPair>(TlsPair{{std::move(socket), inside_}, {loop, outside_}});
+  const int enabled = 1;
+  setsockopt(pair->workload.next_layer().native_handle(), IPPROTO_TCP, TCP_NODELAY, &enabled, sizeof enabled);
+  const auto [refused] = co_await pair->workload.async_handshake(TlsStream::server, kTuple);
+  if (refused) co_return;
+  const auto resolve = [this] { return resolve_host(host_); };
+  const std::vector<IpAddress> addresses = co_await run_blocking(pool_, resolve);
+  for (const IpAddress& address : addresses) {
+    Tcp::socket& upstream = pair->server.next_layer();
+    upstream = Tcp::socket(loop);
+    const Tcp::endpoint target = to_endpoint(address, port_);
+    const auto [unreachable] = co_await upstream.async_connect(target, kTuple);
+    if (unreachable) continue;
+    setsockopt(upstream.native_handle(), IPPROTO_TCP, TCP_NODELAY, &enabled, sizeof enabled);
+    if (!IpAddress::parse(host_)) SSL_set_tlsext_host_name(pair->server.native_handle(), host_.c_str());
+    const auto [untrusted] = co_await pair->server.async_handshake(TlsStream::client, kTuple);
+    if (untrusted) co_return;
+    reset_on_close(pair->workload.next_layer(), false);
+    start_task(loop, copy_tls(pair, true));
+    start_task(loop, copy_tls(pair, false));
+    co_return;
+  }
+}
+
+}  // namespace holdfast::workload

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <boost/asio/ssl/context.hpp>
+#include <memory>
+
+#include "workload/gateway/loop.h"
+#include "workload/gateway/options.h"
+
+namespace holdfast::workload {
+
+/// Ends the workload's TLS connections to the vault, and passes their bytes to the server under the gateway's
+/// certificate. The workload's own certificate comes from an authority that only this process trusts. The server
+/// decides each request, so the proxy reads none.
+class VaultProxy {
+ public:
+  /// Errors: invalid "workload.certificate".
+  static Result<std::unique_ptr<VaultProxy>> create(const VaultAccess& access, asio::thread_pool& pool);
+  Async<void> serve(Tcp::socket socket);
+
+ private:
+  VaultProxy(const VaultAccess& access, asio::thread_pool& pool)
+      : host_(access.host), port_(access.port), pool_(pool) {}
+
+  std::string host_;
+  std::uint16_t port_;
+  asio::thread_pool& pool_;
+  asio::ssl::context inside_{asio::ssl::context::tlsv13_server}, outside_{asio::ssl::context::tlsv13_client};
+};
+
+}  // namespace holdfast::workload

@@ -1,0 +1,80 @@
+// Runs the system's programs. Each child is killed when the thread that started it ends.
+#pragma once
+
+#include <sys/types.h>
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/result.h"
+
+namespace holdfast::workload {
+
+/// Owns a file descriptor.
+class Descriptor {
+ public:
+  explicit Descriptor(int number = -1) : number_(number) {}
+  Descriptor(Descriptor&& other) noexcept : number_(other.release()) {}
+  Descriptor& operator=(Descriptor&& other) noexcept {
+    std::swap(number_, other.number_);
+    return *this;
+  }
+  ~Descriptor();
+  int get() const { return number_; }
+  int release() { return std::exchange(number_, -1); }
+  explicit operator bool() const { return number_ >= 0; }
+
+ private:
+  int number_;
+};
+
+/// unavailable "workload.system", with the reason in errno.
+tl::unexpected<Error> system_failure(const std::string& action);
+
+/// The path of a program in the system's folders. Errors: unavailable "workload.tool.missing", which names `package`.
+Result<std::string> find_program(std::string_view name, std::string_view package);
+
+struct Command {
+  std::vector<std::string> words;  ///< The first is a path.
+  int network = -1;                ///< a network namespace to run in
+  /// True: the child leads new PID and mount namespaces, so all its processes and mounts end with it.
+  bool is_isolated = false;
+};
+
+/// Reads from `input` and writes both its outputs to `output`. Errors: unavailable "workload.system".
+Result<pid_t> spawn(const Command& command, int input, int output);
+/// The exit code, or 128 plus the signal.
+int wait_for_exit(pid_t child);
+
+using ByteSink = std::function<Result<void>(ByteView)>;
+Result<void> write_all(int descriptor, ByteView bytes);
+
+/// Runs `command` to its end, while `feed` writes its input. Errors: those of `feed`; "workload.tool.failed" with the
+/// end of the program's output.
+Result<void> run_command(const Command& command, const std::function<Result<void>(const ByteSink&)>& feed = {});
+
+/// A new private folder that is deleted with this object.
+class TemporaryFolder {
+ public:
+  static Result<TemporaryFolder> create(const std::string& parent);
+  TemporaryFolder(TemporaryFolder&& other) noexcept : path_(std::exchange(other.path_, {})) {}
+  TemporaryFolder& operator=(TemporaryFolder&& other) noexcept {
+    std::swap(path_, other.path_);
+    return *this;
+  }
+  ~TemporaryFolder();
+  const std::string& path() const { return path_; }
+
+ private:
+  explicit TemporaryFolder(std::string path) : path_(std::move(path)) {}
+  std::string path_;
+};
+
+/// Creates the folder and its parents, and sets the folder's mode.
+Result<void> make_folder(const std::string& path, unsigned mode = 0700);
+
+}  // namespace holdfast::workload

@@ -1,0 +1,267 @@
+#include "workload/image/archive.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <filesystem>
+
+#include "base/file.h"
+#include "base/hash.h"
+#include "base/plain.h"
+#include "sealed/provenance/workload_spec.h"
+
+namespace holdfast::workload {
+namespace {
+
+namespace fs = std::filesystem;
+namespace json = boost::json;
+
+constexpr std::size_t kJsonBytesMax = 4U << 20, kLayersMax = 256, kManifestsMax = 256;
+
+const json::value& member_of(const json::value& object, std::string_view name) {
+  static const json::value absent;
+  const json::value* found = object.is_object() ? object.get_object().if_contains(name) : nullptr;
+  return found ? *found : absent;
+}
+
+std::string string_of(const json::value& value) { return value.is_string() ? std::string(value.get_string()) : ""; }
+
+const json::array& items_of(const json::value& value) {
+  static const json::array none;
+  return value.is_array() ? value.get_array() : none;
+}
+
+void append_strings(const json::value& list, std::vector<std::string>& out) {
+  for (const json::value& each : items_of(list)) out.push_back(string_of(each));
+}
+
+Result<json::value> parse_image_json(const std::string& text) {
+  boost::system::error_code error;
+  json::value out = json::parse(text, error);
+  if (error) return damaged_image("a manifest or configuration is not valid JSON");
+  return out;
+}
+
+/// Finds the images in an extracted archive.
+class LayoutReader {
+ public:
+  explicit LayoutReader(fs::path root) : root_(std::move(root)) {}
+
+  Result<std::vector<Image>> read() {
+    std::error_code unknown;
+    if (fs::exists(root_ / "manifest.json", unknown)) {
+      HF_CHECK(read_docker_manifest());
+    } else if (fs::exists(root_ / "index.json", unknown)) {
+      HF_TRY(const std::string index, read_member("index.json"));
+      HF_CHECK(read_oci_document(index, 0));
+    }
+    if (!images_.empty()) return std::move(images_);
+    return fail(
+        Code::invalid, "workload.image.format", "",
+        "no image found; expected an OCI layout, or what 'docker save' or 'podman save' writes ('docker export' "
+        "writes a file system, not an image)");
+  }
+
+ private:
+  /// `docker save` links identical layers, so links are followed, but never out of the archive.
+  Result<std::string> locate(const std::string& name) const {
+    std::error_code failed;
+    const fs::path path = fs::canonical(root_ / name, failed);
+    if (failed || !path.string().starts_with(root_.string() + "/") || !fs::is_regular_file(path, failed)) {
+      return damaged_image("'" + to_plain(name.substr(0, 100)) + "' is missing, or is not a file of the archive");
+    }
+    return path.string();
+  }
+
+  Result<std::string> read_member(const std::string& name) const {
+    HF_TRY(const std::string path, locate(name));
+    return read_file(path, kJsonBytesMax);
+  }
+
+  static std::string blob_name(const json::value& descriptor) {
+    std::string digest = string_of(member_of(descriptor, "digest"));
+    std::ranges::replace(digest, ':', '/');
+    return "blobs/" + digest;
+  }
+
+  /// Both formats name a blob by its digest, so a file with such a name is checked against it.
+  Result<std::string> read_blob(const std::string& name) const {
+    HF_TRY(std::string text, read_member(name));
+    const auto stated = sealed::parse_image_digest("sha256:" + fs::path(name).stem().string());
+    if (stated && *stated != sha256(text))
+      return damaged_image("a manifest or configuration does not match its digest");
+    return text;
+  }
+
+  Result<void> add_image(const std::string& config_name, const std::vector<std::string>& layer_names) {
+    Image image;
+    HF_TRY(image.config_json, read_blob(config_name));
+    HF_TRY(image.config, ImageConfig::parse(image.config_json));
+    image.id = sha256(image.config_json);
+    if (layer_names.size() != image.config.layer_digests.size()) {
+      return damaged_image("its manifest and its configuration list different numbers of layers");
+    }
+    for (const std::string& name : layer_names) {
+      HF_TRY(image.layer_files.emplace_back(), locate(name));
+    }
+    if (std::ranges::count(images_, image.id, &Image::id) == 0) images_.push_back(std::move(image));
+    return {};
+  }
+
+  Result<void> read_docker_manifest() {
+    HF_TRY(const std::string text, read_member("manifest.json"));
+    HF_TRY(const json::value manifest, parse_image_json(text));
+    for (const json::value& each : items_of(manifest)) {
+      HF_CHECK(count_manifest());
+      std::vector<std::string> layers;
+      append_strings(member_of(each, "Layers"), layers);
+      HF_CHECK(add_image(string_of(member_of(each, "Config")), layers));
+    }
+    return {};
+  }
+
+  /// An index or an image manifest (OCI image-spec, image-index.md and manifest.md).
+  Result<void> read_oci_document(const std::string& text, int depth) {
+    HF_TRY(const json::value document, parse_image_json(text));
+    if (const json::value& config = member_of(document, "config"); config.is_object()) {
+      std::vector<std::string> layers;
+      for (const json::value& layer : items_of(member_of(document, "layers"))) layers.push_back(blob_name(layer));
+      return add_image(blob_name(config), layers);
+    }
+    for (const json::value& each : items_of(member_of(document, "manifests"))) {
+      HF_CHECK(count_manifest());
+      // Attestations have the platform "unknown", and an index may list platforms that were not saved.
+      const json::value& platform = member_of(each, "platform");
+      const bool is_absent = depth > 0 && !locate(blob_name(each));
+      if (is_absent || (platform.is_object() && string_of(member_of(platform, "os")) != "linux")) continue;
+      HF_TRY(const std::string nested, read_blob(blob_name(each)));
+      HF_CHECK(read_oci_document(nested, depth + 1));
+    }
+    return {};
+  }
+
+  Result<void> count_manifest() {
+    if (++manifests_ <= kManifestsMax) return {};
+    return fail(Code::invalid, "workload.image.large", "",
+                "the archive has more than 256 manifests; save fewer images");
+  }
+
+  fs::path root_;
+  std::vector<Image> images_;
+  std::size_t manifests_ = 0;
+};
+
+}  // namespace
+
+std::string_view host_architecture() {
+#if defined(__aarch64__)
+  return "arm64";
+#else
+  return "amd64";
+#endif
+}
+
+Result<ImageConfig> ImageConfig::parse(const std::string& text) {
+  HF_TRY(const json::value document, parse_image_json(text));
+  const json::value& run = member_of(document, "config");
+  ImageConfig out;
+  append_strings(member_of(run, "Entrypoint"), out.command);
+  append_strings(member_of(run, "Cmd"), out.command);
+  append_strings(member_of(run, "Env"), out.environment);
+  out.user = string_of(member_of(run, "User"));
+  out.workdir = string_of(member_of(run, "WorkingDir"));
+  out.stop_signal = string_of(member_of(run, "StopSignal"));
+  out.os = string_of(member_of(document, "os"));
+  out.architecture = string_of(member_of(document, "architecture"));
+  for (const json::value& each : items_of(member_of(member_of(document, "rootfs"), "diff_ids"))) {
+    const auto digest = sealed::parse_image_digest(string_of(each));
+    if (!digest) return damaged_image("a layer's digest is not SHA-256");
+    out.layer_digests.push_back(*digest);
+  }
+  if (out.layer_digests.empty() || out.layer_digests.size() > kLayersMax) {
+    return damaged_image("its configuration must list 1 to 256 layers");
+  }
+  return out;
+}
+
+tl::unexpected<Error> ImageArchive::error_here(Error error) const {
+  error.where = path_;
+  return tl::unexpected<Error>(std::move(error));
+}
+
+Result<ImageArchive> ImageArchive::open(const std::string& path, const std::string& scratch, std::uint64_t bytes_max) {
+  ImageArchive out(path, bytes_max);
+  if (const Result<void> loaded = out.load(scratch); !loaded) return out.error_here(loaded.error());
+  return out;
+}
+
+Result<void> ImageArchive::load(const std::string& scratch) {
+  std::error_code failed;
+  if (!fs::exists(path_, failed)) {
+    return fail(Code::not_found, "file.missing", "",
+                "there is no such file or folder. Holdfast pulls from no registry; write the image to a file with "
+                "'docker save -o FILE IMAGE'");
+  }
+  std::string root = path_;
+  if (!fs::is_directory(path_, failed)) {
+    SizeBudget budget{bytes_max_};
+    HF_CHECK(SizeBudget{bytes_max_}.take(fs::is_regular_file(path_, failed) ? fs::file_size(path_, failed) : 0));
+    HF_TRY(const std::string tar, find_program("tar", "tar"));
+    HF_TRY(TemporaryFolder folder, TemporaryFolder::create(scratch));
+    root = folder.path();
+    extracted_ = std::move(folder);
+    const Result<void> done = run_command(
+        {{tar, "-x", "-f", "-", "--no-same-owner", "--no-same-permissions", "--no-overwrite-dir", "-C", root}},
+        [&](const ByteSink& sink) { return read_decompressed(path_, budget, sink); });
+    if (!done && done.error().code == Code::unavailable && done.error().where == tar) {
+      return fail(Code::invalid, "workload.image.damaged", "",
+                  "this is not a complete tar file, or it cannot be extracted (tar: " + done.error().what + ")");
+    }
+    HF_CHECK(done);
+  }
+  HF_TRY(images_, LayoutReader(fs::canonical(root, failed)).read());
+  return {};
+}
+
+Result<const Image*> ImageArchive::choose(const std::optional<Hash>& id) const {
+  std::vector<const Image*> fitting;
+  std::vector<std::string> ids;
+  for (const Image& image : images_) {
+    ids.push_back(sealed::image_digest_text(image.id));
+    const bool fits = id ? image.id == *id : images_.size() == 1 || image.config.architecture == host_architecture();
+    if (fits) fitting.push_back(&image);
+  }
+  if (fitting.size() == 1) return fitting.front();
+  if (id) {
+    return fail(
+        Code::invalid, "workload.image.digest", path_,
+        fmt::format("expected the image {}, but found {}. The digest is the image ID, which is the digest of the "
+                    "image's configuration and not of its manifest",
+                    sealed::image_digest_text(*id), fmt::join(ids, ", ")));
+  }
+  return fail(Code::invalid, "workload.image.ambiguous", path_,
+              fmt::format("the archive has several images; choose one with 'digest': {}", fmt::join(ids, ", ")));
+}
+
+Result<void> ImageArchive::verify_layers(const Image& image, const std::string& folder) const {
+  SizeBudget budget{bytes_max_};
+  for (std::size_t i = 0; i < image.layer_files.size(); ++i) {
+    const Hash& expected = image.config.layer_digests[i];
+    const std::string copy_path = folder.empty() ? "/dev/null" : folder + "/" + to_hex(expected.view());
+    const Descriptor copy(::open(copy_path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+    if (!copy) return system_failure("create " + copy_path);
+    Sha256 digest;
+    Result<void> read = read_decompressed(image.layer_files[i], budget, [&](ByteView bytes) {
+      digest.add(bytes);
+      return write_all(copy.get(), bytes);
+    });
+    if (read && digest.finish() != expected)
+      read = damaged_image(fmt::format("layer {} does not match its digest", i + 1));
+    if (!read) return error_here(read.error());
+  }
+  return {};
+}
+
+}  // namespace holdfast::workload

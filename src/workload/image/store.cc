@@ -1,0 +1,98 @@
+#include "workload/image/store.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <boost/json.hpp>
+#include <filesystem>
+
+#include "base/file.h"
+#include "base/hash.h"
+#include "base/plain.h"
+#include "sealed/provenance/workload_spec.h"
+
+namespace holdfast::workload {
+namespace {
+
+boost::json::object oci_descriptor(std::string_view type, const Hash& digest, std::uint64_t size) {
+  return {{"mediaType", fmt::format("application/vnd.oci.image.{}", type)},
+          {"digest", sealed::image_digest_text(digest)},
+          {"size", size}};
+}
+
+/// Writes an OCI layout of verified, uncompressed layers. umoci then reads nothing that the archive could still change,
+/// and needs to know only one format.
+Result<void> write_layout(const ImageArchive& archive, const Image& image, const std::string& layout) {
+  const std::string blobs = layout + "/blobs/sha256";
+  HF_CHECK(make_folder(blobs));
+  HF_CHECK(archive.verify_layers(image, blobs));
+  boost::json::array layers;
+  for (const Hash& digest : image.config.layer_digests) {
+    std::error_code unknown;
+    const std::uint64_t size = std::filesystem::file_size(blobs + "/" + to_hex(digest.view()), unknown);
+    layers.push_back(oci_descriptor("layer.v1.tar", digest, size));
+  }
+  const std::string manifest = boost::json::serialize(
+      boost::json::object{{"schemaVersion", 2},
+                          {"config", oci_descriptor("config.v1+json", image.id, image.config_json.size())},
+                          {"layers", std::move(layers)}});
+  for (const std::string* blob : {&image.config_json, &manifest}) {
+    HF_CHECK(write_file(blobs + "/" + to_hex(sha256(*blob).view()), *blob));
+  }
+  boost::json::object named = oci_descriptor("manifest.v1+json", sha256(manifest), manifest.size());
+  named["annotations"].emplace_object()["org.opencontainers.image.ref.name"] = "image";
+  boost::json::object index{{"schemaVersion", 2}};
+  index["manifests"].emplace_array().push_back(std::move(named));
+  HF_CHECK(write_file(layout + "/oci-layout", R"({"imageLayoutVersion":"1.0.0"})"));
+  return write_file(layout + "/index.json", boost::json::serialize(index));
+}
+
+}  // namespace
+
+std::string ImageStore::folder_of(const Hash& id) const { return folder_ + "/" + to_hex(id.view()); }
+
+bool ImageStore::has(const Hash& id) const {
+  std::error_code unknown;
+  return std::filesystem::exists(folder_of(id), unknown);
+}
+
+Result<void> ImageStore::import(const ImageArchive& archive, const Image& image, const std::string& scratch) const {
+  if (image.config.os != "linux" || image.config.architecture != host_architecture()) {
+    return archive.error_here(
+        {Code::invalid, "workload.image.platform", "",
+         fmt::format("the image is for {}, but this machine runs linux/{}; build it with --platform linux/{}",
+                     to_plain((image.config.os + "/" + image.config.architecture).substr(0, 40)), host_architecture(),
+                     host_architecture())});
+  }
+  HF_TRY(const std::string umoci, find_program("umoci", "umoci"));
+  HF_TRY(const TemporaryFolder work, TemporaryFolder::create(scratch));
+  const std::string layout = work.path() + "/layout", unpacked = work.path() + "/unpacked";
+  HF_CHECK(write_layout(archive, image, layout));
+  HF_CHECK(make_folder(unpacked));
+  const Result<void> done = run_command({{umoci, "raw", "unpack", "--image", layout + ":image", unpacked + "/rootfs"}});
+  if (!done) {
+    return archive.error_here({Code::invalid, "workload.image.damaged", "",
+                               "the image cannot be unpacked (umoci: " + done.error().what + ")"});
+  }
+  HF_CHECK(write_file(unpacked + "/config.json", image.config_json));
+  HF_CHECK(make_folder(folder_));
+  const Descriptor on_disk(open(unpacked.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!on_disk || syncfs(on_disk.get()) != 0) return system_failure("write the image to disk");
+  if (rename(unpacked.c_str(), folder_of(image.id).c_str()) != 0 && !has(image.id)) {
+    return system_failure("move the image into " + folder_);
+  }
+  return {};
+}
+
+Result<UnpackedImage> ImageStore::get(const Hash& id) const {
+  HF_TRY(const std::string text, read_file(folder_of(id) + "/config.json"));
+  if (sha256(text) != id) {
+    return fail(Code::corrupt, "workload.image.damaged", folder_of(id),
+                "the unpacked image is damaged; delete this folder, and pass the image again with --image");
+  }
+  HF_TRY(ImageConfig config, ImageConfig::parse(text));
+  return UnpackedImage{folder_of(id) + "/rootfs", std::move(config)};
+}
+
+}  // namespace holdfast::workload

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <string>
+
+#include "workload/image/archive.h"
+
+namespace holdfast::workload {
+
+struct UnpackedImage {
+  std::string rootfs;
+  ImageConfig config;
+};
+
+/// The verified and unpacked images of one machine, by image ID. Only root can read the folder. Several processes may
+/// share it.
+class ImageStore {
+ public:
+  explicit ImageStore(std::string folder) : folder_(std::move(folder)) {}
+
+  bool has(const Hash& id) const;
+  /// Verifies the image and unpacks it below `scratch`, which must be on the store's file system. The image appears
+  /// complete or not at all. Errors: those of ImageArchive; invalid "workload.image.platform".
+  Result<void> import(const ImageArchive& archive, const Image& image, const std::string& scratch) const;
+  Result<UnpackedImage> get(const Hash& id) const;
+
+ private:
+  std::string folder_of(const Hash& id) const;
+  std::string folder_;
+};
+
+}  // namespace holdfast::workload

@@ -1,0 +1,37 @@
+// Runs one release of a workload on this machine: its sandbox, its containers and its gateway.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+
+#include "workload/gateway/control.h"
+#include "workload/gateway/options.h"
+#include "workload/sandbox/pod.h"
+
+namespace holdfast::workload {
+
+struct Launch {
+  sealed::WorkloadSpec spec;
+  std::string images_folder;  ///< an ImageStore that has all images of `spec`
+  PodSetup pod;               ///< `local_names` is filled in from `spec`
+  GatewayOptions gateway;
+  PodEvents events;
+  std::chrono::seconds stop_grace{10};
+};
+
+enum class RunEnd : std::uint8_t {
+  stopped,          ///< by a signal, or by the trustee
+  release_changed,  ///< another release is in force, or none
+};
+
+/// Returns when the instance has ended and its containers are gone. While the server is unreachable, the containers
+/// keep running and nothing passes. prepare_host must have been called.
+Result<RunEnd> run_instance(const Launch& launch, Control& control);
+
+/// Runs without a server or destinations, until a signal, until `duration` has passed or until every container has
+/// exited. `ports` are published. Returns the blocked attempts.
+Result<Report> run_trial(const Launch& launch, const std::vector<EndpointRule>& ports,
+                         std::optional<std::chrono::seconds> duration);
+
+}  // namespace holdfast::workload

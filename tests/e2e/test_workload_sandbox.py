@@ -1,0 +1,155 @@
+"""Images and the sandbox, through `holdfast workload try` and `submit`."""
+import gzip
+import json
+import os
+import shutil
+import subprocess
+
+import pytest
+
+from holdfast import BINARY, run
+from workload_rig import NOT_AGREED, Image, Mock, Site, needs_root, tar_of
+
+
+@pytest.fixture(scope="module")
+def image():
+    return Image()
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    one = Site(tmp_path_factory.mktemp("site"), {})
+    yield one
+    one.close()
+
+
+def try_script(file, script):
+    done = run("workload", "try", file, "--json", "--", "sh", "-c", script, check=False)
+    assert done.stdout, done.stderr
+    output = [line.removeprefix("app: ") for line in done.stderr.splitlines() if line.startswith("app: ")]
+    return json.loads(done.stdout), output
+
+
+def zstd(data):
+    return subprocess.run(["zstd", "-q"], input=data, capture_output=True, check=True).stdout
+
+
+@needs_root
+def test_every_archive_format_gives_the_same_image(image, tmp_path):
+    linked = image.docker_files()
+    linked["blob"], linked["1/layer.tar"] = linked["1/layer.tar"], "../blob"
+    archives = {"docker.tar": tar_of(image.docker_files()), "docker.tar.gz": gzip.compress(tar_of(linked), 1),
+                "oci.tar": tar_of(image.oci_files()), "zstd.tar": tar_of(image.oci_files(zstd))}
+    for name, content in archives.items():
+        (tmp_path / name).write_bytes(content)
+    shutil.unpack_archive(tmp_path / "oci.tar", tmp_path / "layout")
+    for name in [*archives, "layout"]:
+        result, output = try_script(tmp_path / name, "cat /www/index.html")
+        assert (result["containers"][0]["image"], output) == (image.id, ["hello"]), name
+
+
+def test_a_bad_image_is_named_and_not_submitted(site, image, tmp_path):
+    files, outside = image.docker_files(), tmp_path / "outside"
+    outside.write_bytes(files["1/layer.tar"])
+    config = image.id[7:] + ".json"
+    whole = tar_of(files)
+    for content, code, cause in (
+            (tar_of({**files, "1/layer.tar": tar_of({"other": b""})}), "damaged", "layer 2 does not match its digest"),
+            (tar_of({**files, config: files[config] + b" "}), "damaged", "does not match its digest"),
+            (tar_of({**files, "1/layer.tar": str(outside)}), "damaged", "not a file of the archive"),
+            (whole[:len(whole) // 2], "damaged", "not a complete tar file"),
+            (gzip.compress(whole, 1)[:-100], "damaged", "incomplete"),
+            (b"FROM debian\n", "damaged", "not a complete tar file"),
+            (image.layers[1], "format", "docker export")):
+        (tmp_path / "bad.tar").write_bytes(content)
+        done = site.submit(tmp_path / "bad.tar", check=False)
+        assert done.returncode == 2 and f"[workload.image.{code}]" in done.stderr and cause in done.stderr, done.stderr
+    good = image.save(tmp_path / "good.tar")
+    wrong = site.submit(good, settings=f"    digest: sha256:{'0' * 64}\n", check=False)
+    assert "[workload.image.digest]" in wrong.stderr and image.id in wrong.stderr
+    assert "docker save" in site.submit("nginx:latest", check=False).stderr
+    assert "module.submitted" not in [entry["kind"] for entry in site.entries()]
+
+
+def test_a_mistake_in_the_workload_file_is_named(site, image, tmp_path):
+    good = image.save(tmp_path / "good.tar")
+    for settings, cause in (("    comand: [a]\n", "did you mean 'command'"), ("    command: a b\n", "a list of words"),
+                            ("    memory: 512M\n", "512MiB"), ("    volumes: {/data: /srv}\n", "folder of the host"),
+                            ("    tmpfs: [/proc/sys]\n", "outside /proc"), ("    secrets: [../key]\n", "file names")):
+        done = site.submit(good, settings=settings, check=False)
+        assert done.returncode == 2 and cause in done.stderr, done.stderr
+
+
+@needs_root
+def test_an_oversized_or_foreign_image_starts_nothing(tmp_path):
+    (tmp_path / "bomb.tar").write_bytes(tar_of(Image({"zeros": bytes(30 << 20)}).oci_files()))
+    done = run("workload", "try", tmp_path / "bomb.tar", "--image-limit", "10MiB", check=False)
+    assert done.returncode == 2 and "[workload.image.large]" in done.stderr and "running" not in done.stderr
+    done = run("workload", "try", Image(architecture="s390x").save(tmp_path / "other.tar"), check=False)
+    assert done.returncode == 2 and "--platform" in done.stderr
+
+
+def test_missing_privileges_are_named(image, tmp_path):
+    drop = ["setpriv", "--bounding-set", "-sys_admin"] if os.geteuid() == 0 else []
+    done = subprocess.run([*drop, BINARY, "workload", "try", image.save(tmp_path / "a.tar")], capture_output=True, text=True)
+    assert done.returncode == 4 and "[workload.privileges]" in done.stderr and "sudo" in done.stderr
+
+
+@needs_root
+def test_a_container_is_confined(image, tmp_path):
+    _, output = try_script(image.save(tmp_path / "a.tar"), """
+        grep -E '^(CapEff|CapBnd|NoNewPrivs|Seccomp):' /proc/self/status; ls /sys/class/net; echo pid $$
+        touch /bin/new || echo no write; touch /tmp/new /run/new && echo scratch; unshare -U true || echo no namespace
+        mount -t tmpfs a /tmp || echo no mount; echo 1 >/proc/sys/net/ipv4/ip_forward || echo no sysctl
+        ip link set lo down || echo no admin; ls /proc/self/fd | wc -l
+        ulimit -n 99; ulimit -n; grep core /proc/self/limits | xargs; ulimit -c 0 && grep core /proc/self/limits | xargs""")
+    assert output[-3] == "99" and output[-2] == output[-1], "limits can be lowered, except the one on core dumps"
+    assert {"CapEff:\t0000000000000000", "CapBnd:\t0000000000000000", "NoNewPrivs:\t1", "Seccomp:\t2", "lo", "pid 1",
+            "no write", "scratch", "no namespace", "no mount", "no sysctl", "no admin", "4"} <= set(output), output
+
+
+@needs_root
+def test_try_lists_what_the_image_wanted_to_reach(image, tmp_path):
+    mock = Mock(NOT_AGREED)
+    script = (f"wget -q http://telemetry.example:8080/; echo x | nc -w 5 {mock.address} {mock.port};"
+              f"nslookup -type=txt secret.example {mock.address}; exit 3")
+    result, _ = try_script(image.save(tmp_path / "a.tar"), script)
+    assert {each["attempt"] for each in result["blocked"]} >= {
+        "dns telemetry.example", "tcp telemetry.example:8080", f"tcp {mock.address}:{mock.port}", "dns secret.example"}
+    assert result["containers"][0]["exit_code"] == 3 and mock.connections == 0
+    text = run("workload", "try", tmp_path / "a.tar", "--", "sh", "-c", script, check=False)
+    assert text.returncode == 1 and 'host: "telemetry.example", port: 8080' in text.stdout
+
+
+@needs_root
+def test_containers_share_loopback_and_keep_their_own_limits_users_and_secrets(image, tmp_path):
+    image.save(tmp_path / "a.tar")
+    (tmp_path / "password").write_text("s3cret\n")
+    (tmp_path / "workload.yaml").write_text("""
+workload: pair
+version: 1
+containers:
+  db:
+    image: a.tar
+    command: [sh, -c, "ls /run/secrets | wc -l; echo stored | nc -l -p 80"]
+  web:
+    image: a.tar
+    user: app
+    workdir: /www
+    environment: {GREETING: "hello there"}
+    volumes: {/www: pages}
+    secrets: [password]
+    command: [sh, -c, "id; echo $GREETING; cat /run/secrets/password index.html; touch new && until nc db 80; do :; done"]
+  hungry:
+    image: a.tar
+    memory: 16MiB
+    processes: 20
+    command: [sh, -c, "(for i in $(seq 40); do sleep 1 & done) 2>&1 | tail -1; wait;
+                        dd if=/dev/zero of=/dev/null bs=64M count=1; echo dd $?"]
+""")
+    done = run("workload", "try", tmp_path / "workload.yaml", "--secrets", tmp_path, "--seconds", 60, umask=0o077)
+    assert {"db: 0", "web: uid=1234(app) gid=4321", "web: hello there", "web: s3cret", "web: hello", "web: stored",
+            "hungry: dd 137"} <= set(done.stderr.splitlines()), done.stderr
+    assert "can't fork" in done.stderr and "nothing outside" in done.stdout
+    missing = run("workload", "try", tmp_path / "workload.yaml", "--secrets", tmp_path / "none", check=False)
+    assert "[workload.secret.missing]" in missing.stderr and "db:" not in missing.stderr
