@@ -1,0 +1,164 @@
+"""The server's side of confined workloads, without containers: an agreement with a workload, statements about made-up
+images, their approval, and a client that makes a gateway's calls."""
+import base64
+import hashlib
+import json
+
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec
+
+from holdfast import run
+
+JSON = {"Content-Type": "application/json"}
+WORKLOAD, PARTY = "site", "site-us"
+PARTIES = """  site-us: {role: recipient, country: US, operated-by: oracle}
+  mailer: {role: recipient, country: US}
+"""
+FLOW = "  site-account: {to: site-us, use: essential.service, gives: {profile: {name: clear, email: clear}}}\n"
+SECTION = """workloads:
+  site:
+    runs-as: site-us
+    destinations:
+      mail: {host: mail.example.com, port: 587, protocol: smtp, party: mailer, use: essential.service, limit: 1MiB per day}
+    ports:
+      web: {port: 8000, to: subjects, limit: 100MiB per address and hour}
+"""
+
+
+def with_workload(text, section=SECTION):
+    """An edit for `Holdfast.adopt`. Workload `site` runs as the new party `site-us`, deposits profiles, reads the flow
+    `site-account` and mails through the party `mailer`. The overseer is the auditor, and the trustee can suspend."""
+    auditors = "" if "\nauditors:" in text else "auditors: [treasury]\n"
+    text = text.replace("\nparties:\n", f"\n{auditors}parties:\n{PARTIES}", 1).replace("\nflows:\n", f"\nflows:\n{FLOW}", 1)
+    text = text.replace("from: [app-us, oracle]", "from: [app-us, oracle, site-us]", 1)
+    text = text.replace("\nchanges:\n", f"\n{section}changes:\n", 1)
+    return text if "\n  suspend:" in text else text + "  suspend: {signed-by: trustee}\n"
+
+
+def container(name="web", **settings):
+    """A container as a statement describes it. No image has the default digest."""
+    return {"name": name, "image": "sha256:" + hashlib.sha256(name.encode()).hexdigest(), "command": [], "environment": {},
+            "user": "", "workdir": "", "volumes": {}, "tmpfs": [], "secrets": [], "memory_bytes": 1 << 30, "processes": 512,
+            **settings}
+
+
+def varint(number):
+    return bytes([number]) if number < 0x80 else bytes([number & 0x7f | 0x80]) + varint(number >> 7)
+
+
+def release_hash(workload, containers):
+    """Mirrors WorkloadSpec::hash."""
+    def sized(item):
+        raw = item.encode() if isinstance(item, str) else item
+        return varint(len(raw)) + raw
+
+    encoded = b"holdfast workload 1\n" + sized(workload)
+    for each in containers:
+        head = [each["name"], bytes.fromhex(each["image"].removeprefix("sha256:")), each["user"], each["workdir"]]
+        for items in (head, each["command"], each["tmpfs"], each["secrets"]):
+            encoded += varint(len(items)) + b"".join(map(sized, items))
+        for mapping in (each["environment"], each["volumes"]):
+            encoded += varint(len(mapping)) + b"".join(sized(key) + sized(value) for key, value in sorted(mapping.items()))
+        encoded += varint(each["memory_bytes"]) + varint(each["processes"])
+    return hashlib.sha256(encoded).hexdigest()
+
+
+class Release:
+    """A statement in `file`, signed by `signers`. Each method returns the server's answer."""
+
+    def __init__(self, server, version=1, containers=None, workload=WORKLOAD, signers=("bytedance",)):
+        self.server, self.version, self.workload = server, version, workload
+        self.containers = containers or [container(environment={"RELEASE": str(version)})]
+        self.hash = release_hash(workload, self.containers)
+        payload = {"_type": "https://in-toto.io/Statement/v1", "subject": [{"name": workload, "digest": {"sha256": self.hash}}],
+                   "predicateType": "urn:holdfast:workload:1", "predicate": {"version": version, "containers": self.containers}}
+        self.file = server.folder / f"{workload}-{version}-{self.hash[:8]}.statement"
+        self.file.write_text(json.dumps({"payloadType": "application/vnd.in-toto+json", "signatures": [],
+                                         "payload": base64.b64encode(json.dumps(payload).encode()).decode()}))
+        self.sign(*signers)
+
+    def sign(self, *signers):
+        for signer in signers:
+            run("workload", "sign", self.file, "--key", self.server.folder / f"{signer}.key")
+
+    def submit(self, party="bytedance"):
+        return self.server.client(party).call("POST", "/v1/workloads", self.file.read_bytes(), JSON)
+
+    def show(self, party="treasury"):
+        return self.server.client(party).call("GET", f"/v1/modules/{self.hash}")
+
+    def release(self, party="bytedance"):
+        return self.server.client(party).call("POST", f"/v1/modules/{self.hash}/release", self.file.read_bytes(), JSON)
+
+    def withdraw(self, party="treasury"):
+        return self.server.client(party).call("DELETE", f"/v1/modules/{self.hash}")
+
+
+def approve(server, version=1, **options):
+    """Puts a release in force: submitted by the operator, shown to and signed by the overseer."""
+    release = Release(server, version, signers=("bytedance", "treasury"), **options)
+    for step in (release.submit, release.show, release.release):
+        answer = step()
+        assert answer.status < 300, answer.body
+    return release
+
+
+class Gateway:
+    """One machine's gateway. `call` carries the proof; `client.call` is a request of the workload, passed on."""
+
+    def __init__(self, server, machine="machine-1", workload=WORKLOAD, party=PARTY):
+        self.server, self.machine, self.workload, self.profile = server, machine, workload, f"gateway-{party}"
+        key_file = server.dir / f"clients/{self.profile}.key"
+        if not key_file.exists():
+            run("key", "certificate", "--gateway", party, "--dir", server.dir)
+        key = serialization.load_pem_private_key(key_file.read_bytes(), None)
+        signature = key.sign(b"holdfast gateway proof 1", ec.ECDSA(hashes.SHA256()))
+        self.proof = {"Holdfast-Gateway-Proof": base64.urlsafe_b64encode(signature).decode().rstrip("=")}
+        self.instance, self.agreement = None, None
+        self.reconnect()
+
+    def reconnect(self):
+        """Needed after a restart of the server, which then listens on another port."""
+        self.client = self.server.client(self.profile)
+
+    @property
+    def path(self):
+        return f"/v1/workloads/{self.workload}/instances/{self.instance}"
+
+    def call(self, method, path, body=None):
+        if body is None:
+            return self.client.call(method, path, None, self.proof)
+        return self.client.call(method, path, json.dumps(body), {**JSON, **self.proof})
+
+    def start(self, release, **other):
+        """Registers an instance and fetches its policy. `other` replaces members of the request."""
+        body = {"version": release.version, "hash": release.hash, "images": [each["image"] for each in release.containers],
+                "machine": self.machine, **other}
+        answer = self.call("POST", f"/v1/workloads/{self.workload}/instances", body)
+        if answer.status == 201:
+            self.instance = answer.json()["receipt"]
+            self.policy()
+        return answer
+
+    def policy(self, seen=""):
+        """Also notes the agreement's version, which `connect` and `reserve` send."""
+        answer = self.call("GET", f"{self.path}?machine={self.machine}" + (f"&seen={seen}" if seen else ""))
+        if answer.status == 200:
+            self.agreement = answer.json()["agreement"]
+        return answer
+
+    def connect(self, size=0, destination="mail"):
+        return self.call("POST", f"{self.path}/connections", {"destination": destination, "agreement": self.agreement, "bytes": size})
+
+    def reserve(self, size, destination="mail"):
+        return self.call("POST", f"{self.path}/reservations", {"destination": destination, "agreement": self.agreement, "bytes": size})
+
+    def report(self, blocked=None, **traffic):
+        """For example `report({"dns telemetry.example": 3}, mail={"connections": 1, "sent_bytes": 900})`."""
+        zeros = {"connections": 0, "sent_bytes": 0, "received_bytes": 0, "returned_bytes": 0}
+        return self.call("POST", f"{self.path}/reports",
+                         {"traffic": [{"name": name, **zeros, **totals} for name, totals in traffic.items()],
+                          "blocked": [{"attempt": attempt, "count": count} for attempt, count in (blocked or {}).items()]})
+
+    def stop(self):
+        return self.call("DELETE", self.path)
