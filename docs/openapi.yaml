@@ -10,6 +10,10 @@ info:
     `/log/private`. The log can also be served over plain HTTP on a separate address, because its integrity depends on signatures and not on
     the connection.
 
+    A party that a confined workload runs as can call only with a gateway certificate, `spiffe://<trust-domain>/gateway/<party>`. Its other
+    certificates get 403 `caller.confined` on every route. The workload's own requests reach flows, collections, subject requests, notices,
+    receipts, entries, `GET /v1/agreement` and the public GET routes. Other routes return 403 `caller.workload`. See docs/workloads.md.
+
     A receipt number is the index of the log entry that records an operation. The API returns it in the `Holdfast-Receipt` header or a
     `receipt` field. `GET /v1/receipts/{index}` returns the receipt, which is a `.tlog-proof` inclusion proof.
 
@@ -33,6 +37,8 @@ tags:
   - {name: collections, description: Deposit personal data in the vault}
   - {name: subjects, description: Data subject rights under the GDPR}
   - {name: modules, description: 'Submit, review and release sealed modules (the operator''s sandboxed code)'}
+  - {name: workloads, description: 'Submit and oversee confined workloads (the operator''s containers)'}
+  - {name: gateways, description: 'The calls that `holdfast workload run` makes, with a gateway certificate and its proof'}
   - {name: governing, description: 'Manage the agreement, orders, tickets, keys and server state'}
   - {name: jobs, description: Run sealed modules over all subjects to make products}
   - {name: evidence, description: 'The verifiable audit log, a public C2SP tiled transparency log'}
@@ -1129,7 +1135,7 @@ paths:
     get:
       tags: [modules]
       operationId: listModules
-      summary: List the submitted modules and show which are in force (parties only)
+      summary: List the submitted modules and workload releases, and show which are in force (parties only)
       responses:
         '200':
           description: The modules. Withdrawn modules are omitted.
@@ -1203,7 +1209,7 @@ paths:
       operationId: withdrawModule
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       summary: Withdraw a module (any required signer or the trustee)
-      description: Flows stop running the module as of the log entry. Its statement cannot be used for another release.
+      description: Flows stop running the module as of the log entry, and a workload's instances stop. Its statement cannot be used for another release.
       responses:
         '200': *module_receipt
         '400': {$ref: '#/components/responses/Invalid'}
@@ -1240,7 +1246,7 @@ paths:
       operationId: releaseModule
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       summary: Release a module whose statement has the required signatures
-      description: As of the log entry, flows that name this module run this file.
+      description: As of the log entry, flows that name this module run this file. A workload's instances switch to this release.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/Envelope'}}}
@@ -1252,6 +1258,275 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         '408': {$ref: '#/components/responses/Timeout'}
         '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads:
+    get:
+      tags: [workloads]
+      operationId: listWorkloads
+      summary: List the agreement's workloads with their release, endpoints and instances (parties only)
+      responses:
+        '200':
+          description: The workloads. The response has no byte counts or attempts.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [workloads, sees_activity]
+                properties:
+                  workloads: {type: array, items: {$ref: '#/components/schemas/Workload'}}
+                  sees_activity: {type: boolean, description: True if the caller may read each workload's activity}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    post:
+      tags: [workloads]
+      operationId: submitWorkload
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Submit a workload's release for approval (parties with a signing key)
+      description: |
+        The body is a statement with the predicate `urn:holdfast:workload:1`, which names each container's image and settings. The
+        statement becomes public. The images are not uploaded. The release is then shown, released and withdrawn under
+        `/v1/modules/{hash}`, where the hash is the digest of the statement's subject. `holdfast workload submit` sends this request.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/Envelope'}}}
+      responses:
+        '201': *module_receipt
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/activity:
+    parameters: [{$ref: '#/components/parameters/workload'}]
+    get:
+      tags: [workloads]
+      operationId: workloadActivity
+      summary: Get a workload's byte counts and blocked attempts (auditors and the trustee only)
+      description: A workload controls these values and could spell personal data in them. Gateways report byte counts once a minute.
+      responses:
+        '200':
+          description: The totals of all instances since the workload first ran.
+          content: {application/json: {schema: {$ref: '#/components/schemas/WorkloadActivity'}}}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/log-reads:
+    parameters: [{$ref: '#/components/parameters/workload'}]
+    post:
+      tags: [workloads]
+      operationId: recordWorkloadLogRead
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Record a read of a workload's output (trustee only)
+      description: The output stays on the machine that runs the workload. `holdfast workload logs` sends this request before it prints any.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [digest, size_bytes]
+              properties:
+                digest: {type: string, pattern: '^[0-9a-f]{64}$', description: SHA-256(salt || output). The caller keeps the salt}
+                size_bytes: {type: integer, minimum: 0}
+      responses:
+        '201': *module_receipt
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/instances:
+    parameters: [{$ref: '#/components/parameters/workload'}]
+    post:
+      tags: [gateways]
+      operationId: startInstance
+      parameters: [{$ref: '#/components/parameters/GatewayProof'}, {$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Record the start of an instance
+      description: |
+        The version, hash and images must be those of the release in force. The receipt number identifies the instance. It replaces an
+        earlier instance of the workload on the same machine.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [version, hash, images, machine]
+              properties:
+                version: {type: integer}
+                hash: {type: string, pattern: '^[0-9a-f]{64}$'}
+                images: {type: array, description: The image IDs in the order of the containers, items: {type: string, pattern: '^sha256:[0-9a-f]{64}$'}}
+                machine: {type: string, pattern: '^[A-Za-z0-9._-]{1,253}$', description: It appears in the public log}
+      responses:
+        '201': *module_receipt
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/instances/{instance}:
+    parameters: [{$ref: '#/components/parameters/workload'}, {$ref: '#/components/parameters/instance'}]
+    get:
+      tags: [gateways]
+      operationId: instancePolicy
+      summary: Get the destinations and ports that an instance may use now
+      description: |
+        A gateway repeats this request continuously, and closes all connections if it fails. The errors include 403 `workload.release`
+        (another release or none is in force), 404 `workload.instance.unknown` (for example after a restore), and 409
+        `workload.instance.stopped` or `workload.instance.replaced`.
+      parameters:
+        - {$ref: '#/components/parameters/GatewayProof'}
+        - {name: machine, in: query, required: true, description: The name with which the instance started, schema: {type: string}}
+        - {name: seen, in: query, description: 'The `tag` of the last response. If it is still current, the server waits up to a second for a change', schema: {type: string}}
+      responses:
+        '200':
+          description: The policy.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [agreement, tag, destinations, ports]
+                properties:
+                  agreement: {type: integer, description: The version of the agreement in force}
+                  tag: {type: string}
+                  destinations: {type: array, items: {$ref: '#/components/schemas/Destination'}}
+                  ports: {type: array, items: {$ref: '#/components/schemas/PublishedPort'}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    delete:
+      tags: [workloads]
+      operationId: stopInstance
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Stop an instance (the trustee, or the workload's gateway with its proof)
+      responses:
+        '200': *module_receipt
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/instances/{instance}/connections:
+    parameters: [{$ref: '#/components/parameters/workload'}, {$ref: '#/components/parameters/instance'}]
+    post:
+      tags: [gateways]
+      operationId: recordConnection
+      parameters: [{$ref: '#/components/parameters/GatewayProof'}, {$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Record an outbound connection before it is opened, and reserve bytes for it
+      description: A gateway that still has reserved bytes asks for none.
+      requestBody: &reservation
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [destination, agreement, bytes]
+              properties:
+                destination: {type: string}
+                agreement: {type: integer, description: 'The version in the policy. Another version is refused with 409 `agreement.version.stale`'}
+                bytes: {type: integer, minimum: 0}
+            example: {destination: mail, agreement: 3, bytes: 40960}
+      responses: &grant
+        '201':
+          description: The entry is durable. The grant is smaller than the request if the limit has less left.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [receipt, bytes, window_end, valid_ms]
+                properties:
+                  receipt: {type: integer}
+                  bytes: {type: integer, description: The bytes that were granted}
+                  window_end: {type: integer, format: int64, description: 'The end of the limit''s window, in milliseconds since 1970'}
+                  valid_ms: {type: integer, format: int64, description: The time from the entry until the grant expires}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '429': {$ref: '#/components/responses/Exhausted'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/instances/{instance}/reservations:
+    parameters: [{$ref: '#/components/parameters/workload'}, {$ref: '#/components/parameters/instance'}]
+    post:
+      tags: [gateways]
+      operationId: reserveBytes
+      parameters: [{$ref: '#/components/parameters/GatewayProof'}, {$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Reserve more of a destination's byte limit for open connections
+      requestBody: *reservation
+      responses: *grant
+  /v1/workloads/{workload}/instances/{instance}/reports:
+    parameters: [{$ref: '#/components/parameters/workload'}, {$ref: '#/components/parameters/instance'}]
+    post:
+      tags: [gateways]
+      operationId: reportActivity
+      parameters: [{$ref: '#/components/parameters/GatewayProof'}, {$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Record totals and blocked attempts since the last report
+      description: |
+        The attempts become one log entry, and each endpoint's totals another. If one entry is refused, the others are still logged. Reports
+        are also accepted during a suspension and after a stop.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [traffic, blocked]
+              properties:
+                traffic:
+                  type: array
+                  maxItems: 128
+                  items:
+                    type: object
+                    additionalProperties: false
+                    required: [name, connections, sent_bytes, received_bytes, returned_bytes]
+                    properties:
+                      name: {type: string, description: A destination or a published port}
+                      connections: {type: integer, description: Counted only for a published port}
+                      sent_bytes: {type: integer}
+                      received_bytes: {type: integer}
+                      returned_bytes: {type: integer, description: Reserved bytes that the instance did not send and gives back}
+                blocked:
+                  type: array
+                  maxItems: 64
+                  items:
+                    type: object
+                    additionalProperties: false
+                    required: [attempt, count]
+                    properties:
+                      attempt: {type: string, maxLength: 300, description: One line of text}
+                      count: {type: integer}
+      responses:
+        '201':
+          description: The report was logged.
+          content: {application/json: {schema: {type: object, additionalProperties: false}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '408': {$ref: '#/components/responses/Timeout'}
         '413': {$ref: '#/components/responses/Large'}
         '415': {$ref: '#/components/responses/Media'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -1884,7 +2159,18 @@ components:
       {name: subject, in: path, required: true, description: 'The subject''s id, percent-encoded.', schema: {type: string, minLength: 1, maxLength: 512}, example: person-1}
     cursor: {name: cursor, in: query, description: The `next` value of the previous page. Keep the other parameters unchanged, schema: {type: string}}
     proposal: {name: id, in: path, required: true, description: The SHA-256 of the proposed document., schema: {type: string, pattern: '^[0-9a-f]{64}$'}}
-    module: {name: hash, in: path, required: true, description: The SHA-256 of the module's file., schema: {type: string, pattern: '^[0-9a-f]{64}$'}}
+    module: {name: hash, in: path, required: true, description: 'The SHA-256 of the module''s file, or the hash of a workload''s release.', schema: {type: string, pattern: '^[0-9a-f]{64}$'}}
+    workload: {name: workload, in: path, required: true, description: The name of a workload in the agreement, schema: {type: string}, example: site}
+    instance: {name: instance, in: path, required: true, description: The receipt number of the instance's start, schema: {type: integer, minimum: 0}, example: 12}
+    GatewayProof:
+      name: Holdfast-Gateway-Proof
+      in: header
+      required: true
+      description: |
+        Distinguishes the gateway's own requests from those that it forwards for the workload. The value is a signature of the text
+        `holdfast gateway proof 1` by the key of the gateway certificate (ECDSA with SHA-256, DER), in base64url without padding. Keep it
+        secret. A gateway certificate needs it on every route under `/v1/workloads`.
+      schema: {type: string}
     index: {name: index, in: path, required: true, description: The zero-based index of a log entry (its receipt number)., schema: {type: integer, minimum: 0}, example: 41}
     IfMatch: {name: If-Match, in: header, description: 'Proceed only if the record has this version, or one of a list of versions. With `*`, proceed only if a record exists.', schema: {type: string}, example: '"12"'}
     IfHeld: {name: If-Match, in: header, description: 'Accepts only `*`. Proceed only for subjects who have stored data, so that a late event does not recreate an erased subject.', schema: {type: string, const: '*'}}
@@ -2013,7 +2299,7 @@ components:
       example: {url: 'https://console.example/#/enter/q7mP…', until: '2026-11-23T22:52:00.000Z'}
     Envelope:
       type: object
-      description: A DSSE envelope that contains an in-toto statement v1. See docs/sealed-modules.md
+      description: A DSSE envelope that contains an in-toto statement v1. See docs/sealed-modules.md and docs/workloads.md
       required: [payloadType, payload, signatures]
       properties:
         payloadType: {const: application/vnd.in-toto+json}
@@ -2025,9 +2311,10 @@ components:
       type: object
       required: [module, version, hash, state, statement, size_bytes, submitted, shown_to]
       properties:
-        module: {type: string, description: The name that a flow's `run` uses}
+        module: {type: string, description: 'The name that a flow''s `run` uses, or a workload''s name'}
+        kind: {type: string, const: workload, description: 'Present for a workload''s release. It has no file, so its size is 0 and its report is empty'}
         version: {type: integer}
-        hash: {type: string, description: The SHA-256 of the file}
+        hash: {type: string, description: 'The SHA-256 of the file, or of a workload''s name and containers'}
         state:
           enum: [submitted, in force, superseded]
           description: |
@@ -2059,6 +2346,92 @@ components:
             envelope: {$ref: '#/components/schemas/Envelope'}
             said: {type: object, additionalProperties: true, description: The statement in the envelope}
             report: {type: object, additionalProperties: true, description: 'The admission report. It lists imports, exports, sizes, memory, and the duration and outcome of each run on synthetic records'}
+    Endpoint:
+      type: object
+      required: [name, port, limit, limit_bytes, open]
+      properties:
+        name: {type: string}
+        port: {type: integer}
+        limit: {type: string, description: As the agreement states it}
+        limit_bytes: {type: integer, format: int64}
+        open: {type: boolean, description: 'False while the workload''s party or the endpoint''s party is suspended, or the agreement has expired'}
+        closed: {type: string, description: Why the endpoint is not open}
+    Destination:
+      allOf:
+        - {$ref: '#/components/schemas/Endpoint'}
+        - type: object
+          required: [host, protocol, party, use]
+          properties:
+            host: {type: string}
+            protocol: {enum: [tls, tcp, smtp]}
+            party: {type: string, description: The party behind the host}
+            use: {type: string}
+    PublishedPort:
+      allOf:
+        - {$ref: '#/components/schemas/Endpoint'}
+        - type: object
+          required: [to, from]
+          properties:
+            to: {type: string, description: '`subjects`, or a party'}
+            from: {type: array, items: {type: string}, description: The address ranges that may connect. Empty if any address may}
+    Workload:
+      type: object
+      required: [workload, party, destinations, ports, instances]
+      properties:
+        workload: {type: string}
+        party: {type: string, description: The party that it runs as}
+        release:
+          type: object
+          description: Present while a release is in force
+          required: [version, hash, statement, released]
+          properties:
+            version: {type: integer}
+            hash: {type: string}
+            statement: {type: string, description: 'The SHA-256 of the envelope, available at `/log/statement/{hash}`'}
+            released: {type: string, format: date-time}
+        destinations: {type: array, items: {$ref: '#/components/schemas/Destination'}}
+        ports: {type: array, items: {$ref: '#/components/schemas/PublishedPort'}}
+        instances:
+          type: array
+          description: The last instance on each machine
+          items:
+            type: object
+            required: [instance, machine, version, started, state]
+            properties:
+              instance: {type: integer}
+              machine: {type: string}
+              version: {type: integer}
+              started: {type: string, format: date-time}
+              state: {enum: [running, no contact, stopped], description: '`no contact` means that its gateway has received no policy for five seconds'}
+    EndpointUsage:
+      type: object
+      required: [name, connections, sent_bytes, received_bytes]
+      properties:
+        name: {type: string}
+        connections: {type: integer, format: int64}
+        sent_bytes: {type: integer, format: int64}
+        received_bytes: {type: integer, format: int64}
+        limit_bytes: {type: integer, format: int64, description: Only for a destination}
+        left_bytes: {type: integer, format: int64, description: 'For a destination, the bytes that no instance has reserved in this window'}
+        renews: {type: string, format: date-time, description: 'For a destination, the end of the window'}
+    WorkloadActivity:
+      type: object
+      required: [workload, destinations, ports, blocked]
+      properties:
+        workload: {type: string}
+        destinations: {type: array, items: {$ref: '#/components/schemas/EndpointUsage'}}
+        ports: {type: array, items: {$ref: '#/components/schemas/EndpointUsage'}}
+        blocked:
+          type: array
+          description: The 200 different attempts that occurred last. Earlier ones remain in the log
+          items:
+            type: object
+            required: [attempt, count, first, last]
+            properties:
+              attempt: {type: string, example: dns telemetry.example}
+              count: {type: integer, format: int64}
+              first: {type: string, format: date-time}
+              last: {type: string, format: date-time}
     Suspension:
       type: object
       required: [order, says, what, name, since, signed-by, receipt]
@@ -2232,8 +2605,8 @@ components:
       content: *problem
     Exhausted:
       description: |
-        A limit in the agreement is reached (limit.exceeded), a privacy budget is spent (aggregate.spent), or a rule pack's bulk threshold
-        is reached (rule.threshold). For a limit, `Retry-After` reports when to retry.
+        A limit in the agreement is reached (limit.exceeded), a privacy budget is spent (aggregate.spent), a rule pack's bulk threshold
+        is reached (rule.threshold), or a destination's byte limit is used up (workload.limit). For a limit, `Retry-After` reports when to retry.
       headers: {Retry-After: {$ref: '#/components/headers/RetryAfter'}}
       content: *problem
     Failed:

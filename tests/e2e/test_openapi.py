@@ -8,6 +8,7 @@ import pytest
 import yaml
 
 from holdfast import BINARY, ROOT, SMALLEST_MODULE, Holdfast, run
+from workload_api import Gateway, Release, with_workload
 
 DOCUMENT = yaml.safe_load((ROOT / "docs/openapi.yaml").read_text())
 METHODS = {"get", "put", "post", "patch", "delete", "head"}
@@ -224,6 +225,44 @@ def exercise(call, one, app, oracle, operator, nobody):
     exercise_notices(call, one, app, nobody)
     exercise_guards(call, one, app, operator, nobody)
     exercise_private_parts(call, one, one.client())
+    exercise_workloads(call, one, one.client())
+
+
+def exercise_workloads(call, one, nobody):
+    oracle, operator, subject = one.client("oracle"), one.client("bytedance"), one.subject_client("p3")
+    version = oracle.call("GET", "/v1/status").json()["version"]
+    text = oracle.call("GET", "/v1/agreement").body.decode().split("\n\n\u2014")[0] + "\n"
+    one.adopt(version + 1, edit=lambda _: with_workload(text.replace(f"version: {version}\n", f"version: {version + 1}\n")))
+    release, gateway = Release(one, signers=("bytedance", "treasury")), Gateway(one)
+
+    def post(client, path, body, proof={}):
+        """Sends each kind of bad request, and returns the answer to the good one."""
+        for caller, sent, headers in ((nobody, body, JSON), (subject, body, JSON), (client, "{", JSON), (client, body, NDJSON),
+                                      (client, None, {**JSON, **LARGE})):
+            call(caller, "POST", path, sent, {**headers, **proof})
+        return call(client, "POST", path, body, {**JSON, **proof})
+
+    for _ in range(2):
+        post(operator, "/v1/workloads", release.file.read_bytes())
+    assert release.show().status == 200 and release.release().status == 201
+    post(oracle, "/v1/workloads/site/log-reads", json.dumps({"digest": "ab" * 32, "size_bytes": 10}))
+    start = {"version": 1, "hash": release.hash, "images": [release.containers[0]["image"]], "machine": "m"}
+    instance = post(gateway.client, "/v1/workloads/site/instances", json.dumps(start), gateway.proof).json()["receipt"]
+    wanted = json.dumps({"destination": "mail", "agreement": version + 1, "bytes": 1 << 19})
+    report = json.dumps({"traffic": [], "blocked": [{"attempt": "dns telemetry.example", "count": 1}]})
+    for name in ("x", 99999, instance, instance):  # The first round for the instance uses up the limit.
+        path = f"/v1/workloads/site/instances/{name}"
+        for route, body in (("connections", wanted), ("reservations", wanted), ("reports", report)):
+            post(gateway.client, f"{path}/{route}", body, gateway.proof)
+    for name in ("x", 99999, instance, instance):  # The first round for the instance stops it.
+        for client in (nobody, operator, gateway.client):
+            call(client, "GET", f"/v1/workloads/site/instances/{name}?machine=m", None, gateway.proof)
+            call(client, "DELETE", f"/v1/workloads/site/instances/{name}", None, gateway.proof)
+    for route in ("connections", "reservations"):
+        post(gateway.client, f"{path}/{route}", wanted, gateway.proof)
+    for client in (nobody, subject, oracle):
+        for path in ("/v1/workloads", "/v1/workloads/site/activity", "/v1/workloads/none/activity"):
+            call(client, "GET", path)
 
 
 def exercise_private_parts(call, one, nobody):
