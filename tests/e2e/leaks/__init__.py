@@ -5,5 +5,6 @@
 | a field, a collection, a person or a term of the agreement | world.py; each field and key gets its markers by itself |
 | a route | routes.py; the search fails until every operation of docs/openapi.yaml is there |
 | a state in which all routes are called | `Search.run` in search.py |
+| a value that a confined workload controls | activity.py |
 | a view that must show what a party received | views.py |
 """

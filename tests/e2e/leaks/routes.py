@@ -5,7 +5,7 @@ from typing import NamedTuple
 import yaml
 from holdfast import ROOT
 
-from .world import FIELDS, KEYS, MODULE, PEOPLE, SPARE, USE
+from .world import FIELDS, KEYS, MODULE, PEOPLE, SPARE, USE, WORKLOAD
 
 JSON, NDJSON, TEXT = ({"Content-Type": media} for media in ("application/json", "application/x-ndjson", "text/plain"))
 #: The people whom the routes read. The leaver is left out because each erasure also ends their history.
@@ -14,6 +14,8 @@ UNKNOWN = "never-deposited"
 #: Their success would change the rules in the middle of the search. All others must succeed for somebody.
 ALWAYS_REFUSED = {"adopt", "releaseModule", "giveOrder"}
 NEED_AUDITORS = {"privatePart", "privateBundle"}
+NEED_WORKLOAD = {"submitWorkload", "workloadActivity", "recordWorkloadLogRead", "startInstance", "instancePolicy", "recordConnection",
+                 "reserveBytes", "reportActivity", "stopInstance"}
 
 
 class Request(NamedTuple):
@@ -265,11 +267,59 @@ def read_module_log(search, party):
     yield Request({"name": MODULE})
 
 
-# ---- the log, which holds no marker for anybody
+# ---- confined workloads; activity.py checks who receives their markers
+@route("listWorkloads", "workloadActivity")
+def name_workload(search, party):
+    yield Request({"workload": WORKLOAD})
+
+
+@route("submitWorkload")
+def submit_workload(search, party):
+    yield Request({}, search.known.get("spare release", "{}"), JSON)
+
+
+@route("recordWorkloadLogRead")
+def record_log_read(search, party):
+    yield Request({"workload": WORKLOAD}, json.dumps({"digest": "0" * 64, "size_bytes": 1}), JSON)
+
+
+@route("startInstance")
+def start_instance(search, party):
+    yield Request({"workload": WORKLOAD}, search.known.get("start", "{}"), JSON)
+    if search.answer.status < 300:
+        search.known["instance"] = search.answer.json()["receipt"]
+
+
+def instance(search):
+    return {"workload": WORKLOAD, "instance": search.known.get("instance", 0)}
+
+
+@route("instancePolicy")
+def fetch_policy(search, party):
+    yield Request(instance(search), query="?machine=machine-1")
+
+
+@route("recordConnection", "reserveBytes")
+def reserve(search, party):
+    yield Request(instance(search), json.dumps({"destination": "mail", "agreement": 1, "bytes": 1}), JSON)
+
+
+@route("reportActivity")
+def report_activity(search, party):
+    yield Request(instance(search), json.dumps({"traffic": [], "blocked": [{"attempt": "udp", "count": 1}]}), JSON)
+
+
+@route("stopInstance")
+def stop_instance(search, party):
+    yield Request(instance(search))
+
+
+# ---- the log, which holds no marker from the vault for anybody
 @route("receipt", "entry", "privatePart")
 def read_entry(search, party):
     """The bundles cover every entry, so a sample is enough here."""
-    return (Request({"index": index}) for index in search.world.chance.sample(search.receipts, 8) + search.receipts[:2])
+    of_workload = search.activity.entries if search.activity else ()
+    return (Request({"index": index}) for index in (*search.world.chance.sample(search.receipts, 8), *search.receipts[:2], *of_workload))
 
 
 @route("tile", "privateBundle")

@@ -10,7 +10,8 @@ from typing import NamedTuple
 
 from holdfast import HANG_SECONDS, ROOT, SMALLEST_MODULE, Answer, Client, Holdfast, run
 
-from .routes import ALWAYS_REFUSED, JSON, NEED_AUDITORS, ROUTES, TEXT, Request, documented_operations
+from .activity import GATEWAY, Activity
+from .routes import ALWAYS_REFUSED, JSON, NEED_AUDITORS, NEED_WORKLOAD, ROUTES, TEXT, Request, documented_operations
 from .views import Views
 from .world import CLEAR, FIELDS, KEYS, MODULE, OUTSIDER, OVERSEER, PARTIES, PEOPLE, SPARE, TRUSTEE, USE, Marker, World
 
@@ -20,7 +21,7 @@ STATES_AND_CALLERS = [(state, party) for state in (OPEN, SPENT, SUSPENDED) for p
 #: A suspended party may still deposit, so a refused deposit still confirms a guess. Nothing can close the trustee's custody.
 OPEN_WHILE_SUSPENDED = {"deposit-results", "custody"}
 #: They return no marker, but they would let a suspended party read or weaken a person's protections.
-REFUSED_WHILE_SUSPENDED = {"unrestrict", "withdrawChoice", "showChoices", "privatePart", "privateBundle"}
+REFUSED_WHILE_SUSPENDED = {"unrestrict", "withdrawChoice", "showChoices", "privatePart", "privateBundle", "workloadActivity"}
 
 
 class Sighting(NamedTuple):
@@ -72,7 +73,7 @@ class Search:
         self.server, self.module = Holdfast(folder), module
         self.world = World(seed, self.server.agreement())
         self.operations = documented_operations()
-        self.operation, self.state, self.answer, self.ticket = None, OPEN, None, None
+        self.operation, self.state, self.answer, self.ticket, self.activity = None, OPEN, None, None, None
         self.clients, self.cursors, self.known, self.receipts, self.exports = {}, {}, {}, [], {}
         self.sightings, self.called, self.succeeded, self.public_log, self.faults = set(), set(), set(), set(), []
 
@@ -83,7 +84,7 @@ class Search:
             self.prepare()
             for self.state, subjects in ((OPEN, 20), (SPENT, 1)):
                 self.open_ticket(subjects)
-                for party in (*PARTIES, ANONYMOUS):
+                for party in self.clients:
                     self.call_every_route(party)
             self.state = SUSPENDED
             self.open_ticket(20)
@@ -106,6 +107,9 @@ class Search:
         run("key", "certificate", "--party", OUTSIDER, "--dir", server.dir, "-o", server.dir / "clients" / OUTSIDER)
         self.clients = {**{party: server.client(party) for party in PARTIES}, ANONYMOUS: server.client()}
         self.prepare_documents()
+        if "workloads" in world.document:
+            self.activity = Activity(self)
+            self.clients[GATEWAY] = self.activity.gateway.client
         for collection, terms in world.collections.items():
             first = self.must(terms["from"][0], "GET", f"/v1/collections/{collection}/changes", None, {"Accept": "application/json"})
             self.cursors[collection] = first.json()["next"]
@@ -192,6 +196,8 @@ class Search:
     def call(self, party, channel, request: Request):
         method, template = self.operations[self.operation]
         path, headers = template.format(**request.parameters) + request.query, {**request.headers, "Holdfast-Ticket": self.ticket}
+        if party == GATEWAY:
+            headers.update(self.activity.gateway.proof)
         body = None if method == "DELETE" else request.body
         if headers.get("Accept") == "text/event-stream":
             self.answer = read_first_changes(self.clients[party], path, headers)
@@ -202,6 +208,8 @@ class Search:
         if self.answer.status < 400:
             self.succeeded.add(self.operation)
             received += self.note_success(party, request)
+        if self.activity:
+            self.activity.note(party, received)
         sent = f"{path} {body}"
         found = [(marker, level) for marker, level in self.world.find_markers(received) if marker.text not in sent]
         if request.confirms and self.answer.status == request.confirms[0]:
@@ -245,7 +253,7 @@ class Search:
     # ---- the checks that need no view
     def check_coverage(self):
         yield from uncalled(self.operations, self.called)
-        excused = ALWAYS_REFUSED | (set() if "auditors" in self.world.document else NEED_AUDITORS)
+        excused = ALWAYS_REFUSED | (set() if "auditors" in self.world.document else NEED_AUDITORS) | (set() if self.activity else NEED_WORKLOAD)
         for operation in ROUTES.keys() - self.succeeded - excused:
             yield f"coverage: {operation} succeeded for nobody, so its response was not searched"
         for channel in {"flow", "exports", "link", "listing", "change-feed", "deposit-results", "module-log"} - {s.channel for s in self.sightings}:
@@ -254,7 +262,7 @@ class Search:
     def check_states(self):
         for sighting in self.sightings:
             marker, to_subject = sighting.marker, self.world.flows.get(sighting.flow, {}).get("to", "").startswith("subject via")
-            if sighting.channel is None or sighting.party in (ANONYMOUS, OUTSIDER):
+            if sighting.channel is None or sighting.party in (ANONYMOUS, OUTSIDER, GATEWAY):
                 yield f"no channel: {sighting}"
             if sighting.state == SUSPENDED and sighting.channel not in OPEN_WHILE_SUSPENDED:
                 yield f"suspension: {sighting}"

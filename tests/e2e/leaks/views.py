@@ -105,6 +105,8 @@ class Views:
     def check_report(self):
         server = self.search.server
         report = json.loads(server.report("--json", *(("--dir", server.dir, "--as", OVERSEER) if "auditors" in self.world.document else ())))
+        if self.search.activity:
+            yield from self.search.activity.check(self.ask, report)
         facts = by_level(facts_in_report(report))
         standing = {each["channel"] for each in report["channels"]}
         totals = {(each["party"]["name"], reached["category"]) for each in report["recipients"] for reached in each["categories"]}

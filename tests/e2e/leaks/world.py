@@ -22,6 +22,8 @@ SPARE = "spare"
 #: Tickets are spent on `counted`. `erased` is erased before the search. The routes that change a person's rights act on `leaver`.
 PEOPLE = ("counted", "plain", "restricted", "objector", "erased", "leaver")
 USE, MODULE = "functional.service.improve", "echo"
+#: The workload has no flows and collects a category that no field has, so its channels cannot hide a gap in another channel.
+WORKLOAD, WORKLOAD_PARTY, COLLECTED = "site", "site-us", "user.biometric"
 GENERALISED, CLEAR = "generalised", "clear"
 PREFIX, HEAD_LENGTH = "leakmark", 16
 
@@ -78,7 +80,14 @@ class World:
         document["collections"]["profile"]["find-by"] = {"email": {"as": "exact", "unique": chance.random() < 0.5}}
         document["flows"] = self.make_flows(document["collections"])
         document["changes"]["suspend"] = {"signed-by": "overseer"}
+        if self.seed % 3 == 1:
+            self.add_workload(document)
         return document
+
+    def add_workload(self, document):
+        document["parties"].update({name: {"role": "recipient", "country": "US"} for name in (WORKLOAD_PARTY, "mailer")})
+        mail = {"host": "mail.example.com", "port": 465, "party": "mailer", "use": USE, "limit": "1000GiB per day"}
+        document["workloads"] = {WORKLOAD: {"runs-as": WORKLOAD_PARTY, "collects": [COLLECTED], "destinations": {"mail": mail}}}
 
     def make_collection(self, name):
         fields = {field: {"type": "text", "category": category} for field, category in {**FIELDS[name], SPARE: "user.account.settings"}.items()}

@@ -1,0 +1,342 @@
+"""What the server enforces for confined workloads. A client in the test makes the gateway's calls; test_workloads.py runs containers."""
+import concurrent.futures
+import json
+import re
+import shutil
+
+import pytest
+
+from holdfast import Client, Holdfast, disclose, run
+from leaks.routes import documented_operations
+from test_sign_in import Browser, link
+from workload_api import JSON, PARTY, SECTION, Gateway, Release, approve, container, with_workload
+
+LIMIT = 1 << 20
+#: Each documented operation with a path that fits it.
+OPERATIONS = {name: (method, re.sub(r"\{[^}]+\}", "1", path)) for name, (method, path) in documented_operations().items()}
+#: Listed by hand, so that a new route under one of the server's prefixes does not reach workloads unnoticed.
+FOR_WORKLOADS = {
+    "disclose", "discloseRecords", "discloseBatch", "find", "aggregate",
+    "putRecord", "mergeRecord", "appendRecord", "mergeAppendedRecord", "removeAppendedRecord", "importRecords", "mergeRecords",
+    "listSubjects", "listUnfit", "followChanges",
+    "exportSubject", "linkSubject", "restrict", "unrestrict", "showChoices", "choose", "withdrawChoice", "objectMany", "erase", "eraseMany",
+    "notices", "acknowledgeNotices", "receipt", "entry", "privatePart", "showAgreement",
+    # Public routes that only read.
+    "tickets", "orders", "checkpoint", "tile", "adoptedAgreement", "moduleStatement", "order", "verifierKey", "alive", "ready", "metrics",
+    "openapi", "console", "logAddress", "consoleFile"}
+LOG_READ = json.dumps({"digest": "ab" * 32, "size_bytes": 918273645})
+
+
+class Site(Holdfast):
+    def __init__(self, folder, edit=with_workload):
+        super().__init__(folder)
+        for party in (PARTY, "mailer"):
+            run("key", "certificate", "--party", party, "--dir", self.dir)
+        self.start(adopt=False)
+        self.adopt(edit=edit)
+        self.adopted = True
+
+    def running(self, release, machine="machine-1"):
+        gateway = Gateway(self, machine)
+        assert gateway.start(release).status == 201
+        return gateway
+
+    def order(self, *words):
+        run(*words, "--key", self.folder / "oracle.key", "--dir", self.dir)
+
+    def activity(self):
+        return self.client("treasury").call("GET", "/v1/workloads/site/activity").json()
+
+    def left(self):
+        return self.activity()["destinations"][0]["left_bytes"]
+
+    def entries(self, *caller):
+        return [json.loads(line) for line in run("log", "tail", "-n", "9999", "--dir", self.dir, *caller).stdout.splitlines()]
+
+    def assert_verifies(self):
+        done = self.verify("--dir", self.dir, "--as", "treasury")
+        assert done.returncode == 0 and "GOOD" in done.stdout, done.stdout + done.stderr
+
+
+@pytest.fixture
+def site(tmp_path):
+    one = Site(tmp_path)
+    yield one
+    one.stop()
+
+
+@pytest.fixture(scope="module")
+def released(tmp_path_factory):
+    """A server with a release in force, for tests that leave the agreement and the release as they are."""
+    one = Site(tmp_path_factory.mktemp("released"))
+    one.release = approve(one)
+    yield one
+    one.stop()
+
+
+def outcome(answer):
+    return answer.code if answer.status >= 400 else answer.status
+
+
+def outcomes(client, headers=None):
+    return {name: outcome(client.call(method, path, None, headers)) for name, (method, path) in OPERATIONS.items()}
+
+
+def other_than(code, found):
+    return {name for name, each in found.items() if each != code}
+
+
+def is_open(gateway):
+    policy = gateway.policy().json()
+    return {each["name"]: each["open"] for each in policy["destinations"] + policy["ports"]}
+
+
+# ---- who may call
+def test_an_adoption_confines_the_party_s_certificates_connections_and_sessions(tmp_path):
+    one = Site(tmp_path, edit=lambda text: with_workload(text, ""))
+    try:
+        earlier, browser, gateway = one.client(PARTY), Browser(one), Gateway(one)
+        assert one.deposit(earlier, "ida").status == 201 and browser.enter(link(earlier)).status == 200
+        assert disclose(browser, "site-account", "ida").status == 200
+        assert disclose(gateway.client, "site-account", "ida").code == "caller.gateway"
+        unused_link, feed = link(earlier), one.client(PARTY)
+        feed.call("GET", "/healthz")
+        feed.connection.request("GET", "/v1/collections/profile/changes", headers={"Accept": "text/event-stream"})
+        changes = feed.connection.getresponse()
+        assert changes.status == 200
+
+        one.adopt(2, edit=with_workload)
+        assert one.deposit(gateway.client, "deposited-later").status == 201
+        try:
+            assert not any(b"deposited-later" in line for line in changes)
+        except OSError:  # The server resets the connection.
+            pass
+        assert not other_than("caller.confined", outcomes(earlier))
+        assert not other_than("caller.confined", outcomes(one.client(PARTY), gateway.proof))
+        assert {outcome(browser.call(method, path)) for method, path in OPERATIONS.values() if path.startswith("/v1/")} == {"caller.confined"}
+        late = Browser(one)
+        late.enter(unused_link)
+        assert outcome(disclose(late, "site-account", "ida")) in ("caller.confined", "session.none")
+        assert disclose(gateway.client, "site-account", "ida").status == 200
+
+        one.adopt(3, edit=lambda text: with_workload(text, ""))
+        assert disclose(gateway.client, "site-account", "ida").code == "caller.gateway"
+        assert disclose(earlier, "site-account", "ida").status == 200
+        assert any(each["kind"] == "refused" and each["reason"] == "caller.confined" for each in one.entries())
+        one.assert_verifies()
+    finally:
+        one.stop()
+
+
+def test_without_the_proof_a_gateway_certificate_reaches_only_a_backend_s_routes(released):
+    gateway = Gateway(released)
+    assert other_than("caller.workload", outcomes(gateway.client)) == FOR_WORKLOADS
+    of_gateways = {name for name, (_, path) in OPERATIONS.items() if path.startswith("/v1/workloads")}
+    assert other_than("caller.workload", outcomes(gateway.client, gateway.proof)) == FOR_WORKLOADS | of_gateways
+    # The connection has carried a valid proof by now, and no later request may profit from that.
+    other_key = Gateway(released, party="app-us").proof["Holdfast-Gateway-Proof"]
+    for proof in (None, "", "x", other_key, gateway.proof["Holdfast-Gateway-Proof"][:-4]):
+        headers = {} if proof is None else {"Holdfast-Gateway-Proof": proof}
+        assert gateway.client.call("GET", "/v1/workloads", None, headers).code == "caller.workload"
+
+
+def test_only_the_workload_s_gateway_makes_a_gateway_s_calls(released):
+    gateway = released.running(released.release, "guarded")
+    for profile in ("oracle", "treasury", "mailer", "gateway-app-us"):
+        other = Gateway(released, "guarded", party="app-us")
+        other.client, other.instance, other.agreement = released.client(profile), gateway.instance, gateway.agreement
+        answers = (other.start(released.release), other.policy(), other.connect(1), other.reserve(1), other.report({"udp": 1}))
+        assert {outcome(each) for each in answers} == {"caller.gateway"}
+        assert other.stop().status == (200 if profile == "oracle" else 403)
+    assert outcome(gateway.policy()) == outcome(gateway.connect()) == "workload.instance.stopped"
+
+
+def test_restriction_and_erasure_apply_to_a_workload_s_reads(released):
+    workload, app = Gateway(released).client, released.client("app-us")
+    assert released.deposit(workload, "bo").status == 201
+    assert disclose(workload, "site-account", "bo").json() == {"profile": {"name": "Zoë 東", "email": "bo@example.org"}}
+    assert disclose(workload, "account", "bo").status == workload.call("GET", "/v1/subjects/bo/export").status == 403
+    assert app.call("PUT", "/v1/subjects/bo/restriction").status == 200
+    assert disclose(workload, "site-account", "bo").code == "subject.restricted"
+    assert app.call("DELETE", "/v1/subjects/bo").status == 200
+    assert disclose(workload, "site-account", "bo").status == 404
+
+
+def test_a_gateway_certificate_survives_a_new_authority_but_not_a_revocation(site):
+    release = approve(site)
+    site.stop()
+    Gateway(site)
+    run("key", "authority", "--overlap", "0", "--dir", site.dir)
+    gateway = site.start().running(release)
+    site.order("revoke", PARTY)
+    assert outcome(gateway.policy()) == outcome(disclose(gateway.client, "site-account", "ida")) == "certificate.revoked"
+
+
+# ---- approval
+def test_only_a_release_with_the_quorum_starts_and_only_until_it_is_replaced_or_withdrawn(site):
+    settings = container(command=["serve", "é"], environment={"B": "2", "A": "x" * 200}, user="app", workdir="/srv",
+                         volumes={"/data": "uploads"}, tmpfs=["/cache"], secrets=["key"], processes=64)
+    first, gateway = Release(site, containers=[settings, container("db")]), Gateway(site)
+    assert Release(site, workload="other").submit().code == "workload.undeclared"
+    assert first.submit("app-us").status == 403 and first.submit().status == 201
+    assert [(each["kind"], each["state"]) for each in site.client("treasury").call("GET", "/v1/modules").json()["modules"]] == [("workload", "submitted")]
+    assert gateway.start(first).code == "workload.release"
+    assert first.release().code == "agreement.module.quorum"
+    first.sign("treasury")
+    assert first.release().status == 403, "the overseer has not viewed it"
+    assert first.show().json()["said"]["predicate"]["containers"] == first.containers
+    assert first.release().status == 201
+    assert gateway.start(first, images=[container("db")["image"], settings["image"]]).code == "workload.images"
+    assert gateway.start(first, version=2).code == "workload.release"
+    assert gateway.start(first, machine="no name").code == "workload.machine"
+    assert gateway.start(first).status == gateway.connect().status == 201
+
+    second = approve(site, 2)
+    assert outcome(gateway.policy()) == outcome(gateway.connect()) == outcome(gateway.start(first)) == "workload.release"
+    assert first.release().code == "module.version.stale"
+    assert gateway.start(second).status == gateway.connect().status == 201
+    assert second.withdraw("app-us").status == 403 and second.withdraw().status == 200
+    assert outcome(gateway.policy()) == outcome(gateway.reserve(1)) == outcome(gateway.start(second)) == "workload.release"
+    assert second.submit().code == "module.version.stale"
+    site.assert_verifies()
+
+
+# ---- limits
+def test_two_instances_share_a_limit_and_can_return_only_what_they_did_not_send(site):
+    release = approve(site)
+    gateways = [site.running(release, machine) for machine in ("a", "b")]
+
+    def use_up(gateway):
+        granted = 0
+        while (answer := gateway.reserve(30_000)).status == 201:
+            granted += answer.json()["bytes"]
+        assert answer.code == "workload.limit" and 0 < int(answer.headers["Retry-After"]) <= 86400
+        return granted
+
+    first, second = gateways
+    assert first.connect(5000).json()["bytes"] == 5000
+    with concurrent.futures.ThreadPoolExecutor() as threads:
+        granted = list(threads.map(use_up, gateways))
+    assert 5000 + sum(granted) == LIMIT and site.left() == 0
+    assert second.connect(1).code == "workload.limit"
+    assert first.report(mail={"sent_bytes": granted[0] + 1000, "returned_bytes": LIMIT}).status == 201
+    assert first.report(mail={"returned_bytes": LIMIT}).status == 201
+    assert site.left() == 4000
+
+    # A new start on a machine forfeits what the earlier instance there had reserved.
+    again = site.running(release, "b")
+    assert second.policy().code == "workload.instance.replaced"
+    assert second.report(mail={"returned_bytes": 1}).code == second.connect().code == "workload.instance.unknown"
+    assert again.reserve(LIMIT).json()["bytes"] == 4000
+    assert again.connect(destination="web").code == again.connect(destination="other").code == "agreement.version.stale"
+    site.assert_verifies()
+
+
+def test_a_suspension_closes_the_endpoints_of_its_party(released):
+    gateway = released.running(released.release, "suspended")
+    for party, expected in (("mailer", {"mail": False, "web": True}), (PARTY, {"mail": False, "web": False})):
+        tag = gateway.policy().json()["tag"]
+        released.order("suspend", party)
+        assert gateway.policy(tag).json()["tag"] != tag and is_open(gateway) == expected
+        assert gateway.connect().code == gateway.reserve(1).code == "party.suspended"
+        assert gateway.report({"closed mail": 1}).status == 201
+        released.order("resume", party)
+        assert is_open(gateway) == {"mail": True, "web": True} and gateway.connect().status == 201
+    released.assert_verifies()
+
+
+def test_a_new_agreement_takes_effect_at_once_and_refills_nothing(site):
+    gateway = site.running(approve(site))
+    assert gateway.connect(LIMIT - 100).status == 201
+    site.adopt(2, edit=lambda text: with_workload(text, SECTION.replace("mail.example.com", "smtp.example.net")))
+    assert gateway.connect().code == "agreement.version.stale"
+    assert gateway.policy().json()["destinations"][0]["host"] == "smtp.example.net"
+    assert gateway.connect(LIMIT).json()["bytes"] == 100
+    site.adopt(3, edit=lambda text: with_workload(text, ""))
+    assert gateway.policy().code == gateway.connect().code == "caller.gateway"
+    assert site.client("oracle").call("DELETE", gateway.path).status == 200
+    site.assert_verifies()
+
+
+def test_instances_and_reservations_survive_a_restart_but_a_restore_forgets_the_later_ones(site):
+    release = approve(site)
+    early = site.running(release, "early")
+    assert early.connect(1000).status == early.report({"dns telemetry.example": 2}).status == 201
+    places = {"directory": str(site.folder / "backup"), "keys_directory": str(site.folder / "backup-keys")}
+    assert site.client("oracle").call("POST", "/v1/backup", json.dumps(places), JSON).status == 204
+    late = site.running(release, "late")
+    assert late.connect(500).status == 201
+    before = site.activity()
+    for end in (site.kill, site.stop):  # The first start replays the log, and the second reads a snapshot.
+        end()
+        site.start()
+        late.reconnect()
+        assert site.activity() == before and site.left() == LIMIT - 1500 and late.policy().status == 200
+
+    site.stop()
+    shutil.rmtree(site.dir / "data")
+    run("restore", places["directory"], "--keys", places["keys_directory"], "--to", site.dir / "data")
+    site.start()
+    for gateway in (early, late):
+        gateway.reconnect()
+    assert early.policy().status == 200 and site.left() == LIMIT - 1000
+    assert late.policy().code == late.connect().code == "workload.instance.unknown"
+    assert late.start(release).status == late.connect().status == 201
+    site.assert_verifies()
+
+
+# ---- evidence
+def test_names_and_byte_counts_are_only_in_private_parts(released):
+    gateway = released.running(released.release, "private")
+    secrets = {"bytes": 736251, "sent": 645342198, "received": 534231987, "connections": 423129876}
+    receipt = gateway.connect(secrets["bytes"]).json()["receipt"]
+    totals = {"sent_bytes": secrets["sent"], "received_bytes": secrets["received"], "connections": secrets["connections"]}
+    assert gateway.reserve(1).status == gateway.report({"dns ida-at-example-org.example": 312987654}, web=totals).status == 201
+    assert released.client("oracle").call("POST", "/v1/workloads/site/log-reads", LOG_READ, JSON).status == 201
+    assert gateway.stop().status == 200
+
+    common = {"agreement", "at", "kind", "party", "workload"}
+    reservation = {"destination", "instance", "private", "to"}
+    public = {each["kind"]: each.keys() - common for each in released.entries() if each["kind"].startswith("workload.")}
+    assert public == {"workload.started": {"hash", "images", "machine", "version"}, "workload.stopped": {"instance"},
+                      "workload.connected": reservation, "workload.reserved": reservation,
+                      "workload.traffic": {"endpoint", "instance", "private"}, "workload.blocked": {"instance", "private"},
+                      "workload.log-read": {"digest", "private"}}
+    size = int(released.client().call("GET", "/log/checkpoint").body.split()[1])
+    bundle = Client(released.evidence_url, None).call("GET", f"/log/tile/entries/000.p/{size}").body.decode("latin-1")
+    listed, audited = released.client("mailer").call("GET", "/v1/workloads").body.decode(), json.dumps(released.entries("--as", "treasury"))
+    assert "workload.blocked" in bundle
+    for secret in map(str, (*secrets.values(), "ida-at-example-org", 312987654, 918273645)):
+        assert secret in audited and secret not in bundle + listed
+    readers = {party: released.client(party).call("GET", f"/v1/entries/{receipt}/private").status for party in ("treasury", "mailer", "bytedance")}
+    assert readers == {"treasury": 200, "mailer": 403, "bytedance": 403}
+
+
+@pytest.mark.parametrize("blocked, traffic", [
+    ({"two\nlines": 1}, {}), ({"x" * 301: 1}, {}), ({f"dns {number}": 1 for number in range(65)}, {}), ({"udp": -1}, {}), ({"udp": 1 << 60}, {}),
+    ({}, {"undeclared": {}}), ({}, {"mail": {"sent_bytes": 1 << 60}})], ids=range(7))
+def test_a_bad_report_is_refused_and_counts_nothing(released, blocked, traffic):
+    gateway, before = released.running(released.release, "careless"), released.activity()
+    assert gateway.report(blocked, **traffic).status in (400, 403)
+    assert released.activity() == before
+
+
+def test_auditors_and_the_trustee_see_the_activity_and_only_the_trustee_reads_output(released):
+    callers = {name: released.client(name) for name in ("oracle", "treasury", "bytedance", "app-us", "mailer")}
+    gateway = Gateway(released)
+    callers.update(gateway=gateway.client, subject=released.subject_client("ida"))
+
+    def allowed(method, path, body=None):
+        statuses = {name: client.call(method, path, body, {**JSON, **gateway.proof}).status for name, client in callers.items()}
+        assert set(statuses.values()) <= {200, 201, 403}
+        return {name for name, status in statuses.items() if status < 300}
+
+    assert allowed("GET", "/v1/workloads") == callers.keys() - {"subject"}
+    assert allowed("GET", "/v1/workloads/site/activity") == {"oracle", "treasury"}
+    assert allowed("POST", "/v1/workloads/site/log-reads", LOG_READ) == {"oracle"}
+    released.order("suspend", "treasury")
+    try:
+        assert allowed("GET", "/v1/workloads/site/activity") == {"oracle"}
+        assert [callers[name].call("GET", "/v1/workloads").json()["sees_activity"] for name in ("oracle", "treasury", "mailer")] == [True, False, False]
+    finally:
+        released.order("resume", "treasury")
