@@ -179,7 +179,8 @@ def test_only_a_release_with_the_quorum_starts_and_only_until_it_is_replaced_or_
     first, gateway = Release(site, containers=[settings, container("db")]), Gateway(site)
     assert Release(site, workload="other").submit().code == "workload.undeclared"
     assert first.submit("app-us").status == 403 and first.submit().status == 201
-    assert [(each["kind"], each["state"]) for each in site.client("treasury").call("GET", "/v1/modules").json()["modules"]] == [("workload", "submitted")]
+    listed, = site.client("treasury").call("GET", "/v1/modules").json()["modules"]
+    assert (listed["kind"], listed["state"]) == ("workload", "submitted")
     assert gateway.start(first).code == "workload.release"
     assert first.release().code == "agreement.module.quorum"
     first.sign("treasury")
@@ -337,6 +338,7 @@ def test_auditors_and_the_trustee_see_the_activity_and_only_the_trustee_reads_ou
     released.order("suspend", "treasury")
     try:
         assert allowed("GET", "/v1/workloads/site/activity") == {"oracle"}
-        assert [callers[name].call("GET", "/v1/workloads").json()["sees_activity"] for name in ("oracle", "treasury", "mailer")] == [True, False, False]
+        for name in ("oracle", "treasury", "mailer"):
+            assert callers[name].call("GET", "/v1/workloads").json()["sees_activity"] == (name == "oracle")
     finally:
         released.order("resume", "treasury")
