@@ -1,14 +1,18 @@
 """What the server enforces for confined workloads. A client in the test makes the gateway's calls; test_workloads.py runs containers."""
 import concurrent.futures
+import contextlib
+import itertools
 import json
 import re
 import shutil
+import ssl
+import time
 
 import pytest
 
 from holdfast import Client, Holdfast, disclose, run
 from leaks.routes import documented_operations
-from test_sign_in import Browser, link
+from test_sign_in import OWN, Browser, link
 from workload_api import JSON, PARTY, SECTION, Gateway, Release, approve, container, with_workload
 
 LIMIT = 1 << 20
@@ -27,14 +31,36 @@ FOR_WORKLOADS = {
 LOG_READ = json.dumps({"digest": "ab" * 32, "size_bytes": 918273645})
 
 
+class ReconnectingClient(Client):
+    """The server resets the connections of a caller that has lost its access. OpenSSL can report that as its own error."""
+
+    def call(self, method, path, body=None, headers=None, retry=True):
+        try:
+            return super().call(method, path, body, headers, retry)
+        except ssl.SSLEOFError:
+            self.close()
+            return super().call(method, path, body, headers, retry=False)
+
+
 class Site(Holdfast):
     def __init__(self, folder, edit=with_workload):
         super().__init__(folder)
+        self.clients = []
         for party in (PARTY, "mailer"):
             run("key", "certificate", "--party", party, "--dir", self.dir)
         self.start(adopt=False)
         self.adopt(edit=edit)
         self.adopted = True
+
+    def client(self, profile=None):
+        self.clients.append(ReconnectingClient(self.url, self.context(profile)))
+        return self.clients[-1]
+
+    def stop(self):
+        """A server that stops waits for its idle connections, so they are closed first."""
+        while self.clients:
+            self.clients.pop().close()
+        return super().stop()
 
     def running(self, release, machine="machine-1"):
         gateway = Gateway(self, machine)
@@ -61,6 +87,18 @@ class Site(Holdfast):
 @pytest.fixture
 def site(tmp_path):
     one = Site(tmp_path)
+    yield one
+    one.stop()
+
+
+def without_workload(text):
+    return with_workload(text, section="")
+
+
+@pytest.fixture
+def unconfined(tmp_path):
+    """The workload's party and its flow exist, but the workload does not."""
+    one = Site(tmp_path, without_workload)
     yield one
     one.stop()
 
@@ -92,40 +130,52 @@ def is_open(gateway):
 
 
 # ---- who may call
-def test_an_adoption_confines_the_party_s_certificates_connections_and_sessions(tmp_path):
-    one = Site(tmp_path, edit=lambda text: with_workload(text, ""))
-    try:
-        earlier, browser, gateway = one.client(PARTY), Browser(one), Gateway(one)
-        assert one.deposit(earlier, "ida").status == 201 and browser.enter(link(earlier)).status == 200
-        assert disclose(browser, "site-account", "ida").status == 200
-        assert disclose(gateway.client, "site-account", "ida").code == "caller.gateway"
-        unused_link, feed = link(earlier), one.client(PARTY)
-        feed.call("GET", "/healthz")
-        feed.connection.request("GET", "/v1/collections/profile/changes", headers={"Accept": "text/event-stream"})
-        changes = feed.connection.getresponse()
-        assert changes.status == 200
+def test_an_adoption_confines_the_party_s_certificates_connections_and_sessions(unconfined):
+    one = unconfined
+    earlier, browser, gateway = one.client(PARTY), Browser(one), Gateway(one)
+    assert one.deposit(earlier, "ida").status == 201 and browser.enter(link(earlier)).status == 200
+    assert disclose(browser, "site-account", "ida").status == 200
+    assert disclose(gateway.client, "site-account", "ida").code == "caller.gateway"
+    unused_link = link(earlier)
 
-        one.adopt(2, edit=with_workload)
-        assert one.deposit(gateway.client, "deposited-later").status == 201
-        try:
-            assert not any(b"deposited-later" in line for line in changes)
-        except OSError:  # The server resets the connection.
-            pass
-        assert not other_than("caller.confined", outcomes(earlier))
-        assert not other_than("caller.confined", outcomes(one.client(PARTY), gateway.proof))
-        assert {outcome(browser.call(method, path)) for method, path in OPERATIONS.values() if path.startswith("/v1/")} == {"caller.confined"}
-        late = Browser(one)
-        late.enter(unused_link)
-        assert outcome(disclose(late, "site-account", "ida")) in ("caller.confined", "session.none")
-        assert disclose(gateway.client, "site-account", "ida").status == 200
+    one.adopt(2, edit=with_workload)
+    assert not other_than("caller.confined", outcomes(earlier))
+    assert not other_than("caller.confined", outcomes(one.client(PARTY), gateway.proof))
+    assert {outcome(browser.call(method, path)) for method, path in OPERATIONS.values() if path.startswith("/v1/")} == {"caller.confined"}
+    late = Browser(one)
+    late.enter(unused_link)
+    assert outcome(disclose(late, "site-account", "ida")) in ("caller.confined", "session.none")
+    assert disclose(gateway.client, "site-account", "ida").status == 200
 
-        one.adopt(3, edit=lambda text: with_workload(text, ""))
-        assert disclose(gateway.client, "site-account", "ida").code == "caller.gateway"
-        assert disclose(earlier, "site-account", "ida").status == 200
-        assert any(each["kind"] == "refused" and each["reason"] == "caller.confined" for each in one.entries())
-        one.assert_verifies()
-    finally:
-        one.stop()
+    one.adopt(3, edit=without_workload)
+    assert disclose(gateway.client, "site-account", "ida").code == "caller.gateway"
+    assert disclose(earlier, "site-account", "ida").status == 200
+    assert any(each["kind"] == "refused" and each["reason"] == "caller.confined" for each in one.entries())
+    one.assert_verifies()
+    for each in (browser, late):
+        each.client.close()
+
+
+@pytest.mark.parametrize("way", ["certificate", "session"])
+def test_an_adoption_ends_the_party_s_change_feeds(unconfined, way):
+    client, headers = unconfined.client(PARTY), {"Accept": "text/event-stream"}
+    if way == "session":
+        browser = Browser(unconfined)
+        cookie = browser.enter(link(client)).headers["Set-Cookie"].split(";")[0]
+        client, headers = browser.client, {**headers, **OWN, "Cookie": cookie}
+    client.call("GET", "/healthz")
+    client.connection.request("GET", "/v1/collections/profile/changes", headers=headers)
+    changes = client.connection.getresponse()
+    assert changes.status == 200
+    unconfined.adopt(2, edit=with_workload)
+    # Each deposit makes an open feed send a line, so the loop does not block. The server looks at its connections four times a second.
+    app, deadline = unconfined.client("app-us"), time.monotonic() + 10
+    with contextlib.suppress(ConnectionError, ssl.SSLError):
+        for number in itertools.count():
+            assert unconfined.deposit(app, f"person-{number}").status == 201
+            if not any(line.startswith(b"event: changes") for line in changes):
+                break
+            assert time.monotonic() < deadline, "the feed is still open"
 
 
 def test_without_the_proof_a_gateway_certificate_reaches_only_a_backend_s_routes(released):
@@ -169,7 +219,9 @@ def test_a_gateway_certificate_survives_a_new_authority_but_not_a_revocation(sit
     run("key", "authority", "--overlap", "0", "--dir", site.dir)
     gateway = site.start().running(release)
     site.order("revoke", PARTY)
-    assert outcome(gateway.policy()) == outcome(disclose(gateway.client, "site-account", "ida")) == "certificate.revoked"
+    gateway.reconnect()
+    with pytest.raises(ssl.SSLError, match="CERTIFICATE_REVOKED|EOF"):
+        gateway.policy()
 
 
 # ---- approval
@@ -253,7 +305,7 @@ def test_a_new_agreement_takes_effect_at_once_and_refills_nothing(site):
     assert gateway.connect().code == "agreement.version.stale"
     assert gateway.policy().json()["destinations"][0]["host"] == "smtp.example.net"
     assert gateway.connect(LIMIT).json()["bytes"] == 100
-    site.adopt(3, edit=lambda text: with_workload(text, ""))
+    site.adopt(3, edit=without_workload)
     assert gateway.policy().code == gateway.connect().code == "caller.gateway"
     assert site.client("oracle").call("DELETE", gateway.path).status == 200
     site.assert_verifies()
