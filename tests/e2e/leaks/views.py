@@ -88,7 +88,9 @@ class Views:
             answer = json.loads(run("agreement", "ask", question, self.search.server.folder / "agreement-1.yaml", "--json", check=False).stdout)
             if not answer.items() <= self.ask(question).items():
                 yield f"ask: {question}: the command and the route disagree"
-            if answer["answer"] or (answer["sentence"] == absolute) != is_private:
+            # The workload declares what it collects, and Holdfast cannot check that.
+            sentence, reliance, _ = answer["sentence"].partition(" This rests on the operator's word")
+            if answer["answer"] or (sentence == absolute) != is_private or bool(reliance) != ("workloads" in self.world.document):
                 yield f"ask: {question}: {answer['sentence']}"
 
     def check_prohibitions(self):
