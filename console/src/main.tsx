@@ -20,6 +20,7 @@ const pages = {
   report: lazily(() => import("./pages/report/report")),
   proposals: lazily(() => import("./pages/proposals/proposals")),
   modules: lazily(() => import("./pages/modules/modules")),
+  workloads: lazily(() => import("./pages/workloads/workloads")),
   health: lazily(() => import("./pages/health/health")),
   "my-data": lazily(() => import("./pages/my-data/my-data")),
   "sign-in": lazily(() => import("./session/sign-in-page")),

@@ -5,9 +5,9 @@ const open: Page[] = ["front", "border", "agreement", "evidence", "report"];
 
 /** Each role's pages; the first is where it begins. */
 const pages: Record<string, Page[]> = {
-  trustee: ["border", "health", "evidence", "agreement", "proposals", "modules", "report", "front"],
-  overseer: ["border", "health", "evidence", "agreement", "proposals", "modules", "report", "front"],
-  operator: ["agreement", "proposals", "modules", "border", "evidence", "report", "front"],
+  trustee: ["border", "health", "evidence", "agreement", "proposals", "modules", "workloads", "report", "front"],
+  overseer: ["border", "health", "evidence", "agreement", "proposals", "modules", "workloads", "report", "front"],
+  operator: ["agreement", "proposals", "modules", "workloads", "border", "evidence", "report", "front"],
 };
 
 /** A person sees their own data alone, with a way to the open pages, and back. */

@@ -219,7 +219,7 @@ export function followSize(): () => void {
 
 // ---- which page
 
-export const PAGES = ["front", "border", "agreement", "evidence", "report", "proposals", "modules", "health", "my-data", "sign-in"] as const;
+export const PAGES = ["front", "border", "agreement", "evidence", "report", "proposals", "modules", "workloads", "health", "my-data", "sign-in"] as const;
 export type Page = (typeof PAGES)[number];
 export interface Route {
   page: Page;

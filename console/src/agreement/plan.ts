@@ -1,6 +1,7 @@
 import { findCountries } from "./control";
 import type { Party, Role } from "./party";
 import { countriesOf } from "./regions";
+import { readWorkloads, type Workload } from "./workloads";
 import { at, listAt, membersAt, type Node, readYaml, textAt } from "./yaml";
 
 export type { Party, Role };
@@ -88,9 +89,10 @@ export interface Plan {
   logKey: string;
   witnesses: WitnessPolicy;
   parties: Party[];
-  /** `key`: of many records a person; "" where there is one. */
-  collections: { name: string; line: number; from: string[]; key: string; keyCategory: string; keep: string; fields: { name: string; type: string; category: string }[] }[];
+  /** `key`: of many records a person; "" where there is one. `unique`: the fields whose values two people cannot share. */
+  collections: { name: string; line: number; from: string[]; key: string; keyCategory: string; keep: string; unique: string[]; fields: { name: string; type: string; category: string }[] }[];
   flows: Flow[];
+  workloads: Workload[];
   prohibitions: Prohibition[];
   packs: string[];
   /** The SHA-256 of each rule pack, in hex. */
@@ -219,6 +221,7 @@ export function readPlan(document: string): Plan | undefined {
   const collections = membersAt(root, "collections").map(({ name, line, value }) => ({
     name, line, from: listAt(value, "from").map((item) => item.text ?? ""), keep: textAt(value, "keep"),
     key: textAt(value, "key") || textAt(value, "key", "name"), keyCategory: textAt(value, "key", "category"),
+    unique: membersAt(value, "find-by").filter((field) => textAt(field.value, "unique") === "true").map((field) => field.name),
     fields: membersAt(value, "fields").map((field) => ({ name: field.name, type: textAt(field.value, "type"), category: textAt(field.value, "category") })),
   }));
   const region = listAt(root, "subjects", "region").map((item) => item.text ?? "");
@@ -229,7 +232,7 @@ export function readPlan(document: string): Plan | undefined {
     servedBy: listAt(root, "subjects", "served-by").map((item) => ({ party: item.text ?? "", line: item.line })),
     logKey: textAt(root, "log"), witnesses: readWitnesses(at(root, "witnesses")), parties, collections,
     flows: membersAt(root, "flows").map(({ name, line, value }) => readFlow(name, line, value, trustee, parties, collections)),
-    prohibitions: listAt(root, "prohibitions").map(readProhibition),
+    workloads: readWorkloads(root), prohibitions: listAt(root, "prohibitions").map(readProhibition),
     packs: listAt(root, "under").map((pack) => textAt(pack, "rules")), packHashes: listAt(root, "under").map((pack) => textAt(pack, "sha256")),
     change: readQuorum(at(root, "changes", "agreement", "signed-by"), parties), module: readQuorum(at(root, "changes", "module", "signed-by"), parties),
     suspend: readQuorum(at(root, "changes", "suspend", "signed-by"), parties), emergency: readQuorum(at(root, "changes", "emergency", "signed-by"), parties),

@@ -1,4 +1,5 @@
 import { findConcerned, findSpread } from "./control";
+import { holdingsOf, receiversOf } from "./holdings";
 import type { Flow, Plan, Prohibition } from "./plan";
 
 /** How much of a value a party learns, in ascending order. */
@@ -56,12 +57,17 @@ function outletsOf(plan: Plan): Outlet[] {
       false,
     );
   }
+  for (const workload of plan.workloads) {
+    for (const { category, form } of holdingsOf(plan, workload))
+      for (const to of receiversOf(plan, workload)) out.push({ to, category, level: levelOf(form), isCounted: false });
+  }
   return out;
 }
 
 /**
- * The first prohibition that a field breaks by leaving through a flow, an export or a module's log (src/agreement/static_check.cc).
- * The program also checks record keys, subject ids, deposit times, custody and the audit; log/not-checked.ts lists that gap.
+ * The first prohibition that a field breaks by leaving through a flow, an export, a module's log or a workload
+ * (src/agreement/static_check.cc). The program also checks record keys, subject ids, deposit times, custody and the audit;
+ * log/not-checked.ts lists that gap.
  */
 export function findBrokenProhibition(plan: Plan): Prohibition | undefined {
   if (plan.prohibitions.length === 0) return undefined;

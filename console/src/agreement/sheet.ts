@@ -1,6 +1,9 @@
+import { carried, tellsId } from "./carried";
 import { findSpread } from "./control";
 import { hasEnded, lastDayOf } from "./ends";
+import { holdingsOf } from "./holdings";
 import type { By, Flow, Party, Plan } from "./plan";
+import type { Endpoint } from "./workloads";
 
 /** How much of a value arrives; the last reveals most. */
 export const MARKS = ["aggregate", "token", "generalised", "sealed", "asked", "clear"] as const;
@@ -33,6 +36,8 @@ export interface Cell {
   by: By;
   /** The flow's last day has passed, and the category arrives in no other way. */
   isExpired: boolean;
+  /** The destination or port through which a workload can send it. `flow` is then empty. */
+  endpoint?: Endpoint;
 }
 
 export interface Sheet {
@@ -54,17 +59,6 @@ interface Source extends Cell {
 
 const LEVELS = ["aggregate", "token", "generalised", "clear"];
 const levelOf = (mark: Mark): number => (mark === "sealed" || mark === "asked" ? LEVELS.indexOf("clear") : LEVELS.indexOf(mark));
-
-/** What the flow's module reads, and what made the product that it runs with. */
-function carried(plan: Plan, flow: Flow): Flow["fields"] {
-  const maker = flow.runsWith ? plan.flows.find(({ makes }) => makes === flow.runsWith) : undefined;
-  const all = [...flow.fields, ...(maker && maker !== flow ? carried(plan, maker) : [])];
-  return all.filter((one, i) => all.findIndex((other) => other.collection === one.collection && other.field === one.field) === i);
-}
-
-/** True if a lookup by the flow returns the person's id: its recipient deposits what it finds people by. */
-export const tellsId = (plan: Plan, flow: Flow): boolean =>
-  flow.finds.length > 0 && flow.finds.every(({ collection }) => plan.collections.some(({ name, from }) => name === collection && from.includes(flow.to)));
 
 /** The categories of the ids and record keys that the flow reveals. Keys that its recipient alone deposits are no news to it. */
 function identifiersOf(plan: Plan, flow: Flow): string[] {
@@ -98,7 +92,19 @@ function sourcesOf(plan: Plan, at: number): Source[] {
     for (const found of flow.finds) add(flow.to, flow, `${found.collection}.${found.field}`, "clear", "clear", found.line, { finds: true });
     for (const category of identifiersOf(plan, flow)) add(flow.to, flow, category, "clear", "clear", flow.line);
   }
-  return out;
+  return [...out, ...sourcesOfWorkloads(plan, at)];
+}
+
+/** A workload can send all that it holds to each destination, and through each port to a party. Times make no cell, as in exports. */
+function sourcesOfWorkloads(plan: Plan, at: number): Source[] {
+  return plan.workloads.flatMap((workload) => {
+    const holdings = holdingsOf(plan, workload).filter(({ kind }) => kind !== "time");
+    return workload.endpoints.filter(({ party }) => party).flatMap((endpoint) => holdings.map(({ category, form }): Source => {
+      const mark = markOf(form) ?? "clear";
+      return { isExpired: hasEnded(plan.until, at), to: endpoint.party, flow: "", use: endpoint.use, category, mark, form, line: endpoint.line, level: levelOf(mark),
+               passedOn: "", log: false, finds: false, by: "", endpoint };
+    }));
+  });
 }
 
 /** Of two forms of one sort the more precise: a longer prefix, a narrower band, a month before a year. */

@@ -65,7 +65,7 @@ export interface Filter {
 
 /** What went by one flow to one party, or was refused it, in a time. */
 export interface Passage {
-  /** A flow's name, or a handover's after HANDOVER_MARK. */
+  /** A flow's name, a handover's after HANDOVER_MARK, or an endpoint's label after ENDPOINT_MARK. */
   flow: string;
   party: string;
   /** Where the party was by the agreement of the time. */
@@ -73,6 +73,8 @@ export interface Passage {
   /** Some private parts are not known, so `records`, `bytes` and `people` are too low. */
   isPartial?: boolean;
   releases: number;
+  /** Only of a workload's endpoint, which has no releases. */
+  connections?: number;
   records: number;
   bytes: number;
   /** 0 where the entries name nobody, as those of totals do. */
@@ -87,6 +89,8 @@ export interface Passage {
 export const TREND = 24;
 /** No flow's name begins with it. */
 export const HANDOVER_MARK = ":";
+/** Likewise. */
+export const ENDPOINT_MARK = "@";
 
 export interface Counted {
   passages: Passage[];

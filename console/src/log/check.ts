@@ -7,7 +7,7 @@ import { Fault } from "./fault";
 import type { Log } from "./log";
 import { hasMembersOfKind } from "./members";
 import { parseKey, signersOf } from "./note";
-import { isAboutPerson, isWithheld, PRIVATE_MEMBERS } from "./private";
+import { ALWAYS_PRIVATE, isAboutPerson, isWithheld, PRIVATE_MEMBERS } from "./private";
 import { replacedKeys } from "./replaced-keys";
 import { Rules } from "./rules";
 import { judgeWitnesses } from "./witnesses";
@@ -97,7 +97,7 @@ export class Checker {
   private judgeSplit(index: number, entry: Entry, { auditors }: Plan): void {
     const fault = this.log.privateFaults.get(index);
     if (entry.private === undefined) {
-      if (auditors.length > 0 && (isAboutPerson(entry) || entry.kind === "notices.acknowledged")) this.find(index, "private-exposed");
+      if (auditors.length > 0 && (isAboutPerson(entry) || ALWAYS_PRIVATE.includes(entry.kind))) this.find(index, "private-exposed");
     } else if (auditors.length === 0) this.find(index, "private-undeclared");
     else if (fault) this.find(index, fault);
     else if (!this.log.isAudited && PRIVATE_MEMBERS.some((name) => name in entry)) this.find(index, "private-exposed");

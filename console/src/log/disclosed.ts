@@ -1,5 +1,6 @@
+import { tellsId } from "../agreement/carried";
 import type { Plan } from "../agreement/plan";
-import { isAbroad, tellsId } from "../agreement/sheet";
+import { isAbroad } from "../agreement/sheet";
 import type { Entry } from "./entry";
 
 /** What an entry disclosed, as in src/ledger/disclosed.cc. `plan` is always the agreement in force at the entry. */

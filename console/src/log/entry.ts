@@ -38,6 +38,14 @@ export interface Entry {
   run?: { module: string; product?: number };
   how?: string;
   rules?: number;
+  workload?: string;
+  /** The index of the entry that started the workload's instance. */
+  instance?: number;
+  machine?: string;
+  destination?: string;
+  endpoint?: string;
+  connections?: number;
+  sent?: number;
   /** Of a split entry: the commitment to its private part. */
   private?: string;
   /** Present once the private part is known. */
@@ -51,6 +59,7 @@ export const KINDS = [
   "notices.acknowledged", "record.corrected", "record.removed", "subjects.listed",
   "retention.swept", "module.submitted", "module.shown", "module.released", "module.withdrawn", "module.log-read", "job.started",
   "job.finished", "job.failed", "job.cancelled", "server.started", "session.opened", "root-key.rotated", "backup.taken",
+  "workload.started", "workload.stopped", "workload.connected", "workload.reserved", "workload.traffic", "workload.blocked", "workload.log-read",
 ] as const;
 export type Kind = (typeof KINDS)[number];
 

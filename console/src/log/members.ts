@@ -43,6 +43,13 @@ const MEMBERS: Record<Kind, string> = {
   "ticket.asked": "flow minutes purpose subjects ticket?",
   "ticket.ended": "ticket",
   "notices.acknowledged": `notices through ${SPLIT}`,
+  "workload.started": "hash images machine version workload",
+  "workload.stopped": "instance workload",
+  "workload.connected": `bytes destination instance to workload ${SPLIT}`,
+  "workload.reserved": `bytes destination instance to workload ${SPLIT}`,
+  "workload.traffic": `connections endpoint instance received returned sent workload ${SPLIT}`,
+  "workload.blocked": `attempts counts instance workload ${SPLIT}`,
+  "workload.log-read": `digest size workload ${SPLIT}`,
 };
 
 const SHAPES = new Map(

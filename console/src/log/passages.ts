@@ -1,5 +1,6 @@
 import type { Plan } from "../agreement/plan";
-import { HANDOVER_MARK, type Passage, TREND } from "./api";
+import { labelOf } from "../agreement/workloads";
+import { ENDPOINT_MARK, HANDOVER_MARK, type Passage, TREND } from "./api";
 import { disclosedBy, handoverOf, keyOf, placeOf } from "./disclosed";
 import type { Entry } from "./entry";
 import { isWithheld } from "./private";
@@ -42,6 +43,10 @@ export class Passages {
         passage.trend[Math.min(Math.max(part, 0), TREND - 1)]!++;
         return;
       }
+      case "workload.connected":
+      case "workload.reserved":
+      case "workload.traffic":
+        return this.addTraffic(entry);
       case "refused":
         if (entry.operation === "disclose" || entry.flow) this.refuse(entry, entry.reason ?? "", entry.count ?? 1);
         return;
@@ -55,6 +60,19 @@ export class Passages {
 
   result(): Passage[] {
     return Array.from(this.all.values(), ({ met, given, ...passage }) => ({ ...passage, people: met.size, forms: [...given] }));
+  }
+
+  /** An outbound connection counts by its own entry. Bytes and inbound connections count by the gateway's totals. */
+  private addTraffic(entry: Entry): void {
+    const endpoints = this.planOf(entry)?.workloads.find(({ name }) => name === entry.workload)?.endpoints;
+    const endpoint = endpoints?.find(({ name }) => name === (entry.destination ?? entry.endpoint));
+    // An entry that breaks the agreement is still shown, under the names that it states.
+    const label = endpoint ? labelOf(endpoint) : `${entry.workload} → ${entry.destination ?? entry.endpoint}`;
+    const passage = this.of(entry, ENDPOINT_MARK + label, entry.to ?? endpoint?.party);
+    if (isWithheld(entry)) passage.isPartial = true;
+    const connections = entry.kind === "workload.connected" ? 1 : endpoint?.kind === "port" ? (entry.connections ?? 0) : 0;
+    passage.connections = (passage.connections ?? 0) + connections;
+    passage.bytes += entry.sent ?? 0;
   }
 
   private refuse(entry: Entry, reason: string, count: number): void {

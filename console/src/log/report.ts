@@ -1,12 +1,13 @@
 import { type End, endsOf } from "../agreement/ends";
 import { MARKS, markOf } from "../agreement/sheet";
 import type { Party, Plan } from "../agreement/plan";
-import type { Adoption, ReplacedKey, Restore } from "./api";
+import type { Adoption, Passage, ReplacedKey, Restore } from "./api";
 import { fromBase64Url, toHex } from "./bytes";
 import { handoverOf, keyOf, type Learned, learnedBy, placeOf } from "./disclosed";
 import { type Entry, isRestore } from "./entry";
 import { minutesOf } from "./lasts";
 import type { Log } from "./log";
+import { Passages } from "./passages";
 import { isAboutPerson, isWithheld } from "./private";
 import { replacedKeys } from "./replaced-keys";
 import { answersTicket, Tickets, type TicketTold, WAITS_HOURS } from "./tickets";
@@ -260,7 +261,8 @@ function categoriesOf(flows: FlowRow[], disclosures: DisclosureRow[]): Recipient
   });
 }
 
-const UPKEEP = ["server.started", "root-key.rotated", "backup.taken", "job.started", "job.finished", "job.failed", "job.cancelled", "module.log-read"];
+const UPKEEP = ["server.started", "root-key.rotated", "backup.taken", "job.started", "job.finished", "job.failed", "job.cancelled", "module.log-read",
+  "workload.started", "workload.stopped", "workload.log-read"];
 
 export class Reporter {
   private entries = 0;
@@ -582,6 +584,8 @@ export interface Made {
   unrevealed: number[];
   /** The restores that may have lost entries of the period. */
   restores: Restore[];
+  /** The traffic of workloads, by destination and port. */
+  traffic: Passage[];
 }
 
 /** Of [since, until), in ms. */
@@ -589,6 +593,8 @@ export async function makeReport(log: Log, since: number, until: number, tell: (
   const from = await log.firstWhere((entry) => Date.parse(entry.at) >= since), to = await log.firstWhere((entry) => Date.parse(entry.at) >= until);
   const all = await log.adoptions(), adoptions = all.filter(({ at }) => Date.parse(at) < until);
   const tickets = new Tickets(until), reporter = new Reporter(adoptions, tickets), forged: number[] = [], restores: Restore[] = [];
+  const traffic = new Passages(since, until);
+  traffic.plans = adoptions.map(({ plan }) => plan);
   const begun = adoptions.find(({ at }) => Date.parse(at) < since);
   const line = begun && (await log.entries(begun.index, begun.index + 1))[0];
   if (begun && line) reporter.begin(begun.index, JSON.parse(line) as Entry);
@@ -607,6 +613,7 @@ export async function makeReport(log: Log, since: number, until: number, tell: (
       // The first entry after the period counts too: the gap before it reaches into the period.
       const started = index <= to && entry?.includes('"server.started"') ? (JSON.parse(entry) as Entry) : undefined;
       if (started && isRestore(started)) restores.push({ entry: index, at: started.at });
+      if (index < to && entry?.includes('"kind":"workload.')) traffic.add(JSON.parse(entry) as Entry);
       if (entry === null) forged.push(index);
       else if (index < to) reporter.add(index, JSON.parse(entry) as Entry);
       else if (reporter.awaits) reporter.finish(index, JSON.parse(entry) as Entry);
@@ -619,5 +626,5 @@ export async function makeReport(log: Log, since: number, until: number, tell: (
   const ends = adoptions[0] && newest ? endsOf(adoptions[0].plan, Math.min(until, Date.parse(newest.at))) : [];
   const replaced = await Promise.all(all.slice(1).map((before, i) => replacedKeys(log, before.plan, all[i]!)));
   return { told: { ...reporter.result(), emergencies, ends, replaced_keys: replaced.reverse().flat(), tickets: await tickets.after(since, reasonOf) }, forged, restores,
-           unrevealed: [...log.privateFaults.keys()].filter((index) => index >= from && index < to).sort((a, b) => a - b) };
+           traffic: traffic.result(), unrevealed: [...log.privateFaults.keys()].filter((index) => index >= from && index < to).sort((a, b) => a - b) };
 }

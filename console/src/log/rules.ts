@@ -3,6 +3,7 @@ import type { Flow, Plan } from "../agreement/plan";
 import type { Entry, Kind } from "./entry";
 import { isAboutPerson, isWithheld } from "./private";
 import { Subjects } from "./subjects";
+import { WorkloadRules } from "./workload-rules";
 
 /** The code of a finding, or nothing if the entry follows the rule. */
 type Code = string | undefined;
@@ -67,6 +68,7 @@ function judgeUseOfFlow(plan: Plan, entry: Entry): Code {
 /** The rules of src/ledger/rules.cc for every entry except adoptions, without those that not-checked.ts lists. */
 export class Rules {
   private readonly subjects = new Subjects();
+  private readonly workloads = new WorkloadRules();
   /** The jobs that run, by the index of the entry that started them. */
   private readonly jobs = new Map<number, { flow: string; product: string; version: number }>();
   private readonly tickets = new Map<number, { flow: string; party: string }>();
@@ -77,6 +79,7 @@ export class Rules {
   /** Records that an entry could not be read. */
   skip(): void {
     this.knowsSubjects = this.knowsJobs = false;
+    this.workloads.skip();
   }
 
   /** Returns the first rule that the entry breaks, and records its effects either way. Entries come in the log's order. */
@@ -89,6 +92,7 @@ export class Rules {
       this.judgeContent(kind, entry, plan) ??
       (this.knowsSubjects ? this.subjects.judge(entry, flowNamed(plan, entry.flow)) : undefined);
     this.apply(index, entry, plan);
+    if (!code) this.workloads.apply(index, entry);
     return code;
   }
 
@@ -155,6 +159,15 @@ export class Rules {
       case "record.removed":
       case "subjects.listed":
         return true;
+      // WorkloadRules checks the party of these.
+      case "workload.started":
+      case "workload.stopped":
+      case "workload.connected":
+      case "workload.reserved":
+      case "workload.traffic":
+      case "workload.blocked":
+      case "workload.log-read":
+        return true;
       // A stranger can be refused, and a party that has left the agreement can still acknowledge its notices.
       case "refused":
       case "notices.acknowledged":
@@ -165,6 +178,7 @@ export class Rules {
   private judgeContent(kind: Kind, entry: Entry, plan: Plan): Code {
     if (kind === "released" || kind === "aggregate.released" || kind === "lookup.missed" || kind === "run.failed") return judgeUseOfFlow(plan, entry);
     if (kind === "deposited" || kind === "subjects.listed" || kind.startsWith("record.")) return judgeDeposit(plan, entry);
+    if (kind.startsWith("workload.")) return this.workloads.judge(entry, plan);
     if (kind === "module.log-read") return hasEnded(plan.until, Date.parse(entry.at)) ? "ended" : undefined;
     if (kind === "job.started") return this.judgeStartOfJob(entry, plan);
     if (kind.startsWith("job.")) return this.knowsJobs ? this.judgeEndOfJob(entry, plan) : undefined;

@@ -14,6 +14,7 @@ import { useSession } from "../session/session";
 import { linkTo, type Open, replaceRoute, useRoute, useWords } from "../state";
 import { useStanding } from "./orders/standing";
 import { Stopped } from "./orders/stopped";
+import { AgreedWorkloads } from "./workloads/terms";
 
 const Ask = lazily(() => import("../parts/ask"));
 const Versions = lazily(() => import("./versions"));
@@ -31,7 +32,7 @@ function Reason({ chosen, plan, show, close }: { chosen: Chosen; plan: Plan; sho
   const panel = useRef<HTMLElement>(null);
   useEffect(() => panel.current?.focus(), [chosen]);
   const { because } = t.agreement;
-  const flow = plan.flows.find(({ name }) => name === cell.flow), lastDay = cell.log ? plan.until : flow && lastDayOf(plan, flow);
+  const flow = plan.flows.find(({ name }) => name === cell.flow), lastDay = cell.log || cell.endpoint ? plan.until : flow && lastDayOf(plan, flow);
   const { use = "", request, eraseHours = 0 } = flow ?? {};
   return (
     <section class="panel reason" ref={panel} tabIndex={-1} aria-label={t.agreement.cell(term(category), plain(party.name), t.marks[cell.mark]![0])}
@@ -42,6 +43,7 @@ function Reason({ chosen, plan, show, close }: { chosen: Chosen; plan: Plan; sho
         {cell.mark === "generalised" && <>{because.form} <code>{plain(cell.form)}</code>.</>}</p>
       {cell.mark === "asked" && <p>{because.asked}</p>}
       {cell.flow && <p>{because.flow(plain(cell.flow), term(use))}{cell.by && ` ${because.opened[cell.by]}`}</p>}
+      {cell.endpoint && <p>{t.workloads.because(plain(cell.endpoint.name), plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
       {lastDay && <p><LastDay until={lastDay} /></p>}
       {request && <p>{t.tickets.terms(plain(request.approver), t.tickets.extent(request.subjects, number(request.subjects), duration(request.minutes * 60)))}</p>}
       {eraseHours > 0 && <p>{t.notices.terms(duration(eraseHours * 3600))}</p>}
@@ -82,7 +84,8 @@ function Matrix({ plan, sheet, choose, chosen }: { plan: Plan; sheet: Sheet; cho
                       <MarkSign mark={cell.mark} /> {t.marks[cell.mark]![0]}
                       {cell.mark === "generalised" && <small>{form(cell.form)}</small>}
                       {cell.by && <small>{t.agreement.because.alone[cell.by]}</small>}
-                      {cell.isExpired && <small class="refused">{t.ends.expired(plain(cell.flow))}</small>}
+                      {cell.endpoint && <small>{plain(cell.endpoint.workload)} → {plain(cell.endpoint.name)}</small>}
+                      {cell.isExpired && <small class="refused">{t.ends.expired(plain(cell.endpoint?.name ?? cell.flow))}</small>}
                     </button>
                   </td>
                 );
@@ -159,10 +162,11 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
       {adoption.version > 1 && <p><a class="button" href={linkTo("agreement", { version: adoption.version, since: adoption.version - 1 })}>{t.agreement.versions.see(adoption.version - 1)}</a></p>}
       {isInForce && <Stopped log={log} {...orders} />}
       <h2>{t.agreement.matrix}</h2>
-      <p class="soft">{t.agreement.matrixText}</p>
+      <p class="soft">{t.agreement.matrixText}{plan.workloads.length > 0 && ` ${t.workloads.matrixText}`}</p>
       <Matrix plan={plan} sheet={sheet} choose={(next, from) => { button.current = from; setChosen(next); }} chosen={current && chosen && { ...chosen, cell: current }} />
       {chosen && current && <Reason chosen={chosen} plan={plan} show={show} close={close} />}
       <Legend marks={sheet.rows.flatMap(({ cells }) => cells.flatMap((cell) => cell?.mark ?? []))} />
+      <AgreedWorkloads plan={plan} standing={isInForce ? orders.standing : undefined} />
       {isInForce && session.phase === "in" && session.who.party && <Ask />}
       <Ends ends={endsOf(plan, Date.now())} />
       {plan.prohibitions.length > 0 && (

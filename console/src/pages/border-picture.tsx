@@ -5,11 +5,13 @@ import { MarkSign } from "../parts/marks";
 import { plain } from "../parts/plain";
 import { useWidth } from "../parts/width";
 import { useWords } from "../state";
-import type { Lane, Recipient } from "./lanes";
+import { isOfWorkload, type Lane, type Recipient } from "./lanes";
 
 /** All bands together are at most this wide. */
 const BANDS = 170;
 const BAND_MIN = 3;
+/** Connections cannot be compared with releases, so a workload's band has one width. */
+const BAND_OF_WORKLOAD = 12;
 const LANE = 40;
 const HEAD = 34;
 const LINE = 15;
@@ -54,7 +56,7 @@ interface Layout {
 /** `linesOf`: what is said of a lane on a phone. */
 function place(recipients: Recipient[], isNarrow: boolean, linesOf: (lane: Lane) => number): Layout {
   const total = recipients.flatMap(({ lanes }) => lanes).reduce((sum, { passage }) => sum + passage.releases, 0);
-  const bandOf = ({ passage }: Lane): number => (passage.releases ? Math.max((BANDS * passage.releases) / total, BAND_MIN) : 0);
+  const bandOf = ({ passage }: Lane): number => (passage.releases ? Math.max((BANDS * passage.releases) / total, BAND_MIN) : passage.connections === undefined ? 0 : BAND_OF_WORKLOAD);
   const heads: Layout["heads"] = [], bands: Placed[] = [];
   let y = PAD + 18;
   const add = (recipient: Recipient): void => {
@@ -97,6 +99,10 @@ export function BorderPicture({ plan, recipients, link, isHeld }: { plan: Plan; 
   };
   const says = (lane: Lane): string[] => {
     const { passage, refused } = lane;
+    if (isOfWorkload(lane)) {
+      const traffic = passage.connections === 0 ? t.workloads.someTraffic : t.workloads.connections(number(passage.connections ?? 0));
+      return [traffic, ...(isHeld(lane) ? [t.orders.mark] : [])];
+    }
     if (isHeld(lane) && !passage.releases) return [t.orders.mark];
     return [
       ...(passage.releases || !refused ? [t.border.releases(passage.releases, number(passage.releases))] : []),

@@ -15,9 +15,10 @@ import { useSession } from "../session/session";
 import { followSize, linkTo, type Open, troubleOf, useLive, useRoute, useWords } from "../state";
 import { type Unit, UNITS } from "../text";
 import { BorderPicture } from "./border-picture";
-import { type Lane, lanesOf, type Recipient } from "./lanes";
+import { isOfWorkload, type Lane, lanesOf, type Recipient } from "./lanes";
 import { isStopped, useStanding } from "./orders/standing";
 import { Stopped } from "./orders/stopped";
+import { closedBy, WorkloadTraffic } from "./workloads/endpoints";
 
 interface Period {
   unit: Unit;
@@ -51,7 +52,7 @@ function PeriodChoice({ period, newest }: { period: Period; newest: number }): V
   );
 }
 
-function PassageTable({ plan, at, recipients, link, isHeld }: { plan: Plan; at: number; recipients: Recipient[]; link: (lane: Lane) => string; isHeld: (lane: Lane) => boolean }): VNode {
+function PassageTable({ plan, at, recipients, link, isHeld }: { plan: Plan; at: number; recipients: Recipient[]; link: (lane: Lane) => string; isHeld: (lane: Lane) => boolean }): VNode | null {
   const { t, number, limit: limitOf, party: nameOf, reason, channel, countries } = useWords();
   const { columns } = t.border;
   // Several codes can say the same to whoever reads it.
@@ -63,6 +64,8 @@ function PassageTable({ plan, at, recipients, link, isHeld }: { plan: Plan; at: 
   // Entries about totals name nobody, so there is nothing to count.
   const counted = ({ passage, declared }: Lane, count: number): string =>
     passage.isPartial ? t.partial.unknown : declared?.kind === "aggregate" || (passage.releases > 0 && passage.people === 0) ? "–" : number(count);
+  const rows = recipients.flatMap(({ lanes }) => lanes).filter((lane) => !isOfWorkload(lane));
+  if (rows.length === 0) return null;
   return (
     <div class="scroll" tabIndex={0} role="region" aria-label={t.border.table}>
       <table class="stacked">
@@ -75,7 +78,7 @@ function PassageTable({ plan, at, recipients, link, isHeld }: { plan: Plan; at: 
           </tr>
         </thead>
         <tbody>
-          {recipients.flatMap(({ lanes }) => lanes).map((lane) => {
+          {rows.map((lane) => {
             const { flow, party, declared, isInForce, marks, passage, refused } = lane;
             const isHandover = flow.startsWith(HANDOVER_MARK);
             const lastDay = isInForce && declared && lastDayOf(plan, declared);
@@ -137,17 +140,20 @@ function Crossing({ log }: { log: Open }): VNode {
   const { counted, trouble, again } = useCounted(since, until, log.opened.size, log.opened.isAudited);
   // The agreement that was in force at the end of the period; before the first there is nothing to show.
   const [plan = log.adoptions.at(-1)!.plan, ...earlier] = log.adoptions.filter(({ at }) => Date.parse(at) < until).map((adoption) => adoption.plan);
-  const link = ({ flow, party, isInForce, passage }: Lane): string => (flow.startsWith(HANDOVER_MARK)
+  const link = ({ flow, party, isInForce, passage, endpoint }: Lane): string => (isOfWorkload(passage)
+    ? linkTo("evidence", endpoint?.kind === "port" ? { kind: "workload.traffic", since, until } : { kind: "workload.connected", party, since, until })
+    : flow.startsWith(HANDOVER_MARK)
     ? linkTo("evidence", { kind: flow.endsWith("link") ? "session.opened" : "subject.exported", party, since, until })
     : linkTo("evidence", { kind: isInForce || passage.releases ? "" : "refused", flow, party, since, until }));
   const recipients = counted && lanesOf([plan, ...earlier], counted.passages);
   // What is stopped is so now, whatever time is shown.
   const orders = useStanding(log), isNow = until > newest;
-  const isHeld = ({ declared, isInForce }: Lane): boolean => isNow && isInForce && declared !== undefined && isStopped(orders.standing, plan, declared);
+  const isHeld = ({ declared, endpoint, isInForce }: Lane): boolean =>
+    isNow && isInForce && (endpoint ? closedBy(orders.standing, plan, endpoint) === "suspended" : declared !== undefined && isStopped(orders.standing, plan, declared));
   return (
     <>
       <h1>{t.border.title}</h1>
-      <p class="lead">{t.border.lead(home(plan))}</p>
+      <p class="lead">{t.border.lead(home(plan))}{plan.workloads.length > 0 && ` ${t.workloads.borderLead}`}</p>
       <Stopped log={log} {...orders} />
       <PeriodChoice period={{ unit, since, until }} newest={newest} />
       {trouble && <TroublePanel trouble={trouble} retry={again} />}
@@ -166,7 +172,8 @@ function Crossing({ log }: { log: Open }): VNode {
           <BorderPicture plan={plan} recipients={recipients} link={link} isHeld={isHeld} />
           <Legend marks={recipients.flatMap(({ lanes }) => lanes.flatMap(({ marks }) => marks))} />
           <PassageTable plan={plan} at={Math.min(until - 1, Date.now())} recipients={recipients} link={link} isHeld={isHeld} />
-          {counted.passages.some(({ isPartial }) => isPartial) && <p class="soft">{t.partial.figures} {t.partial.how}</p>}
+          {counted.passages.some((passage) => passage.isPartial && !isOfWorkload(passage)) && <p class="soft">{t.partial.figures} {t.partial.how}</p>}
+          <WorkloadTraffic plan={plan} standing={isNow ? orders.standing : undefined} traffic={{ passages: counted.passages, earlier, since, until }} />
         </>
       )}
     </>

@@ -1,5 +1,6 @@
 import type { ComponentChildren, VNode } from "preact";
 
+import type { Plan } from "../agreement/plan";
 import { disclosedBy } from "../log/disclosed";
 import type { Entry } from "../log/entry";
 import { isWithheld, PRIVATE_MEMBERS } from "../log/private";
@@ -9,7 +10,7 @@ import { linkTo, useWords } from "../state";
 import { sentence } from "./sentence";
 
 /** What an entry says, in words and as it stands in the log. */
-export function EntryDetail({ index, raw, close }: { index: number; raw: string; close: () => void }): VNode {
+export function EntryDetail({ index, raw, plans, close }: { index: number; raw: string; plans: Plan[]; close: () => void }): VNode {
   const words = useWords();
   const { t, number, moment, party, reason } = words;
   const entry = JSON.parse(raw) as Entry;
@@ -32,7 +33,7 @@ export function EntryDetail({ index, raw, close }: { index: number; raw: string;
     <section class="panel detail" aria-label={t.evidence.number(String(index))}>
       <button type="button" class="close" aria-label={t.agreement.close} onClick={close}>×</button>
       <p class="kicker">{t.evidence.number(number(index))}</p>
-      <h2>{sentence(entry, words)}</h2>
+      <h2>{sentence(entry, words, plans)}</h2>
       <dl class="facts">
         {rows.filter(([, value]) => value).map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}
       </dl>

@@ -1,8 +1,9 @@
 import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 
+import type { Plan } from "../agreement/plan";
 import { ask } from "../log/client";
-import { type Entry, isKind, KINDS } from "../log/entry";
+import { type Entry, KINDS } from "../log/entry";
 import { LongList } from "../parts/long-list";
 import { startOf } from "../parts/period";
 import { plain } from "../parts/plain";
@@ -15,7 +16,7 @@ import { useEntries, useShown } from "./entries";
 import { EntryDetail } from "./entry-detail";
 import { FlowPanel } from "./flow-panel";
 import { ReceiptPanel } from "./receipt-panel";
-import { sentence } from "./sentence";
+import { kindOf, sentence } from "./sentence";
 
 const ROW = 56;
 /** In a narrow list a sentence takes up to three lines. */
@@ -38,8 +39,11 @@ interface Values {
   until: string;
 }
 
+const plansOf = ({ adoptions }: Open): Plan[] => adoptions.map(({ plan }) => plan);
+
 function Filters({ log, values, go }: { log: Open; values: Values; go: (change: Partial<Values> & { entry?: string }) => void }): VNode {
-  const { t, number, moment, party } = useWords();
+  const words = useWords();
+  const { t, number, moment, party } = words;
   const [typed, setTyped] = useState("");
   // The pages write numbers in groups of three, and people copy them so.
   const receipt = /^\d{1,3}([\s,.’]\d{3})+$/.test(typed.trim()) ? typed.replaceAll(/\D/g, "") : typed.trim();
@@ -58,7 +62,7 @@ function Filters({ log, values, go }: { log: Open; values: Values; go: (change: 
   const isFiltered = Object.values(values).some(Boolean);
   return (
     <form class="filters" aria-label={t.evidence.filters} onSubmit={(event) => { event.preventDefault(); if (receipt && !isMissing) go({ kind: "", party: "", flow: "", since: "", until: "", entry: receipt }); }}>
-      {choice("kind", t.evidence.kind, KINDS.map((kind) => [kind, t.kinds[kind]]))}
+      {choice("kind", t.evidence.kind, KINDS.map((kind) => [kind, kindOf({ kind }, words, plansOf(log))]))}
       {choice("party", t.evidence.party, parties.map((name) => [name, party(name)]))}
       {choice("flow", t.evidence.flow, flows.map((name) => [name, plain(name)]))}
       <label>{t.evidence.day}
@@ -81,17 +85,17 @@ function Filters({ log, values, go }: { log: Open; values: Values; go: (change: 
   );
 }
 
-function Row({ index, raw }: { index: number; raw: string | null | undefined }): VNode {
+function Row({ index, raw, plans }: { index: number; plans: Plan[]; raw: string | null | undefined }): VNode {
   const words = useWords();
   const { t, number, moment } = words;
   if (raw === undefined) return <><span class="what waiting" /><span class="when">{number(index)}</span></>;
   if (raw === null) return <><span class="what refused">✕ {t.check.findings["forged"]}</span><span class="when">{number(index)}</span></>;
   const entry = JSON.parse(raw) as Entry;
-  const isBad = entry.kind === "refused" || entry.kind === "run.failed" || entry.kind === "job.failed";
+  const isBad = entry.kind === "refused" || entry.kind === "run.failed" || entry.kind === "job.failed" || entry.kind === "workload.blocked";
   return (
     <>
-      <span class="what">{sentence(entry, words)}</span>
-      <span class="when"><span class={isBad ? "tag refused" : "tag"}>{isKind(entry.kind) ? t.kinds[entry.kind] : plain(entry.kind)}</span> {number(index)} · {moment(entry.at)}</span>
+      <span class="what">{sentence(entry, words, plans)}</span>
+      <span class="when"><span class={isBad ? "tag refused" : "tag"}>{kindOf(entry, words, plans)}</span> {number(index)} · {moment(entry.at)}</span>
     </>
   );
 }
@@ -149,11 +153,11 @@ function Entries({ log }: { log: Open }): VNode {
           ? <p class="panel">{t.evidence.nothing} <button type="button" class="quiet" onClick={() => go({ kind: "", party: "", flow: "", since: "", until: "" })}>{t.evidence.clear}</button></p>
           : <LongList count={shown.count} rowHeight={isNarrow ? HIGH_ROW : ROW} label={t.evidence.list} chosen={index < 0 ? -1 : shown.placeOf(index)}
               choose={(place) => go({ entry: String(shown.indexAt(place)) })} onSight={(from, to) => setSight([from, to])}
-              row={(place) => <Row index={shown.indexAt(place)} raw={get(shown.indexAt(place))} />} />}
+              row={(place) => <Row plans={plansOf(log)} index={shown.indexAt(place)} raw={get(shown.indexAt(place))} />} />}
       </section>
       <div class="side">
         {values.flow && values.party && <FlowPanel log={log} flow={values.flow} party={values.party} since={Number(values.since)} until={Number(values.until)} />}
-        {raw && <EntryDetail index={index} raw={raw} close={() => go({ entry: "" })} />}
+        {raw && <EntryDetail plans={plansOf(log)} index={index} raw={raw} close={() => go({ entry: "" })} />}
         <CheckPanel log={log} />
         <ReceiptPanel />
       </div>

@@ -15,12 +15,13 @@ const ROLES = ["operator", "trustee", "overseer", "recipient"];
 
 function PartyCard({ plan, party, signed }: { plan: Plan; party: Party; signed: boolean }): VNode {
   const { t, countries } = useWords();
+  const workload = plan.workloads.find((one) => one.party === party.name);
   return (
     <li class={`card ${isAbroad(plan, party) ? "abroad" : ""}`}>
       <p class="kicker">{t.roles[party.role]}</p>
       <h3>{plain(party.name)}</h3>
       <p class="place">{countries(party.countries)}</p>
-      <p>{t.does[party.role]} {party.operatedBy && t.operatedBy(plain(party.operatedBy))}</p>
+      <p>{t.does[party.role]} {party.operatedBy && t.operatedBy(plain(party.operatedBy))} {workload && t.workloads.confined(plain(workload.name))}</p>
       {signed && <p class="good small">✓ {t.signed}</p>}
     </li>
   );
@@ -35,7 +36,7 @@ function Reach({ plan, sheet, column }: { plan: Plan; sheet: Sheet; column: numb
   for (const { category, cells } of sheet.rows) {
     const cell = cells[column];
     if (!cell) continue;
-    const groups = byMark.get(cell.mark) ?? new Map<string, string[]>(), expired = cell.isExpired ? cell.flow : "";
+    const groups = byMark.get(cell.mark) ?? new Map<string, string[]>(), expired = cell.isExpired ? (cell.endpoint?.name ?? cell.flow) : "";
     byMark.set(cell.mark, groups.set(expired, [...(groups.get(expired) ?? []), category]));
   }
   return (
@@ -92,7 +93,7 @@ function Below({ plan }: { plan: Plan }): VNode | null {
   return (
     <>
       <h2>{t.front.reaches}</h2>
-      <p class="soft">{t.front.reachesText} <a href={linkTo("agreement")}>{t.front.matrix}</a></p>
+      <p class="soft">{t.front.reachesText} {plan.workloads.length > 0 && `${t.workloads.matrixText} `}<a href={linkTo("agreement")}>{t.front.matrix}</a></p>
       <ul class="cards wide">
         {sheet.columns.map((party, column) => <Reach key={party.name} plan={plan} sheet={sheet} column={column} />)}
       </ul>

@@ -1,6 +1,8 @@
+import { holdingsOf } from "../agreement/holdings";
 import type { Flow, Plan } from "../agreement/plan";
 import { type Mark, markOf, MARKS } from "../agreement/sheet";
-import { type Passage, TREND } from "../log/api";
+import { type Endpoint, labelOf } from "../agreement/workloads";
+import { ENDPOINT_MARK, type Passage, TREND } from "../log/api";
 import { keyOf, type Place, placeOf } from "../log/disclosed";
 
 /** One flow to one party, with what went by it. */
@@ -14,6 +16,8 @@ export interface Lane {
   isEarlier: boolean;
   /** By the newest agreement that has it; nothing where none has such a flow to this party. */
   declared?: Flow;
+  /** In place of `declared`, if the lane is a workload's destination or port. */
+  endpoint?: Endpoint;
   /** The agreement in force at the end of the period has it. */
   isInForce: boolean;
   /** Each form in which data went, the most revealing first; where nothing went, those in which it may. */
@@ -33,6 +37,8 @@ const none = (flow: string, party: string): Passage => ({
   flow, party, releases: 0, records: 0, bytes: 0, people: 0, forms: [], refused: {}, trend: Array<number>(TREND).fill(0),
 });
 
+export const isOfWorkload = ({ flow }: { flow: string }): boolean => flow.startsWith(ENDPOINT_MARK);
+
 function marksOf(forms: string[]): Mark[] {
   const marks = forms.map(markOf);
   return MARKS.filter((mark) => marks.includes(mark)).reverse();
@@ -45,21 +51,25 @@ function marksOf(forms: string[]): Mark[] {
 export function lanesOf(plans: [Plan, ...Plan[]], passages: Passage[]): Recipient[] {
   const declaredFor = (flow: string, party: string): Flow | undefined =>
     plans.flatMap(({ flows }) => flows).find(({ name, to, makes }) => name === flow && to === party && !makes);
+  // A port that is published to subjects leads to no party and no country, so it has no lane.
+  const endpointsOf = (plan: Plan) => plan.workloads.flatMap((workload) =>
+    workload.endpoints.filter(({ party }) => party).map((endpoint) => ({ name: ENDPOINT_MARK + labelOf(endpoint), to: endpoint.party, endpoint, plan, workload })));
   const newestPlace = (party: string): Place | undefined => plans.map((plan) => placeOf(plan, party)).find(Boolean);
   const isEarlier = ({ party, place }: Passage): boolean => place !== undefined && keyOf(place) !== keyOf(newestPlace(party));
   const laneOf = (passage: Passage, isInForce: boolean): Lane => {
     const { flow, party } = passage;
     const declared = declaredFor(flow, party);
-    const may = isInForce && declared ? [...declared.fields, ...declared.finds].map(({ form }) => form) : [];
+    const agreed = plans.flatMap(endpointsOf).find(({ name, to }) => name === flow && to === party);
+    const may = (agreed ? holdingsOf(agreed.plan, agreed.workload) : isInForce && declared ? [...declared.fields, ...declared.finds] : []).map(({ form }) => form);
     const place = passage.place ?? newestPlace(party);
     return { flow, party, key: `${party} ${flow} ${keyOf(place)}`, place, isEarlier: isEarlier(passage),
-             ...(declared && { declared }), isInForce, marks: marksOf(passage.releases ? passage.forms : may), passage, refused: sum(passage.refused) };
+             ...(declared && { declared }), ...(agreed && { endpoint: agreed.endpoint }), isInForce, marks: marksOf(passage.releases ? passage.forms : may), passage, refused: sum(passage.refused) };
   };
-  const inForce = plans[0].flows.filter(({ makes }) => !makes);
-  const isOf = ({ name, to }: Flow, passage: Passage): boolean => name === passage.flow && to === passage.party && !isEarlier(passage);
+  const inForce = [...plans[0].flows.filter(({ makes }) => !makes), ...endpointsOf(plans[0])];
+  const isOf = ({ name, to }: Pick<Flow, "name" | "to">, passage: Passage): boolean => name === passage.flow && to === passage.party && !isEarlier(passage);
   const lanes = [
     ...inForce.map((flow) => laneOf(passages.find((passage) => isOf(flow, passage)) ?? none(flow.name, flow.to), true)),
-    ...passages.filter((passage) => !inForce.some((flow) => isOf(flow, passage))).map((passage) => laneOf(passage, false)),
+    ...passages.filter((passage) => (passage.party !== "" || !isOfWorkload(passage)) && !inForce.some((flow) => isOf(flow, passage))).map((passage) => laneOf(passage, false)),
   ];
   const recipientOf = ({ party, place }: Lane): string => `${party} ${keyOf(place)}`;
   return [...new Set(lanes.map(recipientOf))]

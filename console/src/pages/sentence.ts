@@ -1,3 +1,4 @@
+import type { Plan } from "../agreement/plan";
 import type { Entry, Kind } from "../log/entry";
 import { isKind, isRestore } from "../log/entry";
 import { minutesOf } from "../log/lasts";
@@ -29,8 +30,39 @@ function ordered({ order = "", party, signed_by: keys = [] }: Entry, { t, list, 
   }
 }
 
-/** An entry in one plain sentence. */
-export function sentence(entry: Entry, words: Words): string {
+/** The name of an entry's kind. Workloads share the entries of modules, so `plans` decide which of the two is meant. */
+export function kindOf({ kind, module }: Pick<Entry, "kind" | "module">, { t }: Words, plans: Plan[]): string {
+  if (!isKind(kind)) return plain(kind);
+  const isMeant = (name: string): boolean => name !== "" && (module === undefined || name === module);
+  if (!(kind in t.workloads.kinds) || !plans.some(({ workloads }) => workloads.some(({ name }) => isMeant(name)))) return t.kinds[kind];
+  const mayBeModule = plans.some(({ flows }) => flows.some((flow) => isMeant(flow.module)));
+  return (mayBeModule ? t.workloads.eitherKinds : t.workloads.kinds)[kind as keyof typeof t.workloads.kinds];
+}
+
+function ofWorkload(entry: Entry, { t }: Words): string | undefined {
+  const { says } = t.workloads, workload = plain(entry.workload ?? ""), destination = plain(entry.destination ?? ""), to = plain(entry.to ?? "");
+  switch (entry.kind) {
+    case "workload.started":
+      return says.started(workload, t.version(entry.version ?? 0), plain(entry.machine ?? ""));
+    case "workload.stopped":
+      return says.stopped(workload, plain(entry.party));
+    case "workload.connected":
+      return says.connected(workload, destination, to);
+    case "workload.reserved":
+      return says.reserved(workload, destination, to);
+    case "workload.traffic":
+      return says.traffic(workload, plain(entry.endpoint ?? ""));
+    case "workload.blocked":
+      return says.blocked(workload);
+    case "workload.log-read":
+      return says.logRead(workload, plain(entry.party));
+    default:
+      return undefined;
+  }
+}
+
+/** An entry in one plain sentence. `plans`: the versions of the agreement. */
+export function sentence(entry: Entry, words: Words, plans: Plan[] = []): string {
   const { t, number, list, term, party: nameOf } = words;
   const party = entry.party === "subject" ? capital(t.somebody) : plain(entry.party);
   const flow = plain(entry.flow ?? ""), records = entry.records ?? 0;
@@ -74,7 +106,7 @@ export function sentence(entry: Entry, words: Words): string {
     case "session.opened":
       return t.says.signedIn(isAboutPerson(entry) ? "" : party);
     default:
-      return t.says.by(isKind(entry.kind) ? t.kinds[entry.kind] : plain(entry.kind), nameOf(entry.party));
+      return ofWorkload(entry, words) ?? t.says.by(kindOf(entry, words, plans), nameOf(entry.party));
   }
 }
 

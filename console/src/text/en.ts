@@ -1,5 +1,6 @@
 import type { Wish } from "../pages/orders/order";
 import { notChecked, ruleFindings } from "./checker-en";
+import { workloads } from "./workloads-en";
 
 /**
  * The console's English text. The other catalogues have the same members. Numbers arrive formatted.
@@ -19,7 +20,7 @@ export const en = {
   place: the,
   skip: "Skip to content",
   nav: "Pages",
-  pages: { front: "Overview", border: "Border", agreement: "Agreement", evidence: "Evidence", report: "Report", proposals: "Proposals", modules: "Modules", health: "Health", "my-data": "My data", "sign-in": "Sign in" },
+  pages: { front: "Overview", border: "Border", agreement: "Agreement", evidence: "Evidence", report: "Report", proposals: "Proposals", modules: "Modules", workloads: "Workloads", health: "Health", "my-data": "My data", "sign-in": "Sign in" },
   language: "Language",
   theme: "Theme",
   openPages: "Public pages",
@@ -557,6 +558,8 @@ export const en = {
   },
 
   kinds: {
+    "workload.started": "Workload started", "workload.stopped": "Workload stopped", "workload.connected": "Outbound connection", "workload.reserved": "Bytes reserved",
+    "workload.traffic": "Traffic totals", "workload.blocked": "Attempts blocked", "workload.log-read": "Workload output read",
     released: "Data released", "aggregate.released": "Aggregate released", refused: "Refused", deposited: "Data deposited", "lookup.missed": "Lookup without a match",
     "run.failed": "Sealed module failed", "agreement.adopted": "Agreement adopted", "order.given": "Order issued", "emergency.ended": "Emergency access ended", "ticket.asked": "Ticket requested", "ticket.ended": "Ticket ended", "subject.exported": "Personal data exported",
     "subject.restricted": "Use restricted", "subject.unrestricted": "Restriction lifted",
@@ -615,6 +618,8 @@ export const en = {
     months: (count: string) => `in ${n(count, "month")}`,
   },
   reasons: {
+    workload: "the workload operation was not allowed", "caller.confined": "only the workload’s gateway can act as this party",
+    "caller.gateway": "the certificate was not that of this workload’s gateway", "caller.workload": "a workload is not allowed to make that request",
     "agreement.quorum": "required signatures were missing",
     "aggregate.budget": "the flow’s privacy budget was used up", "aggregate.spent": "the flow’s privacy budget was used up",
     "caller.party": "the agreement does not allow this party to make that request", "caller.role": "the agreement does not allow this party to make that request",
@@ -624,7 +629,7 @@ export const en = {
     "collection.unknown": "the agreement has no such collection", "flow.finds": "the flow does not allow lookups by that field",
     "flow.job": "the flow runs as a job and cannot be read directly", "flow.kind": "the request does not match the kind of flow",
     "agreement.ended": "the agreement had expired", "flow.ended": "the flow had expired", "flow.shut": "the flow needs emergency access, which was not open",
-    note: "a signature was invalid", order: "the order was invalid", module: "the module operation was not allowed", other: "another reason (see the code in the entry)", "certificate.revoked": "the certificate was revoked", "certificate.suspended": "the certificate was suspended",
+    note: "a signature was invalid", order: "the order was invalid", module: "the operation on a module or workload was not allowed", other: "another reason (see the code in the entry)", "certificate.revoked": "the certificate was revoked", "certificate.suspended": "the certificate was suspended",
     "flow.party": "the flow belongs to another party", "flow.unknown": "the agreement has no such flow to this party",
     "limit.exceeded": "a limit in the agreement was reached", "limit.size": "the release exceeded the agreement’s size limit",
     "module.none": "no module was approved for the flow", "module.unsigned": "the module lacked required signatures",
@@ -725,6 +730,8 @@ export const en = {
     flows: { title: "Flows", flow: "Flow", to: "To", releases: "Releases", size: "Size", contained: "Failed module runs", last: "Latest", slow: "99th percentile" },
   },
 
+  workloads,
+
   modules: {
     title: "Sealed modules",
     lead: "The operator’s programs, which the trustee runs on the data in a sandbox. The operator submits compiled code, not source code. The agreement defines what each module may read and return.",
@@ -817,6 +824,8 @@ export const en = {
         choices: "Can read and change your choices, and end a pause", "request-results": "Can tell, when it forwards a request, whether you have data here",
         notices: "Is notified when your data is deleted, if it received any", custody: "Stores your data and its encryption keys", receipts: "Reads the private parts of its own log entries",
         audit: "Reads all log entries about you, linked by a pseudonym", log: "Reads each log entry’s type, party and time, but not your pseudonym",
+        destination: "Can receive any data that the app’s server holds", "published-port": "Can fetch any data that the app’s server holds",
+        "workload-host": "Runs the app’s server and can read its output", "workload-audit": "Reads the traffic details of the app’s server, in which data could be hidden",
         "linkable-log": "Reads the public audit log, where a pseudonym links the entries about you",
       } as Record<string, string>,
     },
@@ -1030,7 +1039,7 @@ export const en = {
     operations: {
       disclose: "reading a person’s data", aggregate: "an aggregate", deposit: "a deposit", lookup: "a lookup", export: "an export of a person’s data", erase: "an erasure",
       "module-submit": "submitting a module", "module-show": "viewing a module", "module-release": "releasing a module", "module-withdraw": "withdrawing a module", "module-log": "reading a module’s log",
-      ticket: "a ticket",
+      ticket: "a ticket", workload: "a workload operation",
     } as Record<string, string>,
     byDay: "Releases by day", byMonth: "Releases by month", byYear: "Releases by year", day: "Day", month: "Month", year: "Year", asTable: "Show as a table",
 

@@ -1,5 +1,6 @@
 import { notChecked, ruleFindings } from "./checker-fr";
 import type { Texts } from "./en";
+import { workloads } from "./workloads-fr";
 
 /** Le catalogue français. En français, 0 et 1 sont au singulier. */
 const s = (count: number, one: string, many: string): string => (count < 2 ? one : many);
@@ -21,7 +22,7 @@ const texts: Texts = {
   place,
   skip: "Aller au contenu",
   nav: "Pages",
-  pages: { front: "Accueil", border: "Frontière", agreement: "Accord", evidence: "Preuves", report: "Rapport", proposals: "Propositions", modules: "Programmes", health: "État", "my-data": "Mes données", "sign-in": "Se connecter" },
+  pages: { front: "Accueil", border: "Frontière", agreement: "Accord", evidence: "Preuves", report: "Rapport", proposals: "Propositions", modules: "Programmes", workloads: "Services", health: "État", "my-data": "Mes données", "sign-in": "Se connecter" },
   language: "Langue",
   theme: "Couleurs",
   openPages: "Pages publiques",
@@ -550,6 +551,8 @@ const texts: Texts = {
   },
 
   kinds: {
+    "workload.started": "Service démarré", "workload.stopped": "Service arrêté", "workload.connected": "Connexion sortante", "workload.reserved": "Octets réservés",
+    "workload.traffic": "Totaux de trafic", "workload.blocked": "Tentatives bloquées", "workload.log-read": "Sortie d’un service lue",
     released: "Données envoyées", "aggregate.released": "Totaux envoyés", refused: "Refusé", deposited: "Mis en garde", "lookup.missed": "Aucune personne trouvée",
     "run.failed": "Échec d’un programme scellé", "agreement.adopted": "Accord adopté", "order.given": "Ordre donné", "emergency.ended": "Urgence terminée", "ticket.asked": "Ticket demandé", "ticket.ended": "Ticket terminé", "subject.exported": "Propres données emportées",
     "subject.restricted": "Usage restreint", "subject.unrestricted": "Restriction levée",
@@ -605,6 +608,8 @@ const texts: Texts = {
     months: (count) => `en ${count} mois`,
   },
   reasons: {
+    workload: "l’opération sur le service confiné n’était pas permise", "caller.confined": "seule la passerelle du service confiné peut agir au nom de cette partie",
+    "caller.gateway": "le certificat n’était pas celui de la passerelle de ce service", "caller.workload": "un service confiné ne peut pas faire cette demande",
     "agreement.quorum": "il manquait des signatures qu’il faut à l’accord",
     "aggregate.budget": "le budget de confidentialité du flux était épuisé", "aggregate.spent": "le budget de confidentialité du flux était épuisé",
     "caller.party": "l’accord ne permet pas à cette partie de le demander", "caller.role": "l’accord ne permet pas à cette partie de le demander",
@@ -714,6 +719,8 @@ const texts: Texts = {
     flows: { title: "Flux", flow: "Flux", to: "Vers", releases: "Remises", size: "Taille", contained: "Calculs scellés échoués", last: "Dernière", slow: "99 sur 100 en" },
   },
 
+  workloads,
+
   modules: {
     title: "Programmes scellés",
     lead: "Les programmes de l’opérateur que le tiers de confiance exécute sur les données. L’opérateur soumet le code compilé, pas le source ; ce qu’ils peuvent lire et donner est dans l’accord.",
@@ -804,6 +811,8 @@ const texts: Texts = {
         choices: "Peut lire et modifier vos choix, et mettre fin à une pause", "request-results": "Voit, en transmettant une demande, si l’on vous connaît",
         notices: "Apprend que vos données sont supprimées, s’il en a reçu", custody: "Garde vos données et leurs clés", receipts: "Lit les parties privées de ses propres entrées",
         audit: "Lit toutes les entrées sur vous, reliées par un pseudonyme", log: "Lit le type, la partie et l’heure de chaque entrée, mais pas qui elle concerne",
+        destination: "Peut recevoir toute donnée que détient le serveur de l’application", "published-port": "Peut obtenir toute donnée que détient le serveur de l’application",
+        "workload-host": "Héberge le serveur de l’application et peut lire sa sortie", "workload-audit": "Lit le détail du trafic du serveur de l’application, où des données pourraient être cachées",
         "linkable-log": "Lit les preuves publiques, où un pseudonyme relie les entrées sur vous",
       },
     },
@@ -1014,6 +1023,7 @@ const texts: Texts = {
     contained: (count, written) => `${written} ${s(count, "calcul scellé a échoué et n’a rien donné", "calculs scellés ont échoué et n’ont rien donné")}`,
     undeclared: "non déclaré",
     operations: {
+      workload: "une opération sur un service confiné",
       disclose: "données d’une personne", aggregate: "totaux", deposit: "dépôt de données", lookup: "recherche d’une personne", export: "copie des données de quelqu’un", erase: "effacement",
       "module-submit": "nouveau programme", "module-show": "examen d’un programme", "module-release": "mise en marche d’un programme", "module-withdraw": "retrait d’un programme", "module-log": "journal d’un programme",
       ticket: "un ticket",

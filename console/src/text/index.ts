@@ -1,5 +1,5 @@
 import type { Plan } from "../agreement/plan";
-import { HANDOVER_MARK } from "../log/api";
+import { ENDPOINT_MARK, HANDOVER_MARK } from "../log/api";
 import { plain } from "../parts/plain";
 import { type Language, textsOf } from "./catalogue";
 import type { Texts } from "./en";
@@ -102,6 +102,13 @@ export class Words {
     return when && size ? `${this.number(Number(amount))} ${size} ${when}` : plain(text);
   };
 
+  /** "10MiB per day" or "100MiB per address and hour", as agreements write a workload's limits. */
+  byteLimit = (text: string): string => {
+    const [, count = "", unit = "", per = ""] = /^(\d+) ?([A-Za-z]+) per (.+)$/.exec(text) ?? [];
+    const when = per === "address and hour" ? this.t.workloads.perAddress : this.t.limits.period[per];
+    return when ? `${this.number(Number(count))} ${unit} ${when}` : plain(text);
+  };
+
   /** A whole hour, day, week or year. */
   span = (unit: Unit, since: number, until: number): string => {
     const parts: Record<Unit, Intl.DateTimeFormatOptions> = {
@@ -124,8 +131,8 @@ export class Words {
   countries = (codes: string[]): string => this.list(codes.map(this.country));
   /** The region outside which a party is abroad. */
   home = ({ region, home }: Plan): string => this.t.regions[region] ?? this.countries(home);
-  /** A flow by its name, or a handover in words. */
-  channel = (flow: string): string => (flow.startsWith(HANDOVER_MARK) && this.t.handovers[flow.slice(HANDOVER_MARK.length)]) || plain(flow);
+  /** A flow or a workload's endpoint by its name, or a handover in words. */
+  channel = (flow: string): string => (flow.startsWith(HANDOVER_MARK) && this.t.handovers[flow.slice(HANDOVER_MARK.length)]) || plain(flow.startsWith(ENDPOINT_MARK) ? flow.slice(ENDPOINT_MARK.length) : flow);
 
   /** The words for a term, or for the nearest one above it with the rest of its key. */
   private termOf(key: string): string {

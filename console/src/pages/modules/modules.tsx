@@ -8,14 +8,37 @@ import { Busy, WithLog } from "../../parts/states";
 import { WithWho } from "../../parts/with-who";
 import { callJson, useCall, type Who } from "../../session/session";
 import { linkTo, useRoute, useWords } from "../../state";
-import { type Module, Shown, type ShownModule } from "./shown";
+import { type Module, pageOf, type ReviewPage, reviewTexts, Shown, type ShownModule } from "./shown";
+
+/** Modules and the releases of workloads: what waits for a signature first, then what runs; the newest first. */
+export async function fetchModules(): Promise<Module[]> {
+  const placeOf = ({ state }: Module): number => ["submitted", "in force"].indexOf(state) >>> 0;
+  const { modules } = await callJson<{ modules: Module[] }>("v1/modules");
+  return modules.sort((a, b) => placeOf(a) - placeOf(b) || Date.parse(b.submitted.at) - Date.parse(a.submitted.at));
+}
+
+export function Cards({ modules, Heading }: { modules: Module[]; Heading: "h2" | "h4" }): VNode {
+  const { t: common, moment, party } = useWords();
+  return (
+    <ul class="cards wide">
+      {modules.map((one) => {
+        const t = reviewTexts(common, pageOf(one));
+        return (
+          <li key={one.hash + one.version} class="card">
+            <p class={`kicker ${one.state === "in force" ? "good" : ""}`}>{t.states[one.state] ?? plain(one.state)}</p>
+            <Heading>{plain(one.module)}, {t.version(one.version)}</Heading>
+            <p class="place">{t.submitted(party(one.submitted.by), moment(one.submitted.at))}</p>
+            <a class="button" href={linkTo(pageOf(one), { hash: one.hash })}>{t.open}<span class="hidden">: {plain(one.module)}, {t.version(one.version)}</span></a>
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
 
 function List(): VNode {
-  const { t: { modules: t }, moment, party } = useWords();
-  // What waits for a signature first, then what runs; the newest first.
-  const placeOf = ({ state }: Module): number => ["submitted", "in force"].indexOf(state) >>> 0;
-  const { value, refusal, again } = useCall(async () =>
-    (await callJson<{ modules: Module[] }>("v1/modules")).modules.sort((a, b) => placeOf(a) - placeOf(b) || Date.parse(b.submitted.at) - Date.parse(a.submitted.at)));
+  const t = useWords().t.modules;
+  const { value, refusal, again } = useCall(async () => (await fetchModules()).filter(({ kind }) => kind !== "workload"));
   return (
     <>
       <h1>{t.title}</h1>
@@ -27,16 +50,7 @@ function List(): VNode {
       )}
       {value && value.length > 0 && (
         <>
-          <ul class="cards wide">
-            {value.map((one) => (
-              <li key={one.hash + one.version} class="card">
-                <p class={`kicker ${one.state === "in force" ? "good" : ""}`}>{t.states[one.state] ?? plain(one.state)}</p>
-                <h2>{plain(one.module)}, {t.version(one.version)}</h2>
-                <p class="place">{t.submitted(party(one.submitted.by), moment(one.submitted.at))}</p>
-                <a class="button" href={linkTo("modules", { hash: one.hash })}>{t.open}<span class="hidden">: {plain(one.module)}, {t.version(one.version)}</span></a>
-              </li>
-            ))}
-          </ul>
+          <Cards modules={value} Heading="h2" />
           <p class="soft small">{t.openText}</p>
         </>
       )}
@@ -45,11 +59,12 @@ function List(): VNode {
 }
 
 /** Nothing is left of a program that was taken back but its entries. */
-function Gone({ module, receipt }: { module?: ShownModule; receipt: number | undefined }): VNode {
-  const { t: { modules: t }, number } = useWords();
+function Gone({ module, receipt, page }: { module?: ShownModule; receipt: number | undefined; page: ReviewPage }): VNode {
+  const { t: common, number } = useWords();
+  const t = reviewTexts(common, page);
   return (
     <>
-      <p><a href={linkTo("modules")}>← {t.back}</a></p>
+      <p><a href={linkTo(page)}>← {t.back}</a></p>
       <section class="panel empty">
         <h1>{module ? `${plain(module.module)}, ${t.version(module.version)}` : t.gone}</h1>
         <p role="status"><b>{receipt === undefined ? t.goneText : `✓ ${t.withdrawn}`}</b> {receipt !== undefined && <a href={linkTo("evidence", { entry: receipt })}>{t.entry(number(receipt))}</a>}</p>
@@ -58,16 +73,18 @@ function Gone({ module, receipt }: { module?: ShownModule; receipt: number | und
   );
 }
 
-function One({ hash, who }: { hash: string; who: Who }): VNode {
+export const isHash = (text: string): boolean => /^[0-9a-f]{64}$/.test(text);
+
+export function One({ hash, who, page }: { hash: string; who: Who; page: ReviewPage }): VNode {
   const [count, setCount] = useState(0);
   const { value, refusal, again } = useCall(() => callJson<ShownModule>(`v1/modules/${hash}`), [hash, count]);
   const [receipt, setReceipt] = useState<number>();
-  if (receipt !== undefined || refusal?.code === "module.unknown") return <Gone {...(value && { module: value })} receipt={receipt} />;
+  if (receipt !== undefined || refusal?.code === "module.unknown") return <Gone {...(value && { module: value })} receipt={receipt} page={value ? pageOf(value) : page} />;
   if (!value) return refusal ? <RefusalPanel refusal={refusal} again={again} /> : <Busy text="…" />;
   return <WithLog>{(log) => <Shown shown={value} plan={log.adoptions[0]!.plan} who={who} again={() => setCount(count + 1)} withdrawn={setReceipt} />}</WithLog>;
 }
 
 export default function Modules(): VNode {
   const hash = useRoute().get("hash");
-  return <WithWho isFor={({ party }) => party !== ""}>{(who) => (/^[0-9a-f]{64}$/.test(hash) ? <One key={hash} hash={hash} who={who} /> : <List />)}</WithWho>;
+  return <WithWho isFor={({ party }) => party !== ""}>{(who) => (isHash(hash) ? <One key={hash} hash={hash} who={who} page="modules" /> : <List />)}</WithWho>;
 }

@@ -10,9 +10,13 @@ import type { Refusal } from "../../session/api";
 import { KeyForm } from "../../session/key-form";
 import { callJson, refusalOf, type Who } from "../../session/session";
 import { linkTo, useWords } from "../../state";
+import type { Texts } from "../../text/en";
+import { Release } from "../workloads/release";
 import { type Envelope, join, keepSigned, keyIdOf, payloadText, sign, withKept } from "./envelope";
 
 export interface Module {
+  /** Absent for a sealed module. */
+  kind?: "workload";
   module: string;
   version: number;
   hash: string;
@@ -20,8 +24,13 @@ export interface Module {
   size_bytes: number;
   submitted: { by: string; at: string };
   shown_to: string[];
-  in_force?: { version: number; released: string };
+  in_force?: { version: number; released: string; envelope?: Envelope };
 }
+
+/** Modules and the releases of workloads are approved in the same way, each on a page of its own. */
+export type ReviewPage = "modules" | "workloads";
+export const pageOf = ({ kind }: Module): ReviewPage => (kind === "workload" ? "workloads" : "modules");
+export const reviewTexts = ({ modules, workloads }: Texts, page: ReviewPage): Texts["modules"] => (page === "workloads" ? { ...modules, ...workloads.review } : modules);
 
 export interface ShownModule extends Module {
   needs: string;
@@ -87,9 +96,29 @@ function Trial({ report }: { report: ShownModule["report"] }): VNode {
   );
 }
 
+function SealedModule({ shown, plan }: { shown: ShownModule; plan: Plan }): VNode {
+  const { t: { modules: t }, number, bytes } = useWords();
+  const { predicate } = shown.said;
+  return (
+    <>
+      <h2>{t.does}</h2>
+      <p class="soft">{t.doesText}</p>
+      <Does module={shown.module} plan={plan} />
+      <h2>{t.statement}</h2>
+      <Facts rows={[
+        [t.facts.file, <code key="c">{shown.hash}</code>], [t.facts.size, bytes(shown.size_bytes)], [t.facts.source, <code key="c">{plain(predicate.source.root)}</code>], [t.facts.files, number(predicate.source.files)],
+        [t.facts.builder, plain(predicate.builder)], [t.facts.compiler, plain(predicate.compiler)], [t.facts.flags, <code key="c">{predicate.flags.map(plain).join(" ") || "–"}</code>],
+      ]} />
+      <h2>{t.trial}</h2>
+      <Trial report={shown.report} />
+    </>
+  );
+}
+
 /** Everything about one program, and what this party can do about it. */
 export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModule; plan: Plan; who: Who; again: () => void; withdrawn: (receipt: number) => void }): VNode {
-  const { t: { modules: t }, moment, list, number, party, bytes } = useWords();
+  const { t: common, moment, list, number, party } = useWords();
+  const page = pageOf(shown), t = reviewTexts(common, page);
   const [envelope, setEnvelope] = useState(() => withKept(shown.hash, shown.envelope));
   const add = (next: Envelope): void => { setEnvelope(next); keepSigned(shown.hash, next); };
   const [hasJust, setJust] = useState(false);
@@ -101,7 +130,6 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
   const missing = plan.module.all.filter((name) => !signed.includes(name));
   const isWhole = missing.length === 0 && signed.length >= plan.module.any;
   const isSigner = plan.module.all.includes(who.party) || (plan.module.any > 0 && !who.roles.includes("recipient"));
-  const { predicate } = shown.said;
   const act = (path: string, options: Parameters<typeof callJson>[1], then: (receipt: number) => void): void => {
     setRefusal(undefined);
     callJson<{ receipt: number }>(path, options).then(({ receipt }) => { keepSigned(shown.hash); then(receipt); }, (error: unknown) => setRefusal(refusalOf(error)));
@@ -118,7 +146,7 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
   };
   return (
     <>
-      <p><a href={linkTo("modules")}>← {t.back}</a></p>
+      <p><a href={linkTo(page)}>← {t.back}</a></p>
       <h1>{plain(shown.module)}, {t.version(shown.version)}</h1>
       <p class="lead">{t.submitted(party(shown.submitted.by), moment(shown.submitted.at))} · {t.states[shown.state] ?? plain(shown.state)}</p>
       {shown.in_force && <p class="good">✓ {t.running(shown.in_force.version, moment(shown.in_force.released))}</p>}
@@ -127,16 +155,7 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
         <p>{isWhole ? <b class="good">✓ {t.whole}</b> : t.missing(list(missing.map(plain)))}</p>
         {shown.to_be_shown_to.some((name) => !shown.shown_to.includes(name)) && <p>{t.seen(list(shown.to_be_shown_to.filter((name) => !shown.shown_to.includes(name)).map(plain)))}</p>}
       </section>
-      <h2>{t.does}</h2>
-      <p class="soft">{t.doesText}</p>
-      <Does module={shown.module} plan={plan} />
-      <h2>{t.statement}</h2>
-      <Facts rows={[
-        [t.facts.file, <code key="c">{shown.hash}</code>], [t.facts.size, bytes(shown.size_bytes)], [t.facts.source, <code key="c">{plain(predicate.source.root)}</code>], [t.facts.files, number(predicate.source.files)],
-        [t.facts.builder, plain(predicate.builder)], [t.facts.compiler, plain(predicate.compiler)], [t.facts.flags, <code key="c">{predicate.flags.map(plain).join(" ") || "–"}</code>],
-      ]} />
-      <h2>{t.trial}</h2>
-      <Trial report={shown.report} />
+      {shown.kind === "workload" ? <Release name={shown.module} envelope={envelope} inForce={shown.in_force?.envelope} plan={plan} /> : <SealedModule shown={shown} plan={plan} />}
 
       {shown.state !== "superseded" && shown.state !== "in force" && (
         <>
@@ -145,7 +164,7 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
               <h2>{t.sign}</h2>
               <p>{t.signText}</p>
               <pre tabIndex={0} aria-label={t.statement}>{plain(payloadText(envelope))}</pre>
-              <div class="panel apart"><KeyForm label={t.signAs} only={who.party} instead="holdfast module sign" act={async (_, signer) => { add(await sign(envelope, signer)); setJust(true); }} /></div>
+              <div class="panel apart"><KeyForm label={t.signAs} only={who.party} instead={`holdfast ${shown.kind ?? "module"} sign`} act={async (_, signer) => { add(await sign(envelope, signer)); setJust(true); }} /></div>
             </>
           )}
           {signed.includes(who.party) && envelope !== shown.envelope && (hasJust ? <Told>✓ {t.signedNow}</Told> : <p class="good">✓ {t.signedNow}</p>)}

@@ -36,7 +36,7 @@ export function Erased({ index, at }: { index: number; at: string }): VNode {
 }
 
 function Sure({ held, close, saveAll }: { held: Held; close: () => void; saveAll: () => void }): VNode {
-  const { t: { myData: all }, list, called } = useWords();
+  const { t: { myData: all, workloads }, list, called } = useWords();
   const t = all.erase;
   const [isUnderstood, setUnderstood] = useState(false);
   const [isGoing, setGoing] = useState(false);
@@ -66,6 +66,7 @@ function Sure({ held, close, saveAll }: { held: Held; close: () => void; saveAll
         <li>{t.app}</li>
         {told.length > 0 && <li>{t.told(list(told))}</li>}
         {receivers.length > 0 && <li>{t.stays(list(receivers))}</li>}
+        {held.workloads && <li>{workloads.mine.erasure}</li>}
       </ul>
       <p>{t.save} <button type="button" class="quiet" onClick={saveAll}>{all.take.json}</button></p>
       <label class="check"><input type="checkbox" checked={isUnderstood} disabled={isGoing} onChange={(event) => setUnderstood(event.currentTarget.checked)} /><span>{t.understood}</span></label>

@@ -49,6 +49,12 @@ export interface Standing {
   "in-force": boolean;
 }
 
+/** A workload of any version of the agreement, with the parties that it could send data to. */
+export interface HeldWorkload {
+  name: string;
+  destinations: { to: string; address?: string; countries: string[]; abroad: boolean; use: string; "in-force": boolean }[];
+}
+
 export interface Choice {
   use: string;
   choice: "objected" | "consented";
@@ -63,6 +69,7 @@ export interface Held {
   collections: Record<string, Collection>;
   recipients: Received[];
   channels?: Standing[];
+  workloads?: HeldWorkload[];
   /** The private parts of this person's split entries. */
   entries?: { index: number; private: string }[];
 }

@@ -9,6 +9,7 @@ import { call, useCall, useSession, type Who } from "../../session/session";
 import { type Open, useWords } from "../../state";
 import { Channels } from "./channels";
 import { CollectionCard } from "./collection";
+import { Destinations } from "./destinations";
 import { Erase, Erased, useErased } from "./erase";
 import { type Held, readHeld, toCsv } from "./held";
 import { OwnVerdict, useOwnEntries } from "./own-entries";
@@ -82,6 +83,7 @@ function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => 
         </>
       )}
       <OwnVerdict own={own} />
+      <Destinations workloads={held.workloads ?? []} />
       <Channels all={held.channels ?? []} plan={plan} />
       <Take copy={copy} saveAll={saveAll} />
       <Says held={held} plan={plan} again={again} />

@@ -114,6 +114,7 @@ export default function Give({ plan, who, task, standing, begun, close, done }: 
       {wish && (
         <>
           {wish.what !== "order" && <p>{t.effect[does === "suspend" ? wish.what : does]!(plain(about ? nameOf(about) : wish.name))}</p>}
+          {wish.what === "party" && plan.workloads.length > 0 && <p>{workloads.suspension}</p>}
           <p>{t.text}</p>
           <pre tabIndex={0} aria-label={t.text}>{text.split("\n").map(plain).join("\n")}</pre>
           {!isLast && <p class="verdict open">{t.notAlone(words.lacking(left))}</p>}

@@ -2,6 +2,7 @@ import type { ComponentChildren, VNode } from "preact";
 import { useRef, useState } from "preact/hooks";
 
 import { markOf } from "../../agreement/sheet";
+import { ENDPOINT_MARK, type Passage } from "../../log/api";
 import { ask } from "../../log/client";
 import type { Entry } from "../../log/entry";
 import type { ChangeTold, DisclosureTold, EmergencyTold, Figure, HandledTold, Made as Counted, RecipientTold, Right, Told, Trace } from "../../log/report";
@@ -15,7 +16,8 @@ import { Restores } from "../../parts/restores";
 import { save } from "../../parts/save";
 import { Busy, TroublePanel, WithLog } from "../../parts/states";
 import { linkTo, type Open, replaceRoute, useAnswer, useRoute, useWords } from "../../state";
-import { sentence } from "../sentence";
+import { kindOf, sentence } from "../sentence";
+import { WorkloadTraffic } from "../workloads/endpoints";
 import { Bars } from "./bars";
 import { savePage } from "./save-page";
 
@@ -134,7 +136,7 @@ function Changes({ changes, log }: { changes: ChangeTold[]; log: Open }): VNode 
   const nameOf = (key: string): string => log.adoptions.flatMap(({ plan }) => plan.parties).find((one) => one.key === key)?.name ?? key.split("+")[0]!;
   const says = (change: ChangeTold): string => (["agreement.adopted", "order.given", "emergency.ended"].includes(change.kind) || change.notices !== undefined
     ? sentence({ ...change, party: change.by, agreement: change.version ?? 0 } as Entry, words)
-    : `${common.kinds[change.kind as keyof typeof common.kinds] ?? plain(change.kind)}${change.name ? common.colon + plain(change.name) : ""}${change.version ? `, ${t.version(change.version)}` : ""}`);
+    : `${kindOf({ kind: change.kind, ...(change.name && { module: change.name }) }, words, log.adoptions.map(({ plan }) => plan))}${change.name ? common.colon + plain(change.name) : ""}${change.version ? `, ${t.version(change.version)}` : ""}`);
   return (
     <Table name={t.changes} heads={[[t.when], [t.change], [t.by], [t.signed], [t.entries, true]]}>
       {changes.map((change) => (
@@ -150,9 +152,9 @@ function Changes({ changes, log }: { changes: ChangeTold[]; log: Open }): VNode 
 }
 
 /** A party is listed once for each place in which an agreement had it. */
-const countParties = (recipients: RecipientTold[]): number => new Set(recipients.map(({ party }) => party.name)).size;
+const countParties = (recipients: { name: string }[]): number => new Set(recipients.map(({ name }) => name)).size;
 
-function Whole({ told, forged, unrevealed, restores, log, since, until }: Counted & { log: Open; since: number; until: number }): VNode {
+function Whole({ told, forged, unrevealed, restores, traffic, log, since, until }: Counted & { log: Open; since: number; until: number }): VNode {
   const { t: common, number, countries, terms, day, duration, party, list, reason } = useWords();
   const t = common.report;
   const { rights } = told, erasures = rights.erasures ?? [];
@@ -172,14 +174,19 @@ function Whole({ told, forged, unrevealed, restores, log, since, until }: Counte
     return <tr key={handled.from.figure}><th scope="row">{plain(handled.collection)}</th><td>{typeof did === "function" ? did(party(handled.party.name)) : did}</td>
       <td class="n">{handled.count === null ? common.partial.unknown : number(handled.count)}</td><td><Source of={handled.from} all={sources} /></td></tr>;
   };
+  const [plan = first, ...earlier] = log.adoptions.filter(({ at }) => Date.parse(at) < until).map((adoption) => adoption.plan);
+  const reached = [
+    ...told.recipients.map(({ party: { name }, abroad }) => ({ name, abroad })),
+    ...traffic.filter((passage) => passage.party).map((passage) => ({ name: passage.party, abroad: passage.place?.abroad })),
+  ];
   const tiles: [string, string][] = [
-    [t.tiles.releases, number(told.recipients.reduce((sum, { releases }) => sum + releases, 0))], [t.tiles.recipients, number(countParties(told.recipients))],
-    [t.tiles.abroad, number(countParties(told.recipients.filter(({ abroad }) => abroad)))], [t.tiles.refused, number(requests)], [t.tiles.erasures, number(rights["erasure-asked"].entries)],
+    [t.tiles.releases, number(told.recipients.reduce((sum, { releases }) => sum + releases, 0))], [t.tiles.recipients, number(countParties(reached))],
+    [t.tiles.abroad, number(countParties(reached.filter(({ abroad }) => abroad)))], [t.tiles.refused, number(requests)], [t.tiles.erasures, number(rights["erasure-asked"].entries)],
   ];
   return (
     <>
       <h1>{isYear ? t.whole(isoDay(since).slice(0, 4)) : t.heading(day(`${isoDay(since)}T12:00`), day(`${isoDay(until - 1)}T12:00`))}</h1>
-      <p class="lead">{t.lead(plain(told.trustee || trustee), countries([(log.adoptions.find(({ at }) => Date.parse(at) < until)?.plan ?? first).subjectsCountry]))}</p>
+      <p class="lead">{t.lead(plain(told.trustee || trustee), countries([plan.subjectsCountry]))}</p>
       {forged.length > 0 && <p class="panel bad" role="alert">{t.forged(forged.length, number(forged.length))} {list(forged.slice(0, 20).map(number))}</p>}
       {told.entries === 0 ? <p class="panel off">{t.uncovered}</p> : <p class="good">✓ {t.proved(number(told.entries))}</p>}
       {unrevealed.length > 0 && <p class="panel bad" role="alert">{common.partial.faults(list(unrevealed.slice(0, 20).map(String)))}</p>}
@@ -192,6 +199,7 @@ function Whole({ told, forged, unrevealed, restores, log, since, until }: Counte
       <h2>{t.received}</h2>
       {told.recipients.length === 0 && <p>{t.nothing}</p>}
       {told.recipients.map((recipient) => <Recipient key={recipient.figures[0]} of={recipient} told={told} sources={sources} />)}
+      <WorkloadTraffic plan={plan} traffic={{ passages: traffic, earlier, since, until }} />
 
       <h2>{t.refusals}</h2>
       {told.refusals.length === 0 ? <p>{t.none}</p> : (
@@ -271,6 +279,9 @@ function Whole({ told, forged, unrevealed, restores, log, since, until }: Counte
   );
 }
 
+const trafficToJson = ({ flow, party, place, connections, bytes, isPartial }: Passage): object =>
+  ({ endpoint: flow.slice(ENDPOINT_MARK.length), party, ...place, connections: isPartial && !connections ? null : connections, sent_bytes: isPartial ? null : bytes });
+
 function Made({ log }: { log: Open }): VNode {
   const { t: { report: t }, number } = useWords();
   const route = useRoute(), page = useRef<HTMLElement>(null);
@@ -291,7 +302,8 @@ function Made({ log }: { log: Open }): VNode {
     if (!value) return;
     const { opened } = log;
     save(`${name}.json`, "application/json", JSON.stringify({ report: 1, period: { from, to }, evidence: { origin: opened.origin, size: opened.size, root: opened.root, key: opened.key },
-                                                              forged: value.forged, unrevealed: value.unrevealed, restores: value.restores, ...value.told }, null, 1));
+                                                              forged: value.forged, unrevealed: value.unrevealed, restores: value.restores, ...value.told,
+                                                              ...(value.traffic.length > 0 && { workload_traffic: value.traffic.map(trafficToJson) }) }, null, 1));
   };
   return (
     <>

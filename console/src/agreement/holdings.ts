@@ -1,0 +1,68 @@
+// What can reach a workload, and whom the workload can pass it to (src/agreement/workload_channels.cc).
+import { carried, tellsId } from "./carried";
+import { findSpread } from "./control";
+import type { Field, Plan } from "./plan";
+import type { Workload } from "./workloads";
+
+export interface Holding {
+  kind: "field" | "key" | "id" | "time" | "collected";
+  category: string;
+  /** "clear", "aggregate", "token" or a generalisation such as "first 3". */
+  form: string;
+}
+
+/** The times at which a person acts are behavioural data. */
+const ACTIVITY = "user.behavior";
+
+/** The parties that can learn whatever the workload holds. The trustee hosts it, and auditors read the details in which it could spell data. */
+export const receiversOf = (plan: Plan, workload: Workload): string[] => [
+  ...workload.endpoints.map(({ party }) => party).filter(Boolean),
+  ...plan.parties.filter(({ role }) => role === "trustee").map(({ name }) => name),
+  ...plan.auditors,
+];
+
+/** The parties whose data can arrive at `target`: by ownership, operation or sharing, or through other workloads. */
+function upstreamOf(plan: Plan, target: string): Set<string> {
+  const spread = findSpread(plan.parties);
+  const upstream = new Set([target]);
+  for (const reached of upstream) {
+    for (const [from, onward] of spread) if (onward.has(reached)) upstream.add(from);
+    for (const workload of plan.workloads) if (receiversOf(plan, workload).includes(reached)) upstream.add(workload.party);
+  }
+  return upstream;
+}
+
+/** What the vault's channels carry to `party`, and what a workload that runs as it deposits or collects. */
+function knownTo(plan: Plan, party: string): Holding[] {
+  const clear = (kind: Holding["kind"], category: string): Holding => ({ kind, category, form: "clear" });
+  const ofField = ({ collection, field, form }: Field): Holding => ({
+    kind: "field",
+    category: plan.collections.find(({ name }) => name === collection)?.fields.find(({ name }) => name === field)?.category ?? "",
+    form: form === "read" ? "clear" : form,
+  });
+  const role = plan.parties.find(({ name }) => name === party)?.role;
+  const workload = plan.workloads.find((one) => one.party === party);
+  const seesAll = role === "trustee" || plan.servedBy.some((one) => one.party === party);
+  const id = clear("id", plan.idCategory);
+  const out = (workload?.collects ?? []).map((category) => clear("collected", category));
+  if (seesAll) out.push(id, clear("time", ACTIVITY));
+  if (plan.auditors.includes(party)) out.push({ kind: "time", category: ACTIVITY, form: "token" });
+  for (const { from, fields, keyCategory, unique } of plan.collections) {
+    if (!seesAll && !from.includes(party)) continue;
+    // A depositor lists ids and keys and follows changes. A refused deposit confirms a unique value.
+    const known = fields.filter(({ name }) => seesAll || workload || unique.includes(name));
+    out.push(id, clear("key", keyCategory), clear("time", ACTIVITY), ...known.map(({ category }) => clear("field", category)));
+  }
+  const hasOtherDepositor = plan.collections.some(({ from }) => from.some((depositor) => depositor !== party));
+  for (const flow of plan.flows) {
+    const receives = flow.to === party && !flow.makes;
+    if (receives || (flow.kind === "run" && role === "overseer")) out.push(...[...carried(plan, flow), ...flow.finds].map(ofField));
+    // A read by id confirms an id that the recipient has guessed.
+    if (receives && flow.kind !== "aggregate" && (hasOtherDepositor || tellsId(plan, flow))) out.push(id);
+  }
+  return out;
+}
+
+/** Everything with a category that can reach the workload. It can send all of it to each of its receivers. */
+export const holdingsOf = (plan: Plan, workload: Workload): Holding[] =>
+  [...upstreamOf(plan, workload.party)].flatMap((party) => knownTo(plan, party)).filter(({ category, form }) => category !== "" && form !== "redacted");

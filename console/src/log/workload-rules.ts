@@ -1,0 +1,88 @@
+import { hasEnded } from "../agreement/ends";
+import type { Plan } from "../agreement/plan";
+import type { Entry } from "./entry";
+
+/** The code of a finding, or nothing if the entry follows the rules. */
+type Code = string | undefined;
+
+interface Release {
+  hash: string | undefined;
+  version: number | undefined;
+}
+interface Instance extends Release {
+  workload: string | undefined;
+  machine: string | undefined;
+  isStopped: boolean;
+}
+
+const MACHINE_NAME = /^[\w.-]{1,253}$/;
+const judgeTerm = (plan: Plan, { at }: Entry): Code => (hasEnded(plan.until, Date.parse(at)) ? "ended" : undefined);
+
+/** The rules of src/ledger/workload_rules.cc, without those that not-checked.ts lists. */
+export class WorkloadRules {
+  private readonly releases = new Map<string | undefined, Release>();
+  /** The last instance on each machine, by the index of the entry that started it. */
+  private readonly instances = new Map<number | undefined, Instance>();
+  /** False once an entry was not read. Rules about releases and instances could then accuse an honest entry. */
+  private knowsHistory = true;
+
+  skip(): void {
+    this.knowsHistory = false;
+  }
+
+  judge(entry: Entry, plan: Plan): Code {
+    const { kind, party } = entry;
+    const workload = plan.workloads.find(({ name }) => name === entry.workload);
+    const isTrustee = plan.parties.some(({ name, role }) => name === party && role === "trustee");
+    // The trustee can stop an instance after its workload has left the agreement.
+    if (kind === "workload.stopped" && isTrustee) return this.judgeRunning(entry);
+    if (!workload) return "workload";
+    if (kind === "workload.log-read") return isTrustee ? undefined : "party";
+    if (party !== workload.party) return "party";
+    const endpoint = workload.endpoints.find(({ name }) => name === (entry.destination ?? entry.endpoint));
+    switch (kind) {
+      case "workload.started":
+        return judgeTerm(plan, entry) ?? this.judgeRelease(entry, entry) ?? (MACHINE_NAME.test(entry.machine ?? "") ? undefined : "workload-machine");
+      case "workload.stopped":
+        return this.judgeRunning(entry);
+      case "workload.connected":
+      case "workload.reserved":
+        return (
+          this.judgeRunning(entry) ??
+          this.judgeRelease(entry, this.instances.get(entry.instance)) ??
+          (endpoint?.kind === "destination" && endpoint.party === entry.to ? judgeTerm(plan, entry) : "workload-destination")
+        );
+      // Totals describe the time before their entry, so they may follow a stop.
+      case "workload.traffic":
+        return this.judgeKnown(entry) ?? (endpoint ? undefined : "workload-destination");
+      default:
+        return this.judgeKnown(entry);
+    }
+  }
+
+  /** Records the effects of a valid entry of any kind. */
+  apply(index: number, { kind, module, hash, version, workload, machine, instance }: Entry): void {
+    if (kind === "module.released") this.releases.set(module, { hash, version });
+    else if (kind === "module.withdrawn" && this.releases.get(module)?.hash === hash) this.releases.delete(module);
+    else if (kind === "workload.started") {
+      for (const [earlier, other] of this.instances) if (other.workload === workload && other.machine === machine) this.instances.delete(earlier);
+      this.instances.set(index, { workload, machine, hash, version, isStopped: false });
+    } else if (kind === "workload.stopped") {
+      const stopped = this.instances.get(instance);
+      if (stopped) stopped.isStopped = true;
+    }
+  }
+
+  private judgeRelease({ workload }: Entry, running: Partial<Release> | undefined): Code {
+    const release = this.releases.get(workload);
+    return !this.knowsHistory || (release && release.hash === running?.hash && release.version === running?.version) ? undefined : "workload-release";
+  }
+
+  private judgeKnown({ workload, instance }: Entry): Code {
+    return !this.knowsHistory || this.instances.get(instance)?.workload === workload ? undefined : "workload-instance";
+  }
+
+  private judgeRunning(entry: Entry): Code {
+    return this.judgeKnown(entry) ?? (this.instances.get(entry.instance)?.isStopped ? "workload-stopped" : undefined);
+  }
+}

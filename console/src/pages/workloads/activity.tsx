@@ -1,0 +1,94 @@
+import type { VNode } from "preact";
+
+import { plain } from "../../parts/plain";
+import { useWords } from "../../state";
+
+interface Usage {
+  name: string;
+  connections: number;
+  sent_bytes: number;
+  received_bytes: number;
+  /** Only a destination has these two. */
+  left_bytes?: number;
+  renews?: string;
+}
+
+/** The response of `GET /v1/workloads/{name}/activity`. */
+export interface WorkloadActivity {
+  workload: string;
+  destinations: Usage[];
+  ports: Usage[];
+  blocked: { attempt: string; count: number; first: string; last: string }[];
+}
+
+function Totals({ activity }: { activity: WorkloadActivity }): VNode {
+  const { t: { workloads: t, colon, flow }, number, bytes, moment } = useWords();
+  const { columns } = t;
+  return (
+    <div class="scroll" tabIndex={0} role="region" aria-label={t.totals + colon + plain(activity.workload)}>
+      <table class="stacked">
+        <thead>
+          <tr>
+            <th scope="col">{columns.endpoint}</th>
+            {[columns.connections, columns.sent, columns.received].map((head) => <th key={head} scope="col" class="n">{head}</th>)}
+            <th scope="col">{columns.limit}</th>
+          </tr>
+        </thead>
+        <tbody>
+          {[...activity.destinations, ...activity.ports].map((usage) => (
+            <tr key={usage.name}>
+              <th scope="row">{plain(usage.name)}</th>
+              <td data-label={columns.connections} class="n">{number(usage.connections)}</td>
+              <td data-label={columns.sent} class="n">{bytes(usage.sent_bytes)}</td>
+              <td data-label={columns.received} class="n">{bytes(usage.received_bytes)}</td>
+              <td data-label={columns.limit} class={usage.left_bytes === 0 ? "refused" : "whole"}>{usage.renews ? flow.left(bytes(usage.left_bytes ?? 0), moment(usage.renews)) : "–"}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+function Blocked({ activity }: { activity: WorkloadActivity }): VNode {
+  const { t: { workloads: t, colon, report }, number, moment } = useWords();
+  const meanings = new Map(Object.entries(t.attempts));
+  return (
+    <div class="scroll" tabIndex={0} role="region" aria-label={t.blocked + colon + plain(activity.workload)}>
+      <table class="stacked endpoints">
+        <thead>
+          <tr><th scope="col">{t.columns.attempt}</th><th scope="col" class="n">{report.number}</th><th scope="col">{report.first}</th><th scope="col">{report.last}</th></tr>
+        </thead>
+        <tbody>
+          {activity.blocked.toSorted((a, b) => b.last.localeCompare(a.last)).map(({ attempt, count, first, last }) => (
+            <tr key={attempt}>
+              <th scope="row">{meanings.get(attempt.split(" ")[0]!) ?? t.otherAttempt}<small><code>{plain(attempt)}</code></small></th>
+              <td data-label={report.number} class="n">{number(count)}</td>
+              <td data-label={report.first}>{moment(first)}</td>
+              <td data-label={report.last}>{moment(last)}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+/** A workload's byte counts and blocked attempts. Only auditors and the trustee get them. */
+export function Activity({ activity }: { activity: WorkloadActivity }): VNode {
+  const t = useWords().t.workloads;
+  return (
+    <>
+      <h3>{t.blocked}</h3>
+      <p class="soft">{activity.blocked.length > 0 ? t.blockedText : t.noneBlocked}</p>
+      {activity.blocked.length > 0 && <Blocked activity={activity} />}
+      {activity.destinations.length + activity.ports.length > 0 && (
+        <>
+          <h3>{t.totals}</h3>
+          <p class="soft">{t.totalsText}</p>
+          <Totals activity={activity} />
+        </>
+      )}
+    </>
+  );
+}

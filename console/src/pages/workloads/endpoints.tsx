@@ -1,0 +1,127 @@
+import type { VNode } from "preact";
+
+import { hasEnded } from "../../agreement/ends";
+import type { Plan } from "../../agreement/plan";
+import { type Endpoint, labelOf } from "../../agreement/workloads";
+import { ENDPOINT_MARK, type Passage } from "../../log/api";
+import { keyOf, type Place, placeOf } from "../../log/disclosed";
+import { plain } from "../../parts/plain";
+import { linkTo, useWords } from "../../state";
+import type { Standing } from "../orders/order";
+import { isStopped } from "../orders/standing";
+
+/** Why the gateway refuses an endpoint now, as in Ledger::may_send. Nothing if it does not. */
+export function closedBy(standing: Standing[], plan: Plan, { workload, party }: Endpoint): "expired" | "suspended" | undefined {
+  if (hasEnded(plan.until, Date.now())) return "expired";
+  const parties = [plan.workloads.find(({ name }) => name === workload)?.party ?? "", party];
+  return parties.some((to) => isStopped(standing, plan, { name: "", to, module: "", runsWith: "" })) ? "suspended" : undefined;
+}
+
+/** What the log records in a period. `earlier` has the versions before the one shown, newest first. */
+export interface Traffic {
+  passages: Passage[];
+  earlier: Plan[];
+  since: number;
+  until: number;
+}
+
+interface Row {
+  endpoint: Endpoint;
+  place: Place | undefined;
+  passage: Passage | undefined;
+  isInForce: boolean;
+}
+
+/** The endpoints of `plan`, then those of earlier versions that had traffic. */
+function rowsOf(plan: Plan, traffic: Traffic | undefined): Row[] {
+  const rows: Row[] = [];
+  for (const version of [plan, ...(traffic?.earlier ?? [])]) {
+    for (const endpoint of version.workloads.flatMap(({ endpoints }) => endpoints)) {
+      const place = placeOf(version, endpoint.party);
+      const passage = traffic?.passages.find((one) => one.flow === ENDPOINT_MARK + labelOf(endpoint) && one.party === endpoint.party && keyOf(one.place) === keyOf(place));
+      if (version === plan || (passage && !rows.some((row) => row.passage === passage))) rows.push({ endpoint, place, passage, isInForce: version === plan });
+    }
+  }
+  return rows;
+}
+
+function Usage({ row: { endpoint, passage }, traffic: { since, until } }: { row: Row; traffic: Traffic }): VNode {
+  const { t: { workloads: { columns }, partial }, number, bytes } = useWords();
+  const isPort = endpoint.kind === "port", connections = number(passage?.connections ?? 0);
+  // Each outbound connection has a public entry. A port has only totals, which are private.
+  const link = linkTo("evidence", { kind: "workload.connected", party: endpoint.party, since, until });
+  return (
+    <>
+      <td data-label={columns.connections} class="n">{isPort && passage?.isPartial ? partial.unknown : !isPort && passage?.connections ? <a href={link}>{connections}</a> : connections}</td>
+      <td data-label={columns.sent} class="n">{passage?.isPartial ? partial.unknown : bytes(passage?.bytes ?? 0)}</td>
+    </>
+  );
+}
+
+interface Properties {
+  plan: Plan;
+  /** Shows only this workload. */
+  only?: string;
+  /** The suspensions in effect. Omit it if they are not known, or if the table is about the past. */
+  standing?: Standing[] | undefined;
+  traffic?: Traffic;
+}
+
+/** The destinations and published ports of workloads. */
+export function Endpoints({ plan, only, standing, traffic }: Properties): VNode {
+  const { t: common, term, countries, list, byteLimit } = useWords();
+  const t = common.workloads, { columns } = t;
+  const rows = rowsOf(plan, traffic).filter(({ endpoint }) => !only || endpoint.workload === only);
+  if (rows.length === 0) return <p>{t.noEndpoints}</p>;
+  return (
+    <div class="scroll" tabIndex={0} role="region" aria-label={only ? t.endpoints + common.colon + plain(only) : t.endpoints}>
+      <table class="stacked endpoints">
+        <thead>
+          <tr>
+            {[columns.endpoint, columns.party, columns.use, columns.limit].map((head) => <th key={head} scope="col">{head}</th>)}
+            {traffic && [columns.connections, columns.sent].map((head) => <th key={head} scope="col" class="n">{head}</th>)}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row, i) => {
+            const { endpoint, place, isInForce } = row, closed = isInForce && standing && closedBy(standing, plan, endpoint);
+            const address = plain(endpoint.address);
+            return (
+              <tr key={i}>
+                <th scope="row">
+                  {!only && `${plain(endpoint.workload)} → `}{plain(endpoint.name)}
+                  <small>{endpoint.kind === "port" ? t.port(address) : t.destination(address, plain(endpoint.protocol.toUpperCase()))}</small>
+                  {endpoint.from.length > 0 && <small>{t.onlyFrom(list(endpoint.from.map(plain)))}</small>}
+                  {closed && <small class="refused">{t.closed[closed]}</small>}
+                  {!isInForce && <small>{common.border.earlier}</small>}
+                </th>
+                <td data-label={columns.party}>
+                  {plain(endpoint.party) || t.subjects}
+                  {place ? <small class={place.abroad ? "abroad" : ""}>{countries(place.countries)}{place.abroad && `, ${common.agreement.abroad}`}</small> : <small>{t.subjectsText}</small>}
+                </td>
+                <td data-label={columns.use}>{endpoint.use ? term(endpoint.use) : "–"}</td>
+                <td data-label={columns.limit}>{byteLimit(endpoint.limit)}</td>
+                {traffic && <Usage row={row} traffic={traffic} />}
+              </tr>
+            );
+          })}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+/** The workloads' part of Border and Report. Nothing for an agreement without workloads. */
+export function WorkloadTraffic({ plan, standing, traffic }: Properties & { traffic: Traffic }): VNode | null {
+  const { workloads: t, partial } = useWords().t;
+  const own = traffic.passages.filter(({ flow }) => flow.startsWith(ENDPOINT_MARK));
+  if (plan.workloads.length === 0 && own.length === 0) return null;
+  return (
+    <>
+      <h2>{t.trafficTitle}</h2>
+      <p class="soft">{t.trafficText}</p>
+      <Endpoints plan={plan} standing={standing} traffic={traffic} />
+      <p class="soft">{own.some(({ isPartial }) => isPartial) ? `${t.trafficPrivate} ${partial.how}` : t.trafficTotals}</p>
+    </>
+  );
+}

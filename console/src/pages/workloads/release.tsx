@@ -1,0 +1,90 @@
+import type { VNode } from "preact";
+
+import type { Plan } from "../../agreement/plan";
+import { plain } from "../../parts/plain";
+import { useWords } from "../../state";
+import { type Envelope, payloadText } from "../modules/envelope";
+import { Assurances, Terms } from "./terms";
+
+/** One container of a statement with the predicate urn:holdfast:workload:1. */
+interface Container {
+  name: string;
+  image: string;
+  command: string[];
+  environment: Record<string, string>;
+  user: string;
+  workdir: string;
+  volumes: Record<string, string>;
+  tmpfs: string[];
+  secrets: string[];
+  memory_bytes: number;
+  processes: number;
+}
+
+/** Reads the bytes that a party signs, not the server's description of them. */
+const containersOf = (envelope: Envelope): Container[] => (JSON.parse(payloadText(envelope)) as { predicate: { containers: Container[] } }).predicate.containers;
+
+/** The lines of each setting. A command has its words in quotes, so that their boundaries show. */
+const settingsOf = (container: Container) => ({
+  image: [container.image],
+  command: container.command.length > 0 ? [JSON.stringify(container.command)] : [],
+  environment: Object.entries(container.environment).map(([name, value]) => `${name}=${value}`),
+  user: [container.user].filter(Boolean),
+  workdir: [container.workdir].filter(Boolean),
+  volumes: Object.entries(container.volumes).map(([path, volume]) => `${volume} → ${path}`),
+  tmpfs: container.tmpfs,
+  secrets: container.secrets,
+  memory: [`${container.memory_bytes / 2 ** 20} MiB`],
+  processes: [String(container.processes)],
+});
+type Setting = keyof ReturnType<typeof settingsOf>;
+/** These come from the image if the statement leaves them empty. */
+const FROM_IMAGE: Setting[] = ["command", "environment", "user", "workdir"];
+
+/** `before`: the containers of the release in force, if that is another one. */
+function ContainerCard({ container, before }: { container: Container; before: Container[] | undefined }): VNode {
+  const { workloads: { release: t }, none } = useWords().t;
+  const earlier = before?.find(({ name }) => name === container.name);
+  const show = (setting: Setting, lines: string[]): VNode =>
+    lines.length > 0 ? <>{lines.map((line, i) => <div key={i}><code>{plain(line)}</code></div>)}</> : <span class="soft">{FROM_IMAGE.includes(setting) ? t.fromImage : none}</span>;
+  return (
+    <section class="panel container">
+      <h3>{plain(container.name)} {before && !earlier && <span class="changed">{t.added}</span>}</h3>
+      <dl class="facts">
+        {(Object.entries(settingsOf(container)) as [Setting, string[]][]).map(([setting, lines]) => {
+          const was = earlier && settingsOf(earlier)[setting];
+          const isChanged = was && JSON.stringify(was) !== JSON.stringify(lines);
+          return (
+            <div key={setting}>
+              <dt>{t.settings[setting]}</dt>
+              <dd>
+                {show(setting, lines)}
+                {isChanged && <div class="was"><span class="changed">{t.changed}</span> {show(setting, was)}</div>}
+              </dd>
+            </div>
+          );
+        })}
+      </dl>
+    </section>
+  );
+}
+
+/** What a party reviews before it signs a workload's release. */
+export function Release({ name, envelope, inForce, plan }: { name: string; envelope: Envelope; inForce: Envelope | undefined; plan: Plan }): VNode {
+  const { t: { workloads: { release: t }, modules }, list } = useWords();
+  const workload = plan.workloads.find((one) => one.name === name);
+  const containers = containersOf(envelope);
+  const before = inForce && inForce.payload !== envelope.payload ? containersOf(inForce) : undefined;
+  const removed = (before ?? []).filter((one) => !containers.some((other) => other.name === one.name));
+  return (
+    <>
+      <h2>{t.containers}</h2>
+      <p class="soft">{t.containersText}</p>
+      {containers.map((container) => <ContainerCard key={container.name} container={container} before={before} />)}
+      {removed.length > 0 && <p class="changed">{t.removed(list(removed.map((one) => plain(one.name))))}</p>}
+      <h2>{modules.does}</h2>
+      <p class="soft">{workload ? t.termsText : t.undeclared}</p>
+      {workload && <><Terms plan={plan} workload={workload} /><Assurances workloads={[workload]} /></>}
+    </>
+  );
+}

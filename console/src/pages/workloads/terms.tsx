@@ -1,0 +1,79 @@
+import type { VNode } from "preact";
+
+import { holdingsOf } from "../../agreement/holdings";
+import type { Plan } from "../../agreement/plan";
+import { markOf, MARKS } from "../../agreement/sheet";
+import type { Workload } from "../../agreement/workloads";
+import { MarkSign } from "../../parts/marks";
+import { plain } from "../../parts/plain";
+import { useWords } from "../../state";
+import type { Standing } from "../orders/order";
+import { Endpoints } from "./endpoints";
+
+/** What the agreement lets one workload hold and reach. */
+export function Terms({ plan, workload, standing }: { plan: Plan; workload: Workload; standing?: Standing[] | undefined }): VNode {
+  const { t: { workloads: t, marks, none }, terms } = useWords();
+  const holdings = holdingsOf(plan, workload);
+  const rankOf = (category: string): number => Math.max(...holdings.filter((one) => one.category === category).map(({ form }) => MARKS.indexOf(markOf(form) ?? "clear")));
+  const categories = [...new Set(holdings.map(({ category }) => category))].sort();
+  const groups = MARKS.map((mark, rank) => ({ mark, own: categories.filter((category) => rankOf(category) === rank) })).filter(({ own }) => own.length > 0);
+  return (
+    <>
+      <dl class="facts">
+        <div><dt>{t.runsAs}</dt><dd>{plain(workload.party)}</dd></div>
+        <div><dt>{t.collects}</dt><dd>{terms(workload.collects) || none}<small>{workload.isCollectionDeclared ? t.collectsDeclared : t.collectsAssumed}</small></dd></div>
+        <div>
+          <dt>{t.holds}</dt>
+          <dd>
+            {groups.toReversed().map(({ mark, own }) => <p key={mark}><MarkSign mark={mark} /> <b>{marks[mark]![0]}</b> · {terms(own)}</p>)}
+            {groups.length === 0 ? none : <small>{t.holdsText}</small>}
+          </dd>
+        </div>
+      </dl>
+      <Endpoints plan={plan} only={workload.name} standing={standing} />
+    </>
+  );
+}
+
+/** Says which assurances Holdfast enforces, which rest on a party's word, and what confinement does not cover. */
+export function Assurances({ workloads }: { workloads: Workload[] }): VNode {
+  const t = useWords().t.workloads.rests;
+  const endpoints = workloads.flatMap((one) => one.endpoints);
+  const words = [
+    t.trustee,
+    endpoints.some(({ kind }) => kind === "destination") && t.host,
+    endpoints.some(({ kind, party }) => kind === "port" && party) && t.partyPort,
+    endpoints.some(({ party }) => !party) && t.subjectsPort,
+    workloads.some(({ isCollectionDeclared }) => isCollectionDeclared) && t.collects,
+  ].filter(Boolean);
+  const groups = [[t.enforced, t.enforcedItems], [t.word, words], [t.open, t.openItems]] as const;
+  return (
+    <ul class="cards assurances" aria-label={t.title}>
+      {groups.map(([title, items]) => (
+        <li key={title} class="card">
+          <h3>{title}</h3>
+          <ul>{items.map((item, i) => <li key={i}>{item}</li>)}</ul>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+/** The workloads' part of the Agreement page. */
+export function AgreedWorkloads({ plan, standing }: { plan: Plan; standing: Standing[] | undefined }): VNode | null {
+  const t = useWords().t.workloads;
+  if (plan.workloads.length === 0) return null;
+  return (
+    <>
+      <h2>{t.title}</h2>
+      <p class="soft">{t.lead}</p>
+      {plan.workloads.map((workload) => (
+        <section key={workload.name}>
+          <h3>{plain(workload.name)}</h3>
+          <Terms plan={plan} workload={workload} standing={standing} />
+        </section>
+      ))}
+      <Assurances workloads={plan.workloads} />
+    </>
+  );
+}

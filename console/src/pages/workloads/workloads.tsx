@@ -1,0 +1,81 @@
+import type { VNode } from "preact";
+import { useEffect } from "preact/hooks";
+
+import { Command } from "../../parts/command";
+import { plain } from "../../parts/plain";
+import { RefusalPanel } from "../../parts/refusal";
+import { Busy, WithLog } from "../../parts/states";
+import { WithWho } from "../../parts/with-who";
+import { callJson, useCall, type Who } from "../../session/session";
+import { type Open, useRoute, useWords } from "../../state";
+import { Cards, fetchModules, isHash, One } from "../modules/modules";
+import type { Module } from "../modules/shown";
+import { useStanding } from "../orders/standing";
+import { Activity, type WorkloadActivity } from "./activity";
+import { Endpoints } from "./endpoints";
+import { type Instance, Instances } from "./instances";
+
+const REFRESH_MS = 5000;
+
+interface Status {
+  workload: string;
+  release?: { version: number; released: string };
+  instances: Instance[];
+  releases: Module[];
+  activity: WorkloadActivity | undefined;
+}
+
+async function fetchStatus(): Promise<Status[]> {
+  const [listed, modules] = await Promise.all([callJson<{ workloads: Omit<Status, "releases" | "activity">[]; sees_activity: boolean }>("v1/workloads"), fetchModules()]);
+  return Promise.all(
+    listed.workloads.map(async (one) => ({
+      ...one,
+      releases: modules.filter(({ module }) => module === one.workload),
+      // The server would log a refusal for any other party.
+      activity: listed.sees_activity ? await callJson<WorkloadActivity>(`v1/workloads/${encodeURIComponent(one.workload)}/activity`) : undefined,
+    })),
+  );
+}
+
+function List({ log, who }: { log: Open; who: Who }): VNode {
+  const { t: { workloads: t }, moment } = useWords();
+  const { value, refusal, again } = useCall(fetchStatus);
+  const { standing } = useStanding(log);
+  // The next request follows the last response, so that a slow server still gets to answer.
+  useEffect(() => {
+    const timer = setTimeout(again, REFRESH_MS);
+    return () => clearTimeout(timer);
+  }, [value, refusal]);
+  return (
+    <>
+      <h1>{t.title}</h1>
+      <p class="lead">{t.lead}</p>
+      {refusal && <RefusalPanel refusal={refusal} again={again} />}
+      {!value && !refusal && <Busy text="…" />}
+      {value?.length === 0 && <p class="panel">{t.none}</p>}
+      {value?.map(({ workload, release, instances, releases, activity }) => (
+        <section key={workload} class="workload" aria-label={plain(workload)}>
+          <h2>{plain(workload)}</h2>
+          {release ? <p class="good">✓ {t.review.running(release.version, moment(release.released))}</p> : <p>{t.unreleased}</p>}
+          <h3>{t.instances}</h3>
+          <Instances workload={workload} instances={instances} mayStop={who.roles.includes("trustee")} again={again} />
+          <h3>{t.releases}</h3>
+          {releases.length > 0 ? <Cards modules={releases} Heading="h4" /> : <><p>{t.noReleases}</p><Command line="holdfast workload submit --help" /></>}
+          {releases.length > 0 && <p class="soft small">{t.review.openText}</p>}
+          <h3>{t.endpoints}</h3>
+          <Endpoints plan={log.adoptions[0]!.plan} only={workload} standing={standing} />
+          {activity ? <Activity activity={activity} /> : <p class="soft">{t.activityPrivate}</p>}
+        </section>
+      ))}
+    </>
+  );
+}
+
+export default function Workloads(): VNode {
+  const hash = useRoute().get("hash");
+  return (
+    <WithWho isFor={({ party }) => party !== ""}>
+      {(who) => (isHash(hash) ? <One key={hash} hash={hash} who={who} page="workloads" /> : <WithLog>{(log) => <List log={log} who={who} />}</WithLog>)}
+    </WithWho>
+  );
+}

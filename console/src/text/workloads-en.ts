@@ -1,0 +1,157 @@
+/** Everything that the console says about confined workloads. Numbers arrive formatted. */
+const n = (written: string, one: string): string => `${written} ${written === "1" ? one : `${one}s`}`;
+
+export const workloads = {
+  title: "Workloads",
+  lead: "A workload is the operator’s own backend, run in containers on the trustee’s machines. Its gateway lets it reach only the destinations and ports in the agreement.",
+  none: "The current agreement declares no workloads.",
+  confined: (workload: string) => `Runs confined, as the workload “${workload}”.`,
+
+  runsAs: "Runs as",
+  collects: "Collects from users",
+  collectsDeclared: "Declared by the operator. Holdfast cannot check this.",
+  collectsAssumed: "Assumed, because the agreement does not narrow it.",
+  holds: "Can hold",
+  holdsText: "All of this counts as given to each party below.",
+
+  endpoints: "Destinations and ports",
+  noEndpoints: "The agreement lists no destinations or published ports.",
+  columns: { endpoint: "Destination or port", party: "Party", use: "Purpose", limit: "Limit", connections: "Connections", sent: "Sent", received: "Received", attempt: "Attempt" },
+  destination: (address: string, protocol: string) => `Outbound to ${address}, ${protocol}`,
+  port: (port: string) => `Inbound on port ${port}`,
+  onlyFrom: (ranges: string) => `Only from ${ranges}`,
+  subjects: "The app’s users",
+  subjectsText: "in any country, on the operator’s word",
+  closed: { suspended: "Closed: a party is suspended", expired: "Closed: the agreement has expired" },
+  perAddress: "per address and hour",
+  connections: (written: string) => n(written, "connection"),
+  someTraffic: "traffic recorded",
+  because: (endpoint: string, workload: string, use: string) =>
+    `The workload “${workload}” can hold this data and send it through “${endpoint}”, for ${use}. Holdfast limits the bytes, and does not inspect their content.`,
+  matrixText: "Whatever a workload can hold counts as given to the party behind each of its destinations and ports.",
+  borderLead: "A workload’s connections have a band of fixed width, in the forms that the workload can hold.",
+
+  trafficTitle: "Workload traffic",
+  trafficText: "Holdfast does not inspect this traffic. A connection can carry any data that the workload holds, about any number of people.",
+  trafficPrivate: "Byte counts and inbound connections are in the private parts of entries.",
+  trafficTotals: "Byte counts and inbound connections are the totals that gateways reported. They can lag, and a gateway that crashes loses its last totals.",
+
+  rests: {
+    title: "What the assurances rest on",
+    enforced: "Enforced by Holdfast",
+    enforcedItems: [
+      "Only a release that the parties signed is started.",
+      "The workload reaches only the listed hosts and ports, within their byte limits.",
+      "Each outbound connection is logged before its first byte.",
+      "Suspending a party closes its connections.",
+    ],
+    word: "Rests on a party’s word",
+    trustee: "The trustee runs the gateway unmodified, and keeps its key.",
+    host: "The named party is the one behind each host.",
+    partyPort: "Only the named party connects to its port. Holdfast checks only the address ranges, if any are listed.",
+    subjectsPort: "The operator uses a port for users only to give people their own data. Holdfast does not check who connects.",
+    collects: "The workload collects only the declared categories from users.",
+    open: "Not prevented",
+    openItems: [
+      "Data can leave in responses to users, through the operator’s code on their devices, through an account at a destination, or spelled into other fields.",
+      "Containers share the machine’s kernel.",
+      "Erasure in the vault does not reach a workload’s own database.",
+    ],
+  },
+
+  unreleased: "No release is in force, so this workload cannot start.",
+  instances: "Instances",
+  noInstances: "No instance has been started.",
+  states: { running: "Running", "no contact": "No contact", stopped: "Stopped" },
+  started: (version: string, time: string) => `Started ${time}, ${version}`,
+  noContactText: "Its gateway has not called the server recently. A gateway without contact closes all connections.",
+  stop: {
+    open: "Stop",
+    sure: (workload: string, machine: string) => `Stop “${workload}” on ${machine}?`,
+    text: "Its gateway closes all connections and ends its containers. Volumes are kept. The workload can be started again; to prevent that, withdraw its release.",
+    now: "Stop now",
+    cancel: "Cancel",
+    done: "The stop is recorded",
+  },
+  releases: "Releases",
+  noReleases: "No release has been submitted. The operator submits one from the command line:",
+
+  activityPrivate: "Only auditors and the trustee see byte counts and blocked attempts, because a workload could spell data in them.",
+  totals: "Traffic so far",
+  totalsText: "Totals of all instances, as their gateways reported them. Bytes count against a limit as soon as a gateway reserves them.",
+  blocked: "Blocked attempts",
+  noneBlocked: "No blocked attempts have been reported.",
+  blockedText: "The gateway refused these attempts. The workload chooses the names and addresses, so they may contain personal data.",
+  /** By the first word of an attempt. */
+  attempts: {
+    dns: "Looked up a name that is not in the agreement",
+    tcp: "Tried to connect to an address that is not in the agreement",
+    udp: "Sent a UDP datagram, but only TCP is allowed",
+    "server-name": "Asked an agreed server for a different site",
+    "not-tls": "Did not use TLS, which the agreement requires",
+    limit: "Reached a byte limit",
+    closed: "Used a destination or port that was closed at the time",
+    range: "A client connected from outside the agreed address ranges",
+    address: "The agreed name resolved to an address that the trustee has not allowed",
+    unresolved: "The agreed name could not be resolved",
+    unreachable: "The agreed server did not accept the connection",
+    too: "Too many connections were open",
+  },
+  otherAttempt: "Another refused attempt",
+
+  release: {
+    containers: "Containers",
+    containersText: "The signatures cover these settings and each image’s digest. Holdfast does not inspect the code in an image, and secrets are signed by name only.",
+    settings: {
+      image: "Image", command: "Command", environment: "Environment", user: "User", workdir: "Working directory", volumes: "Volumes", tmpfs: "Temporary folders", secrets: "Secrets", memory: "Memory limit", processes: "Process limit",
+    },
+    fromImage: "as in the image",
+    changed: "Changed. The release in force has:",
+    added: "New in this release",
+    removed: (containers: string) => `Removed in this release: ${containers}`,
+    termsText: "The current agreement sets these for every release of this workload.",
+    undeclared: "The current agreement declares no workload with this name.",
+  },
+  /** Replaces the texts of the module review. */
+  review: {
+    back: "All workloads",
+    gone: "Release not found",
+    openText: "Viewing a release is recorded in the evidence.",
+    states: { submitted: "Awaiting signatures", "in force": "In force", superseded: "Superseded" } as Record<string, string>,
+    running: (version: number, time: string) => `Version ${version} has been in force since ${time}`,
+    statement: "Statement",
+    signText: "Your signature approves running these images with these settings. You are signing this exact text:",
+    signedNow: "You have signed. This tab keeps your signature until the workload is released.",
+    otherFile: "This file is not a statement for this release.",
+    release: "Release the workload",
+    releaseText: "The trustee can then run this version. Instances of an earlier version lose their connections.",
+    released: "This release is now in force.",
+    withdrawText: "Instances of this version lose their connections, and it cannot be released again.",
+    withdrawn: "The release was withdrawn.",
+  },
+
+  /** A workload's releases use the entries of modules. */
+  kinds: { "module.submitted": "Workload submitted", "module.shown": "Workload viewed", "module.released": "Workload released", "module.withdrawn": "Workload withdrawn" },
+  eitherKinds: {
+    "module.submitted": "Module or workload submitted", "module.shown": "Module or workload viewed", "module.released": "Module or workload released", "module.withdrawn": "Module or workload withdrawn",
+  },
+  says: {
+    started: (workload: string, version: string, machine: string) => `The workload “${workload}”, ${version}, started on ${machine}`,
+    stopped: (workload: string, party: string) => `${party} stopped an instance of the workload “${workload}”`,
+    connected: (workload: string, destination: string, party: string) => `The workload “${workload}” connected to ${party} through “${destination}”`,
+    reserved: (workload: string, destination: string, party: string) => `The workload “${workload}” reserved bytes to send to ${party} through “${destination}”`,
+    traffic: (workload: string, endpoint: string) => `The gateway of “${workload}” reported its totals for “${endpoint}”`,
+    blocked: (workload: string) => `The gateway of “${workload}” reported blocked attempts`,
+    logRead: (workload: string, party: string) => `${party} read the output of the workload “${workload}”`,
+  },
+  suspension: "Workloads that run as this party, and destinations and ports that lead to it, are closed too.",
+
+  /** Simple words, for My data. */
+  mine: {
+    title: "Who may have received your data from the app",
+    text: "It is allowed to send data to these parties. Holdfast cannot see whose data it sends, and your choices below do not stop it.",
+    none: "The agreement lists no other party that it may send data to.",
+    database: "The app’s server may keep its own copy of your data, which this page does not show.",
+    erasure: "This does not delete data in the app’s own database, or data that the app sent to others. Ask the operator to delete it too.",
+  },
+};
