@@ -22,8 +22,7 @@ class Case {
  public:
   /// `folder` has the honest history, its agreement and its rule pack.
   explicit Case(std::filesystem::path folder, const std::string& text = "passes\n") : folder_(std::move(folder)) {
-    tell(slurp(folder_ / "honest.history"));
-    honest_ = entries_;
+    start_from("honest");
     tell(text);
     if (passes_ == !expected_.empty()) throw std::runtime_error("a case says 'found: …' or 'passes'");
   }
@@ -48,6 +47,7 @@ class Case {
     }
     const Forger forger = forge(tree());
     forger.write(to / "log", forger.checkpoint(checkpoint_));
+    if (has_private_parts_) forger.log.write_private_parts(to / "log");
     if (hashed_) forger.log.write_entries(to / "log", Forger(folder_, keys_, entries_, *hashed_).log.entries);
     for (const auto& spoil : spoiled_) spoil(to / "log", forger);
     return out;
@@ -68,6 +68,15 @@ class Case {
   }
 
  private:
+  void start_from(const std::string& history) {
+    const std::string text = slurp(folder_ / (history + ".history"));
+    if (text.empty()) throw std::runtime_error("there is no history '" + history + "'");
+    entries_.clear();
+    honest_.clear();
+    tell(text);
+    honest_ = entries_;
+  }
+
   void tell(const std::string& text) {
     std::istringstream in(text);
     for (std::string line; std::getline(in, line);) {
@@ -87,7 +96,11 @@ class Case {
     const std::size_t space = std::min(rest.find(' '), rest.size());
     const std::string name = rest.substr(0, space), more = rest.substr(std::min(space + 1, rest.size()));
     const std::string behind = verb.substr(std::min(verb.find("behind ") + 7, verb.size()));
-    if (verb == "add") {
+    if (verb == "history") {
+      start_from(name);
+    } else if (verb == "without private parts") {
+      has_private_parts_ = false;
+    } else if (verb == "add") {
       insert(entries_.size(), {name, json::parse(more).as_object()});
     } else if (verb == "add behind " + behind) {
       insert(find(behind) + 1, {name, json::parse(more).as_object()});
@@ -203,7 +216,7 @@ class Case {
   json::object checkpoint_;
   std::string seen_, shown_;  // up to which entry
   std::vector<std::string> parties_ = {"acme", "oak", "treasury"};
-  bool log_key_given_ = false, passes_ = false;
+  bool log_key_given_ = false, has_private_parts_ = true, passes_ = false;
   std::vector<std::string> expected_;
 };
 

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <array>
 #include <random>
 #include <regex>
 #include <set>
@@ -13,6 +14,7 @@ namespace holdfast::verify {
 namespace {
 
 constexpr const char* kCases = HOLDFAST_SOURCE_DIR "/tests/cases/evidence";
+constexpr std::array kHistories{"honest", "workloads"};
 
 class EvidenceCase : public testing::TestWithParam<std::filesystem::path> {};
 
@@ -38,17 +40,26 @@ INSTANTIATE_TEST_SUITE_P(Cases, EvidenceCase, testing::ValuesIn(all_cases(kCases
 });
 
 TEST(EvidenceCases, ChangeAnHonestHistoryWithEveryKindOfEntry) {
-  Case honest(kCases);
-  const TemporaryDirectory dir;
-  const auto report = verify(honest.write(dir / ""));
-  ASSERT_TRUE(report) << report.error().text();
-  for (const Finding& finding : report->findings) ADD_FAILURE() << honest.name(finding) << ": " << finding.text;
-  EXPECT_EQ(report->kinds.size(), std::variant_size_v<evidence::Event>);
+  std::set<std::string> kinds;
+  for (const std::string history : kHistories) {
+    Case honest(kCases, "history: " + history + "\npasses\n");
+    const TemporaryDirectory dir;
+    const auto report = verify(honest.write(dir / ""));
+    ASSERT_TRUE(report) << report.error().text();
+    for (const Finding& finding : report->findings) ADD_FAILURE() << honest.name(finding) << ": " << finding.text;
+    for (const auto& [kind, count] : report->kinds) kinds.insert(kind);
+  }
+  EXPECT_EQ(kinds.size(), std::variant_size_v<evidence::Event>);
 }
 
+class EvidenceCaseHistory : public testing::TestWithParam<const char*> {};
+INSTANTIATE_TEST_SUITE_P(Cases, EvidenceCaseHistory, testing::ValuesIn(kHistories),
+                         [](const auto& tested) { return std::string(tested.param); });
+
 /// A trustee may put what happened in whatever order: nothing falls over it.
-TEST(EvidenceCases, AreJudgedInAnyOrder) {
-  const std::string honest = slurp(std::string(kCases) + "/honest.history");
+TEST_P(EvidenceCaseHistory, IsJudgedInAnyOrder) {
+  const std::string history = GetParam();
+  const std::string honest = slurp(std::string(kCases) + "/" + history + ".history");
   const std::regex entry("add: (\\S+)");
   std::vector<std::string> names;
   for (std::sregex_iterator at(honest.begin(), honest.end(), entry), end; at != end; ++at) names.push_back((*at)[1]);
@@ -57,7 +68,7 @@ TEST(EvidenceCases, AreJudgedInAnyOrder) {
   std::mt19937 random(seed);
   for (int i = 0; i < 20; ++i) {
     std::ranges::shuffle(names, random);
-    std::string moves = "log key\npasses\n";
+    std::string moves = "history: " + history + "\nlog key\npasses\n";
     for (std::size_t k = 1; k < names.size(); ++k) {
       if (i % 2 == 0 || k % 8 == 0) moves += "move behind " + names[k - 1] + ": " + names[k] + "\n";
     }

@@ -68,7 +68,11 @@ class Forger {
     for (const ToldEntry& entry : entries) {
       json::object says = entry.says;
       put_document(entry.name, says);
-      put_canonical(log.entries.emplace_back(), resolve(says, tree));
+      const bool is_split = says.erase("split") > 0;
+      std::string record;
+      put_canonical(record, resolve(says, tree));
+      if (is_split) record = split(entry.name, record);
+      log.add_record(record);
     }
   }
 
@@ -109,6 +113,23 @@ class Forger {
   LogBuilder log;
 
  private:
+  /// Moves the entry's private members into a private part.
+  static std::string split(const std::string& name, const std::string& whole) {
+    auto entry = evidence::Entry::decode(whole);
+    if (!entry) throw std::runtime_error("the malformed entry '" + name + "' cannot be split");
+    entry->salt = evidence::PrivateSalt::from(sha256("salt of " + name).view().substr(0, evidence::PrivateSalt::kSize));
+    return entry->encode();
+  }
+
+  /// The statement that "release of WORKLOAD IMAGE" names; nothing for any other text.
+  static std::optional<sealed::ModuleStatement> workload_release(const std::string& text, unsigned version = 1) {
+    constexpr std::string_view kHead = "release of ";
+    if (!text.starts_with(kHead)) return std::nullopt;
+    const std::size_t space = text.find(' ', kHead.size());
+    return LogBuilder::workload_release(text.substr(kHead.size(), space - kHead.size()), version,
+                                        text.substr(space + 1));
+  }
+
   /// What the entry names and lies beside the log is made of the entry, but for what its `document` says.
   void put_document(const std::string& entry, json::object& says) {
     json::object document = says;
@@ -119,7 +140,9 @@ class Forger {
     const std::string kind = text_of(says.at("kind"));
     if (kind == "agreement.adopted") {
       const json::value* with = document.if_contains("with");
-      const std::string text = agreement(document.at("version"), with ? with->as_object() : json::object());
+      const json::value* file = document.if_contains("file");
+      const std::string text = agreement(file ? text_of(*file) : "agreement.yaml", document.at("version"),
+                                         with ? with->as_object() : json::object());
       says["document"] = put_note(entry, ledger::DocumentKind::agreement, text, document.at("signed_by"));
       says["name"] = "test";
     } else if (kind == "order.given") {
@@ -137,7 +160,10 @@ class Forger {
     } else if (kind == "module.submitted" || kind == "module.released") {
       json::value signers = json::array{document.at("party")};
       if (document.contains("signed_by")) signers = document.at("signed_by");
-      const Hash hash = log.state(document.at("version").to_number<unsigned>(), keys_.all_of(signers));
+      const auto version = document.at("version").to_number<unsigned>();
+      const auto workload = workload_release(text_of(document.at("hash")), version);
+      const Hash hash =
+          workload ? log.put_statement(*workload, keys_.all_of(signers)) : log.state(version, keys_.all_of(signers));
       documents_[entry] = ledger::document_path(ledger::DocumentKind::statement, hash);
       says["statement"] = to_base64url(hash.view());
     }
@@ -177,12 +203,12 @@ class Forger {
                                         : document->second.substr(document->second.find('/') + 1);
   }
 
-  /// agreement.yaml with the changes of `with`, and with keys where it speaks of them.
-  std::string agreement(const json::value& version, const json::object& with) {
+  /// The agreement in `file` with the changes of `with`, and with keys where it speaks of them.
+  std::string agreement(const std::string& file, const json::value& version, const json::object& with) {
     const std::string law = slurp(folder_ / "law.yaml");
     documents_["law"] = ledger::document_path(ledger::DocumentKind::agreement, sha256(law));
     files_[documents_["law"]] = law;
-    std::string text = slurp(folder_ / "agreement.yaml");
+    std::string text = slurp(folder_ / file);
     const auto write = [&text](std::string_view from, const std::string& to) {
       const std::size_t at = text.find(from);
       if (at == std::string::npos) throw std::runtime_error("the agreement does not say: " + std::string(from));
@@ -190,7 +216,7 @@ class Forger {
     };
     for (const auto& [from, to] : with) write(from, text_of(to));
     write("version: 1\n", "version: " + json::serialize(version) + "\n");
-    write("hash of law", to_hex(sha256(law).view()));
+    if (text.find("hash of law") != std::string::npos) write("hash of law", to_hex(sha256(law).view()));
     for (const std::string head : {"key of ", "witness "}) {
       for (std::size_t at = text.find(head); at != std::string::npos; at = text.find(head, at)) {
         const std::size_t from = at + head.size(), end = text.find_first_not_of("abcdefghijklmnopqrstuvwxyz'", from);
@@ -201,7 +227,7 @@ class Forger {
     return text;
   }
 
-  /// "hash of …", "id of …" and "entry …" become what they name.
+  /// "hash of …", "id of …", "release of …" and "entry …" become what they name.
   static json::value resolve(const json::value& value, const ToldEntries& tree) {
     if (const auto* object = value.if_object()) {
       json::object out;
@@ -216,6 +242,7 @@ class Forger {
     const std::string text = value.is_string() ? text_of(value) : "";
     if (text.starts_with("hash of ")) return json::value(to_base64url(sha256(text.substr(8)).view()));
     if (text.starts_with("id of ")) return json::value(to_base64url(sha256(text).view().substr(0, Pseudonym::kSize)));
+    if (const auto release = workload_release(text)) return json::value(to_base64url(release->module.view()));
     if (!text.starts_with("entry ")) return value;
     return json::value(std::ranges::find(tree, text.substr(6), &ToldEntry::name) - tree.begin());
   }

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "base/hash.h"
 #include "evidence/formats/checkpoint.h"
 #include "evidence/formats/entry.h"
+#include "evidence/formats/private_bundle.h"
 #include "ledger/ledger.h"
 #include "sealed/provenance/statement.h"
 #include "verify/tile_tree.h"
@@ -94,8 +96,15 @@ class LogBuilder {
   static Hash ranker() { return sha256("ranker"); }
   /// Puts a statement of the ranker beside the log and answers its hash.
   Hash state(unsigned module_version, const std::vector<const SigningKey*>& signers) {
-    sealed::Envelope envelope{
-        sealed::to_json({"ranker", ranker(), module_version, {sha256("root"), 3}, "acme", "clang", {}}).value(), {}};
+    return put_statement({"ranker", ranker(), module_version, {sha256("root"), 3}, "acme", "clang", {}}, signers);
+  }
+  /// A release with one container, whose image has the digest sha256(image).
+  static sealed::ModuleStatement workload_release(const std::string& name, unsigned release_version,
+                                                  const std::string& image) {
+    return sealed::workload_statement(name, release_version, {{{"main", sha256(image)}}});
+  }
+  Hash put_statement(const sealed::ModuleStatement& statement, const std::vector<const SigningKey*>& signers) {
+    sealed::Envelope envelope{sealed::to_json(statement).value(), {}};
     for (const SigningKey* key : signers) envelope.sign(*key);
     statements.push_back(envelope.encode());
     return sha256(statements.back());
@@ -136,7 +145,12 @@ class LogBuilder {
     entry.agreement = version;
     entry.party = party;
     entry.event = std::move(event);
-    entries.push_back(entry.encode());
+    if (has_auditors && entry.has_private_members()) entry.salt.emplace();
+    add_record(entry.encode());
+  }
+  void add_record(std::string_view record) {
+    if (const ByteView part = evidence::private_part_of(record); !part.empty()) private_parts[entries.size()] = part;
+    entries.emplace_back(evidence::leaf_of(record));
   }
   static Pseudonym subject(unsigned number) {
     return *Pseudonym::from(sha256("subject " + std::to_string(number)).view().substr(0, Pseudonym::kSize));
@@ -161,17 +175,25 @@ class LogBuilder {
   std::string checkpoint() const { return checkpoint(entries.size(), log_key); }
 
   /// The bundles, of these entries, under the names that they have in a log of this size.
-  void write_entries(const std::filesystem::path& to, const std::vector<std::string>& served) const {
+  void write_entries(const std::filesystem::path& to, const std::vector<std::string>& served,
+                     bool is_private = false) const {
     std::string bundle;
     for (std::size_t i = 0; i < served.size(); ++i) {
       evidence::put_entry(bundle, served[i]);
       const bool last = i + 1 == served.size();
       if (i % 256 < 255 && !last) continue;
       const std::size_t left = entries.size() - i / 256 * 256;
-      spit(to / evidence::TileId{true, 0, i / 256, static_cast<std::uint16_t>(std::min<std::size_t>(left, 256))}.path(),
-           bundle);
+      const evidence::TileId id{true, 0, i / 256, static_cast<std::uint16_t>(std::min<std::size_t>(left, 256))};
+      spit(to / (is_private ? evidence::private_path(id) : id.path()), bundle);
       bundle.clear();
     }
+  }
+  /// Makes the copy in `to` an auditor's mirror. Writes nothing if no entry has a private part.
+  void write_private_parts(const std::filesystem::path& to) const {
+    if (private_parts.empty()) return;
+    std::vector<std::string> parts(entries.size());
+    for (const auto& [index, part] : private_parts) parts.at(index) = part;
+    write_entries(to, parts, true);
   }
   /// Everything a static server needs, as of now.
   void write(const std::filesystem::path& to) const { write(to, checkpoint()); }
@@ -195,6 +217,8 @@ class LogBuilder {
   }
 
   std::vector<std::string> entries;
+  std::map<std::size_t, std::string> private_parts;  // by index
+  bool has_auditors = false;                         // true: `append` splits entries with private members
   std::vector<std::string> statements;
   std::vector<std::pair<std::string, std::string>> documents;
   UnixMillis now = 1'790'000'000'000;  // 2026-09-21, a Monday afternoon
