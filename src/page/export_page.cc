@@ -112,6 +112,30 @@ json::array standing_rows(const json::object& held) {
   return out;
 }
 
+json::array export_workload_rows(const json::object& held) {
+  json::array out;
+  const json::value* const workloads = held.if_contains("workloads");
+  if (!workloads) return out;
+  for (const json::value& workload : workloads->as_array()) {
+    json::array destinations;
+    for (const json::value& each : workload.at("destinations").as_array()) {
+      const json::object& said = each.as_object();
+      destinations.push_back(json::object{{"to", said.at("to")},
+                                          {"countries", member_text(said, "countries")},
+                                          {"address", member_text(said, "address")},
+                                          {"use", breakable(std::string_view(said.at("use").as_string()))},
+                                          {"in_force", said.at("in-force")}});
+    }
+    out.push_back(json::object{{"name", workload.at("name")},
+                               {"in_force", workload.at("in-force")},
+                               {"erasure", workload.at("erasure")},
+                               {"may_hold", value_text(workload.at("may-hold"))},
+                               {"has_destinations", !destinations.empty()},
+                               {"destinations", std::move(destinations)}});
+  }
+  return out;
+}
+
 json::object view_of(const json::object& held) {
   json::array collections, recipients;
   for (const auto& [name, collection] : held.at("collections").as_object()) {
@@ -148,13 +172,21 @@ json::object view_of(const json::object& held) {
                                      {"since", minute(one.at("since"))}});
     }
   }
-  return {{"subject", held.at("subject")},         {"exported", minute(held.at("exported"))},
-          {"agreement", held.at("agreement")},     {"version", held.at("version")},
-          {"restricted", held.at("restricted")},   {"has_collections", !collections.empty()},
-          {"collections", std::move(collections)}, {"has_recipients", !recipients.empty()},
-          {"has_choices", !choices.empty()},       {"choices", std::move(choices)},
-          {"recipients", std::move(recipients)},   {"has_channels", held.contains("channels")},
-          {"channels", standing_rows(held)}};
+  return {{"subject", held.at("subject")},
+          {"exported", minute(held.at("exported"))},
+          {"agreement", held.at("agreement")},
+          {"version", held.at("version")},
+          {"restricted", held.at("restricted")},
+          {"has_collections", !collections.empty()},
+          {"collections", std::move(collections)},
+          {"has_recipients", !recipients.empty()},
+          {"has_choices", !choices.empty()},
+          {"choices", std::move(choices)},
+          {"recipients", std::move(recipients)},
+          {"has_channels", held.contains("channels")},
+          {"channels", standing_rows(held)},
+          {"workloads", export_workload_rows(held)},
+          {"has_workloads", held.contains("workloads")}};
 }
 
 }  // namespace

@@ -144,6 +144,9 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id) {
     out.payload += ",\"choices\":" + json::serialize(list_choices(chosen, history.chosen_at));
     out.payload += ",\"collections\":{" + writer.take() + "},\"recipients\":" + json::serialize(history.recipients);
     out.payload += ",\"channels\":" + json::serialize(standing_channels(*declared, plan.version));
+    if (const json::array workloads = list_workloads(*declared, plan.version); !workloads.empty()) {
+      out.payload += ",\"workloads\":" + json::serialize(workloads);
+    }
     out.payload += ",\"entries\":" + json::serialize(history.entries) + "}";
 
     Salted proof = salted(out.payload);

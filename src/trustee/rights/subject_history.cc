@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <map>
+#include <set>
 #include <tuple>
 
 #include "ledger/disclosed.h"
@@ -13,6 +14,10 @@ namespace {
 namespace json = boost::json;
 using agreement::Datum;
 using agreement::Plan;
+
+constexpr std::string_view kErasureLimit =
+    "Erasure in the vault does not reach this workload's own database or its destinations, and this export does not "
+    "include what they hold. Ask the app to export or delete that data.";
 
 json::object& member_object(json::object& parent, const std::string& name) {
   json::value& member = parent[name];
@@ -34,12 +39,14 @@ void add_besides(const Plan& plan, const std::vector<Datum>& besides, json::obje
   if (!also.empty()) item["also"] = std::move(also);
 }
 
-/// Versions of the agreement share a channel's item, so `names` may have some of them already.
+/// Versions of the agreement share an item, so `names` may have the name already.
+void add_name(const Plan& plan, const Datum& datum, json::array& names) {
+  json::value name(name_of(plan, datum));
+  if (std::ranges::find(names, name) == names.end()) names.push_back(std::move(name));
+}
+
 void add_carried(const Plan& plan, const agreement::Channel& channel, json::array& names) {
-  for (const Datum& datum : carried_by(plan, channel)) {
-    json::value name(name_of(plan, datum));
-    if (std::ranges::find(names, name) == names.end()) names.push_back(std::move(name));
-  }
+  for (const Datum& datum : carried_by(plan, channel)) add_name(plan, datum, names);
 }
 
 /// One item of `recipients`, without its counts. Empty if the entry disclosed nothing to a party.
@@ -116,6 +123,28 @@ class Recipients {
   std::map<Shape, Item*> item_of_shape_;
 };
 
+/// `may-hold` names everything that can reach the workload, and so each of its destinations.
+void add_holdings(const Plan& plan, const agreement::Workload& workload, json::array& names) {
+  for (const Datum& datum : *workload.holds) add_name(plan, datum, names);
+}
+
+/// One item of `destinations`: a server that the workload connects to, or a party that connects to the workload.
+json::object describe_destination(const Plan& plan, const agreement::Channel& channel,
+                                  const agreement::Workload& workload, agreement::PartyIndex to) {
+  json::object out{{"channel", to_string(channel.kind)}};
+  if (channel.kind == agreement::Channel::Kind::destination) {
+    out["name"] = workload.destinations[channel.endpoint].name;
+    out["address"] = workload.destinations[channel.endpoint].address();
+  } else {
+    out["name"] = workload.ports[channel.endpoint].name;
+  }
+  out["to"] = plan.parties[to].name;
+  out["countries"] = json::value_from(plan.parties[to].countries);
+  out["abroad"] = plan.is_abroad(to);
+  out["use"] = use_of(plan, channel);
+  return out;
+}
+
 }  // namespace
 
 Result<SubjectHistory> read_history(const evidence::Log& log, const Declared& declared, const Pseudonym& subject) {
@@ -163,6 +192,39 @@ json::array standing_channels(const Declared& declared, std::uint32_t version_in
         out.push_back(std::move(item));
       }
       add_carried(plan, channel, out[place->second].as_object()["carries"].as_array());
+    }
+  }
+  return out;
+}
+
+json::array list_workloads(const Declared& declared, std::uint32_t version_in_force) {
+  using Kind = agreement::Channel::Kind;
+  json::array out;
+  std::map<std::string, std::size_t> place_of_workload;
+  std::set<std::pair<std::string, std::string>> listed;
+  // The newest comes first, so what is still in force is listed as such.
+  for (auto each = declared.plans.rbegin(); each != declared.plans.rend(); ++each) {
+    const Plan& plan = *each->second;
+    const bool in_force = plan.version == version_in_force;
+    for (const agreement::Workload& workload : plan.workloads) {
+      const auto [place, is_new] = place_of_workload.try_emplace(workload.name, out.size());
+      if (is_new) {
+        out.push_back(json::object{{"name", workload.name},
+                                   {"in-force", in_force},
+                                   {"erasure", kErasureLimit},
+                                   {"may-hold", json::array()},
+                                   {"destinations", json::array()}});
+      }
+      add_holdings(plan, workload, out[place->second].as_object()["may-hold"].as_array());
+    }
+    for (const agreement::Channel& channel : plan.channels) {
+      const bool is_outlet = channel.kind == Kind::destination || channel.kind == Kind::published_port;
+      if (!is_outlet || !channel.workload || !channel.to) continue;
+      const agreement::Workload& workload = plan.workloads[*channel.workload];
+      json::object item = describe_destination(plan, channel, workload, *channel.to);
+      if (!listed.emplace(workload.name, json::serialize(item)).second) continue;
+      item["in-force"] = in_force;
+      out[place_of_workload[workload.name]].as_object()["destinations"].as_array().push_back(std::move(item));
     }
   }
   return out;

@@ -24,4 +24,8 @@ Result<SubjectHistory> read_history(const evidence::Log& log, const Declared& de
 /// The channels of all agreements whose use leaves no entry about a single person.
 boost::json::array standing_channels(const Declared& declared, std::uint32_t version_in_force);
 
+/// The workloads of all agreements, with the destinations and ports that may have received the person's data. The
+/// gateway cannot tell whose data a connection carries, so the list is the same for everybody.
+boost::json::array list_workloads(const Declared& declared, std::uint32_t version_in_force);
+
 }  // namespace holdfast::trustee
