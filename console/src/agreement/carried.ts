@@ -9,4 +9,5 @@ export function carried(plan: Plan, flow: Flow): Flow["fields"] {
 
 /** True if a lookup by the flow returns the person's id: its recipient deposits what it finds people by. */
 export const tellsId = (plan: Plan, flow: Flow): boolean =>
-  flow.finds.length > 0 && flow.finds.every(({ collection }) => plan.collections.some(({ name, from }) => name === collection && from.includes(flow.to)));
+  flow.finds.length > 0 &&
+  flow.finds.every(({ collection }) => plan.collections.some(({ name, from }) => name === collection && from.includes(flow.to)));

@@ -65,4 +65,6 @@ function knownTo(plan: Plan, party: string): Holding[] {
 
 /** Everything with a category that can reach the workload. It can send all of it to each of its receivers. */
 export const holdingsOf = (plan: Plan, workload: Workload): Holding[] =>
-  [...upstreamOf(plan, workload.party)].flatMap((party) => knownTo(plan, party)).filter(({ category, form }) => category !== "" && form !== "redacted");
+  [...upstreamOf(plan, workload.party)]
+    .flatMap((party) => knownTo(plan, party))
+    .filter(({ category, form }) => category !== "" && form !== "redacted");

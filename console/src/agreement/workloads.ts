@@ -33,16 +33,33 @@ export interface Workload {
 
 function readEndpoints(workload: string, node: Node, hasPartyNamedSubjects: boolean): Endpoint[] {
   const common = ({ name, line, value }: ReturnType<typeof membersAt>[number]) => ({
-    workload, name, line, use: textAt(value, "use"), limit: textAt(value, "limit"), from: listAt(value, "from").map(({ text = "" }) => text),
+    workload,
+    name,
+    line,
+    use: textAt(value, "use"),
+    limit: textAt(value, "limit"),
+    from: listAt(value, "from").map(({ text = "" }) => text),
   });
   const destinations = membersAt(node, "destinations").map((member): Endpoint => {
     const host = textAt(member.value, "host");
     const address = `${host.includes(":") ? `[${host}]` : host}:${textAt(member.value, "port")}`;
-    return { ...common(member), kind: "destination", address, protocol: textAt(member.value, "protocol") || "tls", party: textAt(member.value, "party") };
+    return {
+      ...common(member),
+      kind: "destination",
+      address,
+      protocol: textAt(member.value, "protocol") || "tls",
+      party: textAt(member.value, "party"),
+    };
   });
   const ports = membersAt(node, "ports").map((member): Endpoint => {
     const to = textAt(member.value, "to");
-    return { ...common(member), kind: "port", address: textAt(member.value, "port"), protocol: "", party: to === "subjects" && !hasPartyNamedSubjects ? "" : to };
+    return {
+      ...common(member),
+      kind: "port",
+      address: textAt(member.value, "port"),
+      protocol: "",
+      party: to === "subjects" && !hasPartyNamedSubjects ? "" : to,
+    };
   });
   return [...destinations, ...ports];
 }
@@ -53,7 +70,11 @@ export function readWorkloads(root: Node): Workload[] {
     const isCollectionDeclared = at(value, "collects") !== undefined;
     const declared = textAt(value, "collects") === "nothing" ? [] : listAt(value, "collects").map(({ text = "" }) => text);
     return {
-      name, line, party: textAt(value, "runs-as"), collects: isCollectionDeclared ? declared : ["user"], isCollectionDeclared,
+      name,
+      line,
+      party: textAt(value, "runs-as"),
+      collects: isCollectionDeclared ? declared : ["user"],
+      isCollectionDeclared,
       endpoints: readEndpoints(name, value, at(root, "parties", "subjects") !== undefined),
     };
   });

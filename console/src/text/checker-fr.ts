@@ -9,8 +9,10 @@ export const notChecked: typeof english.notChecked = {
     orders: "que chaque ordre est authentique, valide et signé par les parties requises",
     emergencies: "qu’un flux d’urgence ne sert que pendant une urgence dûment déclarée et examinée",
     tickets: "que les tickets sont dûment demandés et approuvés, et que chaque envoi sur demande en a un",
-    modules: "que les modules scellés et les services confinés sont dûment signés et autorisés, et que seuls le module et le produit en vigueur sont utilisés",
-    workloads: "qu’un service confiné démarre les images signées et respecte ses limites d’octets, et que ses listes de tentatives bloquées sont bien formées",
+    modules:
+      "que les modules scellés et les services confinés sont dûment signés et autorisés, et que seuls le module et le produit en vigueur sont utilisés",
+    workloads:
+      "qu’un service confiné démarre les images signées et respecte ses limites d’octets, et que ses listes de tentatives bloquées sont bien formées",
     notices: "que les accusés de réception des avis d’effacement correspondent aux avis",
     uses: "que chaque opposition et chaque consentement nomme un usage connu",
     language: "qu’un accord est valide dans le langage des accords et respecte ses règles de loi",

@@ -16,7 +16,16 @@ export const workloads = {
 
   endpoints: "Destinations and ports",
   noEndpoints: "The agreement lists no destinations or published ports.",
-  columns: { endpoint: "Destination or port", party: "Party", use: "Purpose", limit: "Limit", connections: "Connections", sent: "Sent", received: "Received", attempt: "Attempt" },
+  columns: {
+    endpoint: "Destination or port",
+    party: "Party",
+    use: "Purpose",
+    limit: "Limit",
+    connections: "Connections",
+    sent: "Sent",
+    received: "Received",
+    attempt: "Attempt",
+  },
   destination: (address: string, protocol: string) => `Outbound to ${address}, ${protocol}`,
   port: (port: string) => `Inbound on port ${port}`,
   onlyFrom: (ranges: string) => `Only from ${ranges}`,
@@ -34,7 +43,8 @@ export const workloads = {
   trafficTitle: "Workload traffic",
   trafficText: "Holdfast does not inspect this traffic. A connection can carry any data that the workload holds, about any number of people.",
   trafficPrivate: "Byte counts and inbound connections are in the private parts of entries.",
-  trafficTotals: "Byte counts and inbound connections are the totals that gateways reported. They can lag, and a gateway that crashes loses its last totals.",
+  trafficTotals:
+    "Byte counts and inbound connections are the totals that gateways reported. They can lag, and a gateway that crashes loses its last totals.",
 
   rests: {
     title: "What the assurances rest on",
@@ -101,9 +111,19 @@ export const workloads = {
 
   release: {
     containers: "Containers",
-    containersText: "The signatures cover these settings and each image’s digest. Holdfast does not inspect the code in an image, and secrets are signed by name only.",
+    containersText:
+      "The signatures cover these settings and each image’s digest. Holdfast does not inspect the code in an image, and secrets are signed by name only.",
     settings: {
-      image: "Image", command: "Command", environment: "Environment", user: "User", workdir: "Working directory", volumes: "Volumes", tmpfs: "Temporary folders", secrets: "Secrets", memory: "Memory limit", processes: "Process limit",
+      image: "Image",
+      command: "Command",
+      environment: "Environment",
+      user: "User",
+      workdir: "Working directory",
+      volumes: "Volumes",
+      tmpfs: "Temporary folders",
+      secrets: "Secrets",
+      memory: "Memory limit",
+      processes: "Process limit",
     },
     fromImage: "as in the image",
     changed: "Changed. The release in force has:",
@@ -131,15 +151,24 @@ export const workloads = {
   },
 
   /** A workload's releases use the entries of modules. */
-  kinds: { "module.submitted": "Workload submitted", "module.shown": "Workload viewed", "module.released": "Workload released", "module.withdrawn": "Workload withdrawn" },
+  kinds: {
+    "module.submitted": "Workload submitted",
+    "module.shown": "Workload viewed",
+    "module.released": "Workload released",
+    "module.withdrawn": "Workload withdrawn",
+  },
   eitherKinds: {
-    "module.submitted": "Module or workload submitted", "module.shown": "Module or workload viewed", "module.released": "Module or workload released", "module.withdrawn": "Module or workload withdrawn",
+    "module.submitted": "Module or workload submitted",
+    "module.shown": "Module or workload viewed",
+    "module.released": "Module or workload released",
+    "module.withdrawn": "Module or workload withdrawn",
   },
   says: {
     started: (workload: string, version: string, machine: string) => `The workload “${workload}”, ${version}, started on ${machine}`,
     stopped: (workload: string, party: string) => `${party} stopped an instance of the workload “${workload}”`,
     connected: (workload: string, destination: string, party: string) => `The workload “${workload}” connected to ${party} through “${destination}”`,
-    reserved: (workload: string, destination: string, party: string) => `The workload “${workload}” reserved bytes to send to ${party} through “${destination}”`,
+    reserved: (workload: string, destination: string, party: string) =>
+      `The workload “${workload}” reserved bytes to send to ${party} through “${destination}”`,
     traffic: (workload: string, endpoint: string) => `The gateway of “${workload}” reported its totals for “${endpoint}”`,
     blocked: (workload: string) => `The gateway of “${workload}” reported blocked attempts`,
     logRead: (workload: string, party: string) => `${party} read the output of the workload “${workload}”`,

@@ -17,7 +17,16 @@ export const workloads: typeof english.workloads = {
 
   endpoints: "Destinations et ports",
   noEndpoints: "L’accord ne prévoit ni destination ni port publié.",
-  columns: { endpoint: "Destination ou port", party: "Partie", use: "Finalité", limit: "Limite", connections: "Connexions", sent: "Envoyé", received: "Reçu", attempt: "Tentative" },
+  columns: {
+    endpoint: "Destination ou port",
+    party: "Partie",
+    use: "Finalité",
+    limit: "Limite",
+    connections: "Connexions",
+    sent: "Envoyé",
+    received: "Reçu",
+    attempt: "Tentative",
+  },
   destination: (address, protocol) => `Sortant vers ${address}, ${protocol}`,
   port: (port) => `Entrant sur le port ${port}`,
   onlyFrom: (ranges) => `Seulement depuis ${ranges}`,
@@ -29,13 +38,16 @@ export const workloads: typeof english.workloads = {
   someTraffic: "trafic enregistré",
   because: (endpoint, workload, use) =>
     `Le service confiné « ${workload} » peut détenir ces données et les envoyer par « ${endpoint} ». Finalité : ${use}. Holdfast limite les octets, sans en examiner le contenu.`,
-  matrixText: "Tout ce qu’un service confiné peut détenir compte comme remis à la partie derrière chacune de ses destinations et chacun de ses ports.",
+  matrixText:
+    "Tout ce qu’un service confiné peut détenir compte comme remis à la partie derrière chacune de ses destinations et chacun de ses ports.",
   borderLead: "Les connexions d’un service confiné ont une bande de largeur fixe, aux couleurs des formes qu’il peut détenir.",
 
   trafficTitle: "Trafic des services confinés",
-  trafficText: "Holdfast n’examine pas ce trafic. Une connexion peut transporter toute donnée que le service détient, sur un nombre quelconque de personnes.",
+  trafficText:
+    "Holdfast n’examine pas ce trafic. Une connexion peut transporter toute donnée que le service détient, sur un nombre quelconque de personnes.",
   trafficPrivate: "Les octets et les connexions entrantes figurent dans les parties privées des entrées.",
-  trafficTotals: "Les octets et les connexions entrantes sont les totaux déclarés par les passerelles. Ils peuvent être en retard, et une passerelle qui tombe en panne perd ses derniers totaux.",
+  trafficTotals:
+    "Les octets et les connexions entrantes sont les totaux déclarés par les passerelles. Ils peuvent être en retard, et une passerelle qui tombe en panne perd ses derniers totaux.",
 
   rests: {
     title: "Sur quoi reposent les garanties",
@@ -50,7 +62,8 @@ export const workloads: typeof english.workloads = {
     trustee: "Le tiers de confiance exécute la passerelle sans la modifier, et en garde la clé.",
     host: "La partie nommée est bien celle qui se trouve derrière chaque hôte.",
     partyPort: "Seule la partie nommée se connecte à son port. Holdfast ne vérifie que les plages d’adresses, s’il y en a.",
-    subjectsPort: "L’opérateur n’utilise un port destiné aux utilisateurs que pour donner à chacun ses propres données. Holdfast ne vérifie pas qui se connecte.",
+    subjectsPort:
+      "L’opérateur n’utilise un port destiné aux utilisateurs que pour donner à chacun ses propres données. Holdfast ne vérifie pas qui se connecte.",
     collects: "Le service ne collecte auprès des utilisateurs que les catégories déclarées.",
     open: "Non empêché",
     openItems: [
@@ -77,12 +90,15 @@ export const workloads: typeof english.workloads = {
   releases: "Versions",
   noReleases: "Aucune version n’a été déposée. L’opérateur en dépose une en ligne de commande :",
 
-  activityPrivate: "Seuls les auditeurs et le tiers de confiance voient les octets et les tentatives bloquées, car un service pourrait y encoder des données.",
+  activityPrivate:
+    "Seuls les auditeurs et le tiers de confiance voient les octets et les tentatives bloquées, car un service pourrait y encoder des données.",
   totals: "Trafic cumulé",
-  totalsText: "Totaux de toutes les instances, déclarés par leurs passerelles. Les octets comptent dans une limite dès qu’une passerelle les réserve.",
+  totalsText:
+    "Totaux de toutes les instances, déclarés par leurs passerelles. Les octets comptent dans une limite dès qu’une passerelle les réserve.",
   blocked: "Tentatives bloquées",
   noneBlocked: "Aucune tentative bloquée n’a été signalée.",
-  blockedText: "La passerelle a refusé ces tentatives. Le service choisit les noms et les adresses, qui peuvent donc contenir des données personnelles.",
+  blockedText:
+    "La passerelle a refusé ces tentatives. Le service choisit les noms et les adresses, qui peuvent donc contenir des données personnelles.",
   attempts: {
     dns: "A cherché un nom absent de l’accord",
     tcp: "A tenté de joindre une adresse absente de l’accord",
@@ -101,9 +117,19 @@ export const workloads: typeof english.workloads = {
 
   release: {
     containers: "Conteneurs",
-    containersText: "Les signatures couvrent ces réglages et l’empreinte de chaque image. Holdfast n’examine pas le code d’une image, et seul le nom des secrets est signé.",
+    containersText:
+      "Les signatures couvrent ces réglages et l’empreinte de chaque image. Holdfast n’examine pas le code d’une image, et seul le nom des secrets est signé.",
     settings: {
-      image: "Image", command: "Commande", environment: "Environnement", user: "Utilisateur", workdir: "Répertoire de travail", volumes: "Volumes", tmpfs: "Dossiers temporaires", secrets: "Secrets", memory: "Limite de mémoire", processes: "Limite de processus",
+      image: "Image",
+      command: "Commande",
+      environment: "Environnement",
+      user: "Utilisateur",
+      workdir: "Répertoire de travail",
+      volumes: "Volumes",
+      tmpfs: "Dossiers temporaires",
+      secrets: "Secrets",
+      memory: "Limite de mémoire",
+      processes: "Limite de processus",
     },
     fromImage: "comme dans l’image",
     changed: "Modifié. Dans la version en vigueur :",
@@ -129,9 +155,17 @@ export const workloads: typeof english.workloads = {
     withdrawn: "La version a été retirée.",
   },
 
-  kinds: { "module.submitted": "Service déposé", "module.shown": "Service consulté", "module.released": "Service approuvé", "module.withdrawn": "Service retiré" },
+  kinds: {
+    "module.submitted": "Service déposé",
+    "module.shown": "Service consulté",
+    "module.released": "Service approuvé",
+    "module.withdrawn": "Service retiré",
+  },
   eitherKinds: {
-    "module.submitted": "Programme ou service déposé", "module.shown": "Programme ou service consulté", "module.released": "Programme ou service approuvé", "module.withdrawn": "Programme ou service retiré",
+    "module.submitted": "Programme ou service déposé",
+    "module.shown": "Programme ou service consulté",
+    "module.released": "Programme ou service approuvé",
+    "module.withdrawn": "Programme ou service retiré",
   },
   says: {
     started: (workload, version, machine) => `Le service « ${workload} », ${version}, a démarré sur ${machine}`,
@@ -149,6 +183,7 @@ export const workloads: typeof english.workloads = {
     text: "Il a le droit d’envoyer des données à ces parties. Holdfast ne voit pas qui elles concernent, et vos choix ci-dessous ne l’en empêchent pas.",
     none: "L’accord ne prévoit aucune autre partie à qui il puisse en envoyer.",
     database: "Le serveur de l’application peut garder sa propre copie de vos données, que cette page ne montre pas.",
-    erasure: "Cela ne supprime ni les données de la base propre à l’application, ni celles qu’elle a envoyées à d’autres. Demandez à l’opérateur de les supprimer aussi.",
+    erasure:
+      "Cela ne supprime ni les données de la base propre à l’application, ni celles qu’elle a envoyées à d’autres. Demandez à l’opérateur de les supprimer aussi.",
   },
 };

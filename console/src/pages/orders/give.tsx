@@ -67,7 +67,7 @@ function Load({ plan, close }: Pick<Properties, "plan" | "close">): VNode {
 
 /** Has a party stop or open something, or take that back, by its signature. The page shows the text that is signed, and no other is. */
 export default function Give({ plan, who, task, standing, begun, close, done }: Properties): VNode {
-  const words = useWords(), { t: { orders: t } } = words;
+  const words = useWords(), { t: { orders: t, workloads } } = words;
   const [choice, setChoice] = useState(NOTHING);
   const [opening, setOpening] = useState(() => firstOpening(plan, task.does === "open" ? task.flows : []));
   const [reason, setReason] = useState("");

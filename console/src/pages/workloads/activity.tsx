@@ -22,7 +22,12 @@ export interface WorkloadActivity {
 }
 
 function Totals({ activity }: { activity: WorkloadActivity }): VNode {
-  const { t: { workloads: t, colon, flow }, number, bytes, moment } = useWords();
+  const {
+    t: { workloads: t, colon, flow },
+    number,
+    bytes,
+    moment,
+  } = useWords();
   const { columns } = t;
   return (
     <div class="scroll" tabIndex={0} role="region" aria-label={t.totals + colon + plain(activity.workload)}>
@@ -30,7 +35,11 @@ function Totals({ activity }: { activity: WorkloadActivity }): VNode {
         <thead>
           <tr>
             <th scope="col">{columns.endpoint}</th>
-            {[columns.connections, columns.sent, columns.received].map((head) => <th key={head} scope="col" class="n">{head}</th>)}
+            {[columns.connections, columns.sent, columns.received].map((head) => (
+              <th key={head} scope="col" class="n">
+                {head}
+              </th>
+            ))}
             <th scope="col">{columns.limit}</th>
           </tr>
         </thead>
@@ -38,10 +47,18 @@ function Totals({ activity }: { activity: WorkloadActivity }): VNode {
           {[...activity.destinations, ...activity.ports].map((usage) => (
             <tr key={usage.name}>
               <th scope="row">{plain(usage.name)}</th>
-              <td data-label={columns.connections} class="n">{number(usage.connections)}</td>
-              <td data-label={columns.sent} class="n">{bytes(usage.sent_bytes)}</td>
-              <td data-label={columns.received} class="n">{bytes(usage.received_bytes)}</td>
-              <td data-label={columns.limit} class={usage.left_bytes === 0 ? "refused" : "whole"}>{usage.renews ? flow.left(bytes(usage.left_bytes ?? 0), moment(usage.renews)) : "–"}</td>
+              <td data-label={columns.connections} class="n">
+                {number(usage.connections)}
+              </td>
+              <td data-label={columns.sent} class="n">
+                {bytes(usage.sent_bytes)}
+              </td>
+              <td data-label={columns.received} class="n">
+                {bytes(usage.received_bytes)}
+              </td>
+              <td data-label={columns.limit} class={usage.left_bytes === 0 ? "refused" : "whole"}>
+                {usage.renews ? flow.left(bytes(usage.left_bytes ?? 0), moment(usage.renews)) : "–"}
+              </td>
             </tr>
           ))}
         </tbody>
@@ -51,23 +68,43 @@ function Totals({ activity }: { activity: WorkloadActivity }): VNode {
 }
 
 function Blocked({ activity }: { activity: WorkloadActivity }): VNode {
-  const { t: { workloads: t, colon, report }, number, moment } = useWords();
+  const {
+    t: { workloads: t, colon, report },
+    number,
+    moment,
+  } = useWords();
   const meanings = new Map(Object.entries(t.attempts));
   return (
     <div class="scroll" tabIndex={0} role="region" aria-label={t.blocked + colon + plain(activity.workload)}>
       <table class="stacked endpoints">
         <thead>
-          <tr><th scope="col">{t.columns.attempt}</th><th scope="col" class="n">{report.number}</th><th scope="col">{report.first}</th><th scope="col">{report.last}</th></tr>
+          <tr>
+            <th scope="col">{t.columns.attempt}</th>
+            <th scope="col" class="n">
+              {report.number}
+            </th>
+            <th scope="col">{report.first}</th>
+            <th scope="col">{report.last}</th>
+          </tr>
         </thead>
         <tbody>
-          {activity.blocked.toSorted((a, b) => b.last.localeCompare(a.last)).map(({ attempt, count, first, last }) => (
-            <tr key={attempt}>
-              <th scope="row">{meanings.get(attempt.split(" ")[0]!) ?? t.otherAttempt}<small><code>{plain(attempt)}</code></small></th>
-              <td data-label={report.number} class="n">{number(count)}</td>
-              <td data-label={report.first}>{moment(first)}</td>
-              <td data-label={report.last}>{moment(last)}</td>
-            </tr>
-          ))}
+          {activity.blocked
+            .toSorted((a, b) => b.last.localeCompare(a.last))
+            .map(({ attempt, count, first, last }) => (
+              <tr key={attempt}>
+                <th scope="row">
+                  {meanings.get(attempt.split(" ")[0]!) ?? t.otherAttempt}
+                  <small>
+                    <code>{plain(attempt)}</code>
+                  </small>
+                </th>
+                <td data-label={report.number} class="n">
+                  {number(count)}
+                </td>
+                <td data-label={report.first}>{moment(first)}</td>
+                <td data-label={report.last}>{moment(last)}</td>
+              </tr>
+            ))}
         </tbody>
       </table>
     </div>

@@ -38,22 +38,37 @@ function rowsOf(plan: Plan, traffic: Traffic | undefined): Row[] {
   for (const version of [plan, ...(traffic?.earlier ?? [])]) {
     for (const endpoint of version.workloads.flatMap(({ endpoints }) => endpoints)) {
       const place = placeOf(version, endpoint.party);
-      const passage = traffic?.passages.find((one) => one.flow === ENDPOINT_MARK + labelOf(endpoint) && one.party === endpoint.party && keyOf(one.place) === keyOf(place));
-      if (version === plan || (passage && !rows.some((row) => row.passage === passage))) rows.push({ endpoint, place, passage, isInForce: version === plan });
+      const passage = traffic?.passages.find(
+        (one) => one.flow === ENDPOINT_MARK + labelOf(endpoint) && one.party === endpoint.party && keyOf(one.place) === keyOf(place),
+      );
+      if (version === plan || (passage && !rows.some((row) => row.passage === passage)))
+        rows.push({ endpoint, place, passage, isInForce: version === plan });
     }
   }
   return rows;
 }
 
 function Usage({ row: { endpoint, passage }, traffic: { since, until } }: { row: Row; traffic: Traffic }): VNode {
-  const { t: { workloads: { columns }, partial }, number, bytes } = useWords();
-  const isPort = endpoint.kind === "port", connections = number(passage?.connections ?? 0);
+  const {
+    t: {
+      workloads: { columns },
+      partial,
+    },
+    number,
+    bytes,
+  } = useWords();
+  const isPort = endpoint.kind === "port",
+    connections = number(passage?.connections ?? 0);
   // Each outbound connection has a public entry. A port has only totals, which are private.
   const link = linkTo("evidence", { kind: "workload.connected", party: endpoint.party, since, until });
   return (
     <>
-      <td data-label={columns.connections} class="n">{isPort && passage?.isPartial ? partial.unknown : !isPort && passage?.connections ? <a href={link}>{connections}</a> : connections}</td>
-      <td data-label={columns.sent} class="n">{passage?.isPartial ? partial.unknown : bytes(passage?.bytes ?? 0)}</td>
+      <td data-label={columns.connections} class="n">
+        {isPort && passage?.isPartial ? partial.unknown : !isPort && passage?.connections ? <a href={link}>{connections}</a> : connections}
+      </td>
+      <td data-label={columns.sent} class="n">
+        {passage?.isPartial ? partial.unknown : bytes(passage?.bytes ?? 0)}
+      </td>
     </>
   );
 }
@@ -70,7 +85,8 @@ interface Properties {
 /** The destinations and published ports of workloads. */
 export function Endpoints({ plan, only, standing, traffic }: Properties): VNode {
   const { t: common, term, countries, list, byteLimit } = useWords();
-  const t = common.workloads, { columns } = t;
+  const t = common.workloads,
+    { columns } = t;
   const rows = rowsOf(plan, traffic).filter(({ endpoint }) => !only || endpoint.workload === only);
   if (rows.length === 0) return <p>{t.noEndpoints}</p>;
   return (
@@ -78,18 +94,29 @@ export function Endpoints({ plan, only, standing, traffic }: Properties): VNode 
       <table class="stacked endpoints">
         <thead>
           <tr>
-            {[columns.endpoint, columns.party, columns.use, columns.limit].map((head) => <th key={head} scope="col">{head}</th>)}
-            {traffic && [columns.connections, columns.sent].map((head) => <th key={head} scope="col" class="n">{head}</th>)}
+            {[columns.endpoint, columns.party, columns.use, columns.limit].map((head) => (
+              <th key={head} scope="col">
+                {head}
+              </th>
+            ))}
+            {traffic &&
+              [columns.connections, columns.sent].map((head) => (
+                <th key={head} scope="col" class="n">
+                  {head}
+                </th>
+              ))}
           </tr>
         </thead>
         <tbody>
           {rows.map((row, i) => {
-            const { endpoint, place, isInForce } = row, closed = isInForce && standing && closedBy(standing, plan, endpoint);
+            const { endpoint, place, isInForce } = row,
+              closed = isInForce && standing && closedBy(standing, plan, endpoint);
             const address = plain(endpoint.address);
             return (
               <tr key={i}>
                 <th scope="row">
-                  {!only && `${plain(endpoint.workload)} → `}{plain(endpoint.name)}
+                  {!only && `${plain(endpoint.workload)} → `}
+                  {plain(endpoint.name)}
                   <small>{endpoint.kind === "port" ? t.port(address) : t.destination(address, plain(endpoint.protocol.toUpperCase()))}</small>
                   {endpoint.from.length > 0 && <small>{t.onlyFrom(list(endpoint.from.map(plain)))}</small>}
                   {closed && <small class="refused">{t.closed[closed]}</small>}
@@ -97,7 +124,14 @@ export function Endpoints({ plan, only, standing, traffic }: Properties): VNode 
                 </th>
                 <td data-label={columns.party}>
                   {plain(endpoint.party) || t.subjects}
-                  {place ? <small class={place.abroad ? "abroad" : ""}>{countries(place.countries)}{place.abroad && `, ${common.agreement.abroad}`}</small> : <small>{t.subjectsText}</small>}
+                  {place ? (
+                    <small class={place.abroad ? "abroad" : ""}>
+                      {countries(place.countries)}
+                      {place.abroad && `, ${common.agreement.abroad}`}
+                    </small>
+                  ) : (
+                    <small>{t.subjectsText}</small>
+                  )}
                 </td>
                 <td data-label={columns.use}>{endpoint.use ? term(endpoint.use) : "–"}</td>
                 <td data-label={columns.limit}>{byteLimit(endpoint.limit)}</td>

@@ -22,7 +22,8 @@ interface Container {
 }
 
 /** Reads the bytes that a party signs, not the server's description of them. */
-const containersOf = (envelope: Envelope): Container[] => (JSON.parse(payloadText(envelope)) as { predicate: { containers: Container[] } }).predicate.containers;
+const containersOf = (envelope: Envelope): Container[] =>
+  (JSON.parse(payloadText(envelope)) as { predicate: { containers: Container[] } }).predicate.containers;
 
 /** The lines of each setting. A command has its words in quotes, so that their boundaries show. */
 const settingsOf = (container: Container) => ({
@@ -43,13 +44,28 @@ const FROM_IMAGE: Setting[] = ["command", "environment", "user", "workdir"];
 
 /** `before`: the containers of the release in force, if that is another one. */
 function ContainerCard({ container, before }: { container: Container; before: Container[] | undefined }): VNode {
-  const { workloads: { release: t }, none } = useWords().t;
+  const {
+    workloads: { release: t },
+    none,
+  } = useWords().t;
   const earlier = before?.find(({ name }) => name === container.name);
   const show = (setting: Setting, lines: string[]): VNode =>
-    lines.length > 0 ? <>{lines.map((line, i) => <div key={i}><code>{plain(line)}</code></div>)}</> : <span class="soft">{FROM_IMAGE.includes(setting) ? t.fromImage : none}</span>;
+    lines.length > 0 ? (
+      <>
+        {lines.map((line, i) => (
+          <div key={i}>
+            <code>{plain(line)}</code>
+          </div>
+        ))}
+      </>
+    ) : (
+      <span class="soft">{FROM_IMAGE.includes(setting) ? t.fromImage : none}</span>
+    );
   return (
     <section class="panel container">
-      <h3>{plain(container.name)} {before && !earlier && <span class="changed">{t.added}</span>}</h3>
+      <h3>
+        {plain(container.name)} {before && !earlier && <span class="changed">{t.added}</span>}
+      </h3>
       <dl class="facts">
         {(Object.entries(settingsOf(container)) as [Setting, string[]][]).map(([setting, lines]) => {
           const was = earlier && settingsOf(earlier)[setting];
@@ -59,7 +75,11 @@ function ContainerCard({ container, before }: { container: Container; before: Co
               <dt>{t.settings[setting]}</dt>
               <dd>
                 {show(setting, lines)}
-                {isChanged && <div class="was"><span class="changed">{t.changed}</span> {show(setting, was)}</div>}
+                {isChanged && (
+                  <div class="was">
+                    <span class="changed">{t.changed}</span> {show(setting, was)}
+                  </div>
+                )}
               </dd>
             </div>
           );
@@ -71,7 +91,13 @@ function ContainerCard({ container, before }: { container: Container; before: Co
 
 /** What a party reviews before it signs a workload's release. */
 export function Release({ name, envelope, inForce, plan }: { name: string; envelope: Envelope; inForce: Envelope | undefined; plan: Plan }): VNode {
-  const { t: { workloads: { release: t }, modules }, list } = useWords();
+  const {
+    t: {
+      workloads: { release: t },
+      modules,
+    },
+    list,
+  } = useWords();
   const workload = plan.workloads.find((one) => one.name === name);
   const containers = containersOf(envelope);
   const before = inForce && inForce.payload !== envelope.payload ? containersOf(inForce) : undefined;
@@ -80,11 +106,18 @@ export function Release({ name, envelope, inForce, plan }: { name: string; envel
     <>
       <h2>{t.containers}</h2>
       <p class="soft">{t.containersText}</p>
-      {containers.map((container) => <ContainerCard key={container.name} container={container} before={before} />)}
+      {containers.map((container) => (
+        <ContainerCard key={container.name} container={container} before={before} />
+      ))}
       {removed.length > 0 && <p class="changed">{t.removed(list(removed.map((one) => plain(one.name))))}</p>}
       <h2>{modules.does}</h2>
       <p class="soft">{workload ? t.termsText : t.undeclared}</p>
-      {workload && <><Terms plan={plan} workload={workload} /><Assurances workloads={[workload]} /></>}
+      {workload && (
+        <>
+          <Terms plan={plan} workload={workload} />
+          <Assurances workloads={[workload]} />
+        </>
+      )}
     </>
   );
 }

@@ -12,20 +12,39 @@ import { Endpoints } from "./endpoints";
 
 /** What the agreement lets one workload hold and reach. */
 export function Terms({ plan, workload, standing }: { plan: Plan; workload: Workload; standing?: Standing[] | undefined }): VNode {
-  const { t: { workloads: t, marks, none }, terms } = useWords();
+  const {
+    t: { workloads: t, marks, none },
+    terms,
+  } = useWords();
   const holdings = holdingsOf(plan, workload);
-  const rankOf = (category: string): number => Math.max(...holdings.filter((one) => one.category === category).map(({ form }) => MARKS.indexOf(markOf(form) ?? "clear")));
+  const rankOf = (category: string): number =>
+    Math.max(...holdings.filter((one) => one.category === category).map(({ form }) => MARKS.indexOf(markOf(form) ?? "clear")));
   const categories = [...new Set(holdings.map(({ category }) => category))].sort();
-  const groups = MARKS.map((mark, rank) => ({ mark, own: categories.filter((category) => rankOf(category) === rank) })).filter(({ own }) => own.length > 0);
+  const groups = MARKS.map((mark, rank) => ({ mark, own: categories.filter((category) => rankOf(category) === rank) })).filter(
+    ({ own }) => own.length > 0,
+  );
   return (
     <>
       <dl class="facts">
-        <div><dt>{t.runsAs}</dt><dd>{plain(workload.party)}</dd></div>
-        <div><dt>{t.collects}</dt><dd>{terms(workload.collects) || none}<small>{workload.isCollectionDeclared ? t.collectsDeclared : t.collectsAssumed}</small></dd></div>
+        <div>
+          <dt>{t.runsAs}</dt>
+          <dd>{plain(workload.party)}</dd>
+        </div>
+        <div>
+          <dt>{t.collects}</dt>
+          <dd>
+            {terms(workload.collects) || none}
+            <small>{workload.isCollectionDeclared ? t.collectsDeclared : t.collectsAssumed}</small>
+          </dd>
+        </div>
         <div>
           <dt>{t.holds}</dt>
           <dd>
-            {groups.toReversed().map(({ mark, own }) => <p key={mark}><MarkSign mark={mark} /> <b>{marks[mark]![0]}</b> · {terms(own)}</p>)}
+            {groups.toReversed().map(({ mark, own }) => (
+              <p key={mark}>
+                <MarkSign mark={mark} /> <b>{marks[mark]![0]}</b> · {terms(own)}
+              </p>
+            ))}
             {groups.length === 0 ? none : <small>{t.holdsText}</small>}
           </dd>
         </div>
@@ -46,13 +65,21 @@ export function Assurances({ workloads }: { workloads: Workload[] }): VNode {
     endpoints.some(({ party }) => !party) && t.subjectsPort,
     workloads.some(({ isCollectionDeclared }) => isCollectionDeclared) && t.collects,
   ].filter(Boolean);
-  const groups = [[t.enforced, t.enforcedItems], [t.word, words], [t.open, t.openItems]] as const;
+  const groups = [
+    [t.enforced, t.enforcedItems],
+    [t.word, words],
+    [t.open, t.openItems],
+  ] as const;
   return (
     <ul class="cards assurances" aria-label={t.title}>
       {groups.map(([title, items]) => (
         <li key={title} class="card">
           <h3>{title}</h3>
-          <ul>{items.map((item, i) => <li key={i}>{item}</li>)}</ul>
+          <ul>
+            {items.map((item, i) => (
+              <li key={i}>{item}</li>
+            ))}
+          </ul>
         </li>
       ))}
     </ul>

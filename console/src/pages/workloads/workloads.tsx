@@ -26,7 +26,10 @@ interface Status {
 }
 
 async function fetchStatus(): Promise<Status[]> {
-  const [listed, modules] = await Promise.all([callJson<{ workloads: Omit<Status, "releases" | "activity">[]; sees_activity: boolean }>("v1/workloads"), fetchModules()]);
+  const [listed, modules] = await Promise.all([
+    callJson<{ workloads: Omit<Status, "releases" | "activity">[]; sees_activity: boolean }>("v1/workloads"),
+    fetchModules(),
+  ]);
   return Promise.all(
     listed.workloads.map(async (one) => ({
       ...one,
@@ -38,7 +41,10 @@ async function fetchStatus(): Promise<Status[]> {
 }
 
 function List({ log, who }: { log: Open; who: Who }): VNode {
-  const { t: { workloads: t }, moment } = useWords();
+  const {
+    t: { workloads: t },
+    moment,
+  } = useWords();
   const { value, refusal, again } = useCall(fetchStatus);
   const { standing } = useStanding(log);
   // The next request follows the last response, so that a slow server still gets to answer.
@@ -60,7 +66,14 @@ function List({ log, who }: { log: Open; who: Who }): VNode {
           <h3>{t.instances}</h3>
           <Instances workload={workload} instances={instances} mayStop={who.roles.includes("trustee")} again={again} />
           <h3>{t.releases}</h3>
-          {releases.length > 0 ? <Cards modules={releases} Heading="h4" /> : <><p>{t.noReleases}</p><Command line="holdfast workload submit --help" /></>}
+          {releases.length > 0 ? (
+            <Cards modules={releases} Heading="h4" />
+          ) : (
+            <>
+              <p>{t.noReleases}</p>
+              <Command line="holdfast workload submit --help" />
+            </>
+          )}
           {releases.length > 0 && <p class="soft small">{t.review.openText}</p>}
           <h3>{t.endpoints}</h3>
           <Endpoints plan={log.adoptions[0]!.plan} only={workload} standing={standing} />
@@ -75,7 +88,9 @@ export default function Workloads(): VNode {
   const hash = useRoute().get("hash");
   return (
     <WithWho isFor={({ party }) => party !== ""}>
-      {(who) => (isHash(hash) ? <One key={hash} hash={hash} who={who} page="workloads" /> : <WithLog>{(log) => <List log={log} who={who} />}</WithLog>)}
+      {(who) =>
+        isHash(hash) ? <One key={hash} hash={hash} who={who} page="workloads" /> : <WithLog>{(log) => <List log={log} who={who} />}</WithLog>
+      }
     </WithWho>
   );
 }

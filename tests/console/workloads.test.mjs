@@ -1,0 +1,102 @@
+// Confined workloads, for the public, the parties and a person. Run by test_workloads.py; later tests change what earlier ones read.
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { test } from "node:test";
+
+import { given, looksGood, visit } from "./visitor.mjs";
+
+const go = (page, hash) => page.evaluate((to) => (location.hash = to), hash);
+const row = (page, address) => page.locator(".endpoints tr", { hasText: address });
+const figure = (page, address, column, text) => row(page, address).locator(`[data-label=${column}]`).getByText(text, { exact: true }).waitFor();
+const chooseKey = (scope, party) => scope.locator("form input[type=file]").setInputFiles(join(given.folder, `${party}.key`));
+/** Visits as `options` say, and expects no message in the browser's console. */
+const check = (name, options, run) =>
+  test(name, () =>
+    visit(async (page, _, said) => {
+      await run(page);
+      assert.deepEqual(said, []);
+    }, options),
+  );
+
+check("the public sees connections abroad and what the assurances rest on, but no byte counts", { path: "#/border" }, async (page) => {
+  await figure(page, "pay.example.ie:443", "Connections", "2");
+  await figure(page, "pay.example.ie:443", "Sent", "unknown");
+  await figure(page, "port 8000", "Connections", "unknown");
+  await row(page, "pay.example.ie:443").getByText("Ireland, abroad").waitFor();
+  await page.getByRole("link", { name: "site → pay (pay.example.ie:443) 2 connections, payments" }).click();
+  await page.getByText("The workload “site” connected to payments through “pay”").first().waitFor();
+  await go(page, "#/evidence?check=1");
+  await page.getByText("PARTLY CHECKED").waitFor();
+  await page.getByText("Workload released, by bytedance").waitFor();
+  await go(page, "#/report");
+  await page.locator(".tiles div", { hasText: "of them abroad" }).getByText("1", { exact: true }).waitFor();
+  await figure(page, "pay.example.ie:443", "Connections", "2");
+  await go(page, "#/agreement");
+  await page
+    .locator(".matrix tr", { hasText: "user.content.private" })
+    .getByRole("button", { name: /site → pay/ })
+    .click();
+  await page.getByText("can hold this data and send it through “pay”, for payments").waitFor();
+  assert.match(
+    await page.locator(".card", { hasText: "Rests on a party’s word" }).textContent(),
+    /behind each host.*port for users.*declared categories/,
+  );
+});
+
+check("a person sees who may have received their data", { as: "subject:u-1" }, async (page) => {
+  const cards = page.getByRole("region", { name: "Who may have received your data" }).locator(".card");
+  await cards.getByText("Ireland, abroad").waitFor();
+  assert.deepEqual(await cards.getByRole("heading").allTextContents(), ["mailer", "payments"]);
+  await page.getByRole("button", { name: "Delete my data …" }).click();
+  await page.getByText("This does not delete data in the app’s own database").waitFor();
+});
+
+check("the operator sees what runs, but no activity; the page is also in French", { as: "party:bytedance", path: "#/modules" }, async (page) => {
+  await page.getByRole("heading", { name: "No modules" }).waitFor();
+  await page.getByRole("link", { name: "Workloads" }).click();
+  await page.getByText("Only auditors and the trustee see byte counts").waitFor();
+  await page.getByText("machine-1").waitFor();
+  assert.equal(await page.getByRole("button", { name: /^Stop/ }).count(), 0);
+  await page.getByLabel("Language").selectOption("fr");
+  await row(page, "pay.example.ie:443").getByText("10 MiB par jour").waitFor();
+});
+
+check("the auditor reads bytes and blocked attempts, then reviews, signs and releases", { as: "party:treasury" }, async (page) => {
+  await figure(page, "pay.example.ie:443", "Sent", "7 kB");
+  await figure(page, "port 8000", "Connections", "41");
+  await go(page, "#/evidence?check=1");
+  await page.locator(".verdict.good").waitFor();
+  await go(page, "#/workloads");
+  assert.match(await row(page, "dns telemetry.example").textContent(), /^Looked up a name that is not in the agreement.*example3/);
+  await row(page, given.markup).getByText("Asked an agreed server for a different site").waitFor();
+  await looksGood(page);
+  await page.getByRole("link", { name: /^Review.*site, version 2$/ }).click();
+  const environment = page.locator(".container .facts > div", { hasText: "MODE=" });
+  assert.equal(await environment.locator("dd").textContent(), `MODE=${given.markup}Changed. The release in force has: MODE=quiet`);
+  for (const text of ['["gunicorn","site.wsgi"]', "media → /srv/media", "django-key", "New in this release"]) {
+    await page.locator(".container").getByText(text).waitFor();
+  }
+  assert.doesNotMatch(await page.locator("main").textContent(), /module/i);
+  assert.ok(await page.getByRole("button", { name: "Release the workload" }).isDisabled());
+  await chooseKey(page, "treasury");
+  await page.getByRole("button", { name: "Sign as treasury" }).click();
+  await page.getByRole("button", { name: "Release the workload" }).click();
+  await page.getByText("Version 2 has been in force since").waitFor();
+});
+
+check("the trustee closes a destination by suspending its party, and stops an instance", { as: "party:oracle" }, async (page) => {
+  const dialog = page.getByRole("dialog");
+  await page.getByRole("button", { name: "Suspend …" }).click();
+  await dialog.getByLabel("Target").selectOption("party payments");
+  await chooseKey(dialog, "oracle");
+  await dialog.getByRole("button", { name: "Sign and suspend as oracle" }).click();
+  await dialog.getByRole("link", { name: /^Entry \d+$/ }).waitFor();
+  await page.keyboard.press("Escape");
+  await row(page, "pay.example.ie:443").getByText("Closed: a party is suspended").waitFor();
+  assert.equal(await page.getByText("Closed: a party is suspended").count(), 1);
+  await go(page, "#/workloads");
+  await page.getByRole("button", { name: "Stop … machine-1" }).click();
+  await dialog.getByRole("button", { name: "Stop now" }).click();
+  await dialog.getByRole("heading", { name: "The stop is recorded" }).waitFor();
+  await page.locator(".instances").getByText("Stopped").waitFor();
+});
