@@ -3,6 +3,12 @@ import { readFileSync } from "node:fs";
 
 import { createServer } from "./vite.mjs";
 
+/** The way of a cell, as `holdfast agreement show --md` names it. */
+function wayOf({ flow, by, endpoint }) {
+  if (!endpoint) return flow + ({ emergency: ", in an emergency alone", request: ", by request alone" }[by] ?? "");
+  return `${endpoint.kind} '${endpoint.name}'${endpoint.kind === "destination" ? ` (${endpoint.address})` : ""} of workload '${endpoint.workload}'`;
+}
+
 const server = await createServer({ server: { middlewareMode: true, ws: false, watch: null }, appType: "custom", logLevel: "error", optimizeDeps: { noDiscovery: true } });
 try {
   const { readPlan } = await server.ssrLoadModule("/src/agreement/plan.ts");
@@ -12,7 +18,7 @@ try {
     const { columns, rows } = makeSheet(readPlan(readFileSync(file, "utf8")));
     console.log(JSON.stringify({
       columns: columns.map(({ name, countries }) => [name, countries.join(", ")]),
-      rows: rows.map(({ category, cells }) => [category, ...cells.map((cell) => (cell ? [letters[cell.mark], cell.flow + ({ emergency: ", in an emergency alone", request: ", by request alone" }[cell.by] ?? ""), cell.line] : null))]),
+      rows: rows.map(({ category, cells }) => [category, ...cells.map((cell) => (cell ? [letters[cell.mark], wayOf(cell), cell.line] : null))]),
     }));
   }
 } finally {

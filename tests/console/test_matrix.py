@@ -29,8 +29,8 @@ def document_of(case):
 
 def matrix_of(markdown):
     """The table under "What reaches whom" of `holdfast agreement show --md`."""
-    lines = [line.replace("\\", "") for line in markdown.split("\n") if line.startswith("| ")]
-    lines = lines[:next((i for i, line in enumerate(lines) if line.startswith("| flow |")), len(lines))]
+    section = markdown.split("\n## What reaches whom\n")[1].split("\n## ")[0]
+    lines = [line.replace("\\", "") for line in section.split("\n") if line.startswith("| ")]
     cells = [[cell.strip() for cell in line.strip("|").split("|")] for line in lines]
     columns = [list(re.fullmatch(r"(.*) \((?:abroad: )?(.*)\)", cell).groups()) for cell in cells[0][1:]]
 

@@ -23,7 +23,7 @@ check("the public sees connections abroad and what the assurances rest on, but n
   await figure(page, "pay.example.ie:443", "Sent", "unknown");
   await figure(page, "port 8000", "Connections", "unknown");
   await row(page, "pay.example.ie:443").getByText("Ireland, abroad").waitFor();
-  await page.getByRole("link", { name: "site → pay (pay.example.ie:443) 2 connections, payments" }).click();
+  await page.getByRole("link", { name: "site → pay (pay.example.ie:443) 2 connections, payments" }).press("Enter");
   await page.getByText("The workload “site” connected to payments through “pay”").first().waitFor();
   await go(page, "#/evidence?check=1");
   await page.getByText("PARTLY CHECKED").waitFor();
@@ -72,6 +72,7 @@ check("the auditor reads bytes and blocked attempts, then reviews, signs and rel
   await looksGood(page);
   await page.getByRole("link", { name: /^Review.*site, version 2$/ }).click();
   const environment = page.locator(".container .facts > div", { hasText: "MODE=" });
+  await environment.getByText("Changed.").waitFor();
   assert.equal(await environment.locator("dd").textContent(), `MODE=${given.markup}Changed. The release in force has: MODE=quiet`);
   for (const text of ['["gunicorn","site.wsgi"]', "media → /srv/media", "django-key", "New in this release"]) {
     await page.locator(".container").getByText(text).waitFor();

@@ -232,6 +232,13 @@ export class Log {
     }
   }
 
+  /** The signed statement of a module or workload, by the SHA-256 of its envelope in hex. */
+  async statement(hash: string): Promise<string> {
+    const path = `statement/${hash}`, bytes = await this.fetch(path);
+    if (toHex(sha256(bytes)) !== hash) throw new Fault("malformed", path);
+    return text(bytes) ?? "";
+  }
+
   /** Why an order was given, in its signers' words; `order` is its SHA-256 in hex. Nothing where there is no copy of it. */
   async reasonOf(order: string): Promise<string> {
     try {

@@ -21,6 +21,8 @@ export interface Requests {
   own: { ask: { parts: { index: number; private: string }[]; pseudonym: string }; answer: OwnEntries };
   /** The restores in [from, to). */
   restores: { ask: { from: number; to: number }; answer: Restore[] };
+  /** The envelope of a module or workload, by its SHA-256 in hex. */
+  statement: { ask: { hash: string }; answer: string };
   /** A .tlog-proof file of an entry. */
   proof: { ask: { index: number }; answer: string };
   /** `key`: of the log, where none is open. */

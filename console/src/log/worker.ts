@@ -121,6 +121,7 @@ const handlers: Handlers = {
     }
     return out;
   },
+  statement: ({ hash }) => opened().statement(hash),
   proof: ({ index }) => opened().proof(index),
   async receipt({ proof, entry, key }) {
     const parsed = parseProof(proof), own = key === undefined ? opened().key : parseKey(key);

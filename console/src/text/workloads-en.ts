@@ -112,7 +112,7 @@ export const workloads = {
   release: {
     containers: "Containers",
     containersText:
-      "The signatures cover these settings and each image’s digest. Holdfast does not inspect the code in an image, and secrets are signed by name only.",
+      "The signatures cover these settings and each image’s digest. Holdfast does not inspect the code in an image, and secrets are signed by name only. The statement is public.",
     settings: {
       image: "Image",
       command: "Command",
@@ -125,6 +125,7 @@ export const workloads = {
       memory: "Memory limit",
       processes: "Process limit",
     },
+    uncompared: "The release in force could not be loaded, so changes are not marked.",
     fromImage: "as in the image",
     changed: "Changed. The release in force has:",
     added: "New in this release",

@@ -118,7 +118,7 @@ export const workloads: typeof english.workloads = {
   release: {
     containers: "Conteneurs",
     containersText:
-      "Les signatures couvrent ces réglages et l’empreinte de chaque image. Holdfast n’examine pas le code d’une image, et seul le nom des secrets est signé.",
+      "Les signatures couvrent ces réglages et l’empreinte de chaque image. Holdfast n’examine pas le code d’une image, et seul le nom des secrets est signé. La déclaration est publique.",
     settings: {
       image: "Image",
       command: "Commande",
@@ -131,6 +131,7 @@ export const workloads: typeof english.workloads = {
       memory: "Limite de mémoire",
       processes: "Limite de processus",
     },
+    uncompared: "La version en vigueur n’a pas pu être chargée : les modifications ne sont pas signalées.",
     fromImage: "comme dans l’image",
     changed: "Modifié. Dans la version en vigueur :",
     added: "Nouveau dans cette version",

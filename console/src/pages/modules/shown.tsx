@@ -24,7 +24,7 @@ export interface Module {
   size_bytes: number;
   submitted: { by: string; at: string };
   shown_to: string[];
-  in_force?: { version: number; released: string; envelope?: Envelope };
+  in_force?: { version: number; released: string };
 }
 
 /** Modules and the releases of workloads are approved in the same way, each on a page of its own. */
@@ -155,7 +155,7 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
         <p>{isWhole ? <b class="good">✓ {t.whole}</b> : t.missing(list(missing.map(plain)))}</p>
         {shown.to_be_shown_to.some((name) => !shown.shown_to.includes(name)) && <p>{t.seen(list(shown.to_be_shown_to.filter((name) => !shown.shown_to.includes(name)).map(plain)))}</p>}
       </section>
-      {shown.kind === "workload" ? <Release name={shown.module} envelope={envelope} inForce={shown.in_force?.envelope} plan={plan} /> : <SealedModule shown={shown} plan={plan} />}
+      {shown.kind === "workload" ? <Release key={shown.state} name={shown.module} envelope={envelope} hash={shown.hash} plan={plan} /> : <SealedModule shown={shown} plan={plan} />}
 
       {shown.state !== "superseded" && shown.state !== "in force" && (
         <>

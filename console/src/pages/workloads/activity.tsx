@@ -21,6 +21,13 @@ export interface WorkloadActivity {
   blocked: { attempt: string; count: number; first: string; last: string }[];
 }
 
+/** In the binary units of the agreement's limits, and rounded down. */
+function inLimitUnits(count: number, number: (value: number) => string): string {
+  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
+  const power = Math.min(Math.floor(Math.log2(Math.max(count, 1)) / 10), units.length - 1);
+  return `${number(Math.floor((count / 1024 ** power) * 10) / 10)} ${units[power]}`;
+}
+
 function Totals({ activity }: { activity: WorkloadActivity }): VNode {
   const {
     t: { workloads: t, colon, flow },
@@ -57,7 +64,7 @@ function Totals({ activity }: { activity: WorkloadActivity }): VNode {
                 {bytes(usage.received_bytes)}
               </td>
               <td data-label={columns.limit} class={usage.left_bytes === 0 ? "refused" : "whole"}>
-                {usage.renews ? flow.left(bytes(usage.left_bytes ?? 0), moment(usage.renews)) : "–"}
+                {usage.renews ? flow.left(inLimitUnits(usage.left_bytes ?? 0, number), moment(usage.renews)) : "–"}
               </td>
             </tr>
           ))}

@@ -1,7 +1,9 @@
 import type { VNode } from "preact";
 
 import type { Plan } from "../../agreement/plan";
+import { ask } from "../../log/client";
 import { plain } from "../../parts/plain";
+import { callJson, useCall } from "../../session/session";
 import { useWords } from "../../state";
 import { type Envelope, payloadText } from "../modules/envelope";
 import { Assurances, Terms } from "./terms";
@@ -89,8 +91,16 @@ function ContainerCard({ container, before }: { container: Container; before: Co
   );
 }
 
+/** The containers of the workload's release in force. Nothing if there is none, or if it is the release `hash`. */
+async function fetchInForce(name: string, hash: string): Promise<Container[] | undefined> {
+  const { workloads } = await callJson<{ workloads: { workload: string; release?: { hash: string; statement: string } }[] }>("v1/workloads");
+  const release = workloads.find(({ workload }) => workload === name)?.release;
+  if (!release || release.hash === hash) return undefined;
+  return containersOf(JSON.parse(await ask("statement", { hash: release.statement })) as Envelope);
+}
+
 /** What a party reviews before it signs a workload's release. */
-export function Release({ name, envelope, inForce, plan }: { name: string; envelope: Envelope; inForce: Envelope | undefined; plan: Plan }): VNode {
+export function Release({ name, hash, envelope, plan }: { name: string; hash: string; envelope: Envelope; plan: Plan }): VNode {
   const {
     t: {
       workloads: { release: t },
@@ -100,12 +110,13 @@ export function Release({ name, envelope, inForce, plan }: { name: string; envel
   } = useWords();
   const workload = plan.workloads.find((one) => one.name === name);
   const containers = containersOf(envelope);
-  const before = inForce && inForce.payload !== envelope.payload ? containersOf(inForce) : undefined;
+  const { value: before, refusal } = useCall(() => fetchInForce(name, hash), [hash]);
   const removed = (before ?? []).filter((one) => !containers.some((other) => other.name === one.name));
   return (
     <>
       <h2>{t.containers}</h2>
       <p class="soft">{t.containersText}</p>
+      {refusal && <p class="refused">{t.uncompared}</p>}
       {containers.map((container) => (
         <ContainerCard key={container.name} container={container} before={before} />
       ))}
