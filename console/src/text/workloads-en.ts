@@ -42,6 +42,7 @@ export const workloads = {
 
   trafficTitle: "Workload traffic",
   trafficText: "Holdfast does not inspect this traffic. A connection can carry any data that the workload holds, about any number of people.",
+  trafficBelow: "Workloads had traffic, which is listed below.",
   trafficPrivate: "Byte counts and inbound connections are in the private parts of entries.",
   trafficTotals:
     "Byte counts and inbound connections are the totals that gateways reported. They can lag, and a gateway that crashes loses its last totals.",
@@ -182,6 +183,7 @@ export const workloads = {
     text: "It is allowed to send data to these parties. Holdfast cannot see whose data it sends, and your choices below do not stop it.",
     none: "The agreement lists no other party that it may send data to.",
     database: "The app’s server may keep its own copy of your data, which this page does not show.",
+    choices: "Choices and pauses apply to the data stored here. They do not control what the app’s server does with its own copy.",
     erasure: "This does not delete data in the app’s own database, or data that the app sent to others. Ask the operator to delete it too.",
   },
 };

@@ -45,6 +45,7 @@ export const workloads: typeof english.workloads = {
   trafficTitle: "Trafic des services confinés",
   trafficText:
     "Holdfast n’examine pas ce trafic. Une connexion peut transporter toute donnée que le service détient, sur un nombre quelconque de personnes.",
+  trafficBelow: "Des services confinés ont eu du trafic, indiqué ci-dessous.",
   trafficPrivate: "Les octets et les connexions entrantes figurent dans les parties privées des entrées.",
   trafficTotals:
     "Les octets et les connexions entrantes sont les totaux déclarés par les passerelles. Ils peuvent être en retard, et une passerelle qui tombe en panne perd ses derniers totaux.",
@@ -184,6 +185,8 @@ export const workloads: typeof english.workloads = {
     text: "Il a le droit d’envoyer des données à ces parties. Holdfast ne voit pas qui elles concernent, et vos choix ci-dessous ne l’en empêchent pas.",
     none: "L’accord ne prévoit aucune autre partie à qui il puisse en envoyer.",
     database: "Le serveur de l’application peut garder sa propre copie de vos données, que cette page ne montre pas.",
+    choices:
+      "Vos choix et la pause valent pour les données gardées ici. Ils ne règlent pas ce que le serveur de l’application fait de sa propre copie.",
     erasure:
       "Cela ne supprime ni les données de la base propre à l’application, ni celles qu’elle a envoyées à d’autres. Demandez à l’opérateur de les supprimer aussi.",
   },

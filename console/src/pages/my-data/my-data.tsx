@@ -50,7 +50,7 @@ function Take({ copy, saveAll }: { copy: Copy; saveAll: () => void }): VNode {
 }
 
 function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => void }): VNode {
-  const { t: { myData: t }, term, called } = useWords();
+  const { t: { myData: t, workloads }, term, called } = useWords();
   const { held } = copy, { plan } = log.adoptions[0]!, own = useOwnEntries(held, log.opened.size);
   const collections = Object.entries(held.collections).filter(([, { records }]) => records.length > 0);
   const saveAll = (): void => save("my-data.json", "application/json", copy.text);
@@ -87,6 +87,7 @@ function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => 
       <Channels all={held.channels ?? []} plan={plan} />
       <Take copy={copy} saveAll={saveAll} />
       <Says held={held} plan={plan} again={again} />
+      {held.workloads && <p class="soft">{workloads.mine.choices}</p>}
       <Erase held={held} saveAll={saveAll} />
       <p class="soft small">{t.seen}</p>
     </>

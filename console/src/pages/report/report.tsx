@@ -197,7 +197,7 @@ function Whole({ told, forged, unrevealed, restores, traffic, log, since, until 
       <Bars since={since} until={until} days={days} />
 
       <h2>{t.received}</h2>
-      {told.recipients.length === 0 && <p>{t.nothing}</p>}
+      {told.recipients.length === 0 && <p>{t.nothing}{traffic.length > 0 && ` ${common.workloads.trafficBelow}`}</p>}
       {told.recipients.map((recipient) => <Recipient key={recipient.figures[0]} of={recipient} told={told} sources={sources} />)}
       <WorkloadTraffic plan={plan} traffic={{ passages: traffic, earlier, since, until }} />
 
