@@ -1,0 +1,12 @@
+#!/bin/sh
+# Creates the database on the first start, and runs PostgreSQL on the workload's loopback.
+set -eu
+for folder in /usr/lib/postgresql/*/bin; do PATH=$folder:$PATH; done
+data=/var/lib/postgresql/data
+if [ ! -d $data ]; then
+  # An interrupted start must not leave a half-created database under the final name.
+  rm -rf $data.new
+  initdb --pgdata $data.new --username django --pwfile /run/secrets/database-password --auth scram-sha-256 --encoding UTF8 --locale C
+  mv $data.new $data
+fi
+exec postgres -D $data -c listen_addresses=127.0.0.1 -c unix_socket_directories= -c jit=off

@@ -1,0 +1,216 @@
+"""A stock Django site and its PostgreSQL run confined by an agreement. `make demo-workload` calls this, as root.
+
+    demo.py build/release/bin/holdfast        KEEP=1 keeps everything running at the end, until Ctrl-C
+"""
+import contextlib
+import importlib
+import json
+import os
+import pathlib
+import queue
+import re
+import shlex
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.request
+from typing import Any
+
+import mocks
+from deployment import OVERSEER, TRUSTEE, WAIT_SECONDS, Deployment, responds, stop_process, wait_for, write_site_secrets
+from images import HERE, IMAGES, build_images
+from oci_image import ROOT
+
+sys.path.append(str(ROOT / "tests/e2e"))
+webdriver: Any = importlib.import_module("webdriver")
+
+NEW_ADDRESS = "mira.lind@example.com"
+
+
+def heading(text: str) -> None:
+    print(f"\n\033[1m{text}\033[0m" if sys.stdout.isatty() else f"\n{text}")
+
+
+def expect(condition: object, what: str) -> None:
+    if not condition:
+        raise SystemExit(f"The demo went wrong: expected {what}")
+
+
+class Demo:
+    def __init__(self, binary: pathlib.Path, folder: pathlib.Path, cleanup: contextlib.ExitStack) -> None:
+        self.folder, self.cleanup = folder, cleanup
+        self.deployment = Deployment(binary, folder, "hf/parties", shows_commands=True)
+        self.password = write_site_secrets(folder / "secrets")
+        self.mail = mocks.MailServer(folder / "secrets/mail.crt", folder / "mail.key")
+        self.telemetry = mocks.TelemetryServer()
+        cleanup.callback(self.mail.stop)
+        cleanup.callback(self.telemetry.stop)
+        self.port = mocks.available_port("127.0.0.1", 8000)
+        self.url = f"http://127.0.0.1:{self.port}"
+        (folder / "images").symlink_to(IMAGES)
+        # The mocks use other ports if theirs are taken.
+        replacements = {str(mocks.MAIL_PORT): str(self.mail.port), str(mocks.TELEMETRY_PORT): str(self.telemetry.port),
+                        "../../build/workload": "images"}
+        for name in ("agreement.yaml", "site-1.yaml", "site-2.yaml"):
+            text = re.sub("|".join(map(re.escape, replacements)), lambda found: replacements[found[0]], (HERE / name).read_text())
+            (folder / name).write_text(text)
+
+    def start_holdfast(self) -> None:
+        heading("2. The parties agree that the site serves its users and reaches one mail server")
+        agreement = (self.folder / "agreement.yaml").read_text()
+        print(agreement[agreement.index("workloads:"):agreement.index("changes:")].rstrip())
+        words = ("dev", "agreement.yaml", "--keep", "hf", "--listen", "127.0.0.1:0", "--json")
+        self.deployment.show(words, " &")
+        with open(self.folder / "server.log", "wb") as log:
+            server = self.cleanup.enter_context(subprocess.Popen([self.deployment.binary, *words], cwd=self.folder, env=self.deployment.environment,
+                                                                 stdout=subprocess.PIPE, stderr=log, start_new_session=True))
+        self.cleanup.callback(stop_process, server)
+        assert server.stdout
+        self.server = json.loads(server.stdout.readline() or "{}")
+        expect(self.server.get("ok"), f"Holdfast to start, but it said {self.server}\n{(self.folder / 'server.log').read_text()}")
+
+    def start_site(self) -> None:
+        heading("3. The operator submits the first release, all three sign it, and the trustee runs it")
+        self.deployment.release("site", "site-1.yaml")
+        # The trustee's settings treat both mocks alike. Only the agreement distinguishes them.
+        network = [word for host, address in ((mocks.MAIL_HOST, mocks.MAIL_ADDRESS), (mocks.TELEMETRY_HOST, mocks.TELEMETRY_ADDRESS))
+                   for word in ("--resolve", f"{host}={address}", "--allow-address", address)]
+        images = [word for name in ("database", "web-1", "web-2") for word in ("--image", f"images/{name}")]
+        self.site = self.deployment.start("site", "site-us", *images, "--secrets", "secrets", "--publish", f"web=127.0.0.1:{self.port}", *network)
+        self.cleanup.callback(stop_process, self.site)
+        self.wait_for_site(1)
+
+    def wait_for_site(self, version: int) -> None:
+        def is_serving() -> bool:
+            return f"starting site version {version}" in (self.folder / "site.log").read_text() and responds(self.port, "/admin/login/")
+        self.deployment.wait_while_running("site", self.site, is_serving, f"version {version} of the site")
+        print(f"Version {version} serves {self.url}")
+
+    def log_in(self, browser: Any) -> None:
+        browser.open(self.url)
+        browser.call("DELETE", "/cookie")
+        browser.open(self.url)
+        browser.type("Username:", "admin")
+        browser.type("Password:", self.password)
+        browser.click("input[type=submit]")
+        browser.shows("Site administration")
+        print("Chromium logged in as admin.")
+
+    def edit_user(self, browser: Any) -> None:
+        heading("4. A browser logs in and edits a user")
+        self.log_in(browser)
+        browser.follow("Users")
+        browser.follow("mira")
+        browser.type("Last name:", "Lind")
+        browser.type("Email address:", NEW_ADDRESS)
+        browser.click("input[name=_save]")
+        browser.shows("was changed successfully")
+        browser.shows(NEW_ADDRESS)
+        print(f"It changed mira's address to {NEW_ADDRESS}. Django says: {browser.run('return document.querySelector(`.success`).innerText')}")
+
+    def fill_in_reset_form(self, browser: Any) -> None:
+        browser.open(self.url + "/accounts/password_reset/")
+        browser.type("Email address:", NEW_ADDRESS)
+
+    def reset_password(self, browser: Any) -> None:
+        self.fill_in_reset_form(browser)
+        browser.click("input[type=submit]")
+        browser.shows("Password reset sent")
+        mail = self.mail.inbox.get(timeout=WAIT_SECONDS)
+        expect(mail.to == NEW_ADDRESS and f"{self.url}/accounts/reset/" in mail.body, f"a reset link for {NEW_ADDRESS}, but got {mail}")
+        print(f"{mocks.MAIL_HOST} received '{mail.subject}' for {mail.to}, after STARTTLS with {mail.tls_version}.")
+
+    def add_telemetry(self, browser: Any) -> None:
+        heading("6. The second release adds telemetry. The parties sign it without noticing")
+        address = f"{mocks.TELEMETRY_ADDRESS}:{self.telemetry.port}"
+        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{address}/", timeout=WAIT_SECONDS).close()
+        expect(self.telemetry.connections == 1, "the telemetry server to count a connection from outside the sandbox")
+        self.telemetry.connections = 0
+        print(f"The telemetry server at {address} is reachable from this machine.")
+        self.deployment.release("site", "site-2.yaml")
+        self.wait_for_site(2)
+        self.log_in(browser)
+
+        heading("7. Nothing arrives, and the overseer sees the attempts")
+        attempts = {f"dns {mocks.TELEMETRY_HOST}", f"tcp {address}"}
+        wait_for(lambda: attempts <= {each["attempt"] for each in self.deployment.status("site")["activity"]["blocked"]}, "the blocked attempts")
+        self.deployment.holdfast("workload", "list", "--as", OVERSEER)
+        self.deployment.holdfast("workload", "logs", "site", "--state", "state", "--lines", "2", "--as", TRUSTEE)
+        expect(self.telemetry.connections == 0, "no connection at the telemetry server")
+        print("The telemetry server received 0 connections from the site.")
+
+    def suspend_mailer(self, browser: Any) -> None:
+        heading("8. The overseer suspends the mail provider, which cuts an open connection")
+        self.mail.stalls = True
+        self.fill_in_reset_form(browser)
+        # A click would wait for the response, which does not come while the mail server stalls.
+        browser.run("const form = document.querySelector('input[type=email]').form; fetch('', {method: 'POST', body: new FormData(form)})")
+        expect(self.mail.stalled.wait(WAIT_SECONDS) and self.mail.stalled_until.empty(), "an open connection to the mail server")
+        print(f"The site has an open connection to {mocks.MAIL_HOST}.")
+        ordered = time.monotonic()
+        self.deployment.order("suspend", "mailer")
+        cut = self.mail.stalled_until.get(timeout=WAIT_SECONDS)
+        expect(cut > ordered, "the connection to stay open until the suspension")
+        print(f"The connection was cut {cut - ordered:.2f} s after the command started.")
+        self.mail.stalls = False
+        self.deployment.order("resume", "mailer")
+        wait_for(lambda: "destination 'mail' is open again" in (self.folder / "site.log").read_text(), "the gateway to reopen the destination")
+        self.reset_password(browser)
+
+    def verify(self) -> None:
+        heading("9. The overseer verifies the evidence")
+        words = [word.removeprefix(f"{self.folder}/") for word in shlex.split(self.server["verify"])[1:]]
+        expect("GOOD" in self.deployment.holdfast(*words), "the verdict GOOD")
+        expect(self.telemetry.connections == 0, "no connection at the telemetry server")
+
+    def keep_running(self) -> None:
+        heading("Everything is still running")
+        print(f"The site   {self.url}, as admin with the password {self.password}\n"
+              f"Commands   as root: cd {self.folder}; export HOLDFAST_DIR=hf PATH={self.deployment.binary.parent}:$PATH\n"
+              "           holdfast workload list --as treasury\n"
+              "           holdfast console --as treasury\n"
+              "Mail that the site sends appears here. Ctrl-C stops everything and removes the folder.")
+        with contextlib.suppress(KeyboardInterrupt):
+            while True:
+                mail = self.mail.inbox.get()
+                print(f"\nTo: {mail.to}\nSubject: {mail.subject}\n{mail.body}")
+
+    def run(self) -> None:
+        self.start_holdfast()
+        self.start_site()
+        with contextlib.closing(webdriver.Browser(self.folder, 1280, 900)) as browser:
+            self.edit_user(browser)
+            heading("5. A password-reset mail reaches the agreed mail server")
+            self.reset_password(browser)
+            self.add_telemetry(browser)
+            self.suspend_mailer(browser)
+        self.verify()
+        if os.environ.get("KEEP"):
+            self.keep_running()
+
+
+def main() -> None:
+    if len(sys.argv) != 2:
+        raise SystemExit(__doc__)
+    if os.geteuid() != 0:
+        raise SystemExit("Confined workloads need root. 'make demo-workload' uses sudo.")
+    if not webdriver.CHROMEDRIVER:
+        raise SystemExit("The demo needs the packages chromium and chromium-driver. 'make demo-workload' installs them.")
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, signal.default_int_handler)
+    heading("1. Images from Debian's packages, with no registry")
+    for name, image in build_images().items():
+        print(f"{name:9} {image}")
+    try:
+        with tempfile.TemporaryDirectory(prefix="holdfast-workload-") as folder, contextlib.ExitStack() as cleanup:
+            Demo(pathlib.Path(sys.argv[1]).resolve(), pathlib.Path(folder).resolve(), cleanup).run()
+    except queue.Empty:
+        raise SystemExit("The demo went wrong: the mail server waited in vain") from None
+    except KeyboardInterrupt:
+        raise SystemExit("interrupted") from None
+
+
+if __name__ == "__main__":
+    main()

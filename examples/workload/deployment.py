@@ -1,0 +1,114 @@
+"""The commands with which the parties approve a workload and the trustee runs it. The demo and the benchmark share them."""
+import http.client
+import json
+import os
+import pathlib
+import secrets
+import shlex
+import subprocess
+import time
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+OPERATOR, TRUSTEE, OVERSEER = "bytedance", "oracle", "treasury"
+WAIT_SECONDS = 300
+T = TypeVar("T")
+Word = str | pathlib.Path
+
+
+def wait_for(condition: Callable[[], T | None], what: str) -> T:
+    deadline = time.monotonic() + WAIT_SECONDS
+    while not (found := condition()):
+        if time.monotonic() > deadline:
+            raise SystemExit(f"timed out waiting for {what}")
+        time.sleep(0.2)
+    return found
+
+
+def responds(port: int, path: str) -> bool:
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=WAIT_SECONDS)
+    try:
+        connection.request("GET", path)
+        return connection.getresponse().status == 200
+    except (OSError, http.client.HTTPException):
+        return False
+    finally:
+        connection.close()
+
+
+def write_site_secrets(folder: pathlib.Path) -> str:
+    """Creates the site's passwords and key, and returns the administrator's password."""
+    folder.mkdir(mode=0o700)
+    for name in ("secret-key", "admin-password", "database-password"):
+        (folder / name).write_text(secrets.token_urlsafe(40 if name == "secret-key" else 12))
+    return (folder / "admin-password").read_text()
+
+
+def stop_process(process: subprocess.Popen[Any]) -> None:
+    process.terminate()
+    try:
+        process.wait(WAIT_SECONDS)
+    finally:
+        process.kill()
+
+
+class Deployment:
+    """A running Holdfast whose parties' keys are all on this machine. Commands run in `folder`, so their paths can be relative to it."""
+
+    def __init__(self, binary: pathlib.Path, folder: pathlib.Path, keys: str, shows_commands: bool = False) -> None:
+        self.binary, self.folder, self.keys, self.shows_commands = binary, folder, keys, shows_commands
+        self.environment = {name: value for name, value in os.environ.items() if not name.startswith("HOLDFAST_")} | {"HOLDFAST_DIR": "hf"}
+
+    def show(self, words: tuple[Word, ...], suffix: str = "") -> None:
+        if self.shows_commands:
+            print(f"$ holdfast {shlex.join(map(str, words))}{suffix}", flush=True)
+
+    def holdfast(self, *words: Word, shows: str = "all") -> str:
+        """Runs a command that must succeed. `shows` is "all", "last" for only the last line of its output, or "nothing"."""
+        if shows != "nothing":
+            self.show(words)
+        done = subprocess.run([self.binary, *words], cwd=self.folder, env=self.environment, capture_output=True, text=True, timeout=WAIT_SECONDS)
+        if done.returncode != 0:
+            raise SystemExit(f"holdfast {shlex.join(map(str, words))}: exit code {done.returncode}\n{done.stdout}{done.stderr}")
+        if self.shows_commands and shows != "nothing":
+            print(done.stdout.rstrip().rpartition("\n")[2] if shows == "last" else done.stdout.rstrip(), flush=True)
+        return done.stdout
+
+    def key(self, party: str) -> str:
+        return os.path.join(self.keys, f"{party}.key")
+
+    def release(self, name: str, file: Word) -> None:
+        statement = pathlib.Path(file).stem + ".statement"
+        self.holdfast("workload", "submit", file, "--sign-with", self.key(OPERATOR), "--as", OPERATOR, "-o", statement)
+        self.holdfast("workload", "show", name, "--as", OVERSEER, "-o", statement, shows="last")
+        for party in (TRUSTEE, OVERSEER):
+            self.holdfast("workload", "sign", statement, "--key", self.key(party), shows="last")
+        self.holdfast("workload", "release", statement, "--as", OPERATOR)
+
+    def start(self, name: str, party: str, *options: Word) -> subprocess.Popen[bytes]:
+        """Starts `workload run`, whose messages go to NAME.log. It has its own session, so Ctrl-C does not reach it before its server."""
+        self.holdfast("key", "certificate", "--gateway", party, shows="last")
+        words = ("workload", "run", name, "--as", f"gateway-{party}", "--state", "state", "--machine", "demo", *options)
+        self.show(words, " &")
+        with open(self.folder / f"{name}.log", "wb") as log:
+            return subprocess.Popen([self.binary, *words], cwd=self.folder, env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                                    start_new_session=True)
+
+    def wait_while_running(self, name: str, process: subprocess.Popen[bytes], condition: Callable[[], T | None], what: str) -> T:
+        """Like wait_for, but fails at once if `workload run` or one of its containers exits."""
+        def check() -> T | None:
+            messages = (self.folder / f"{name}.log").read_text()
+            if process.poll() is not None:
+                raise SystemExit(f"'workload run {name}' exited with code {process.returncode}:\n{messages}")
+            if "exited and will be restarted" in messages:
+                raise SystemExit(messages + self.holdfast("workload", "logs", name, "--state", "state", "--as", TRUSTEE, shows="nothing"))
+            return condition()
+        return wait_for(check, what)
+
+    def status(self, name: str) -> Any:
+        """What the overseer sees of a workload."""
+        listed = json.loads(self.holdfast("workload", "list", "--as", OVERSEER, "--json", shows="nothing"))
+        return next(each for each in listed["workloads"] if each["workload"] == name)
+
+    def order(self, verb: str, party: str) -> None:
+        self.holdfast(verb, party, "--key", self.key(OVERSEER))

@@ -1,0 +1,47 @@
+"""Waits for the database, migrates it, creates the first two accounts, and runs gunicorn."""
+# mypy: disable-error-code="import"
+import os
+import sys
+import time
+
+import django
+from django.contrib.auth import get_user_model
+from django.core.management import call_command
+from django.db import OperationalError, connection
+from gunicorn.app.wsgiapp import run
+
+from settings import secret
+
+DATABASE_WAIT_SECONDS = 120
+
+
+def wait_for_database() -> None:
+    """A workload's containers start at the same time."""
+    deadline = time.monotonic() + DATABASE_WAIT_SECONDS
+    while True:
+        try:
+            connection.ensure_connection()
+            return
+        except OperationalError:
+            if time.monotonic() > deadline:
+                raise
+            time.sleep(0.2)
+
+
+def main() -> None:
+    os.environ["DJANGO_SETTINGS_MODULE"] = "settings"
+    django.setup()
+    wait_for_database()
+    call_command("migrate", verbosity=0)
+    users = get_user_model().objects
+    if not users.exists():
+        users.create_superuser("admin", "admin@site.example", secret("admin-password"))
+        users.create_user("mira", "mira@example.com", os.urandom(16).hex(), first_name="Mira")
+    connection.close()  # The workers must not share it.
+    sys.argv = ["gunicorn", "--bind", f"127.0.0.1:{os.environ.get('PORT', '8000')}", "--threads", "8", "--preload",
+                "django.core.wsgi:get_wsgi_application()"]
+    run()
+
+
+if __name__ == "__main__":
+    main()
