@@ -167,18 +167,21 @@ def write_layout(out: pathlib.Path, layers: Sequence[pathlib.Path], config: Mapp
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("out", type=pathlib.Path, help="folder of the OCI layout")
-    parser.add_argument("command", nargs="+", help="the image's command, after --")
     parser.add_argument("--package", action="append", required=True, help="Debian package to include, with its dependencies")
     parser.add_argument("--without", action="append", default=[], metavar="PATTERN", help="dependency to omit")
     parser.add_argument("--copy", action="append", default=[], metavar="SOURCE=TARGET", help="file or folder to include")
     parser.add_argument("--user", default=USER)
-    options = parser.parse_intermixed_args()
+    if "--" not in sys.argv[:-1]:
+        parser.print_help()
+        raise SystemExit(0 if "--help" in sys.argv else "expected the image's command after --")
+    separator = sys.argv.index("--")
+    options, command = parser.parse_args(sys.argv[1:separator]), sys.argv[separator + 1:]
     copies = {pathlib.Path(source): target for source, _, target in (each.partition("=") for each in options.copy)}
     for source, target in copies.items():
         if not source.exists() or not target.startswith("/"):
             parser.error(f"--copy {source}={target}: expected an existing file or folder, '=' and an absolute path")
     layers = [package_layer(options.package, options.without), file_layer(copies)]
-    print(write_layout(options.out, layers, {"Cmd": options.command, "User": options.user}))
+    print(write_layout(options.out, layers, {"Cmd": command, "User": options.user}))
 
 
 if __name__ == "__main__":
