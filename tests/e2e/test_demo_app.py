@@ -23,13 +23,13 @@ pytestmark = pytest.mark.skipif(not (CHROMEDRIVER and shutil.which("npm")), reas
 class Demo:
     """All that one command starts, with its temporary files in a folder that is seen into."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, **environment):
         self.temporary = folder / "tmp"
         self.temporary.mkdir()
         self.errors = open(folder / "errors", "w+")
         self.process = subprocess.Popen(
             [APP / "demo.sh", BINARY.parents[1]], stdout=subprocess.PIPE, stderr=self.errors, text=True,
-            env=os.environ | {"TMPDIR": str(self.temporary), "APP_PORT": "0", "DESK_PORT": "0", "APPROVALS_PORT": "0"})
+            env=os.environ | {"TMPDIR": str(self.temporary), "APP_PORT": "0", "DESK_PORT": "0", "APPROVALS_PORT": "0", **environment})
         said = ""
         while "Ctrl-C" not in said:
             line = self.process.stdout.readline()

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds the client and the app, and starts everything. `make demo-app` calls it.
 #   examples/shortvideo/app/demo.sh build/release        APP_PORT, DESK_PORT, APPROVALS_PORT: other ports than 3000 to 3002; 0 is any
+#                                                        CONFINED=1 runs the backend as a confined workload, as root
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 mkdir -p build/app
@@ -12,5 +13,13 @@ if [[ ! node_modules/.package-lock.json -nt package-lock.json ]]; then
 fi
 node_modules/.bin/tsc -b sdk/typescript examples/shortvideo/app examples/shortvideo/app/browser # only what has changed
 cp examples/shortvideo/app/public/* build/app/public/
+as_root=()
+if [[ -n ${CONFINED:-} ]]; then
+  copies=()
+  for path in package.json sdk/typescript/{package.json,dist} node_modules/undici build/app; do copies+=(--copy "$path=/app/$path"); done
+  "${PYTHON:-/usr/bin/python3}" -B examples/workload/oci_image.py build/workload/app --package nodejs --package dash "${copies[@]}" \
+    -- node /app/build/app/app.js >/dev/null
+  ((EUID == 0)) || as_root=(sudo "--preserve-env=CONFINED,APP_PORT,DESK_PORT,APPROVALS_PORT")
+fi
 exec 9>&-
-exec node build/app/demo.js "${1:-build/release}/bin"
+exec "${as_root[@]}" "$(command -v node)" build/app/demo.js "${1:-build/release}/bin"

@@ -1,16 +1,19 @@
 // Everything at once, for a look: `make demo-app`. A throwaway Holdfast with made-up people, the operator's modules released in it, the app, the
 // support desk and the trustee's approvals, each with the certificate of its own party.
 //   node demo.js BIN        the folder with holdfast, shortvideo_views and modules/. APP_PORT, DESK_PORT and APPROVALS_PORT choose ports; 0 is any.
+//                           CONFINED=1 runs the app as a workload.
 
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
+import { EventEmitter, once } from "node:events";
+import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 
+import { releaseBackend, waitForBackend } from "./confined.js";
 import { MEMBER, peopleAsCsv } from "./made-up.js";
 import { Secrets } from "./secrets.js";
 
@@ -21,6 +24,9 @@ const here = new URL(".", import.meta.url).pathname;
 const folder = mkdtempSync(join(tmpdir(), "glimpse-"));
 const secret = randomBytes(32).toString("hex");
 const started: ChildProcess[] = [];
+const confined = Boolean(process.env.CONFINED);
+const changes = new EventEmitter();
+const holdfast = async (...args: string[]) => (await run(join(bin, "holdfast"), args)).stdout;
 let ending = false;
 
 /** Starts a program in a group of its own, so that Ctrl-C reaches this one alone; answers the first line that it prints, and hands over later ones. */
@@ -62,6 +68,7 @@ function wrongIn({ findings = [] }: Told): string {
 function tellOfChange(line: string): void {
   const told = JSON.parse(line) as Told;
   console.log(told.ok ? `\nVersion ${told.version} of the agreement is in force.` : `\n${wrongIn(told)}\nThe version before stays in force.`);
+  changes.emit("change", told);
 }
 
 /** The last one that was started ends first. */
@@ -91,7 +98,6 @@ function portOr(wanted: string | undefined, usual: number): Promise<string> {
 
 /** The operator's code, stated by the operator and signed by all three as the agreement wants it; from then on flows run it. */
 async function release(name: string, wasm: string, hf: string): Promise<void> {
-  const holdfast = async (...args: string[]) => (await run(join(bin, "holdfast"), args)).stdout;
   const statement = join(folder, `${name}.statement`);
   const as = (party: string) => ["--dir", hf, "--as", party];
   const sign = (party: string) => holdfast("module", "sign", statement, "--key", join(hf, "parties", `${party}.key`));
@@ -106,6 +112,18 @@ async function release(name: string, wasm: string, hf: string): Promise<void> {
   await holdfast("module", "release", statement, ...as("bytedance"));
 }
 
+/** Starts the app as a workload. Its address is signed with the release, so the port is chosen first. */
+async function startConfined(directory: string, wantedPort: string): Promise<string> {
+  const probe = createServer().listen(Number(wantedPort), "127.0.0.1");
+  await once(probe, "listening");
+  const origin = `http://127.0.0.1:${(probe.address() as AddressInfo).port}`;
+  await once(probe.close(), "close");
+  console.log("The app's image, signed by all three; then it starts confined …");
+  await start(join(bin, "holdfast"), await releaseBackend({ holdfast, directory, folder, secret, origin }));
+  await waitForBackend(origin);
+  return origin;
+}
+
 async function main(): Promise<void> {
   process.once("SIGINT", () => void end(0)).once("SIGTERM", () => void end(0)).once("SIGHUP", () => void end(0));
   console.log("Made-up people and what they watched …");
@@ -115,10 +133,18 @@ async function main(): Promise<void> {
 
   console.log("A throwaway Holdfast with keys for all parties, and two witnesses …");
   const data = ["--data", `profile=${people}`, "--data", `views=${views}`];
-  const dev = ["dev", join(example, "app/agreement.yaml"), ...data, "--json", "--listen", "127.0.0.1:0"];
+  const agreement = join(confined ? folder : join(example, "app"), "agreement.yaml");
+  if (confined) cpSync(join(example, "app/agreement.yaml"), agreement);
+  const dev = ["dev", agreement, ...data, "--json", "--listen", "127.0.0.1:0"];
   const told = JSON.parse(await start(join(bin, "holdfast"), dev, {}, tellOfChange)) as Told;
   if (!told.ok) throw new Error(wrongIn(told));
   const { url, directory } = told;
+  if (confined) {
+    // The data was imported with the certificate of app-us, which the server refuses once app-us is a workload.
+    appendFileSync(agreement, readFileSync(join(example, "app/workloads.yaml")));
+    const [changed] = (await once(changes, "change")) as [Told];
+    if (!changed.ok) throw new Error("the agreement with the workload was not adopted");
+  }
 
   console.log("The operator's trainer and ranker, signed by all three; then the trainer learns from all views, in custody …");
   cpSync(join(example, "modules"), join(folder, "source"), { recursive: true });
@@ -131,11 +157,16 @@ async function main(): Promise<void> {
     HOLDFAST_CERT: join(directory, `clients/${party}.crt`), HOLDFAST_KEY: join(directory, `clients/${party}.key`),
   });
   const [appPort, deskPort] = [await portOr(process.env.APP_PORT, 3000), await portOr(process.env.DESK_PORT, 3001)];
-  const app = await start(process.execPath, [join(here, "app.js")], { ...caller("app-us"), APP_SECRET: secret, PORT: appPort });
+  const app = confined
+    ? await startConfined(directory, appPort)
+    : await start(process.execPath, [join(here, "app.js")], { ...caller("app-us"), APP_SECRET: secret, PORT: appPort });
   const desk = await start(process.execPath, [join(here, "desk.js")], { ...caller("bytedance"), PORT: deskPort });
   const signs = { APPROVER_KEY: join(directory, "parties/oracle.key"), PATH: `${bin}:${process.env.PATH}` };
   const approvalsPort = await portOr(process.env.APPROVALS_PORT, 3002);
   const approvals = await start(process.execPath, [join(here, "approvals.js")], { ...caller("oracle"), ...signs, PORT: approvalsPort });
+  const workload = `
+The workload        ${join(bin, "holdfast")} workload list --as treasury --dir ${directory}
+                    the app runs confined: it reaches the vault and its users, and nothing else`;
   console.log(`
 The app             ${app}
                     sign up, or log in as ${MEMBER.email} with the password ${MEMBER.password}
@@ -145,8 +176,8 @@ The trustee         ${approvals}
                     approve or refuse the desk's tickets
 The switch          ${join(bin, "holdfast")} suspend bytedance --key ${join(directory, "parties/treasury.key")} --dir ${directory}
                     the overseer shuts the desk out; 'resume' in place of 'suspend' lets it in again
-The agreement       examples/shortvideo/app/agreement.yaml
-                    change what the desk gets, save, and look again with a new ticket
+The agreement       ${confined ? agreement : "examples/shortvideo/app/agreement.yaml"}
+                    change what the desk gets, save, and look again with a new ticket${confined ? workload : ""}
 
 Holdfast keeps all of it in ${directory}. Ctrl-C ends everything and removes it.`);
 }

@@ -1,0 +1,8 @@
+
+# `make demo-app CONFINED=1` appends this to agreement.yaml. The backend then reaches the vault through its gateway, serves its users,
+# and has no destination. The support desk stays outside, because a workload's party cannot use tickets.
+workloads:
+  backend:
+    runs-as: app-us
+    ports:
+      web: {port: 3000, to: subjects, limit: 1GiB per address and hour}
