@@ -11,18 +11,20 @@ DEBIAN := $(shell . /etc/os-release && echo "$$ID-$$VERSION_ID")
 PACKAGES := $(shell cat packaging/debian-packages.txt packaging/$(DEBIAN)-packages.txt 2>/dev/null | grep -v '^\#')
 # Node and npm may be there from elsewhere: NodeSource's package has both in it, and conflicts with Debian's npm.
 NODE_PACKAGES := $(if $(shell command -v npm),nodejs npm)
-TEST_PACKAGES := $(filter-out $(NODE_PACKAGES),$(shell grep -v '^\#' packaging/test-packages.txt))
+WORKLOAD_PACKAGES := $(shell grep -v '^\#' packaging/workload-packages.txt)
+TEST_PACKAGES := $(filter-out $(NODE_PACKAGES),$(shell grep -v '^\#' packaging/test-packages.txt)) $(WORKLOAD_PACKAGES)
 LINT_PACKAGES := $(filter-out $(NODE_PACKAGES),$(shell grep -v '^\#' packaging/lint-packages.txt))
-BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt)
+BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD_PACKAGES)
 # Debian's own interpreter, for which the packages above are; another python3 may stand before it in PATH.
 export PYTHON := /usr/bin/python3
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 
-.PHONY: help deps deps-test deps-bench build everything deb check test test-full test-server-sanitized test-release test-sanitized sanitized-meanwhile test-debian13 demo demo-app demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
+.PHONY: help deps deps-test deps-bench build everything deb check test test-full test-server-sanitized test-release test-sanitized sanitized-meanwhile test-debian13 demo demo-app demo-workload demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
 
 help:
 	@echo 'make demo [KEEP=1]     install, build, and show the main job whole; KEEP=1 leaves the server running'
-	@echo 'make demo-app          an app to click through whose people live in Holdfast, and its support desk'
+	@echo 'make demo-app          an app to click through whose people live in Holdfast, and its support desk; CONFINED=1 confines its backend, as root'
+	@echo 'make demo-workload [KEEP=1]   a stock Django site and its PostgreSQL, confined by an agreement; as root'
 	@echo 'make demo-cluster      three servers on a Ceph cluster on this machine; one server and one OSD are killed under load'
 	@echo 'make check             the unit tests and one smoke test: run it after each change'
 	@echo 'make test              install, build, and test every capability once (what CI runs)'
@@ -182,11 +184,17 @@ demo: deps
 	KEEP='$(KEEP)' examples/shortvideo/demo.sh build/release
 
 demo-app: deps
-	@$(call INSTALL,$(filter-out $(NODE_PACKAGES),nodejs npm))
+	@$(call INSTALL,$(filter-out $(NODE_PACKAGES),nodejs npm) $(if $(CONFINED),$(WORKLOAD_PACKAGES)))
 	$(call FIRST,release,6)
 	cmake --preset release
 	cmake --build --preset release --target holdfast holdfast-sealed-worker shortvideo_views shortvideo_modules
-	@examples/shortvideo/app/demo.sh build/release
+	@CONFINED='$(CONFINED)' examples/shortvideo/app/demo.sh build/release
+
+# The images are built first, so that the files below build/ do not belong to root.
+demo-workload: build
+	@$(call INSTALL,$(WORKLOAD_PACKAGES) chromium chromium-driver)
+	@$(PYTHON) -B examples/workload/images.py
+	@$$( (( EUID == 0 )) || echo sudo ) env KEEP='$(KEEP)' $(PYTHON) -B -u examples/workload/demo.py build/release/bin/holdfast
 
 demo-cluster: build
 	@$(call INSTALL,$(filter ceph-%,$(TEST_PACKAGES)))

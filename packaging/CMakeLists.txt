@@ -50,7 +50,7 @@ install(FILES debian/copyright ${CMAKE_SOURCE_DIR}/NOTICE ${generated}/changelog
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs/ DESTINATION ${documents}/docs)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/rules/ DESTINATION ${CMAKE_INSTALL_DATADIR}/holdfast/rules FILES_MATCHING PATTERN *.yaml)
 install(FILES holdfast.yaml ${CMAKE_SOURCE_DIR}/examples/shortvideo/agreement.yaml.in grafana/holdfast.json
-  prometheus/alerts.yaml DESTINATION ${documents}/examples)
+  prometheus/alerts.yaml systemd/workload.conf DESTINATION ${documents}/examples)
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "personal-data vault with a verifiable audit log")
@@ -70,6 +70,9 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 # procps has /bin/kill, with which the unit reloads.
 set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_DEPENDS "adduser, procps")
 set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_RECOMMENDS "chrony | time-daemon")
+# Only a machine that runs workloads needs these.
+file(STRINGS workload-packages.txt workload_packages REGEX "^[a-z]")
+list(JOIN workload_packages ", " CPACK_DEBIAN_UNSPECIFIED_PACKAGE_SUGGESTS)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst
   ${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm ${CMAKE_CURRENT_SOURCE_DIR}/debian/postrm

@@ -16,7 +16,7 @@ mount -t tmpfs tmpfs run
 mount -t tmpfs tmpfs tmp
 if mount -t tmpfs -o mode=755 tmpfs sys/fs/cgroup && mkdir sys/fs/cgroup/systemd &&
   mount -t cgroup -o none,name=systemd cgroup sys/fs/cgroup/systemd 2>/dev/null; then
-  for controller in pids memory; do
+  for controller in pids memory devices; do
     mkdir sys/fs/cgroup/$controller
     mount -t cgroup -o $controller cgroup sys/fs/cgroup/$controller
   done

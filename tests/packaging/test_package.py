@@ -65,6 +65,13 @@ def test_control_names_what_the_program_needs(package):
     assert sh("dpkg-deb", "-f", package, "Version").stdout.strip() == version
 
 
+def test_what_workloads_need_is_only_suggested(package):
+    suggested = sh("dpkg-deb", "-f", package, "Suggests").stdout.strip().split(", ")
+    assert suggested == ["runc", "umoci", "nftables", "iproute2"]
+    required = sh("dpkg-deb", "-f", package, "Depends", "Recommends").stdout
+    assert not set(suggested) & set(re.findall(r"[\w.+-]+", required)), required
+
+
 def files_below(folder):
     return {str(path.relative_to(folder)) for path in pathlib.Path(folder).rglob("*") if not path.is_dir()}
 
@@ -119,6 +126,8 @@ def test_under_another_prefix_all_lies_below_it_and_names_it(packaged, tmp_path)
     assert files_below(tmp_path) == {name.removeprefix("usr/") for name in packaged}
     unit = (tmp_path / "lib/systemd/system/holdfast.service").read_text()
     assert f"ExecStart={tmp_path}/bin/holdfast serve" in unit and f"EnvironmentFile=-{tmp_path}/etc/default/holdfast" in unit
+    unit = (tmp_path / "lib/systemd/system/holdfast-workload@.service").read_text()
+    assert f"ExecStart={tmp_path}/bin/holdfast workload run" in unit and f"EnvironmentFile={tmp_path}/etc/holdfast/workloads/%i.conf" in unit
     assert pathlib.Path("/etc/default/holdfast").exists() == before
 
 
@@ -198,6 +207,19 @@ def test_the_unit_is_valid_and_confined(tree, tmp_path):
     # kernel about its clock is 0.2.
     judged = sh("systemd-analyze", "security", "--offline=true", "--threshold=24", "--no-pager", unit, check=False)
     assert judged.returncode == 0, judged.stdout + judged.stderr
+
+
+def test_the_workload_unit_is_valid_and_has_an_example(tree, tmp_path):
+    assert {"usr/lib/systemd/system/holdfast-workload@.service", "usr/share/doc/holdfast/examples/workload.conf"} <= files_below(tree)
+    example = (tree / "usr/share/doc/holdfast/examples/workload.conf").read_text()
+    options = set(re.findall(r"--[a-z-]+", example[example.index("#OPTIONS="):]))
+    assert options and options <= set(re.findall(r"--[a-z-]+", sh(BINARY, "workload", "run", "--help").stdout))
+    if not shutil.which("systemd-analyze"):
+        pytest.skip("systemd-analyze is not installed")
+    here = tmp_path / "holdfast-workload@site.service"
+    here.write_text((tree / "usr/lib/systemd/system/holdfast-workload@.service").read_text().replace("/usr/bin/holdfast", str(BINARY)))
+    told = sh("systemd-analyze", "verify", "--man=no", here, check=False)
+    assert "holdfast-workload" not in told.stderr, told.stderr
 
 
 def test_the_example_configuration_is_one(tree, tmp_path):
