@@ -8,7 +8,7 @@ import sys
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path[:0] = [str(ROOT / "tests/e2e"), str(ROOT / "bench")]
+sys.path[:0] = [str(ROOT / "tests/e2e"), str(ROOT / "bench"), str(ROOT / "examples/workload")]
 import machine  # noqa: E402
 from holdfast import run  # noqa: E402
 from ours import Ours, write_views  # noqa: E402
@@ -16,7 +16,8 @@ from peers import postgres  # noqa: E402
 from table import Table  # noqa: E402
 
 GROUPS = ("read", "client", "lone", "disk", "auditors", "deposit", "app", "importing", "append", "analysis", "decision", "bulk",
-          "upheaval", "witnessed", "erasures", "upkeep", "suspension", "batch", "memory", "start", "verify", "report", "sealed", "growth", "cluster")
+          "upheaval", "witnessed", "erasures", "upkeep", "suspension", "batch", "memory", "start", "verify", "report", "sealed", "growth", "cluster",
+          "workload", "workload_site")
 BIG_VIEWS, BIG_ENTRIES, BIG_SUBJECTS = 2_000_000, 2_000_000, 10_000
 
 
