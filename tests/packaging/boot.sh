@@ -12,6 +12,7 @@ cd root
 mount -t proc proc proc
 mount -t sysfs sysfs sys
 mount --rbind /dev dev
+mount -t tmpfs tmpfs dev/shm  # RemoveIPC= of a unit deletes its user's files there, and must not reach the real machine's.
 mount -t tmpfs tmpfs run
 mount -t tmpfs tmpfs tmp
 if mount -t tmpfs -o mode=755 tmpfs sys/fs/cgroup && mkdir sys/fs/cgroup/systemd &&
