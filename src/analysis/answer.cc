@@ -10,6 +10,7 @@
 #include "agreement/taxonomy.h"
 #include "analysis/answers.h"
 #include "analysis/asked.h"
+#include "analysis/assurances.h"
 #include "analysis/notes.h"
 
 namespace holdfast::analysis {
@@ -37,7 +38,22 @@ std::string_view opening_of(const agreement::Flow& flow) {
   return "";
 }
 
+std::string workload_way_name(const Plan& plan, const Channel& channel) {
+  const Workload& workload = plan.workloads[channel.workload.value_or(0)];
+  if (channel.kind == Channel::Kind::destination) {
+    const Destination& destination = workload.destinations[channel.endpoint];
+    return fmt::format("destination '{}' ({}) of workload '{}'", destination.name, destination.address(),
+                       workload.name);
+  }
+  if (channel.kind == Channel::Kind::published_port) {
+    return fmt::format("port '{}' of workload '{}'", workload.ports[channel.endpoint].name, workload.name);
+  }
+  return fmt::format("{} workload '{}'", channel.kind == Channel::Kind::workload_host ? "hosting" : "auditing",
+                     workload.name);
+}
+
 std::string way_name(const Reach& reach, const Source& source) {
+  if (source.channel->workload) return workload_way_name(*reach.plan, *source.channel);
   if (source.kind == Source::Kind::exports) return "the exports that it passes on";
   if (source.channel->kind == Channel::Kind::custody) return "custody of the vault";
   if (source.channel->kind == Channel::Kind::audit) return "auditing the log";
@@ -210,9 +226,8 @@ Answer answer_what(const Asked& asked, const Reach& reach) {
   return out;
 }
 
-Result<Answer> answer(const Question& question, const Reach& reach) {
-  HF_TRY(const Asked asked, look_up(question, reach));
-  switch (question.kind) {
+Answer answer(const Asked& asked, const Reach& reach) {
+  switch (asked.question->kind) {
     case Question::Kind::can:
     case Question::Kind::why:
       return answer_can(asked, reach);
@@ -231,7 +246,14 @@ Result<Answer> answer(const Question& question, const Reach& reach) {
 }
 
 Result<Answer> answer_with_notes(const Question& question, const Reach& reach) {
-  HF_TRY(Answer out, answer(question, reach));
+  HF_TRY(const Asked asked, look_up(question, reach));
+  Answer out = answer(asked, reach);
+  const bool is_denial = !out.yes && question.kind != Question::Kind::what_if;
+  if (is_denial) out.sentence += reliance_of(asked, reach);
+  if (is_denial && reach.plan->workloads.empty()) {
+    for (std::string& note : operation_notes(asked, reach)) out.notes.push_back(std::move(note));
+  }
+  for (Assurance& each : workload_assurances(*reach.plan)) out.notes.push_back(std::move(each.text));
   for (std::string& note : standing_notes(reach)) out.notes.push_back(std::move(note));
   return out;
 }
@@ -240,10 +262,10 @@ Result<Answer> answer_with_notes(const Question& question, const Reach& reach) {
 std::string ended_before(const Plan& plan, const Until& day) {
   std::vector<std::string> ended;
   if (plan.until && *plan.until < day) {
-    ended.push_back(
-        fmt::format("the agreement ({}), so that its flows to parties are closed. People still see their own data, and "
-                    "channels outside flows stay open",
-                    plan.until->text()));
+    ended.push_back(fmt::format(
+        "the agreement ({}), so that its flows to parties are closed. People still see their own data, and "
+        "channels outside flows stay open{}",
+        plan.until->text(), plan.workloads.empty() ? "" : ", except the destinations and ports of workloads"));
   }
   for (const Flow& flow : plan.flows) {
     if (flow.until && *flow.until < day) ended.push_back(fmt::format("flow '{}' ({})", flow.name, flow.until->text()));
@@ -257,9 +279,13 @@ std::string ended_before(const Plan& plan, const Until& day) {
 
 Result<Answer> ask(const Reach& reach, std::string_view text) {
   HF_TRY(const Question question, parse_question(text));
-  if (!question.on) return answer_with_notes(question, reach);
-  HF_TRY(Answer out, answer_with_notes(question, analyse(reach.plan, {std::nullopt, std::nullopt, question.on})));
-  out.notes.insert(out.notes.begin(), ended_before(*reach.plan, *question.on));
+  Without without{std::nullopt, std::nullopt, question.on};
+  if (!reach.plan->workloads.empty() && question.kind != Question::Kind::what_if) {
+    without.workloads_but = reach.plan->find_flow(question.flow);
+  }
+  if (!without.on && !without.workloads_but) return answer_with_notes(question, reach);
+  HF_TRY(Answer out, answer_with_notes(question, analyse(reach.plan, without)));
+  if (question.on) out.notes.insert(out.notes.begin(), ended_before(*reach.plan, *question.on));
   return out;
 }
 

@@ -58,6 +58,7 @@ Result<void> look_up_category(const Plan& plan, const std::string& category) {
     for (const Field& field : collection.fields) known.insert(field.category);
   }
   for (const Collection& collection : plan.collections) known.insert(collection.key_category);
+  for (const Collected& collected : plan.collected) known.insert(collected.category);
   known.insert(plan.id_category);
   known.erase("");
   if (known.contains(category)) return {};
@@ -100,7 +101,8 @@ Result<Asked> look_up(const Question& question, const Reach& reach) {
 }
 
 bool concerns(const Asked& asked, const Reach& reach, const Source& source) {
-  if (asked.flow && source.channel->flow != asked.flow) return false;
+  // For a question about one flow, `ask` has reduced what workloads hold to what that flow gives them.
+  if (asked.flow && source.channel->flow != asked.flow && !source.channel->workload) return false;
   const std::string& wanted = asked.question->category;
   return wanted.empty() || overlap(wanted, category_of(*reach.plan, source));
 }

@@ -10,10 +10,12 @@
 
 #include "agreement/agreement.h"
 #include "agreement/span.h"
+#include "agreement/taxonomy.h"
 #include "analysis/answers.h"
 #include "analysis/compare_channels.h"
 #include "analysis/compare_flows.h"
 #include "analysis/compare_terms.h"
+#include "analysis/compare_workloads.h"
 #include "analysis/danger.h"
 
 namespace holdfast::analysis {
@@ -63,6 +65,19 @@ void compare_both(const Reach& before, const Cell& was, const Reach& after, cons
   out.push_back(std::move(change));
 }
 
+/// True if `cell` is collected by a workload, and in `other` a workload sends a broader category to the same party for
+/// the same use. Narrowing `collects` from user to user.name does not open user.name.
+bool is_within_collected(const Reach& reach, const Cell& cell, const Reach& other) {
+  const auto is_collected = [](const Reach& in, const Cell& each) {
+    return in.sources[each.source].datum == Datum::Kind::collected;
+  };
+  const auto party = other.plan->find_party(reach.plan->parties[cell.party].name);
+  if (!party || !is_collected(reach, cell)) return false;
+  return std::ranges::any_of(other.of_party(*party), [&](const Cell& each) {
+    return is_collected(other, each) && each.use == cell.use && covers(each.category, cell.category);
+  });
+}
+
 void compare_cells(const Reach& before, const Reach& after, std::vector<Change>& out) {
   const Cells was = cells_of(before), now = cells_of(after);
   for (const auto& [key, cell] : now) {
@@ -71,13 +86,14 @@ void compare_cells(const Reach& before, const Reach& after, std::vector<Change>&
       compare_both(before, *old->second, after, *cell, out);
       continue;
     }
+    if (is_within_collected(after, *cell, before)) continue;
     out.push_back(change_of_cell(Kind::opens, after, *cell,
                                  fmt::format("{} reaches {} {}, {}", cell->category, place(after, *cell),
                                              as_form(after.sources[cell->source]), use_text(cell->use)),
                                  false));
   }
   for (const auto& [key, cell] : was) {
-    if (now.contains(key)) continue;
+    if (now.contains(key) || is_within_collected(before, *cell, after)) continue;
     out.push_back(change_of_cell(Kind::closes, before, *cell,
                                  fmt::format("{} no longer reaches {} {}, {}", cell->category, place(before, *cell),
                                              as_form(before.sources[cell->source]), use_text(cell->use)),
@@ -129,6 +145,7 @@ std::vector<Change> compare(const Reach& before, const Reach& after) {
   compare_countries(before, after, out);
   compare_flows(before, after, out);
   compare_channels(*before.plan, *after.plan, out);
+  compare_workloads(*before.plan, *after.plan, out);
   compare_terms(*before.plan, *after.plan, out);
   std::ranges::stable_sort(out, std::greater<>(), &Change::danger);
   return out;

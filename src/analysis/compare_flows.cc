@@ -34,6 +34,7 @@ std::string what_leaves(const Plan& plan, const Source& source) {
     case Source::Kind::gives:
     case Source::Kind::logs:
     case Source::Kind::exports:
+    case Source::Kind::sends:
       break;
   }
   return field + " " + as_form(source);

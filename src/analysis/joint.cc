@@ -64,7 +64,7 @@ std::uint32_t parts_of(std::string_view category) {
   return out;
 }
 
-/// What leaves together: by one flow, or in subjects' own exports to one party.
+/// What leaves together: by one flow, or to one party in subjects' own exports or from workloads.
 struct Release {
   PartyIndex to = 0;
   std::vector<SourceIndex> sources;
@@ -84,7 +84,8 @@ std::string key_of(const Reach& reach, const Source& source) {
   if (source.level == Level::clear && covered_by_any(kUnique, category)) {
     return fmt::format("the same {} in the clear", category);
   }
-  if (source.level != Level::token) return {};
+  // A workload passes on tokens that were made for its own party, and are joined there.
+  if (source.level != Level::token || !source.has_flow()) return {};
   // One key for each recipient and use.
   return fmt::format("the same tokens of {}, made for '{}' and {}", category, reach.plan->parties[source.to].name,
                      reach.plan->flows[source.flow].use);
@@ -99,8 +100,8 @@ Releases releases_of(const Reach& reach) {
   for (std::size_t i = 0; i < reach.sources.size(); ++i) {
     const Source& source = reach.sources[i];
     if (source.level < Level::token || !source.makes_cell()) continue;
-    std::string_view flow;  // exports have none
-    if (source.kind != Source::Kind::exports) flow = reach.plan->flows[source.flow].name;
+    std::string_view flow;  // exports and workloads have none
+    if (source.has_flow()) flow = reach.plan->flows[source.flow].name;
     const std::size_t at = known.try_emplace({source.to, flow}, out.all.size()).first->second;
     if (at == out.all.size()) out.all.push_back({source.to, {}, 0, {}});
     Release& release = out.all[at];
@@ -145,7 +146,10 @@ std::vector<Group> groups_of(const Reach& reach, const Releases& releases, Party
   // Whoever asks names the subject, so all that it gets of one subject it knows to be of one.
   for (std::size_t i = 0; i < by_asker.size(); ++i) {
     if (by_asker[i].releases.empty()) continue;
-    by_asker[i].basis = fmt::format("the subject that '{}' asks for", reach.plan->parties[i].name);
+    const bool is_sent = reach.sources[by_asker[i].releases.front()->sources.front()].kind == Source::Kind::sends;
+    const std::string& name = reach.plan->parties[i].name;
+    by_asker[i].basis = is_sent ? fmt::format("the workload that sends them to '{}'", name)
+                                : fmt::format("the subject that '{}' asks for", name);
     out.push_back(std::move(by_asker[i]));
   }
   // And so do several who pass on to one what they get.

@@ -10,6 +10,7 @@
 #include "agreement/form.h"
 #include "agreement/spelling.h"
 #include "agreement/taxonomy.h"
+#include "analysis/assurances.h"
 #include "analysis/budgets.h"
 #include "analysis/joint.h"
 #include "analysis/notes.h"
@@ -249,6 +250,10 @@ class Lint {
   void look_at_parties() {
     std::set<PartyIndex> active(plan_.served_by.begin(), plan_.served_by.end());
     for (const Flow& flow : plan_.flows) active.insert(flow.to);
+    for (const Workload& workload : plan_.workloads) active.insert(workload.party);
+    for (const Channel& channel : plan_.channels) {
+      if (channel.workload && channel.to) active.insert(*channel.to);
+    }
     for (const Collection& collection : plan_.collections)
       active.insert(collection.depositors.begin(), collection.depositors.end());
     for (const Party& party : plan_.parties) {
@@ -292,6 +297,7 @@ std::vector<std::string> check_notes(const Plan& plan) {
     out.push_back(fmt::format("line {}: {}", finding.line, finding.message));
   }
   if (auto note = log_note(plan)) out.push_back(*std::move(note));
+  for (Assurance& each : workload_assurances(plan)) out.push_back(std::move(each.text));
   return out;
 }
 

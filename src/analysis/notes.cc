@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "agreement/channels.h"
+#include "analysis/assurances.h"
 
 namespace holdfast::analysis {
 namespace {
@@ -41,7 +43,7 @@ std::map<std::string, std::vector<std::string>> group_by_receivers(const Plan& p
 }
 
 bool reaches_asked(const Asked& asked, const Reach& reach, const Channel& channel) {
-  if (!channel.to || (asked.flow && channel.flow != asked.flow)) return false;
+  if (!channel.to || (asked.flow && channel.flow != asked.flow && !channel.workload)) return false;
   if (asked.counts.empty()) return true;  // The question is about everybody.
   return std::ranges::any_of(reach.spread.from(*channel.to),
                              [&](PartyIndex party) { return asked.counts[party].counts(); });
@@ -54,6 +56,22 @@ std::string_view log_caveat(const Asked& asked, const Plan& plan) {
   if (plan.auditors.empty()) return " But the public log shows anybody when each person acts, under a pseudonym.";
   return plan.version > 1 ? " Log entries of any earlier version without auditors still show when each person acted."
                           : "";
+}
+
+/// What a workload collects comes from its users, so no channel carries it to the workload's own party.
+std::string collection_caveat(const Asked& asked, const Plan& plan) {
+  std::string out;
+  const std::string& wanted = asked.question->category;
+  for (const Workload& workload : plan.workloads) {
+    if (asked.flow || asked.counts.empty() || !asked.counts[workload.party].counts()) continue;
+    const auto is_wanted = [&](FieldIndex each) {
+      return wanted.empty() || overlap(wanted, plan.collected[each].category);
+    };
+    if (std::ranges::none_of(workload.collects, is_wanted)) continue;
+    out += fmt::format(" But workload '{}', which runs confined as '{}', collects {} data from its users.",
+                       workload.name, plan.parties[workload.party].name, collected_text(plan, workload));
+  }
+  return out;
 }
 
 }  // namespace
@@ -132,9 +150,38 @@ std::string caveats_of(const Asked& asked, const Reach& reach) {
     }
   }
   std::string out(log_caveat(asked, plan));
+  out += collection_caveat(asked, plan);
   if (uncategorised) out += " Uncategorised record keys or subject ids do arrive, and may hold anything.";
   if (own) out += " A sole depositor can get back ids, keys, times and unique values of its own deposits.";
   if (status) out += " Results and errors show whether a person is known, restricted or erased.";
+  return out;
+}
+
+std::string reliance_of(const Asked& asked, const Reach& reach) {
+  const Plan& plan = *reach.plan;
+  std::vector<std::string> claims;
+  for (const Workload& workload : plan.workloads) {
+    for (const PublishedPort& port : workload.ports) {
+      if (port.party) continue;
+      claims.push_back(fmt::format("port '{}' of workload '{}' serves only subjects", port.name, workload.name));
+    }
+    if (asked.flow || !narrows_collection(plan, workload)) continue;
+    claims.push_back(fmt::format("workload '{}' collects no more than it declares", workload.name));
+  }
+  if (claims.empty()) return "";
+  return fmt::format(" This rests on the operator's word that {}.", fmt::join(claims, ", and that "));
+}
+
+std::vector<std::string> operation_notes(const Asked& asked, const Reach& reach) {
+  std::set<PartyIndex> recipients;
+  for (const Source& source : reach.sources) {
+    if (!concerns(asked, reach, source) || !reveals(asked, source)) continue;
+    recipients.insert(reach.spread.from(source.to).begin(), reach.spread.from(source.to).end());
+  }
+  std::vector<std::string> out;
+  for (const PartyIndex party : recipients) {
+    if (auto assurance = operation_assurance(*reach.plan, party)) out.push_back(std::move(assurance->text));
+  }
   return out;
 }
 

@@ -23,4 +23,10 @@ std::vector<std::string> standing_notes(const Reach& reach);
 /// The sentences that qualify a No, each after a space. Empty only if the No holds for every channel.
 std::string caveats_of(const Asked& asked, const Reach& reach);
 
+/// The sentence, after a space, that says where a No rests on the operator's word about a workload; or nothing.
+std::string reliance_of(const Asked& asked, const Reach& reach);
+
+/// The `operated-by` terms on which a No rests: those of the other parties that receive what was asked about.
+std::vector<std::string> operation_notes(const Asked& asked, const Reach& reach);
+
 }  // namespace holdfast::analysis

@@ -10,6 +10,7 @@
 #include "agreement/emergency.h"
 #include "agreement/form.h"
 #include "agreement/taxonomy.h"
+#include "agreement/workload_channels.h"
 
 namespace holdfast::analysis {
 namespace {
@@ -33,6 +34,9 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
       return Source::Kind::logs;
     case Channel::Kind::exports:
       return Source::Kind::exports;
+    case Channel::Kind::destination:
+    case Channel::Kind::published_port:
+      return Source::Kind::sends;
     case Channel::Kind::deposit_times:
     case Channel::Kind::flow_errors:
     case Channel::Kind::listing:
@@ -46,8 +50,6 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::receipts:
     case Channel::Kind::audit:
     case Channel::Kind::log:
-    case Channel::Kind::destination:
-    case Channel::Kind::published_port:
     case Channel::Kind::workload_host:
     case Channel::Kind::workload_audit:
       break;
@@ -60,11 +62,31 @@ bool has_ended(const std::optional<Until>& until, const Without& without) {
 }
 
 bool is_open(const Plan& plan, const Channel& channel, const Without& without) {
+  if (cell_kind_of(channel.kind) == Source::Kind::sends && has_ended(plan.until, without)) return false;
   if (!channel.flow) return !without.all_but;
   if (without.flow == channel.flow || (without.all_but && without.all_but != channel.flow)) return false;
   if (!has_ended(plan.until_of(plan.flows[*channel.flow]), without)) return true;
   // What a module wrote before its flow ended can still be read.
   return channel.kind == Channel::Kind::module_log && !has_ended(plan.until, without);
+}
+
+/// A copy of `plan` whose workloads hold only what `without` leaves them; nothing if it takes nothing away. A flow that
+/// has ended takes nothing away, because a workload can keep what it received.
+std::optional<Plan> with_reduced_holdings(const Plan& plan, const Without& without) {
+  if (plan.workloads.empty() || (!without.flow && !without.workloads_but)) return std::nullopt;
+  Plan out = plan;
+  std::erase_if(out.channels, [&](const Channel& channel) {
+    if (channel.workload) return false;
+    return (without.flow && channel.flow == without.flow) ||
+           (without.workloads_but && channel.flow != without.workloads_but);
+  });
+  if (without.workloads_but) {
+    for (Workload& workload : out.workloads) workload.collects.clear();
+    // No workload runs as the trustee, so none holds what it deposits.
+    for (Collection& collection : out.collections) collection.depositors = {plan.trustee()};
+  }
+  find_workload_holdings(out);
+  return out;
 }
 
 void add_sources(const Plan& plan, const Channel& channel, std::vector<Source>& out) {
@@ -76,10 +98,6 @@ void add_sources(const Plan& plan, const Channel& channel, std::vector<Source>& 
     out.push_back({kind, channel.flow.value_or(0), *channel.to, datum.collection, datum.field, datum.level, datum.form,
                    datum.line, datum.reader, needs_opening, datum.kind, &channel});
   }
-}
-
-std::string_view use_of(const Plan& plan, const Source& source) {
-  return source.has_flow() ? std::string_view(plan.flows[source.flow].use) : std::string_view();
 }
 
 /// The words of a plan as small numbers in their order, so that cells compare as one integer.
@@ -125,7 +143,7 @@ std::vector<Cell> cells_of(const Plan& plan, const Spread& spread, const std::ve
   Words categories, uses;
   for (const Source& source : sources) {
     categories.add(category_of(plan, source));
-    uses.add(use_of(plan, source));
+    uses.add(use_of(plan, *source.channel));
   }
   categories.order();
   uses.order();
@@ -134,7 +152,7 @@ std::vector<Cell> cells_of(const Plan& plan, const Spread& spread, const std::ve
   for (std::size_t i = 0; i < sources.size(); ++i) {
     if (!sources[i].makes_cell()) continue;
     const std::uint64_t words = std::uint64_t{categories.number(category_of(plan, sources[i]))} << kWordBits |
-                                uses.number(use_of(plan, sources[i]));
+                                uses.number(use_of(plan, *sources[i].channel));
     direct.push_back({key_of(sources[i].to, words), static_cast<SourceIndex>(i), 0});
   }
   keep_best(sources, direct);
@@ -166,6 +184,8 @@ bool Source::makes_cell() const {
 bool overlap(std::string_view a, std::string_view b) { return covers(a, b) || covers(b, a); }
 
 bool is_held(const Reach& reach, std::string_view category) {
+  const auto is_collected = [&](const Collected& each) { return overlap(category, each.category); };
+  if (std::ranges::any_of(reach.plan->collected, is_collected)) return true;
   return std::ranges::any_of(reach.sources, [&](const Source& source) {
     return source.channel->kind == Channel::Kind::custody && overlap(category, category_of(*reach.plan, source));
   });
@@ -214,10 +234,11 @@ Reach analyse(PlanPtr plan, const Without& without) {
   Spread spread(plan->parties);
   std::vector<const Channel*> channels;
   std::vector<Source> sources;
+  const std::optional<Plan> reduced = with_reduced_holdings(*plan, without);
   for (const Channel& channel : plan->channels) {
     if (!is_open(*plan, channel, without)) continue;
     channels.push_back(&channel);
-    add_sources(*plan, channel, sources);
+    add_sources(reduced && channel.workload ? *reduced : *plan, channel, sources);
   }
   std::vector<Cell> cells = cells_of(*plan, spread, sources);
   return {std::move(plan), std::move(spread), std::move(sources), std::move(cells), std::move(channels)};
@@ -266,6 +287,7 @@ std::string describe_source(const Plan& plan, const Source& source) {
                          field, source.line, whom);
     case Source::Kind::gives:
     case Source::Kind::exports:  // told above
+    case Source::Kind::sends:
       break;
   }
   return fmt::format("{} gives {} as '{}' (line {}) to {}", name, field, source.form.text(), source.line, whom);

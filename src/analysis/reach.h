@@ -25,6 +25,7 @@ struct Source {
     aggregate,  ///< noisy sums of it
     logs,       ///< a sealed module reads it, and may write it to its log, which overseers read
     exports,    ///< a party in `served-by` passes on subjects' own requests, whole and in the clear
+    sends,      ///< a workload holds it, and can send it to a destination or from a port to a party
   };
   Kind kind = Kind::gives;
   agreement::FlowIndex flow = 0;  ///< only if `has_flow()`
@@ -42,11 +43,11 @@ struct Source {
   const agreement::Channel* channel = nullptr;  ///< borrowed from the plan
 
   bool has_flow() const { return channel->flow.has_value(); }
-  /// True for the fields, keys and ids that flows, module logs and exports carry. Times, custody, the audit and what
-  /// depositors see have no use to file them under, so they count in answers but make no cell.
+  /// True for the fields, keys and ids that flows, module logs, exports and destinations carry. Times, custody, the
+  /// audit and what depositors see have no use to file them under, so they count in answers but make no cell.
   bool makes_cell() const;
-  /// Does a release of `flow` bring it, and not a log or a subject's own request?
-  bool is_released() const { return makes_cell() && kind != Kind::exports && kind != Kind::logs; }
+  /// Does a release of `flow` bring it, and not a log, a workload or a subject's own request?
+  bool is_released() const { return makes_cell() && has_flow() && kind != Kind::logs; }
 };
 
 /// The most revealing form in which a category can reach a party for a use, and the shortest way there.
@@ -61,9 +62,10 @@ struct Cell {
 
 /// What an analysis leaves out, for questions such as "what if this flow were removed".
 struct Without {
-  std::optional<agreement::FlowIndex> flow;     ///< this one
-  std::optional<agreement::FlowIndex> all_but;  ///< every flow but this one, and subjects' own requests
-  std::optional<agreement::Until> on{};         ///< what has ended before this day
+  std::optional<agreement::FlowIndex> flow;             ///< this one
+  std::optional<agreement::FlowIndex> all_but;          ///< every flow but this one, and subjects' own requests
+  std::optional<agreement::Until> on{};                 ///< what has ended before this day
+  std::optional<agreement::FlowIndex> workloads_but{};  ///< all that workloads hold, except what this flow gives them
 };
 
 /// Everything that can reach anyone under an agreement. What the running server releases is within it (sound), and for
@@ -107,7 +109,7 @@ inline std::string name_of(const agreement::Plan& plan, const Source& source) {
 }
 /// True if either category covers the other: data of a broader category may hold the narrower one.
 bool overlap(std::string_view a, std::string_view b);
-/// True if the trustee holds a field, key, id or time that may be of `category`.
+/// True if the trustee holds a field, key, id or time that may be of `category`, or if a workload collects it.
 bool is_held(const Reach& reach, std::string_view category);
 /// "flow 'support' (line 31) gives profile.email as 'token' (line 34) to 'maker' (line 8)".
 std::string describe_source(const agreement::Plan&, const Source&);

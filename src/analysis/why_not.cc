@@ -55,7 +55,8 @@ Answer answer_why_not(const Asked& asked, const Reach& reach, Answer out) {
   const Plan& plan = *reach.plan;
   const std::string signers = describe(plan, plan.change_agreement);
   if (!is_held(reach, asked.question->category)) {
-    out.sentence += fmt::format(" No collection has a field of {}.", asked.question->category);
+    out.sentence += fmt::format(" No collection has a field of {}{}.", asked.question->category,
+                                plan.workloads.empty() ? "" : ", and no workload collects it");
     return out;
   }
   const Level wanted = asked.level.value_or(Level::aggregate);

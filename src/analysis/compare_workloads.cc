@@ -1,0 +1,201 @@
+#include "analysis/compare_workloads.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "agreement/taxonomy.h"
+#include "analysis/assurances.h"
+#include "analysis/danger.h"
+#include "base/address.h"
+
+namespace holdfast::analysis {
+namespace {
+
+using namespace agreement;
+using Kind = Change::Kind;
+
+/// True if every calendar window of `inner` lies within one of `outer`. A week can span two months or years.
+bool is_window_within(Limit::Window inner, Limit::Window outer) {
+  return inner == outer || (inner < outer && inner != Limit::Window::week);
+}
+
+/// True if `a` allows nothing that `b` forbids.
+bool is_limit_within(const ByteLimit& a, const ByteLimit& b) {
+  return a.bytes <= b.bytes && is_window_within(b.window, a.window);
+}
+
+/// True if each range of `a` lies within one of `b`. No ranges stand for any address.
+bool are_ranges_within(const std::vector<std::string>& a, const std::vector<std::string>& b) {
+  if (a.empty() || b.empty()) return b.empty();
+  return std::ranges::all_of(a, [&](const std::string& inner_text) {
+    const auto inner = AddressRange::parse(inner_text);
+    return std::ranges::any_of(b, [&](const std::string& outer_text) {
+      const auto outer = AddressRange::parse(outer_text);
+      return inner && outer && outer->prefix_bits <= inner->prefix_bits && outer->contains(inner->first);
+    });
+  });
+}
+
+/// True if `b` covers every category that `a` collects.
+bool collects_within(const Plan& a_plan, const Workload& a, const Plan& b_plan, const Workload& b) {
+  return std::ranges::all_of(a.collects, [&](FieldIndex inner) {
+    return std::ranges::any_of(b.collects, [&](FieldIndex outer) {
+      return covers(b_plan.collected[outer].category, a_plan.collected[inner].category);
+    });
+  });
+}
+
+std::string audience_text(const Plan& plan, std::optional<PartyIndex> party) {
+  return party ? fmt::format("'{}'", plan.parties[*party].name) : "subjects";
+}
+
+std::string endpoint_name(const Workload& workload, const Destination& destination) {
+  return fmt::format("destination '{}' of workload '{}'", destination.name, workload.name);
+}
+
+std::string endpoint_name(const Workload& workload, const PublishedPort& port) {
+  return fmt::format("port '{}' of workload '{}'", port.name, workload.name);
+}
+
+std::string endpoint_terms(const Plan& plan, const Destination& destination) {
+  return fmt::format("{} ({}) of {}, for {}, at most {}", destination.address(), to_string(destination.protocol),
+                     audience_text(plan, destination.party), destination.use, destination.limit.text);
+}
+
+std::string endpoint_terms(const Plan& plan, const PublishedPort& port) {
+  return fmt::format("{} to {}{}{}, from {}, at most {}", port.port, audience_text(plan, port.party),
+                     port.use.empty() ? "" : ", for ", port.use, ranges_text(port), port.limit.text);
+}
+
+/// Collects the changes to one workload, destination or port.
+struct WorkloadChanges {
+  std::string what;  ///< "destination 'mail' of workload 'site'"
+  const Plan& plan;
+  PartyIndex party = 0;  ///< whose country decides the danger
+  std::uint32_t line = 0, old_line = 0;
+  std::vector<Change>& out;
+
+  void add(Kind kind, std::string_view text) const {
+    const bool is_term = kind == Kind::loosens || kind == Kind::tightens;
+    out.push_back({kind, is_term ? danger_of(kind) : danger_of(kind, Level::clear, plan, party),
+                   fmt::format("{} {}", what, text), "", line, old_line});
+  }
+  void add_if_other(Kind kind, std::string_view verb, std::string_view now, std::string_view was) const {
+    if (now != was) add(kind, fmt::format("{} {}; before: {}", verb, now, was));
+  }
+  void compare_limits(const ByteLimit& was, const ByteLimit& now) const {
+    if (was.bytes == now.bytes && was.window == now.window) return;
+    add_if_other(is_limit_within(now, was) ? Kind::tightens : Kind::loosens, "sends at most", now.text, was.text);
+  }
+};
+
+void compare_endpoint(const Plan& before, const Destination& was, const Destination& now,
+                      const WorkloadChanges& changes) {
+  using Protocol = Destination::Protocol;
+  changes.add_if_other(Kind::opens, "is at", now.address(), was.address());
+  changes.add_if_other(Kind::opens, "belongs to", audience_text(changes.plan, now.party),
+                       audience_text(before, was.party));
+  changes.add_if_other(Kind::opens, "is for", now.use, was.use);
+  // The gateway always checks the server name of tls, that of smtp only after STARTTLS, and never that of tcp.
+  const bool checks_more = was.protocol == Protocol::tcp || now.protocol == Protocol::tls;
+  changes.add_if_other(checks_more ? Kind::tightens : Kind::loosens, "uses", to_string(now.protocol),
+                       to_string(was.protocol));
+  changes.compare_limits(was.limit, now.limit);
+}
+
+void compare_endpoint(const Plan& before, const PublishedPort& was, const PublishedPort& now,
+                      const WorkloadChanges& changes) {
+  const auto use = [](const PublishedPort& port) { return port.use.empty() ? "no stated use" : port.use; };
+  changes.add_if_other(Kind::opens, "is number", std::to_string(now.port), std::to_string(was.port));
+  changes.add_if_other(Kind::opens, "is published to", audience_text(changes.plan, now.party),
+                       audience_text(before, was.party));
+  changes.add_if_other(Kind::opens, "is for", use(now), use(was));
+  const bool is_narrower = are_ranges_within(now.from, was.from);
+  if (!is_narrower || !are_ranges_within(was.from, now.from)) {
+    changes.add_if_other(is_narrower ? Kind::tightens : Kind::loosens, "accepts connections from", ranges_text(now),
+                         ranges_text(was));
+  }
+  changes.compare_limits(was.limit, now.limit);
+}
+
+/// Compares the destinations or the ports of two versions of a workload, by name.
+template <class Endpoint>
+void compare_endpoints(const Plan& before, const Workload& was, const Plan& after, const Workload& now,
+                       std::vector<Endpoint> Workload::*list, std::vector<Change>& out) {
+  const auto party_of = [](const Workload& workload, std::optional<PartyIndex> party) {
+    return party.value_or(workload.party);
+  };
+  for (const Endpoint& endpoint : now.*list) {
+    WorkloadChanges changes{endpoint_name(now, endpoint), after, party_of(now, endpoint.party), endpoint.line, 0, out};
+    const auto old = std::ranges::find(was.*list, endpoint.name, &Endpoint::name);
+    if (old == (was.*list).end()) {
+      changes.add(Kind::opens, "is new: " + endpoint_terms(after, endpoint));
+      continue;
+    }
+    changes.old_line = old->line;
+    compare_endpoint(before, *old, endpoint, changes);
+  }
+  for (const Endpoint& old : was.*list) {
+    if (std::ranges::count(now.*list, old.name, &Endpoint::name) > 0) continue;
+    const WorkloadChanges changes{endpoint_name(was, old), before, party_of(was, old.party), 0, old.line, out};
+    changes.add(Kind::closes, "is removed: " + endpoint_terms(before, old));
+  }
+}
+
+void compare_all_endpoints(const Plan& before, const Workload& was, const Plan& after, const Workload& now,
+                           std::vector<Change>& out) {
+  compare_endpoints(before, was, after, now, &Workload::destinations, out);
+  compare_endpoints(before, was, after, now, &Workload::ports, out);
+}
+
+void compare_workload_terms(const Plan& before, const Workload& was, const Workload& now,
+                            const WorkloadChanges& changes) {
+  const Plan& after = changes.plan;
+  changes.add_if_other(Kind::opens, "runs as", audience_text(after, now.party), audience_text(before, was.party));
+  if (!collects_within(after, now, before, was)) {
+    changes.add_if_other(Kind::widens, "collects", collected_text(after, now), collected_text(before, was));
+  } else if (!collects_within(before, was, after, now)) {
+    changes.add_if_other(Kind::narrows, "collects, on the operator's word,", collected_text(after, now),
+                         collected_text(before, was));
+  }
+}
+
+}  // namespace
+
+void compare_workloads(const Plan& before, const Plan& after, std::vector<Change>& out) {
+  const Workload none;
+  for (const Workload& now : after.workloads) {
+    const Workload* const was = before.find_workload(now.name);
+    const WorkloadChanges changes{fmt::format("workload '{}'", now.name), after, now.party, now.line,
+                                  was != nullptr ? was->line : 0,         out};
+    if (was != nullptr) {
+      compare_workload_terms(before, *was, now, changes);
+    } else {
+      changes.add(Kind::opens, fmt::format("is new: it runs as {} and collects {}. The trustee hosts it, and auditors "
+                                           "read its byte counts and blocked attempts",
+                                           audience_text(after, now.party), collected_text(after, now)));
+    }
+    compare_all_endpoints(before, was != nullptr ? *was : none, after, now, out);
+  }
+  for (const Workload& was : before.workloads) {
+    if (after.find_workload(was.name) != nullptr) continue;
+    const WorkloadChanges changes{fmt::format("workload '{}'", was.name), before, was.party, 0, was.line, out};
+    changes.add(Kind::closes, "is removed");
+    compare_all_endpoints(before, was, after, none, out);
+  }
+  // A party that keeps its flows and loses its workload can take the data anywhere.
+  for (const Workload& was : before.workloads) {
+    const auto party = after.find_party(before.parties[was.party].name);
+    if (!party || after.workload_of(*party) != nullptr) continue;
+    const auto reaches_party = [&](const Channel& channel) { return channel.to == party; };
+    if (std::ranges::none_of(after.channels, reaches_party)) continue;
+    out.push_back(unbound(Kind::loosens,
+                          fmt::format("{} is no longer confined: it still receives data, and Holdfast does not "
+                                      "restrict where it sends it",
+                                      audience_text(after, party)),
+                          after.parties[*party].line, was.line));
+  }
+}
+
+}  // namespace holdfast::analysis
