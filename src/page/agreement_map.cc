@@ -7,6 +7,7 @@
 #include "base/plain.h"
 #include "page/agreement_sheet.h"
 #include "page/template.h"
+#include "page/workload_rows.h"
 
 namespace holdfast::page {
 namespace {
@@ -36,14 +37,21 @@ std::string text_at(double x, double y, std::string_view style, const std::strin
   return fmt::format(R"(<text class="{}" x="{:.1f}" y="{:.1f}">{}</text>)", style, x, y, text);
 }
 
+/// A destination or port. Its lane starts at the trustee, who hosts the workload.
+struct WorkloadLane {
+  std::string workload;
+  EndpointRow endpoint;
+};
+
 /// A recipient with the lanes that lead to it, or a party that none leads to.
 struct Stop {
   std::string name, detail, place;
   bool abroad = false, overseer = false;
   std::vector<std::size_t> flows;
   bool exports = false;  ///< it is in `served-by`, which takes one more lane
+  std::vector<WorkloadLane> sent{};
   double height() const {
-    return std::max(static_cast<double>(flows.size()) + (exports ? 1 : 0), overseer ? 1.0 : 0.8) * kLane;
+    return std::max(static_cast<double>(flows.size() + sent.size()) + (exports ? 1 : 0), overseer ? 1.0 : 0.8) * kLane;
   }
 };
 
@@ -60,6 +68,23 @@ void add_export_stops(const Sheet& sheet, std::vector<Stop>& stops, std::vector<
     }
     found->exports = true;
     reached[party] = true;
+  }
+}
+
+void add_workload_stops(const Sheet& sheet, std::vector<Stop>& stops, std::vector<bool>& reached) {
+  const agreement::Plan& plan = *sheet.plan;
+  const auto stop_of = [&](std::optional<PartyIndex> party) -> Stop& {
+    const std::string name = party ? plan.parties[*party].name : "the subjects";
+    if (party) reached[*party] = true;
+    if (const auto found = std::ranges::find(stops, name, &Stop::name); found != stops.end()) return *found;
+    if (!party) return stops.emplace_back(Stop{name, "as declared", "", false, false, {}});
+    const std::string role(to_string(plan.parties[*party].role));
+    return stops.emplace_back(Stop{name, role, sheet.place(*party), sheet.abroad(*party), false, {}});
+  };
+  for (const agreement::Workload& workload : plan.workloads) {
+    stop_of(workload.party).detail = "confined";
+    for (const EndpointRow& row : endpoint_rows(plan, workload))
+      stop_of(row.party).sent.push_back({workload.name, row});
   }
 }
 
@@ -83,6 +108,7 @@ std::vector<Stop> stops_of(const Sheet& sheet) {
     if (!flow.to_subject) reached[flow.to] = true;
   }
   add_export_stops(sheet, stops, reached);
+  add_workload_stops(sheet, stops, reached);
   for (std::size_t i = 0; i < plan.parties.size(); ++i) {
     const auto party = static_cast<PartyIndex>(i);
     if (reached[i] || party == plan.trustee()) continue;
@@ -174,8 +200,14 @@ class Map {
                      fmt::format("{}, {}", counted(collection.fields.size(), "field", "fields"),
                                  agreement::span_text(collection.keep)));
     }
-    if (shown < plan_.collections.size()) {
-      out += text_at(kVault + 10, y + 16, "small", fmt::format("and {} more", plan_.collections.size() - shown));
+    for (const agreement::Workload& workload : plan_.workloads) {
+      if (y + 40 > until) break;
+      ++shown;
+      out += text_at(kVault + 10, y += 18, "flow", fitted(workload.name, kVaultWidth - 20, 11.5));
+      out += text_at(kVault + 10, y += 13, "small", "confined workload");
+    }
+    if (const std::size_t all = plan_.collections.size() + plan_.workloads.size(); shown < all) {
+      out += text_at(kVault + 10, y + 16, "small", fmt::format("and {} more", all - shown));
     }
     return out;
   }
@@ -190,6 +222,9 @@ class Map {
     front_ += text_at(x + 9, middle + 13, "small", fitted(stop.detail, end - x - 16, 10));
     for (std::size_t i = 0; i < stop.flows.size(); ++i) {
       draw_lane(stop.flows[i], y + kLane * (static_cast<double>(i) + 0.5), x);
+    }
+    for (std::size_t i = 0; i < stop.sent.size(); ++i) {
+      draw_workload_lane(stop.sent[i], y + kLane * (static_cast<double>(stop.flows.size() + i) + 0.5), x);
     }
     if (stop.exports) draw_exports(y + height - kLane / 2, x);
     if (stop.overseer) {
@@ -206,6 +241,19 @@ class Map {
               arrowhead(x, y) + mark_svg(Mark::asked, kVaultEnd + 8, y - 19);
     front_ += text_at(kVaultEnd + 29, y - 6, "flow", "exports");
     front_ += text_at(kVaultEnd + 8, y + 13, "small", "all of a person's data; no limit");
+  }
+
+  void draw_workload_lane(const WorkloadLane& sent, double y, double x) {
+    const EndpointRow& row = sent.endpoint;
+    const double room = std::min(x, kBorder - 8) - kVaultEnd - 16;
+    const std::string name = fmt::format("{}: {} {}", sent.workload, row.kind, row.name);
+    const std::string terms = fmt::format("{}; {}", row.where, row.limit);
+    std::string lane = fmt::format("<title>{}</title>", escaped(fmt::format("{}; {}", name, terms)));
+    lane += fmt::format(R"(<line class="lane" x1="{}" x2="{}" y1="{:.1f}" y2="{:.1f}"/>)", kVaultEnd, x - 6, y, y);
+    lane += arrowhead(x, y);
+    lane += text_at(kVaultEnd + 8, y - 6, "flow", fitted(name, room, 11.5));
+    lane += text_at(kVaultEnd + 8, y + 13, "small", fitted(terms, room, 9.5));
+    front_ += links_ ? fmt::format(R"(<a href="#workloads">{}</a>)", lane) : fmt::format("<g>{}</g>", lane);
   }
 
   void draw_lane(std::size_t index, double y, double x) {

@@ -2,9 +2,11 @@
 
 #include "agreement/agreement.h"
 #include "agreement/basis.h"
+#include "analysis/assurances.h"
 #include "analysis/budgets.h"
 #include "page/agreement_sheet.h"
 #include "page/channel_rows.h"
+#include "page/workload_rows.h"
 
 namespace holdfast::page {
 namespace {
@@ -44,6 +46,28 @@ std::string channels_markdown(const agreement::Plan& plan) {
   return out;
 }
 
+std::string workloads_markdown(const Sheet& sheet) {
+  const agreement::Plan& plan = *sheet.plan;
+  if (plan.workloads.empty()) return "";
+  std::string out =
+      "\n## Workloads\n\nEverything that a workload holds counts as given to the party of each destination and port.\n";
+  for (const agreement::Workload& workload : plan.workloads) {
+    out += fmt::format("\n**{}** (line {}) {}.\n", plain(workload.name), workload.line,
+                       plain(workload_summary(plan, workload)));
+    const std::vector<EndpointRow> rows = endpoint_rows(plan, workload);
+    if (!rows.empty()) out += "\n| name | where | to | for | at most | line |\n| --- | --- | --- | --- | --- | --- |\n";
+    for (const EndpointRow& row : rows) {
+      out += fmt::format("| {} {} | {} | {}{} | {} | {} | {} |\n", row.kind, plain(row.name), plain(row.where),
+                         plain(row.to), row.party ? " (" + sheet.place(*row.party) + ")" : "",
+                         row.use.empty() ? "–" : plain(row.use), plain(row.limit), row.line);
+    }
+  }
+  out += "\n### What the assurances rest on\n\n";
+  for (const analysis::Assurance& each : analysis::workload_assurances(plan))
+    out += fmt::format("- {}\n", plain(each.text));
+  return out;
+}
+
 }  // namespace
 
 std::string agreement_markdown(const Sheet& sheet) {
@@ -63,7 +87,7 @@ std::string agreement_markdown(const Sheet& sheet) {
     out += fmt::format("\n| {} |", plain(row.category));
     for (const auto& cell : row.cells) {
       out += cell ? fmt::format(" **{}** {}, by {} (line {}) |", letter(cell->mark), plain(cell->form),
-                                cell->flow ? plain(sheet.way(*cell->flow)) : "its own copy", cell->line)
+                                plain(cell->way), cell->line)
                   : " – |";
     }
   }
@@ -71,7 +95,8 @@ std::string agreement_markdown(const Sheet& sheet) {
   for (const Mark mark : {Mark::clear, Mark::asked, Mark::sealed, Mark::generalised, Mark::token, Mark::aggregate}) {
     out += fmt::format("- **{}**: {}\n", letter(mark), word(mark));
   }
-  out += "\n## Flows\n\n| flow | to | for | at most | line |\n| --- | --- | --- | --- | --- |\n";
+  if (!plan.flows.empty())
+    out += "\n## Flows\n\n| flow | to | for | at most | line |\n| --- | --- | --- | --- | --- |\n";
   for (const agreement::Flow& flow : plan.flows) {
     out += fmt::format("| {} | {} ({}) | {} | {} | {} |\n", plain(flow.name), plain(sheet.recipient(flow)),
                        sheet.place(flow.to), plain(purpose_of(flow)), plain(limits_text(plan, flow)), flow.line);
@@ -79,6 +104,7 @@ std::string agreement_markdown(const Sheet& sheet) {
   for (const analysis::Budgets& each : analysis::find_budgets(sheet.reach)) {
     out += fmt::format("\n- {}\n", plain(analysis::describe_budgets(sheet.reach, each)));
   }
+  out += workloads_markdown(sheet);
   out += channels_markdown(plan);
   out += "\n## Parties\n\n| party | role | counts as in | key |\n| --- | --- | --- | --- |\n";
   for (std::size_t i = 0; i < plan.parties.size(); ++i) {

@@ -10,10 +10,12 @@
 #include "agreement/form.h"
 #include "agreement/lookups.h"
 #include "agreement/span.h"
+#include "analysis/assurances.h"
 #include "analysis/budgets.h"
 #include "page/agreement_sheet.h"
 #include "page/channel_rows.h"
 #include "page/template.h"
+#include "page/workload_rows.h"
 
 namespace holdfast::page {
 namespace {
@@ -109,12 +111,12 @@ bool is_dense(const Sheet& sheet, std::size_t columns) {
          std::ranges::any_of(sheet.plan->flows, is_long);
 }
 
-json::object matrix_cell(const Sheet& sheet, const Cell& cell) {
+json::object matrix_cell(const Cell& cell) {
   return {{"mark", mark_svg(cell.mark, 0, 0)},
           {"word", word(cell.mark)},
           {"form", cell.form},
           {"flow", cell.flow ? fmt::format("flow-{}", *cell.flow + 1) : fmt::format("L{}", cell.line)},
-          {"flow_name", cell.flow ? sheet.way(*cell.flow) : "its own copy"},
+          {"flow_name", cell.way},
           {"passed_on", cell.passed_on},
           {"path", cell.path},
           {"line", cell.line}};
@@ -130,7 +132,7 @@ json::object matrix_part(const Sheet& sheet, std::size_t first, std::size_t end)
   for (const Row& row : sheet.rows) {
     json::array cells;
     for (std::size_t i = first; i < end; ++i) {
-      cells.push_back(row.cells[i] ? matrix_cell(sheet, *row.cells[i]) : json::object{{"mark", false}});
+      cells.push_back(row.cells[i] ? matrix_cell(*row.cells[i]) : json::object{{"mark", false}});
     }
     rows.push_back(json::object{{"category", breakable(row.category)}, {"cells", std::move(cells)}});
   }
@@ -164,6 +166,39 @@ json::array flow_rows(const Sheet& sheet) {
                                 {"gives", gives_text(plan, flow)},
                                 {"limits", limits_text(plan, flow)},
                                 {"line", flow.line}});
+  }
+  return rows;
+}
+
+json::array agreed_workload_rows(const Sheet& sheet) {
+  json::array rows;
+  const Plan& plan = *sheet.plan;
+  for (const agreement::Workload& workload : plan.workloads) {
+    json::array endpoints;
+    for (const EndpointRow& row : endpoint_rows(plan, workload)) {
+      endpoints.push_back(json::object{{"kind", row.kind},
+                                       {"name", row.name},
+                                       {"where", breakable(row.where)},
+                                       {"to", row.to},
+                                       {"place", row.party ? sheet.place(*row.party) : ""},
+                                       {"abroad", row.party && sheet.abroad(*row.party)},
+                                       {"use", row.use.empty() ? "–" : breakable(row.use)},
+                                       {"limit", row.limit},
+                                       {"line", row.line}});
+    }
+    rows.push_back(json::object{{"name", workload.name},
+                                {"summary", workload_summary(plan, workload)},
+                                {"line", workload.line},
+                                {"has_endpoints", !endpoints.empty()},
+                                {"endpoints", std::move(endpoints)}});
+  }
+  return rows;
+}
+
+json::array agreed_assurance_rows(const Plan& plan) {
+  json::array rows;
+  for (const analysis::Assurance& each : analysis::workload_assurances(plan)) {
+    rows.push_back(json::object{{"is_enforced", each.is_enforced}, {"text", each.text}});
   }
   return rows;
 }
@@ -284,6 +319,11 @@ std::string agreement_page(const Sheet& sheet, std::string_view document) {
                     {"legend", std::move(legend)},
                     {"matrices", matrix_parts(sheet)},
                     {"flows", flow_rows(sheet)},
+                    {"has_flows", !plan.flows.empty()},
+                    {"has_collections", !plan.collections.empty()},
+                    {"has_workloads", !plan.workloads.empty()},
+                    {"workloads", agreed_workload_rows(sheet)},
+                    {"assurances", agreed_assurance_rows(plan)},
                     {"budgets", budget_rows(sheet)},
                     {"collections", collection_rows(plan)},
                     {"has_prohibitions", !plan.prohibitions.empty()},

@@ -7,6 +7,7 @@
 
 #include "agreement/emergency.h"
 #include "agreement/span.h"
+#include "analysis/answers.h"
 #include "base/plain.h"
 #include "page/template.h"
 
@@ -28,6 +29,7 @@ Mark mark_of(const analysis::Source& source) {
       return Mark::asked;
     case analysis::Source::Kind::gives:
     case analysis::Source::Kind::finds:
+    case analysis::Source::Kind::sends:
       break;
   }
   switch (source.level) {
@@ -35,15 +37,17 @@ Mark mark_of(const analysis::Source& source) {
       return Mark::token;
     case agreement::Level::generalised:
       return Mark::generalised;
-    case agreement::Level::nothing:
     case agreement::Level::aggregate:
+      return Mark::aggregate;
+    case agreement::Level::nothing:
     case agreement::Level::clear:
       break;
   }
   return Mark::clear;
 }
 
-Cell cell_of(const analysis::Reach& reach, const analysis::Cell& found) {
+Cell cell_of(const Sheet& sheet, const analysis::Cell& found) {
+  const analysis::Reach& reach = sheet.reach;
   const analysis::Source& source = reach.sources[found.source];
   Cell cell{mark_of(source), analysis::form_text(source), {}, source.line, {}, analysis::describe_path(reach, found)};
   if (source.kind == analysis::Source::Kind::run)
@@ -53,7 +57,9 @@ Cell cell_of(const analysis::Reach& reach, const analysis::Cell& found) {
     cell.form = fmt::format("what {} may write to its log", reach.plan->flows[source.flow].module);
   if (source.kind == analysis::Source::Kind::finds) cell.form = "to find people by";
   if (source.kind == analysis::Source::Kind::exports) cell.form = "at the subject's request";
-  if (source.kind != analysis::Source::Kind::exports) cell.flow = source.flow;
+  if (source.has_flow()) cell.flow = source.flow;
+  cell.way = source.has_flow() ? sheet.way(source.flow) : "its own copy";
+  if (source.channel->workload) cell.way = analysis::workload_way_name(*reach.plan, *source.channel);
   if (const auto path = reach.path(found); !path.empty()) cell.passed_on = reach.plan->parties[path.back().from].name;
   return cell;
 }
@@ -145,7 +151,7 @@ Sheet make_sheet(agreement::PlanPtr plan, std::vector<PartyIndex> signed_by) {
       const Mark mark = mark_of(sheet.reach.sources[found.source]);
       if (!row.cells[i] || row.cells[i]->mark < mark ||
           (row.cells[i]->mark == mark && is_freer(found, *row.cells[i]))) {
-        row.cells[i] = cell_of(sheet.reach, found);
+        row.cells[i] = cell_of(sheet, found);
       }
     }
   }

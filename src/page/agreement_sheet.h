@@ -22,10 +22,11 @@ std::string mark_svg(Mark mark, double x, double y);
 struct Cell {
   Mark mark = Mark::clear;
   std::string form;                          ///< as written: "first 3"
-  std::optional<agreement::FlowIndex> flow;  ///< not of `asked`
+  std::optional<agreement::FlowIndex> flow;  ///< not of `asked`, nor of what a workload sends
   std::uint32_t line = 0;                    ///< in the document
   std::string passed_on;                     ///< by whom, when it does not leave to the column's party itself
   std::string path;                          ///< the whole way, for people
+  std::string way{};  ///< briefly: a flow as Sheet::way gives it, or a workload's destination or port
 };
 
 struct Column {

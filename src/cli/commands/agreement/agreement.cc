@@ -23,6 +23,7 @@
 #include "base/plain.h"
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/agreement/newer_rules.h"
+#include "cli/commands/agreement/show_workloads.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
@@ -139,10 +140,14 @@ Result<int> check(const std::string& path, const std::string& rules, bool strict
                             {"newer_rules", newer_rules_as_json(newer)}});
     return exit_ok;
   }
-  print_line(fmt::format("{}: agreement {} version {} holds: {}, {}, {}, {}; no flow breaks a prohibition", path,
-                         plan.agreement, plan.version, counted(plan.parties.size(), "party", "parties"),
-                         counted(plan.collections.size(), "collection", "collections"),
-                         counted(plan.flows.size(), "flow", "flows"), counted(plan.limits.size(), "limit", "limits")));
+  const std::string verdict = plan.workloads.empty()
+                                  ? "; no flow breaks a prohibition"
+                                  : fmt::format(", {}; no flow or destination breaks a prohibition",
+                                                counted(plan.workloads.size(), "workload", "workloads"));
+  print_line(fmt::format(
+      "{}: agreement {} version {} holds: {}, {}, {}, {}{}", path, plan.agreement, plan.version,
+      counted(plan.parties.size(), "party", "parties"), counted(plan.collections.size(), "collection", "collections"),
+      counted(plan.flows.size(), "flow", "flows"), counted(plan.limits.size(), "limit", "limits"), verdict));
   print_rules(checked.rules);
   print_newer_rules(path, newer);
   for (const std::string& note : analysis::check_notes(plan)) print_line("  note: " + note);
@@ -283,7 +288,7 @@ void print_channels(const Plan& plan) {
 
 void show_as_text(const Plan& plan, const std::vector<std::string>& signers) {
   print_head_and_parties(plan, signers);
-  print_line("\ncollections");
+  if (!plan.collections.empty()) print_line("\ncollections");
   for (const auto& collection : plan.collections) {
     print_line(fmt::format("  {:16} {}, kept {}, {}", collection.name,
                            counted(collection.fields.size(), "field", "fields"), agreement::span_text(collection.keep),
@@ -294,7 +299,7 @@ void show_as_text(const Plan& plan, const std::vector<std::string>& signers) {
       print_line(fmt::format("  {:16}   people can be found by {} ({})", "", field.name, field.find_by->text()));
     }
   }
-  print_line("\nflows");
+  if (!plan.flows.empty()) print_line("\nflows");
   for (const auto& flow : plan.flows) {
     const std::string whom = flow.makes        ? "makes " + *flow.makes + ", which stays with "
                              : flow.to_subject ? "to the subject via "
@@ -321,6 +326,7 @@ void show_as_text(const Plan& plan, const std::vector<std::string>& signers) {
       print_line(fmt::format("  {:16}   at most {} a release", "", counted(*flow.size_max_bytes, "byte", "bytes")));
     }
   }
+  print_agreed_workloads(plan);
   print_channels(plan);
   if (!plan.witnesses.empty()) {
     print_line("\nwitnesses of the evidence: " + plan.witnesses.text());
@@ -361,6 +367,7 @@ json::array channels_as_json(const Plan& plan) {
     if (channel.to) one["to"] = plan.parties[*channel.to].name;
     if (channel.flow) one["flow"] = plan.flows[*channel.flow].name;
     if (channel.collection) one["collection"] = plan.collections[*channel.collection].name;
+    if (channel.workload) one["workload"] = plan.workloads[*channel.workload].name;
     out.push_back(std::move(one));
   }
   return out;
@@ -453,6 +460,7 @@ void show_as_json(const Plan& plan, const std::vector<std::string>& signers) {
   out["auditors"] = json::value_from(names_of(plan, plan.auditors));
   out["region"] = json::object{{"name", plan.home_name}, {"countries", json::value_from(plan.home)}};
   if (!plan.id_category.empty()) out["id_category"] = plan.id_category;
+  add_agreed_workloads(plan, out);
   out["channels"] = channels_as_json(plan);
   if (!plan.objections.empty()) out["objections"] = json::value_from(analysis::objection_notes(plan));
   print_json(out);

@@ -1,0 +1,71 @@
+#include "cli/commands/agreement/show_workloads.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+
+#include "analysis/assurances.h"
+#include "cli/frame/command.h"
+#include "page/workload_rows.h"
+
+namespace holdfast::cli {
+namespace {
+
+namespace json = boost::json;
+
+json::object agreed_workload_json(const agreement::Plan& plan, const agreement::Workload& workload) {
+  json::array collects, destinations, ports;
+  for (const agreement::FieldIndex each : workload.collects) collects.emplace_back(plan.collected[each].category);
+  for (const agreement::Destination& each : workload.destinations) {
+    destinations.push_back(json::object{{"name", each.name},
+                                        {"host", each.host},
+                                        {"port", each.port},
+                                        {"protocol", to_string(each.protocol)},
+                                        {"party", plan.parties[each.party].name},
+                                        {"use", each.use},
+                                        {"limit", each.limit.text}});
+  }
+  for (const agreement::PublishedPort& each : workload.ports) {
+    json::object one{{"name", each.name},
+                     {"port", each.port},
+                     {"to", each.party ? plan.parties[*each.party].name : "subjects"},
+                     {"from", json::value_from(each.from)},
+                     {"limit", each.limit.text}};
+    if (!each.use.empty()) one["use"] = each.use;
+    ports.push_back(std::move(one));
+  }
+  return {{"name", workload.name},
+          {"runs_as", plan.parties[workload.party].name},
+          {"collects", std::move(collects)},
+          {"destinations", std::move(destinations)},
+          {"ports", std::move(ports)}};
+}
+
+}  // namespace
+
+void print_agreed_workloads(const agreement::Plan& plan) {
+  if (plan.workloads.empty()) return;
+  print_line("\nworkloads");
+  for (const agreement::Workload& workload : plan.workloads) {
+    print_line(fmt::format("  {:16} {}", workload.name, page::workload_summary(plan, workload)));
+    for (const page::EndpointRow& row : page::endpoint_rows(plan, workload)) {
+      print_line(fmt::format("  {:16}   {} {}: {}, to {}{}{}; at most {}", "", row.kind, row.name, row.where, row.to,
+                             row.use.empty() ? "" : " for ", row.use, row.limit));
+    }
+  }
+  print_line("\nassurances");
+  for (const analysis::Assurance& each : analysis::workload_assurances(plan)) print_line("  " + each.text);
+}
+
+void add_agreed_workloads(const agreement::Plan& plan, json::object& out) {
+  if (plan.workloads.empty()) return;
+  json::array workloads, assurances;
+  for (const agreement::Workload& workload : plan.workloads) workloads.push_back(agreed_workload_json(plan, workload));
+  for (const analysis::Assurance& each : analysis::workload_assurances(plan)) {
+    assurances.push_back(json::object{{"enforced", each.is_enforced}, {"text", each.text}});
+  }
+  out["workloads"] = std::move(workloads);
+  out["assurances"] = std::move(assurances);
+}
+
+}  // namespace holdfast::cli
