@@ -207,7 +207,10 @@ class Trial {
       HF_TRY(before, agreement::compile_adopted(note.text, server::packs_in(options_.rules)));
       version_ = before->version;
       in_force_ = plan;
-      if (agreement::trial_copy(document, folder_.keys(), version_) == note.text) return false;
+      if (agreement::trial_copy(document, folder_.keys(), version_) == note.text) {
+        HF_CHECK(folder_.fit_certificates(*plan));
+        return false;
+      }
       ++version_;
     }
     HF_TRY(Note note, Note::create(agreement::trial_copy(document, folder_.keys(), version_)));
@@ -218,6 +221,7 @@ class Trial {
     if (before) std::ranges::move(analysis::dropped(*before, *plan), std::back_inserter(told));
     for (const std::string& each : told) as_json_ ? void(notes_.emplace_back(each)) : print_line(each);
     in_force_ = plan;
+    HF_CHECK(folder_.fit_certificates(*plan));
     return true;
   }
 
@@ -304,7 +308,14 @@ class Trial {
           fmt::format("witness       {} at {}, process {}", name, witness->ready().url, witness->ready().pid);
       if (told_.insert(text).second) print_line(text);
     }
-    if (subject_.empty() && is_new_ && !anew) {
+    for (const agreement::Workload& workload : plan.workloads) {
+      const std::string text = fmt::format(
+          "workload      {}: here the certificate of {} is a gateway certificate, so your code can call as it "
+          "unconfined",
+          workload.name, plan.parties[workload.party].name);
+      if (told_.insert(text).second) print_line(text);
+    }
+    if (subject_.empty() && is_new_ && !anew && !plan.collections.empty()) {
       print_line("\nNothing is in custody yet. Import a file with --data, or deposit:");
       for (const auto& collection : plan.collections) print_line("  " + lines.deposit(plan, collection, subject));
     }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -115,6 +116,26 @@ Result<void> DevFolder::add_parties(const std::vector<std::string>& names) {
     }
     public_keys_.parties.emplace(name, key.verifier());
     keys_.emplace(name, std::move(key));
+  }
+  return {};
+}
+
+Result<void> DevFolder::fit_certificates(const agreement::Plan& plan) const {
+  for (std::size_t i = 0; i < plan.parties.size(); ++i) {
+    const std::string& name = plan.parties[i].name;
+    const bool is_confined = plan.workload_of(static_cast<agreement::PartyIndex>(i)) != nullptr;
+    const CertificateWish wish =
+        wish_of({trustee::Caller::Kind::party, name, is_confined}, InitOptions().trust_domain, kTrialDays);
+    HF_TRY(const std::string certificate, read_file(dir_.client_certificate(name)));
+    HF_TRY(const CertificateFacts facts, read_certificate(certificate));
+    if (std::ranges::count(facts.names, wish.uri) > 0) continue;
+    HF_TRY(const Authority authority, open_authority(dir_));
+    HF_TRY(const std::string reissued, authority.reissue(certificate, wish));
+    HF_CHECK(write_file(dir_.client_certificate(name), reissued));
+    if (!is_confined) continue;
+    // 'workload run' looks for its certificate under this name.
+    HF_TRY(const PemPair pair, authority.issue(wish));
+    HF_CHECK(replace_pair(dir_.client_certificate("gateway-" + name), dir_.client_key("gateway-" + name), pair));
   }
   return {};
 }

@@ -29,6 +29,9 @@ class DevFolder {
   bool is_temporary() const { return temporary_; }
   /// For all whom the document names and who have none yet: a signing key, and for a party a client certificate.
   Result<void> add_keys(std::string_view document);
+  /// Makes a party's certificate a gateway certificate while a workload runs as it, and an ordinary one otherwise. The
+  /// server accepts only the one that fits.
+  Result<void> fit_certificates(const agreement::Plan& plan) const;
   /// The file of a party's private key.
   std::string key_of(const std::string& party) const { return dir_.path() + "/parties/" + party + ".key"; }
   /// The files of all parties' public keys. They include parties of earlier versions, which may have signed the first.
