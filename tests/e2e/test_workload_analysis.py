@@ -1,0 +1,141 @@
+"""Workloads in ask, check, diff, show, a person's export and `holdfast dev`. No container runs here."""
+import json
+import re
+import xml.etree.ElementTree as ElementTree
+
+import pytest
+
+from holdfast import Holdfast, run
+from test_dev import ANY_PORT, PEOPLE, TEMPLATE, flow, start, typed  # noqa: F401
+
+MAIL = "      mail: {host: mail.example, port: 587, protocol: smtp, party: mailer, use: essential.service.notifications, limit: 10MiB per day}\n"
+WORKLOADS = f"""auditors: [treasury]
+workloads:
+  site:
+    runs-as: app-us
+    collects: [user.contact.phone_number]
+    destinations:
+{MAIL}    ports:
+      web: {{port: 8000, to: subjects, limit: 100MiB per address and hour}}
+"""
+
+
+def confined(text):
+    return text.replace("collections:\n", "  mailer: {role: recipient, country: IE}\ncollections:\n") + WORKLOADS
+
+
+def without_vault(text):
+    return re.sub(r"(?s)collections:\n.*?(?=prohibitions:)", "", confined(text))
+
+
+@pytest.fixture(scope="module")
+def document(tmp_path_factory):
+    server = Holdfast(tmp_path_factory.mktemp("workloads"))
+
+    def write(edit=confined, name="agreement.yaml"):
+        path = server.folder / name
+        path.write_text(server.agreement(edit=edit))
+        return path
+
+    return write
+
+
+def agreement(*words):
+    done = run("agreement", *words, "--json", check=False)
+    return done.returncode, json.loads(done.stdout)
+
+
+def test_ask_names_the_destination_and_says_what_a_no_rests_on(document):
+    path = document()
+    code, told = agreement("ask", "can IE learn user.name", path)
+    assert code == 0 and "by destination 'mail' (mail.example:587) of workload 'site'" in told["sentence"]
+    assert path.read_text().splitlines()[told["path"][0]["line"] - 1] == MAIL.rstrip()
+    code, told = agreement("ask", "can CN learn user.name", path)
+    assert code == 1 and "rests on the operator's word that port 'web'" in told["sentence"]
+    assert any(note.startswith("Holdfast enforces that workload 'site' connects only") for note in told["notes"])
+
+
+def test_check_states_the_assurances_and_refuses_a_prohibited_destination(document):
+    code, told = agreement("check", document())
+    assert code == 0 and any("collects only user.contact.phone_number" in note for note in told["notes"])
+    code, told = agreement("check", document(lambda text: confined(text).replace("party: mailer", "party: bytedance")))
+    assert code == 1 and "destination 'mail'" in told["findings"][0]["detail"]
+
+
+def test_diff_fails_for_a_new_host_and_passes_for_a_lower_limit(document):
+    before = document()
+    moved = document(lambda text: confined(text).replace("mail.example", "post.example"), "moved.yaml")
+    code, told = agreement("diff", before, moved)
+    assert code == 1 and [change["kind"] for change in told["changes"]] == ["opens"]
+    lower = document(lambda text: confined(text).replace("10MiB", "1MiB"), "lower.yaml")
+    code, told = agreement("diff", before, lower)
+    assert code == 0 and [change["kind"] for change in told["changes"]] == ["tightens"]
+
+
+@pytest.mark.parametrize("edit", [confined, without_vault])
+def test_every_form_of_show_has_the_workload(document, edit):
+    path = document(edit)
+    for form in ([], ["--md"], ["--html"], ["--svg"]):
+        shown = run("agreement", "show", path, *form).stdout.replace("<wbr/>", "")
+        for text in ("mail.example:587", "10MiB per day", "8000, from any address"):
+            assert text in shown, (form, text)
+        if form == ["--svg"]:
+            ElementTree.fromstring(shown)
+        else:
+            assert "serves only subjects" in shown
+    told = agreement("show", path)[1]
+    assert told["workloads"] == [{
+        "name": "site", "runs_as": "app-us", "collects": ["user.contact.phone_number"],
+        "destinations": [{"name": "mail", "host": "mail.example", "port": 587, "protocol": "smtp", "party": "mailer",
+                          "use": "essential.service.notifications", "limit": "10MiB per day"}],
+        "ports": [{"name": "web", "port": 8000, "to": "subjects", "from": [], "limit": "100MiB per address and hour"}]}]
+    assert {each["enforced"] for each in told["assurances"]} == {True, False}
+
+
+def test_an_agreement_without_collections_or_flows_works_in_the_other_commands(document):
+    path = document(without_vault)
+    assert agreement("check", path)[0] == 0
+    assert {finding["code"] for finding in agreement("check", path, "--strict")[1]["findings"]} == {"analysis.prohibition.idle"}
+    assert "user.contact.phone_number in the clear" in agreement("ask", "what can mailer learn", path)[1]["sentence"]
+    assert "'mailer'" in agreement("ask", "who can learn user.contact", path)[1]["sentence"]
+    assert agreement("diff", path, path)[1]["changes"] == []
+    assert agreement("diff", path, document(name="full.yaml"))[1]["opens"]
+    compile(run("agreement", "types", path, "--python").stdout, "types.py", "exec")
+    assert "export interface Flows {\n}" in run("agreement", "types", path, "--ts").stdout
+
+
+def test_an_export_lists_the_destinations_of_all_versions(holdfast):
+    def export():
+        return json.loads(holdfast.cli("export", "u-1", "--json", profile="oracle").stdout)
+
+    holdfast.deposit(holdfast.client("app-us"), "u-1")
+    assert "workloads" not in export()
+    holdfast.adopt(2, edit=confined)
+    holdfast.adopt(3, edit=lambda text: confined(text).replace("mail.example", "post.example"))
+    [site] = export()["workloads"]
+    assert [(each["address"], each["to"], each["abroad"], each["in-force"]) for each in site["destinations"]] == [
+        ("post.example:587", "mailer", True, True), ("mail.example:587", "mailer", True, False)]
+    assert site["in-force"] and "profile.email" in site["may-hold"] and "own database" in site["erasure"]
+    holdfast.adopt(4)
+    [site] = export()["workloads"]
+    assert not site["in-force"] and [each["in-force"] for each in site["destinations"]] == [False, False]
+    page = holdfast.cli("export", "u-1", "--html", profile="oracle").stdout
+    assert "mail.example:587" in page and "Erasure in the vault does not reach" in page
+
+
+def test_dev_keeps_working_when_a_party_becomes_confined_and_free_again(tmp_path, start):  # noqa: F811
+    (tmp_path / "people.csv").write_text(PEOPLE)
+    path = tmp_path / "agreement.yaml"
+    path.write_text(confined(TEMPLATE))
+    dev = start("agreement.yaml", "--data", "people.csv", *ANY_PORT)
+    for following in (TEMPLATE, confined(TEMPLATE), None):
+        account = flow(dev.told(), "account")
+        assert typed(account["curl"])["profile"]["name"] == typed(account["get"])["profile"]["name"] == "Zoë Müller"
+        if following:
+            path.write_text(following)
+
+
+def test_dev_starts_without_collections_or_flows(tmp_path, start):  # noqa: F811
+    (tmp_path / "agreement.yaml").write_text(without_vault(TEMPLATE))
+    told = start("agreement.yaml", *ANY_PORT).told()
+    assert told["ok"] and told["flows"] == []
