@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
+#include <map>
 #include <random>
 
 #include "base/hash.h"
@@ -123,7 +124,21 @@ const std::vector<Event>& one_of_each() {
       TicketAsked{.flow = "support", .purpose = "a login that is lost", .minutes = 120, .subjects = 5},
       TicketAsked{.flow = "support", .purpose = "a login", .minutes = 1, .subjects = 1, .ticket = 1'798'227'000'123},
       TicketEnded{.ticket = 1041},
-      NoticesAcknowledged{.through = 1077, .notices = 3}};
+      NoticesAcknowledged{.through = 1077, .notices = 3},
+      WorkloadStarted{.workload = "web", .version = 2, .hash = kDigest, .images = {kDigest}, .machine = "east-1"},
+      WorkloadStopped{.workload = "web", .instance = 41},
+      WorkloadConnected{{.workload = "web", .instance = 41, .destination = "mail", .to = "mailer", .bytes = 65536}},
+      WorkloadReserved{{.workload = "web", .instance = 41, .destination = "mail", .to = "mailer", .bytes = 65536}},
+      WorkloadTraffic{.workload = "web",
+                      .instance = 41,
+                      .endpoint = "mail",
+                      .connections = 2,
+                      .sent = 900,
+                      .received = 300,
+                      .returned = 7},
+      WorkloadBlocked{
+          .workload = "web", .instance = 41, .attempts = {"dns a.example", "tcp 192.0.2.1:443"}, .counts = {3, 1}},
+      WorkloadLogRead{.workload = "web", .digest = kDigest, .size_bytes = 4000}};
   return events;
 }
 
@@ -195,6 +210,40 @@ TEST(Entry, EveryKindComesBackAndIsJsonWithSortedMembers) {
   std::ranges::sort(kinds);
   kinds.erase(std::unique(kinds.begin(), kinds.end()), kinds.end());
   EXPECT_EQ(kinds.size(), std::variant_size_v<Event>) << "a kind has no example here";
+}
+
+TEST(Entry, WhatAWorkloadControlsIsPrivate) {
+  const std::map<std::string_view, std::string> private_members = {
+      {"workload.started", ""},
+      {"workload.stopped", ""},
+      {"workload.connected", "bytes salt "},
+      {"workload.reserved", "bytes salt "},
+      {"workload.traffic", "connections received returned salt sent "},
+      {"workload.blocked", "attempts counts salt "},
+      {"workload.log-read", "salt size "}};
+  for (const Event& event : one_of_each()) {
+    Entry entry = entry_of(event);
+    if (!entry.kind().starts_with("workload.")) continue;
+    SCOPED_TRACE(entry.kind());
+    const std::string& expected = private_members.at(entry.kind());
+    ASSERT_EQ(entry.has_private_members(), !expected.empty());
+    if (expected.empty()) continue;
+    entry.salt.emplace();
+    const std::string record = entry.encode();
+    const boost::json::object leaf = boost::json::parse(leaf_of(record)).as_object();
+    const boost::json::object part = boost::json::parse(private_part_of(record)).as_object();
+    EXPECT_TRUE(is_canonical_object(leaf_of(record)));
+    std::string names;
+    for (const auto& member : part) {
+      names += std::string(member.key()) + " ";
+      EXPECT_FALSE(leaf.contains(member.key())) << member.key();
+    }
+    EXPECT_EQ(names, expected);
+    auto withheld = Entry::decode(leaf_of(record));
+    ASSERT_TRUE(withheld && withheld->is_withheld());
+    ASSERT_TRUE(withheld->reveal(private_part_of(record)));
+    EXPECT_EQ(withheld->encode(), record);
+  }
 }
 
 TEST(Entry, NoOtherSpellingIsTaken) {

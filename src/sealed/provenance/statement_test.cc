@@ -165,5 +165,59 @@ TEST(Statement, DamagedEnvelopesDoNotRead) {
   EXPECT_FALSE(Envelope::parse(twice.encode()));
 }
 
+WorkloadSpec two_containers() {
+  ContainerSpec web{"web", sha256("django")};
+  web.command = {"gunicorn", "site"};
+  web.environment = {{"MODE", "live"}};
+  web.user = "1000:1000";
+  web.workdir = "/srv";
+  web.volumes = {{"/data", "uploads"}};
+  web.tmpfs = {"/cache"};
+  web.secrets = {"key"};
+  return {{web, {"db", sha256("postgres")}}};
+}
+
+TEST(WorkloadStatement, ComesBackAsItWas) {
+  const ModuleStatement statement = workload_statement("site", 3, two_containers());
+  const std::string json = to_json(statement).value();
+  EXPECT_THAT(json, testing::HasSubstr(R"("predicateType":"urn:holdfast:workload:1")"));
+  const auto read = parse_statement(json);
+  ASSERT_TRUE(read) << read.error().text();
+  EXPECT_EQ(*read, statement);
+}
+
+std::string fault_of_changed_workload(std::string_view from, std::string_view to) {
+  std::string json = to_json(workload_statement("site", 3, two_containers())).value();
+  json.replace(json.find(from), from.size(), to);
+  const auto read = parse_statement(json);
+  return read ? "good" : read.error().where;
+}
+
+TEST(WorkloadStatement, ItsDigestCoversEverySetting) {
+  for (const std::string value :
+       {"site", "web", "gunicorn", "MODE", "live", "1000:1000", "/srv", "/data", "uploads", "/cache", "key"}) {
+    EXPECT_EQ(fault_of_changed_workload('"' + value + '"', '"' + value + "0\""), "subject.digest") << value;
+  }
+  EXPECT_EQ(fault_of_changed_workload(":1073741824", ":1073741825"), "subject.digest");
+  EXPECT_EQ(fault_of_changed_workload(":512", ":513"), "subject.digest");
+  EXPECT_EQ(fault_of_changed_workload(to_hex(sha256("django").view()), to_hex(sha256("x").view())), "subject.digest");
+  EXPECT_EQ(fault_of_changed_workload(R"("gunicorn","site")", R"("gunicornsite")"), "subject.digest");
+}
+
+TEST(WorkloadStatement, WhatIsWrongIsNamed) {
+  EXPECT_EQ(fault_of_changed_workload("urn:holdfast:workload:1", "urn:holdfast:sealed-module:1"), "predicate.source");
+  EXPECT_EQ(fault_of_changed_workload(R"("version":3)", R"("version":3,"builder":"a")"), "predicate");
+  EXPECT_EQ(fault_of_changed_workload(R"("user":)", R"("privileged":1,"user":)"), "containers.web");
+  EXPECT_EQ(fault_of_changed_workload("sha256:", "sha512:"), "containers.web");
+  EXPECT_EQ(fault_of_changed_workload(R"("db")", R"("web")"), "containers.web");
+  EXPECT_EQ(fault_of_changed_workload("uploads", "/etc"), "containers.web.volumes");
+  EXPECT_EQ(fault_of_changed_workload("/data", "/data/../proc"), "containers.web.volumes");
+  EXPECT_EQ(fault_of_changed_workload("/cache", "/run/secrets"), "containers.web.tmpfs");
+  EXPECT_EQ(fault_of_changed_workload(R"("key")", R"("../key")"), "containers.web.secrets");
+  EXPECT_EQ(fault_of_changed_workload("live", "li\\u202eve"), "containers.web.environment");
+  EXPECT_EQ(fault_of_changed_workload(":512", ":0"), "containers.web.processes");
+  EXPECT_FALSE(to_json(workload_statement("site", 1, {})));
+}
+
 }  // namespace
 }  // namespace holdfast::sealed
