@@ -145,8 +145,7 @@ class LogBuilder {
     entry.agreement = version;
     entry.party = party;
     entry.event = std::move(event);
-    if (has_auditors && entry.has_private_members()) entry.salt.emplace();
-    add_record(entry.encode());
+    entries.push_back(entry.encode());
   }
   void add_record(std::string_view record) {
     if (const ByteView part = evidence::private_part_of(record); !part.empty()) private_parts[entries.size()] = part;
@@ -218,7 +217,6 @@ class LogBuilder {
 
   std::vector<std::string> entries;
   std::map<std::size_t, std::string> private_parts;  // by index
-  bool has_auditors = false;                         // true: `append` splits entries with private members
   std::vector<std::string> statements;
   std::vector<std::pair<std::string, std::string>> documents;
   UnixMillis now = 1'790'000'000'000;  // 2026-09-21, a Monday afternoon

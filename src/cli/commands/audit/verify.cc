@@ -10,13 +10,14 @@
 #include "base/clock.h"
 #include "base/plain.h"
 #include "cli/commands/audit/other_disclosures.h"
+#include "cli/commands/audit/workload_summary.h"
 #include "cli/commands/groups.h"
 #include "cli/evidence/evidence_source.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
 #include "ledger/notices_json.h"
-#include "ledger/partial.h"
 #include "verify/replaced_json.h"
+#include "verify/skipped_checks.h"
 
 namespace holdfast::cli {
 namespace {
@@ -31,6 +32,18 @@ struct VerifyOptions {
   std::string state, forget;
   bool keep_state = false;
   std::vector<std::string> also;
+};
+
+/// What is counted in the entries of this run, besides the ledger's own tallies.
+struct RunSummary final : verify::Listener {
+  void on_entry(std::uint64_t index, const evidence::Entry& entry, const ledger::Ledger& before) override {
+    others.on_entry(index, entry, before);
+    workloads.on_entry(index, entry, before);
+  }
+  void on_end(const ledger::Ledger& ledger) override { workloads.on_end(ledger); }
+
+  OtherDisclosures others;
+  WorkloadSummary workloads;
 };
 
 std::string_view text_of(verify::Verdict verdict) {
@@ -53,12 +66,13 @@ bool is_partly_checked(const verify::Report& report) {
 
 json::array unchecked_json(const verify::Report& report) {
   json::array out;
-  if (!report.partial) return out;
-  for (const auto& [name, text] : ledger::kPrivateChecks) out.push_back(json::object{{"check", name}, {"text", text}});
+  for (const auto& [name, text] : verify::skipped_checks(report)) {
+    out.push_back(json::object{{"check", name}, {"text", text}});
+  }
   return out;
 }
 
-json::object to_json(const verify::Report& report, const OtherDisclosures& others) {
+json::object to_json(const verify::Report& report, const RunSummary& summary) {
   const auto if_known = [&](std::uint64_t count) { return report.partial ? json::value() : json::value(count); };
   json::array findings, releases, agreements, unreviewed;
   for (const auto& each : report.unreviewed) {
@@ -96,28 +110,30 @@ json::object to_json(const verify::Report& report, const OtherDisclosures& other
                                       {"at", to_rfc3339(adoption.at)},
                                       {"signed_by", json::value_from(adoption.signed_by)}});
   }
-  return {{"verdict", std::string(is_partly_checked(report) ? "partly checked" : text_of(report.verdict))},
-          {"not_checked", unchecked_json(report)},
-          {"warnings", json::value_from(report.warnings)},
-          {"examined", report.examined},
-          {"newest_entry", report.newest_at ? json::value(to_rfc3339(*report.newest_at)) : json::value()},
-          {"log", json::object{{"origin", report.checkpoint.origin},
-                               {"size", report.checkpoint.size},
-                               {"root", to_base64(report.checkpoint.root.view())},
-                               {"key", report.log_key}}},
-          {"checked_from", report.from},
-          {"seconds", report.seconds},
-          {"agreements", std::move(agreements)},
-          {"entries", json::value_from(report.kinds)},
-          {"releases", std::move(releases)},
-          {"other_disclosures", others.to_json()},
-          {"erasures_unfinished", if_known(report.erasures_unfinished)},
-          {"emergencies_unreviewed", std::move(unreviewed)},
-          {"notices", ledger::backlogs_json(report.notices)},
-          {"replaced_keys", verify::replaced_keys_json(report)},
-          {"releases_against_choices", if_known(report.against_choices)},
-          {"findings_total", report.findings_total},
-          {"findings", std::move(findings)}};
+  json::object out{{"verdict", std::string(is_partly_checked(report) ? "partly checked" : text_of(report.verdict))},
+                   {"not_checked", unchecked_json(report)},
+                   {"warnings", json::value_from(report.warnings)},
+                   {"examined", report.examined},
+                   {"newest_entry", report.newest_at ? json::value(to_rfc3339(*report.newest_at)) : json::value()},
+                   {"log", json::object{{"origin", report.checkpoint.origin},
+                                        {"size", report.checkpoint.size},
+                                        {"root", to_base64(report.checkpoint.root.view())},
+                                        {"key", report.log_key}}},
+                   {"checked_from", report.from},
+                   {"seconds", report.seconds},
+                   {"agreements", std::move(agreements)},
+                   {"entries", json::value_from(report.kinds)},
+                   {"releases", std::move(releases)},
+                   {"other_disclosures", summary.others.to_json()},
+                   {"erasures_unfinished", if_known(report.erasures_unfinished)},
+                   {"emergencies_unreviewed", std::move(unreviewed)},
+                   {"notices", ledger::backlogs_json(report.notices)},
+                   {"replaced_keys", verify::replaced_keys_json(report)},
+                   {"releases_against_choices", if_known(report.against_choices)},
+                   {"findings_total", report.findings_total},
+                   {"findings", std::move(findings)}};
+  if (!summary.workloads.empty()) out["workloads"] = summary.workloads.to_json();
+  return out;
 }
 
 void print_releases(const verify::Report& report) {
@@ -169,7 +185,7 @@ void print_choices(const verify::Report& report) {
 }
 
 /// Of a log that was looked at.
-void print_examined(const verify::Report& report, const OtherDisclosures& others) {
+void print_examined(const verify::Report& report, const RunSummary& summary) {
   print_line(fmt::format("log {}, {}, checked from entry {} in {:.2f} s ({}/s)", to_plain(report.checkpoint.origin),
                          counted(report.checkpoint.size, "entry", "entries"), with_commas(report.from), report.seconds,
                          with_commas(static_cast<std::uint64_t>(report.entries_per_second()))));
@@ -185,12 +201,13 @@ void print_examined(const verify::Report& report, const OtherDisclosures& others
   print_newest(report);
   print_choices(report);
   print_releases(report);
-  others.print();
+  summary.others.print();
+  summary.workloads.print();
   print_line("");
 }
 
-void print_report(const verify::Report& report, const OtherDisclosures& others) {
-  if (report.examined) print_examined(report, others);
+void print_report(const verify::Report& report, const RunSummary& summary) {
+  if (report.examined) print_examined(report, summary);
   for (std::size_t i = 0; i < std::min(kShownFindings, report.findings.size()); ++i) {
     const auto& finding = report.findings[i];
     const std::string place = finding.index ? fmt::format("entry {}: ", *finding.index) : "";
@@ -223,9 +240,8 @@ void print_report(const verify::Report& report, const OtherDisclosures& others) 
   for (const std::string& warning : report.warnings) {
     print_line("WARNING  a corrected check objects to the agreement in force: " + to_plain(warning));
   }
-  if (report.partial) {
-    for (const ledger::PrivateCheck& each : ledger::kPrivateChecks)
-      print_line(fmt::format("NOT CHECKED  {}", each.text));
+  for (const ledger::PrivateCheck& each : verify::skipped_checks(report)) {
+    print_line(fmt::format("NOT CHECKED  {}", each.text));
   }
   if (is_partly_checked(report)) {
     return print_line(
@@ -255,14 +271,14 @@ Result<verify::Report> check(const EvidenceSource& log, const VerifyOptions& opt
 }
 
 Result<int> run_verify(const EvidenceSource& log, const VerifyOptions& options, bool as_json) {
-  OtherDisclosures others;
-  const auto report = check(log, options, others);
+  RunSummary summary;
+  const auto report = check(log, options, summary);
   if (!report) {
     // Nothing is proven, whatever the reason: one exit code for it, so that a cron job can tell it from a finding.
     print_error(report.error(), as_json);
     return static_cast<int>(verify::Verdict::nothing_proven);
   }
-  as_json ? print_json(to_json(*report, others)) : print_report(*report, others);
+  as_json ? print_json(to_json(*report, summary)) : print_report(*report, summary);
   return static_cast<int>(report->verdict);
 }
 

@@ -1,0 +1,67 @@
+#include "cli/commands/audit/workload_summary.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+
+#include "base/plain.h"
+#include "cli/frame/command.h"
+#include "cli/frame/progress.h"
+#include "ledger/workloads.h"
+
+namespace holdfast::cli {
+namespace {
+
+void print_endpoint_traffic(const verify::EndpointTraffic& row) {
+  const std::string to = row.is_to_subjects() ? "subjects" : row.to.empty() ? "an unknown party" : row.to;
+  print_line(fmt::format("    {}, {} {} ({}) to {} under version {}", row.workload, row.kind(), row.name,
+                         row.is_declared ? row.address : "not agreed", to, row.agreement));
+  if (!row.knows_connections()) return print_line("        connections and bytes are private");
+  const std::string connections = counted(row.connections, "connection", "connections");
+  if (row.is_withheld) return print_line(fmt::format("        {}; bytes are private", connections));
+  print_line(fmt::format("        {}; {}{} sent, {} received{}", connections,
+                         row.is_port ? "" : size_text(row.reserved) + " reserved, ", size_text(row.sent),
+                         size_text(row.received), row.is_declared ? "; limit " + row.limit.text : ""));
+}
+
+}  // namespace
+
+void WorkloadSummary::on_entry(std::uint64_t /*index*/, const evidence::Entry& entry, const ledger::Ledger& before) {
+  if (!ledger::is_about_workload(entry.event)) return;
+  has_workloads_ = true;
+  if (verify::TrafficCounter::counts(entry) && !traffic_.add(entry, before)) ++not_listed_;
+  const auto* blocked = std::get_if<evidence::WorkloadBlocked>(&entry.event);
+  if (!blocked) return;
+  ++blocked_entries_;
+  are_attempts_withheld_ = are_attempts_withheld_ || entry.is_withheld();
+  for (const std::uint64_t count : blocked->counts) verify::add_saturating(blocked_attempts_, count);
+}
+
+void WorkloadSummary::on_end(const ledger::Ledger& ledger) {
+  has_workloads_ = has_workloads_ || !ledger.workloads().empty();
+}
+
+boost::json::object WorkloadSummary::to_json() const {
+  boost::json::array destinations, ports;
+  for (const verify::EndpointTraffic& row : traffic_.rows()) {
+    (row.is_port ? ports : destinations).push_back(verify::traffic_json(row));
+  }
+  return {{"destinations", std::move(destinations)},
+          {"ports", std::move(ports)},
+          {"blocked_attempts", are_attempts_withheld_ ? boost::json::value() : boost::json::value(blocked_attempts_)},
+          {"blocked_entries", blocked_entries_},
+          {"not_listed", not_listed_}};
+}
+
+void WorkloadSummary::print() const {
+  if (empty()) return;
+  print_line("\nWorkloads, in the entries that this run checked:");
+  for (const verify::EndpointTraffic& row : traffic_.rows()) print_endpoint_traffic(row);
+  if (traffic_.rows().empty()) print_line("    no connections");
+  if (not_listed_ > 0) print_line("    not listed: " + counted(not_listed_, "more entry", "more entries"));
+  print_line(are_attempts_withheld_ ? fmt::format("    blocked attempts in {}; their number is private",
+                                                  counted(blocked_entries_, "entry", "entries"))
+                                    : "    " + counted(blocked_attempts_, "blocked attempt", "blocked attempts"));
+}
+
+}  // namespace holdfast::cli

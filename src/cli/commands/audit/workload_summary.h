@@ -1,0 +1,29 @@
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <cstdint>
+
+#include "verify/verify.h"
+#include "verify/workload_traffic.h"
+
+namespace holdfast::cli {
+
+/// Counts the connections and blocked attempts of workloads. It sees only the entries that this run of `verify` checks.
+class WorkloadSummary final : public verify::Listener {
+ public:
+  void on_entry(std::uint64_t index, const evidence::Entry& entry, const ledger::Ledger& before) override;
+  void on_end(const ledger::Ledger& ledger) override;
+
+  /// True if the log has nothing about workloads, in this run or an earlier one.
+  bool empty() const { return !has_workloads_; }
+  boost::json::object to_json() const;
+  /// Prints nothing if empty().
+  void print() const;
+
+ private:
+  verify::TrafficCounter traffic_;
+  std::uint64_t blocked_attempts_ = 0, blocked_entries_ = 0, not_listed_ = 0;
+  bool has_workloads_ = false, are_attempts_withheld_ = false;
+};
+
+}  // namespace holdfast::cli
