@@ -43,6 +43,7 @@ UnixMillis next_end(const Ledger& ledger, UnixMillis at) {
   for (const agreement::Flow& flow : ledger.plan()->flows) {
     if (const auto until = ledger.plan()->until_of(flow)) ends(until->ends());
   }
+  if (const auto& until = ledger.plan()->until; until && !ledger.plan()->workloads.empty()) ends(until->ends());
   return next;
 }
 
@@ -67,6 +68,10 @@ class AccessTracker final : public verify::Listener {
     }
     if (const auto* sums = std::get_if<AggregateReleased>(&entry.event)) count({sums->to, sums->flow, std::nullopt});
     if (is_one_of<SubjectExported>(entry.event)) count({entry.party, "", std::nullopt});
+    if (const auto* connected = std::get_if<WorkloadConnected>(&entry.event)) {
+      const Reservation& its = connected->reserved;
+      count({its.to, endpoint_key(its.workload, its.destination), std::nullopt});
+    }
   }
 
   void on_end(const Ledger& ledger) override { catch_up(ledger, period_.until); }
@@ -74,13 +79,18 @@ class AccessTracker final : public verify::Listener {
  private:
   using Key = std::tuple<std::string, std::string, std::optional<std::uint64_t>>;  // party, flow, ticket
 
+  /// Stands in the place of a flow's name, which cannot contain a space.
+  static std::string endpoint_key(const std::string& workload, const std::string& endpoint) {
+    return workload + " " + endpoint;
+  }
+
   void note_signatures(std::uint64_t index, const evidence::Entry& entry, const Ledger& before) {
     if (is_one_of<evidence::AgreementAdopted>(entry.event)) {
       adoption_ = index;
       previous_ = before.plan();
     } else if (const auto* released = std::get_if<evidence::ModuleReleased>(&entry.event)) {
-      modules_[released->module] = {index,
-                                    fmt::format("sealed module {} version {}", released->module, released->version),
+      const char* what = before.plan()->find_workload(released->module) ? "workload" : "sealed module";
+      modules_[released->module] = {index, fmt::format("{} {} version {}", what, released->module, released->version),
                                     owners_of(released->signed_by, *before.plan())};
     }
   }
@@ -95,7 +105,8 @@ class AccessTracker final : public verify::Listener {
       out_.trustee = ledger.plan()->parties[ledger.plan()->trustee()].name;
       auto ended = std::exchange(current_, {});
       for (AccessWay& way : ways(ledger, next_look_)) {
-        const Key key{way.party, way.flow, way.ticket};
+        const Key key{way.party, way.workload.empty() ? way.flow : endpoint_key(way.workload, way.endpoint),
+                      way.ticket};
         if (const auto was = ended.find(key); was != ended.end() && out_.spans[was->second].way == way) {
           current_.insert(ended.extract(was));
         } else {
@@ -132,6 +143,21 @@ class AccessTracker final : public verify::Listener {
       way.flow = flow.name;
       way.gives = flow.gives_json;
       add_flow(ledger, flow, std::move(way), at, out);
+    }
+    for (const agreement::Workload& workload : plan.workloads) {
+      const auto add = [&](const std::string& endpoint, agreement::PartyIndex party, bool is_port) {
+        AccessWay& way = out.emplace_back(way_to(plan.parties[party], ledger.may_send(workload, party, at)));
+        way.workload = workload.name;
+        way.endpoint = endpoint;
+        way.is_port = is_port;
+        if (way.shut.empty() && !ledger.released_module(workload.name)) way.shut = "the workload had no release";
+        const auto release = modules_.find(workload.name);
+        if (way.shut.empty() && release != modules_.end()) way.grounds.push_back(release->second);
+      };
+      for (const agreement::Destination& each : workload.destinations) add(each.name, each.party, false);
+      for (const agreement::PublishedPort& each : workload.ports) {
+        if (each.party) add(each.name, *each.party, true);
+      }
     }
     return out;
   }
@@ -198,7 +224,8 @@ Result<Access> find_access(verify::Options options, Period period) {
   });
   std::erase_if(out.spans, [](const AccessSpan& span) { return span.from == span.until && span.releases == 0; });
   std::ranges::sort(out.spans, {}, [](const AccessSpan& span) {
-    return std::tie(span.way.party, span.way.flow, span.from, span.until, span.way.ticket);
+    return std::tie(span.way.party, span.way.workload, span.way.endpoint, span.way.flow, span.from, span.until,
+                    span.way.ticket);
   });
   return out;
 }

@@ -27,6 +27,9 @@ struct AccessWay {
   std::vector<AccessGround> grounds;
   /// Stands for all open tickets of the flow. Without private parts, a release cannot be assigned to its ticket.
   bool all_tickets = false;
+  /// Set if the way is a workload's destination or port. `flow` is then empty, and the span counts connections.
+  std::string workload{}, endpoint{};
+  bool is_port = false;  ///< its connections are not counted, because only totals are logged
   bool operator==(const AccessWay&) const = default;
 };
 

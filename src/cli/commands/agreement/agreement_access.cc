@@ -58,8 +58,29 @@ json::object span_json(const report::AccessSpan& span) {
                    {"releases", span.releases},
                    {"grounds", std::move(grounds)}};
   if (!way.flow.empty()) out["gives"] = json::parse(way.gives);
+  if (!way.workload.empty()) {
+    out["workload"] = way.workload;
+    out[way.is_port ? "port" : "destination"] = way.endpoint;
+    out["releases"] = 0;
+    if (!way.is_port) out["connections"] = span.releases;
+  }
   if (!way.shut.empty()) out["shut"] = way.shut;
   return out;
+}
+
+std::string way_text(const report::AccessWay& way) {
+  if (!way.workload.empty()) {
+    return fmt::format("by {} {} of workload {}: everything that the workload holds",
+                       way.is_port ? "port" : "destination", way.endpoint, way.workload);
+  }
+  return way.flow.empty() ? "passes on people's copies of all their data"
+                          : fmt::format("by flow {}: {}", way.flow, gives_text(way.gives));
+}
+
+std::string open_text(const report::AccessWay& way, std::uint64_t count) {
+  if (way.is_port) return "OPEN";
+  return "OPEN, " +
+         (way.workload.empty() ? counted(count, "release", "releases") : counted(count, "connection", "connections"));
 }
 
 void print_spans(const std::vector<report::AccessSpan>& spans, const report::Period& day) {
@@ -67,13 +88,11 @@ void print_spans(const std::vector<report::AccessSpan>& spans, const report::Per
   std::string last;
   for (const auto& [way, from, until, releases] : spans) {
     std::string head = fmt::format("\n{} ({}) ", way.party, fmt::join(way.countries, ", "));
-    head += way.flow.empty() ? "passes on people's copies of all their data"
-                             : fmt::format("by flow {}: {}", way.flow, gives_text(way.gives));
+    head += way_text(way);
     if (!way.shares_with.empty()) head += fmt::format("; shares it with {}", fmt::join(way.shares_with, ", "));
     if (head != std::exchange(last, head)) print_line(head);
-    print_line(to_plain(
-        fmt::format("  {} to {}  {}", time(from), time(until),
-                    way.shut.empty() ? "OPEN, " + counted(releases, "release", "releases") : "shut: " + way.shut)));
+    print_line(to_plain(fmt::format("  {} to {}  {}", time(from), time(until),
+                                    way.shut.empty() ? open_text(way, releases) : "shut: " + way.shut)));
     if (!way.shut.empty()) continue;
     for (const report::AccessGround& each : way.grounds) {
       print_line(to_plain(
