@@ -47,7 +47,7 @@ holdfast_room(fetch USES base LIBS CURL::libcurl OpenSSL::SSL OpenSSL::Crypto Bo
 # Signing people in at somebody else's; what is done with who they are is not its concern.
 holdfast_room(openid USES fetch base LIBS Boost::json Boost::url OpenSSL::Crypto)
 holdfast_room(verify USES ledger agreement evidence_formats fetch base LIBS Threads::Threads Boost::json fmt::fmt)
-holdfast_room(report USES verify ledger agreement evidence_formats base LIBS Boost::json fmt::fmt)
+holdfast_room(report USES analysis verify ledger agreement provenance evidence_formats base LIBS Boost::json fmt::fmt)
 holdfast_room(page USES analysis report verify ledger agreement evidence_formats base LIBS Boost::json fmt::fmt)
 include(${CMAKE_CURRENT_SOURCE_DIR}/page/files.cmake)
 # A table's rows on their way to an import.

@@ -14,6 +14,7 @@
 #include "page/agreement_sheet.h"
 #include "page/report_page.h"
 #include "page/template.h"
+#include "report/workloads_test.h"
 #include "report/year_test.h"
 
 namespace holdfast::page {
@@ -366,6 +367,37 @@ TEST(AgreementMarkdown, SaysTheSame) {
   keep("agreement.md", text);
   EXPECT_TRUE(holds(text, "| category | bytedance (abroad: CN) | treasury (US) | app-us (US) |"));
   EXPECT_TRUE(holds(text, "| user.contact.email | **T** token, by support (line "));
+}
+
+TEST(WorkloadPage, NamesDestinationsAsRecipientsAndKeepsAttemptsText) {
+  const verify::TemporaryDirectory dir;
+  const auto options = report::workload_history(
+      HOLDFAST_SOURCE_DIR, dir, R"(add: markup {"like":"blocked","attempts":["dns <script>.example"],"counts":[1]})");
+  const std::string page = report_page(report::make(options).value());
+  keep("report-workloads.html", page);
+  expect_sound(page);
+  for (const char* text : {"Workload web, version 1: released", "▲ abroad: IE", "recipient abroad, of 2",
+                           "3 connections, 786.4 kB reserved, 500.0 kB sent", "dns &lt;script&gt;.example",
+                           "Holdfast enforces that workload", "It rests on the operator"}) {
+    EXPECT_TRUE(holds(page, text));
+  }
+  for (const char* text :
+       {"Nothing was released", "of whom something went abroad", "Module web", "workload.connected"}) {
+    EXPECT_FALSE(holds(page, text)) << text;
+  }
+}
+
+TEST(WorkloadPage, ShowsNoZerosWithoutPrivateParts) {
+  const verify::TemporaryDirectory dir;
+  const std::string page =
+      report_page(report::make(report::workload_history(HOLDFAST_SOURCE_DIR, dir, "without private parts")).value());
+  keep("report-workloads-public.html", page);
+  expect_sound(page);
+  EXPECT_TRUE(holds(page, "3 connections; bytes are not visible without the private parts"));
+  EXPECT_TRUE(holds(page, "Their number and targets are not visible"));
+  for (const char* text : {"0 B", "0 attempts", "telemetry", "of whom something went abroad"}) {
+    EXPECT_FALSE(holds(page, text)) << text;
+  }
 }
 
 }  // namespace

@@ -8,12 +8,13 @@
 #include <set>
 
 #include "base/plain.h"
-#include "ledger/partial.h"
 #include "page/channel_rows.h"
 #include "page/chart.h"
 #include "page/refusal_words.h"
+#include "page/report_workloads.h"
 #include "page/template.h"
 #include "verify/replaced_json.h"
+#include "verify/skipped_checks.h"
 
 namespace holdfast::page {
 namespace {
@@ -31,10 +32,6 @@ constexpr const char* kNeedsPrivateParts = "not known without the private parts"
 
 std::string count_text(bool withheld, std::uint64_t count) { return withheld ? kNotKnown : with_commas(count); }
 std::string date(UnixMillis at) { return to_rfc3339(at).substr(0, 10); }
-std::string minute(UnixMillis at) {
-  const std::string text = to_rfc3339(at);
-  return text.substr(0, 10) + " " + text.substr(11, 5);
-}
 std::string share_text(std::uint64_t part, std::uint64_t whole) {
   if (whole == 0) return "–";
   const double percent = 100 * static_cast<double>(part) / static_cast<double>(whole);
@@ -141,6 +138,10 @@ class Page {
     put_caveats(out);
     put_findings(out);
     put_recipients(out);
+    if (report_.has_workloads()) {
+      out["workloads"] =
+          workloads_view(report_, [this](json::object& row, const Trace& trace) { sources_.name(row, trace); });
+    }
     put_refusals(out);
     put_limits(out);
     out["changes"] = changes();
@@ -163,8 +164,9 @@ class Page {
   void put_caveats(json::object& out) const {
     json::array restores, not_checked;
     for (const Restore& each : report_.restores)
-      restores.push_back(json::object{{"entry", each.entry}, {"at", minute(each.at)}});
-    for (const ledger::PrivateCheck& each : ledger::kPrivateChecks) not_checked.emplace_back(each.text);
+      restores.push_back(json::object{{"entry", each.entry}, {"at", minute_text(each.at)}});
+    for (const ledger::PrivateCheck& each : verify::skipped_checks(report_.evidence))
+      not_checked.emplace_back(each.text);
     out["restores"] = std::move(restores);
     out["partial"] = report_.evidence.partial;
     out["not_checked"] = std::move(not_checked);
@@ -182,9 +184,9 @@ class Page {
     out["period"] = period_text();
     const bool open = report_.period.until == Period{}.until, whole = report_.period.from == Period{}.from;
     out["period_exact"] = fmt::format("from {} {} (UTC); the log runs from {} to {}",
-                                      whole ? "the log's beginning" : minute(report_.period.from),
-                                      open ? "to its end" : "until before " + minute(report_.period.until),
-                                      minute(report_.evidence_from), minute(report_.evidence_until));
+                                      whole ? "the log's beginning" : minute_text(report_.period.from),
+                                      open ? "to its end" : "until before " + minute_text(report_.period.until),
+                                      minute_text(report_.evidence_from), minute_text(report_.evidence_until));
     out["entries"] = with_commas(report_.entries);
     if (report_.first_entry) out["range"] = fmt::format("{} to {}", *report_.first_entry, *report_.last_entry);
     out["size"] = with_commas(evidence.checkpoint.size);
@@ -202,8 +204,8 @@ class Page {
     for (const Emergency& each : report_.emergencies) {
       emergencies.push_back(json::object{{"flow", each.flow},
                                          {"purpose", each.purpose},
-                                         {"since", minute(each.since)},
-                                         {"until", minute(each.until)},
+                                         {"since", minute_text(each.since)},
+                                         {"until", minute_text(each.until)},
                                          {"signed_by", fmt::format("{}", fmt::join(each.signed_by, ", "))},
                                          {"releases", counted(each.releases, "release", "releases")},
                                          {"reviewed_by", fmt::format("{}", fmt::join(each.reviewed_by, ", "))},
@@ -218,7 +220,7 @@ class Page {
                                      {"flow", each.flow},
                                      {"party", each.party},
                                      {"purpose", each.purpose},
-                                     {"asked", minute(each.asked)},
+                                     {"asked", minute_text(each.asked)},
                                      {"state", each.state},
                                      {"answer", fmt::format("{}{}{}", fmt::join(each.signed_by, ", "),
                                                             each.reason.empty() ? "" : ": ", each.reason)},
@@ -233,7 +235,7 @@ class Page {
       notices.push_back(json::object{{"party", each.party},
                                      {"waiting", with_commas(each.waiting)},
                                      {"overdue", with_commas(each.overdue)},
-                                     {"due", minute(each.due)}});
+                                     {"due", minute_text(each.due)}});
     }
     out["replaced_keys"] = verify::replaced_keys_json(evidence);
     out["has_notices"] = !notices.empty();
@@ -259,6 +261,13 @@ class Page {
     }
     for (const Disclosure& each : report_.disclosures) add(each);
     for (const PassedOn& each : report_.rights.passed_on) add(each);
+    bool has_workload_abroad = false;
+    for (const Endpoint& each : report_.workloads.endpoints) {
+      if (!each.party) continue;
+      recipients.insert(each.party->name);
+      if (each.party->abroad) abroad.insert(each.party->name);
+      has_workload_abroad = has_workload_abroad || each.party->abroad;
+    }
     for (const Refusal& refusal : report_.refusals) refused += refusal.requests;
     for (const Adoption& adoption : report_.adoptions) changed += adoption.within && adoption.in_force;
     json::array tiles;
@@ -272,6 +281,9 @@ class Page {
     if (withheld)
       tiles.back() =
           json::object{{"value", "?"}, {"label", fmt::format("subjects sent abroad: {}", kNeedsPrivateParts)}};
+    if (has_workload_abroad) {
+      tiles.back() = json::object{{"value", "?"}, {"label", "subjects sent abroad: not countable for a workload"}};
+    }
     tile(refused, "request", "requests", " refused");
     tile(changed, "agreement", "agreements", " came into force");
     if (report_.evidence.partial) {
@@ -285,10 +297,10 @@ class Page {
   /// Why the figures say nothing of the period; empty when they do.
   std::string outside_text() const {
     if (report_.ends_before_period()) {
-      return fmt::format("The log ends at {}, before the period begins.", minute(report_.evidence_until));
+      return fmt::format("The log ends at {}, before the period begins.", minute_text(report_.evidence_until));
     }
     if (report_.begins_after_period()) {
-      return fmt::format("The log begins at {}, after the period ends.", minute(report_.evidence_from));
+      return fmt::format("The log begins at {}, after the period ends.", minute_text(report_.evidence_from));
     }
     return "";
   }
@@ -366,12 +378,33 @@ class Page {
       by.push_back(json::object{{"anchor", disclosure_anchor(row)},
                                 {"name", fmt::format("({}@{})", each.channel, each.agreement)}});
     }
+    for (const std::size_t row : reached.endpoints) {
+      const verify::EndpointTraffic& each = report_.workloads.endpoints[row].traffic;
+      by.push_back(json::object{{"anchor", endpoint_anchor(row)},
+                                {"name", fmt::format("({} {}@{})", each.kind(), each.name, each.agreement)}});
+    }
     const bool in_sums = reached.forms == std::vector<std::string>{kAggregate};
+    const bool by_workload = !reached.endpoints.empty();
     return {{"category", breakable(reached.category)},
             {"forms", fmt::format("{}", fmt::join(reached.forms, ", "))},
-            {"subjects", in_sums ? std::string(kInSums) : count_text(reached.withheld, reached.subjects)},
-            {"releases", with_commas(reached.releases)},
+            {"subjects", by_workload ? "possibly all"
+                         : in_sums   ? kInSums
+                                     : count_text(reached.withheld, reached.subjects)},
+            {"releases", by_workload && reached.releases == 0 ? "–" : with_commas(reached.releases)},
             {"flows", std::move(by)}};
+  }
+
+  json::array endpoint_lines(const Recipient& recipient) const {
+    json::array out;
+    for (const std::size_t row : recipient.endpoints) {
+      const verify::EndpointTraffic& each = report_.workloads.endpoints[row].traffic;
+      out.push_back(json::object{{"anchor", endpoint_anchor(row)},
+                                 {"workload", each.workload},
+                                 {"endpoint", fmt::format("{} {}", each.kind(), each.name)},
+                                 {"agreement", each.agreement},
+                                 {"traffic", traffic_text(each)}});
+    }
+    return out;
   }
 
   void put_recipients(json::object& out) {
@@ -393,6 +426,8 @@ class Page {
           {"abroad", party.abroad},
           {"withheld", recipient.withheld},
           {"has_flows", !recipient.flows.empty()},
+          {"has_endpoints", !recipient.endpoints.empty()},
+          {"endpoints", endpoint_lines(recipient)},
           {"has_disclosures", !recipient.disclosures.empty()},
           {"disclosures", std::move(disclosures)},
           {"countries", party.countries.empty() ? "nowhere" : fmt::format("{}", fmt::join(party.countries, ", "))},
@@ -432,8 +467,8 @@ class Page {
                        {"because", because(refusal.reason)},
                        {"reason", refusal.reason},
                        {"requests", with_commas(refusal.requests)},
-                       {"first", minute(refusal.first)},
-                       {"last", minute(refusal.last)}};
+                       {"first", minute_text(refusal.first)},
+                       {"last", minute_text(refusal.last)}};
       sources_.name(row, refusal.trace);
       refusals.push_back(std::move(row));
       for (const auto& [day, count] : refusal.days.list()) days.add(UnixMillis{day} * kDay, count);
@@ -457,7 +492,7 @@ class Page {
           {"highest", with_commas(use.highest)},
           {"amount", with_commas(use.amount)},
           {"share", share_text(use.highest, use.amount)},
-          {"highest_at", minute(use.highest_at)},
+          {"highest_at", minute_text(use.highest_at)},
           {"chart", bars(use.days, axis_, false, use.amount, "Spent of " + use.text)}});
     }
     out["limits_withheld"] = report_.limits_withheld;
@@ -482,7 +517,7 @@ class Page {
     std::vector<Row> rows;
     for (const Adoption& adoption : report_.adoptions) {
       rows.push_back({adoption.entry,
-                      {{"at", minute(adoption.at)},
+                      {{"at", minute_text(adoption.at)},
                        {"what", fmt::format("Agreement {}, version {}", adoption.name, adoption.version)},
                        {"detail", "SHA-256 " + adoption.sha256},
                        {"wrong", !adoption.in_force},
@@ -495,8 +530,9 @@ class Page {
       const std::string_view step = std::string_view(change.kind).substr(change.kind.find('.') + 1);
       const std::string version = change.version > 0 ? fmt::format(", version {}", change.version) : "";
       rows.push_back({change.entry,
-                      {{"at", minute(change.at)},
-                       {"what", fmt::format("Module {}{}: {}", change.module, version, step)},
+                      {{"at", minute_text(change.at)},
+                       {"what", fmt::format("{} {}{}: {}", change.is_workload ? "Workload" : "Module", change.module,
+                                            version, step)},
                        {"detail", "SHA-256 " + change.sha256},
                        {"wrong", !change.right},
                        {"by", change.party},
@@ -511,7 +547,7 @@ class Page {
                                     : doing.kind == "emergency.ended"  ? "Emergency ended"
                                                                        : std::string_view(doing.kind);
       rows.push_back({doing.entry,
-                      {{"at", minute(doing.at)},
+                      {{"at", minute_text(doing.at)},
                        {"what", what},
                        {"detail", doing.text},
                        {"by", doing.kind == "order.given" ? std::string("its signers") : report_.trustee},

@@ -123,6 +123,7 @@ void Counter::enter(const agreement::PlanPtr& plan) {
     parties_[plan->parties[party].name] = describe_party(*plan, party);
   }
   add_channels(*plan);
+  add_assurances(*plan);
 }
 
 void Counter::add_channels(const agreement::Plan& plan) {
@@ -609,6 +610,7 @@ void Counter::on_end(const ledger::Ledger& ledger) {
                                   [](const Adoption& each) { return !each.within && each.in_force; });
   const auto kept = begun == adoptions.rend() ? std::optional<std::uint64_t>() : begun->entry;
   std::erase_if(adoptions, [&](const Adoption& each) { return !each.within && each.entry != kept; });
+  add_traffic();
   add_recipients();
   add_ends();
   follow_emergencies(ledger);

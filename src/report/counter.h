@@ -76,8 +76,21 @@ class Counter final : public verify::Listener {
   void count(const Heard& heard, const evidence::JobFinished& finished);
   void count(const Heard& heard, const evidence::JobFailed& failed);
   void count(const Heard& heard, const evidence::JobCancelled& cancelled);
-  /// Kinds that have no part of their own stand among the changes, by their names.
-  void count(const Heard& heard, const auto&) { upkeep(heard, ""); }
+  void count(const Heard& heard, const evidence::WorkloadStarted& started);
+  void count(const Heard& heard, const evidence::WorkloadStopped& stopped);
+  void count(const Heard& heard, const evidence::WorkloadConnected&);
+  void count(const Heard& heard, const evidence::WorkloadReserved&);
+  void count(const Heard& heard, const evidence::WorkloadTraffic&);
+  void count(const Heard& heard, const evidence::WorkloadBlocked& blocked);
+  void count(const Heard& heard, const evidence::WorkloadLogRead& read);
+  void count_traffic(const Heard& heard);
+  /// Removes the instance if it ended before the period.
+  void end_instance(const Heard& heard, std::vector<WorkloadStart>::iterator instance);
+  /// The row with the figure `figure:workload`, in which the entry is noted. Null if the entry is not to be listed.
+  template <class Row>
+  Row* workload_row(const Heard& heard, std::vector<Row>& rows, std::string_view figure, std::string_view workload);
+  void add_assurances(const agreement::Plan& plan);
+  void add_traffic();
   void upkeep(const Heard& heard, std::string text);
   /// The index of the row for `figure` and the entry's party as the agreement in force describes it. `make` adds a
   /// missing row, given its trace and party. Nothing if the table is full.
@@ -87,8 +100,9 @@ class Counter final : public verify::Listener {
   void count_disclosure(const Heard& heard, std::string_view channel, const std::string& figure,
                         std::optional<std::size_t> flow);
   void add_channels(const agreement::Plan& plan);
-  /// A row of what was done to the module `hash`; null when it is not to be listed.
-  ModuleChange* change(const Heard& heard, const Hash& hash);
+  /// A row of what was done to the module `hash`; null when it is not to be listed. `name` is null if the entry has
+  /// none.
+  ModuleChange* change(const Heard& heard, const Hash& hash, const std::string* name);
   void add_recipients();
   void add_ends();
   /// Takes over how emergencies stand now: the ledger forgets them some days after their review.
@@ -101,11 +115,12 @@ class Counter final : public verify::Listener {
   std::set<std::string, std::less<>> wanted_;
   agreement::PlanPtr plan_;                                 // in force at the newest entry
   std::unordered_map<std::string, std::size_t> flow_rows_;  // by name, under plan_
-  std::unordered_map<std::string, std::size_t> sweeps_, limits_, disclosures_, channels_;
+  std::unordered_map<std::string, std::size_t> sweeps_, limits_, disclosures_, channels_, assurances_;
   std::unordered_map<std::string, std::vector<std::size_t>> party_rows_;  // by figure
   std::unordered_map<std::string, Party> parties_;                // as the last agreement that names them has them
   std::unordered_map<Pseudonym, std::size_t, FixedHasher> open_;  // erasures asked for in the period and not done
   SubjectNumbers subjects_;
+  verify::TrafficCounter traffic_;                                 // has the same rows as Workloads::endpoints
   bool emergencies_changed_ = false;                               ///< by the newest entry
   std::optional<std::uint64_t> ticket_changed_;                    ///< likewise
   UnixMillis newest_at_ = std::numeric_limits<UnixMillis>::min();  // so far none

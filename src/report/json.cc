@@ -2,9 +2,9 @@
 #include <chrono>
 
 #include "ledger/notices_json.h"
-#include "ledger/partial.h"
 #include "report/report.h"
 #include "verify/replaced_json.h"
+#include "verify/skipped_checks.h"
 
 namespace holdfast::report {
 namespace {
@@ -88,19 +88,24 @@ json::object recipient_json(const Report& report, const Recipient& recipient) {
     json::array out;
     for (const std::size_t i : sum.flows) out.emplace_back(report.flows[i].trace.figure);
     for (const std::size_t i : sum.disclosures) out.emplace_back(report.disclosures[i].trace.figure);
+    for (const std::size_t i : sum.endpoints) out.emplace_back(report.workloads.endpoints[i].trace.figure);
     return out;
+  };
+  // The bytes that a workload sends cannot be counted as people.
+  const auto subjects = [](const auto& sum) {
+    return unless_withheld(sum.withheld || !sum.endpoints.empty(), sum.subjects);
   };
   json::array categories;
   for (const Reached& reached : recipient.categories) {
     categories.push_back(json::object{{"category", reached.category},
                                       {"forms", strings(reached.forms)},
-                                      {"subjects", unless_withheld(reached.withheld, reached.subjects)},
+                                      {"subjects", subjects(reached)},
                                       {"releases", reached.releases},
                                       {"figures", figures(reached)}});
   }
   return {{"party", party_json(recipient.party)},
           {"abroad", recipient.party.abroad},
-          {"subjects", unless_withheld(recipient.withheld, recipient.subjects)},
+          {"subjects", subjects(recipient)},
           {"releases", recipient.releases},
           {"records", unless_withheld(recipient.withheld, recipient.records)},
           {"bytes", unless_withheld(recipient.withheld, recipient.bytes)},
@@ -210,6 +215,7 @@ json::array changes_json(const Report& report) {
     json::object row{{"entry", change.entry},   {"kind", change.kind},     {"at", to_rfc3339(change.at)},
                      {"module", change.module}, {"sha256", change.sha256}, {"by", change.party},
                      {"right", change.right}};
+    if (change.is_workload) row["workload"] = change.module;
     if (change.version > 0) row["version"] = change.version;
     if (!change.statement.empty()) row["statement"] = change.statement;
     if (!change.signed_by.empty()) row["signed_by"] = strings(change.signed_by);
@@ -225,8 +231,8 @@ json::array changes_json(const Report& report) {
 json::object evidence_json(const Report& report) {
   const verify::Report& evidence = report.evidence;
   json::array findings, not_checked;
-  for (const auto& [name, text] : ledger::kPrivateChecks) {
-    if (evidence.partial) not_checked.push_back(json::object{{"check", name}, {"text", text}});
+  for (const auto& [name, text] : verify::skipped_checks(evidence)) {
+    not_checked.push_back(json::object{{"check", name}, {"text", text}});
   }
   for (const verify::Finding& finding : evidence.findings) {
     json::object one{{"code", finding.slug}, {"detail", finding.text}};
@@ -268,9 +274,80 @@ json::object ticket_json(const Ticket& ticket, bool partial) {
           {"releases", unless_withheld(partial, ticket.releases)}};
 }
 
-}  // namespace
+json::object start_json(const WorkloadStart& start) {
+  json::object out{{"entry", start.entry},     {"at", to_rfc3339(start.at)}, {"workload", start.workload},
+                   {"version", start.version}, {"sha256", start.sha256},     {"images", strings(start.images)},
+                   {"machine", start.machine}, {"right", start.is_valid},    {"in_period", start.within}};
+  if (start.end) {
+    out["end"] = json::object{{"entry", start.end->entry},
+                              {"at", to_rfc3339(start.end->at)},
+                              {"by", start.end->party},
+                              {"how", start.end->is_replaced ? "replaced" : "stopped"}};
+  }
+  return out;
+}
 
-std::string to_json(const Report& report) {
+json::object endpoint_json(const Endpoint& endpoint) {
+  json::object out = verify::traffic_json(endpoint.traffic);
+  if (endpoint.party) {
+    out["party"] = party_json(*endpoint.party);
+    out["abroad"] = endpoint.party->abroad;
+  }
+  out["from"] = traced(endpoint.trace);
+  return out;
+}
+
+json::object blocked_json(const BlockedAttempts& blocked) {
+  const bool withheld = blocked.trace.withheld;
+  return {{"workload", blocked.workload},
+          {"attempts", unless_withheld(withheld, blocked.total)},
+          {"targets", unless_withheld(withheld, json::value_from(blocked.targets))},
+          {"other_attempts", unless_withheld(withheld, blocked.others)},
+          {"first", to_rfc3339(blocked.first)},
+          {"last", to_rfc3339(blocked.last)},
+          {"from", traced(blocked.trace)}};
+}
+
+json::object output_reads_json(const OutputReads& reads) {
+  return {{"workload", reads.workload},
+          {"reads", reads.trace.entries.count()},
+          {"bytes", unless_withheld(reads.trace.withheld, reads.bytes)},
+          {"first", to_rfc3339(reads.first)},
+          {"last", to_rfc3339(reads.last)},
+          {"from", traced(reads.trace)}};
+}
+
+json::object assurance_json(const WorkloadAssurance& assurance) {
+  return {{"enforced", assurance.is_enforced},
+          {"text", assurance.text},
+          {"agreements", json::value_from(assurance.agreements)}};
+}
+
+json::object workloads_json(const Report& report) {
+  json::array releases, destinations, ports;
+  for (const ModuleChange& change : report.modules) {
+    if (!change.is_workload_release()) continue;
+    releases.push_back(json::object{{"entry", change.entry},
+                                    {"at", to_rfc3339(change.at)},
+                                    {"workload", change.module},
+                                    {"version", change.version},
+                                    {"sha256", change.sha256},
+                                    {"signed_by", strings(change.signed_by)},
+                                    {"right", change.right}});
+  }
+  for (const Endpoint& endpoint : report.workloads.endpoints) {
+    (endpoint.traffic.is_port ? ports : destinations).push_back(endpoint_json(endpoint));
+  }
+  return {{"releases", std::move(releases)},
+          {"starts", each(report.workloads.starts, start_json)},
+          {"destinations", std::move(destinations)},
+          {"ports", std::move(ports)},
+          {"blocked", each(report.workloads.blocked, blocked_json)},
+          {"output_reads", each(report.workloads.output_reads, output_reads_json)},
+          {"assurances", each(report.workloads.assurances, assurance_json)}};
+}
+
+json::object report_json(const Report& report) {
   const bool partial = report.evidence.partial;
   json::object period;
   if (report.period.from != Period{}.from) period["from"] = to_rfc3339(report.period.from);
@@ -281,7 +358,7 @@ std::string to_json(const Report& report) {
   period["covered"] = !report.ends_before_period() && !report.begins_after_period();
   if (report.first_entry) period["first_entry"] = *report.first_entry;
   if (report.last_entry) period["last_entry"] = *report.last_entry;
-  return json::serialize(json::object{
+  return {
       {"report", 1},
       {"agreement", report.agreement},
       {"subjects_country", report.subjects_country},
@@ -359,7 +436,15 @@ std::string to_json(const Report& report) {
                                                                     {"highest_at", to_rfc3339(one.highest_at)},
                                                                     {"spent_by_day", days_json(one.days)}};
                                                               }))},
-      {"not_listed", report.not_listed}});
+      {"not_listed", report.not_listed}};
+}
+
+}  // namespace
+
+std::string to_json(const Report& report) {
+  json::object out = report_json(report);
+  if (report.has_workloads()) out["workloads"] = workloads_json(report);
+  return json::serialize(out);
 }
 
 }  // namespace holdfast::report

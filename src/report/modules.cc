@@ -10,7 +10,7 @@ std::string hex(const Hash& hash) { return to_hex(hash.view()); }
 
 }  // namespace
 
-ModuleChange* Counter::change(const Heard& heard, const Hash& hash) {
+ModuleChange* Counter::change(const Heard& heard, const Hash& hash, const std::string* name) {
   if (!heard.within) return nullptr;
   if (report_.modules.size() == kChangesMax) {
     ++report_.not_listed;
@@ -31,28 +31,28 @@ ModuleChange* Counter::change(const Heard& heard, const Hash& hash) {
     row.module = known->second.module;
     row.version = known->second.version;
   }
+  if (name) row.module = *name;
+  row.is_workload = plan_ && plan_->find_workload(row.module) != nullptr;
   report_.modules.push_back(std::move(row));
   return &report_.modules.back();
 }
 
 void Counter::count(const Heard& heard, const evidence::ModuleSubmitted& submitted) {
-  ModuleChange* const row = change(heard, submitted.hash);
+  ModuleChange* const row = change(heard, submitted.hash, &submitted.module);
   if (!row) return;
-  row->module = submitted.module;
   row->version = submitted.version;
   row->statement = hex(submitted.statement);
 }
-void Counter::count(const Heard& heard, const evidence::ModuleShown& shown) { change(heard, shown.hash); }
+void Counter::count(const Heard& heard, const evidence::ModuleShown& shown) { change(heard, shown.hash, nullptr); }
 void Counter::count(const Heard& heard, const evidence::ModuleReleased& released) {
-  ModuleChange* const row = change(heard, released.hash);
+  ModuleChange* const row = change(heard, released.hash, &released.module);
   if (!row) return;
-  row->module = released.module;
   row->version = released.version;
   row->statement = hex(released.statement);
   row->signed_by = released.signed_by;
 }
 void Counter::count(const Heard& heard, const evidence::ModuleWithdrawn& withdrawn) {
-  if (ModuleChange* const row = change(heard, withdrawn.hash)) row->module = withdrawn.module;
+  change(heard, withdrawn.hash, &withdrawn.module);
 }
 
 }  // namespace holdfast::report

@@ -1,4 +1,4 @@
-// Who received what: the rows of flows and disclosures, added up by recipient and category.
+// Who received what: the rows of flows, disclosures and endpoints, added up by recipient and category.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -63,6 +63,12 @@ std::vector<Reached> categories_of(const Report& report, const Recipient& recipi
       if (add_row(reached.disclosures, i) && !is_counted) reached.releases += disclosure.trace.entries.count();
     }
   }
+  for (const std::size_t i : recipient.endpoints) {
+    for (const auto& [category, form] : report.workloads.endpoints[i].holds) {
+      add_form(found[category].forms, form);
+      add_row(found[category].endpoints, i);
+    }
+  }
   std::vector<Reached> out;
   for (auto& [category, reached] : found) {
     reached.category = category;
@@ -105,6 +111,13 @@ void Counter::add_recipients() {
     const auto found = std::ranges::find_if(recipients, is_it);
     return found == recipients.end() ? recipients.emplace_back() : *found;
   };
+  for (std::size_t i = 0; i < report_.workloads.endpoints.size(); ++i) {
+    const std::optional<Party>& party = report_.workloads.endpoints[i].party;
+    if (!party) continue;
+    Recipient& recipient = recipient_of(*party);
+    recipient.party = *party;
+    recipient.endpoints.push_back(i);
+  }
   for (std::size_t i = 0; i < report_.disclosures.size(); ++i) {
     Recipient& recipient = recipient_of(report_.disclosures[i].party);
     recipient.party = report_.disclosures[i].party;

@@ -22,6 +22,9 @@ Result<void> check_known(const std::vector<std::string>& wanted, const Report& r
   add(report.deposits);
   add(report.handled);
   add(report.sweeps);
+  add(report.workloads.endpoints);
+  add(report.workloads.blocked);
+  add(report.workloads.output_reads);
   const Rights& rights = report.rights;
   add(rights.passed_on);
   for (const Trace* trace :

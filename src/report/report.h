@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -14,6 +15,7 @@
 #include "report/entries.h"
 #include "report/subjects.h"
 #include "verify/verify.h"
+#include "verify/workload_traffic.h"
 
 namespace holdfast::report {
 
@@ -124,6 +126,7 @@ struct Reached {
   std::vector<std::size_t> flows;        ///< of Report::flows
   std::vector<std::size_t> disclosures;  ///< of Report::disclosures
   bool withheld = false;                 ///< `subjects` is not known
+  std::vector<std::size_t> endpoints;    ///< of Workloads::endpoints; with any, `subjects` is only a lower bound
 };
 
 /// A party whose Party::standing changed in the period is one recipient for each.
@@ -134,6 +137,7 @@ struct Recipient {
   bool withheld = false;                               ///< subjects, records and bytes are not known
   std::vector<std::size_t> flows;                      ///< of Report::flows
   std::vector<std::size_t> disclosures;                ///< of Report::disclosures
+  std::vector<std::size_t> endpoints;  ///< of Workloads::endpoints; with any, `subjects` is only a lower bound
   std::vector<Reached> categories;
 };
 
@@ -186,7 +190,7 @@ struct Ticket {
   std::uint64_t subjects = 0, subjects_most = 0, releases = 0;
 };
 
-/// A step in a sealed module's life.
+/// A step in the approval of a sealed module or a workload.
 struct ModuleChange {
   std::uint64_t entry = 0;
   UnixMillis at = 0;
@@ -196,6 +200,68 @@ struct ModuleChange {
   std::string statement;               ///< hash of its envelope; of a submission and a release
   std::vector<std::string> signed_by;  ///< verifier keys, of a release
   bool right = false;                  ///< false: recorded, and had no effect
+  bool is_workload = false;            ///< the agreement of the time has a workload named `module`
+
+  bool is_workload_release() const { return is_workload && kind == "module.released"; }
+};
+
+/// An instance of a workload that started in the period, or had not ended when the period began.
+struct WorkloadStart {
+  struct End {
+    std::uint64_t entry = 0;
+    UnixMillis at = 0;
+    std::string party;
+    bool is_replaced = false;  ///< by a later start on its machine; false: stopped
+  };
+  std::uint64_t entry = 0;
+  UnixMillis at = 0;
+  std::string workload, machine, sha256;
+  std::uint32_t version = 0;
+  std::vector<std::string> images;  ///< "sha256:…"
+  bool is_valid = false, within = false;
+  std::optional<End> end;  ///< nothing: no end is logged before the end of the period
+};
+
+/// A destination or a published port that was used in the period.
+struct Endpoint {
+  Trace trace;
+  verify::EndpointTraffic traffic;
+  std::optional<Party> party;                           ///< nothing for a port to subjects
+  std::set<std::pair<std::string, std::string>> holds;  ///< the categories and forms that the workload could send
+};
+
+/// What a workload's gateway refused.
+struct BlockedAttempts {
+  Trace trace;
+  std::string workload;
+  UnixMillis first = 0, last = 0;
+  std::uint64_t total = 0;
+  std::map<std::string, std::uint64_t> targets;  ///< "dns telemetry.example"; the workload chose these texts
+  std::uint64_t others = 0;                      ///< attempts whose targets did not fit into `targets`
+};
+
+/// Reads of the output of a workload's containers.
+struct OutputReads {
+  Trace trace;
+  std::string workload;
+  UnixMillis first = 0, last = 0;
+  std::uint64_t bytes = 0;
+};
+
+/// An analysis::Assurance of the period's agreements.
+struct WorkloadAssurance {
+  bool is_enforced = false;
+  std::string text;
+  std::set<std::uint32_t> agreements;  ///< the versions that give it
+};
+
+/// Their releases are in Report::modules.
+struct Workloads {
+  std::vector<WorkloadStart> starts;
+  std::vector<Endpoint> endpoints;  ///< in order of first use
+  std::vector<BlockedAttempts> blocked;
+  std::vector<OutputReads> output_reads;
+  std::vector<WorkloadAssurance> assurances;
 };
 
 /// Something that the trustee did to its own system.
@@ -284,6 +350,7 @@ struct Report {
   std::vector<Emergency> emergencies;  ///< that stood in the period
   std::vector<Ticket> tickets;         ///< likewise, or waited
   std::vector<ModuleChange> modules;
+  Workloads workloads;
   std::vector<Upkeep> upkeep;
   std::vector<Deposit> deposits;
   std::vector<Deposit> handled;  ///< what else depositors did
@@ -294,6 +361,8 @@ struct Report {
   bool limits_withheld = false;  ///< an entry before the period's end lacks its private part; `limits` is then empty
   std::uint64_t not_listed = 0;  ///< entries left out because a table was full; more than 0 only in a log of nonsense
 
+  /// True if an agreement or an entry of the period is about a workload.
+  bool has_workloads() const;
   bool is_partly_checked() const { return evidence.partial && evidence.verdict == verify::Verdict::good; }
   /// Whether the evidence says anything of the period at all: it may end before, or begin after it. What is counted is
   /// nothing then, and means nothing.

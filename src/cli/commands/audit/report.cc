@@ -10,8 +10,8 @@
 #include "cli/commands/groups.h"
 #include "cli/evidence/evidence_source.h"
 #include "cli/frame/command.h"
-#include "ledger/partial.h"
 #include "page/report_page.h"
+#include "verify/skipped_checks.h"
 
 namespace holdfast::cli {
 namespace {
@@ -71,6 +71,13 @@ void print_counted(const report::Report& report, const std::string& out) {
              counted(report.entries, "entry", "entries"), with_commas(report.evidence.checkpoint.size),
              counted(releases, "release", "releases"), counted(report.flows.size(), "flow", "flows"),
              counted(refused, "request", "requests"));
+  if (report.has_workloads()) {
+    std::uint64_t connections = 0;
+    for (const report::Endpoint& each : report.workloads.endpoints) {
+      if (!each.traffic.is_port) connections += each.traffic.connections;
+    }
+    fmt::print(stderr, "workloads made {} to destinations\n", counted(connections, "connection", "connections"));
+  }
   if (report.ends_before_period()) {
     fmt::print(stderr, "NO EVIDENCE OF THIS PERIOD: the log ends at {}, before the period begins\n",
                to_rfc3339(report.evidence_until));
@@ -90,7 +97,8 @@ void print_caveats(const report::Report& report) {
     fmt::print(stderr, "WARNING  a corrected check objects to the agreement in force: {}\n", to_plain(warning));
   }
   if (!report.evidence.partial) return;
-  for (const ledger::PrivateCheck& each : ledger::kPrivateChecks) fmt::print(stderr, "NOT CHECKED  {}\n", each.text);
+  for (const ledger::PrivateCheck& each : verify::skipped_checks(report.evidence))
+    fmt::print(stderr, "NOT CHECKED  {}\n", each.text);
   if (report.is_partly_checked()) {
     fmt::print(stderr,
                "PARTLY CHECKED: some figures are not known without the private parts; an auditor adds --as NAME\n");
