@@ -367,7 +367,7 @@ Async<Result<void>> Session::call(Exchange& exchange) {
   if (!admitted) co_return tl::unexpected<Error>(admitted.error());
   Shared& shared = core_.shared();
   const Operation& operation = shared.operations[exchange.match().route];
-  if (exchange.caller().is_gateway) HF_CO_CHECK(check_gateway_access(operation, exchange, peer_));
+  if (exchange.caller().is_gateway) HF_CO_CHECK(check_gateway_access(shared.service, operation, exchange, peer_));
   // The ledger checks a flow's suspension together with the flow's own. All other channels are checked here, before
   // any error can show whether a subject exists.
   if (!operation.route.path.starts_with("/v1/flows/")) {

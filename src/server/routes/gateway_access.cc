@@ -5,6 +5,7 @@
 
 #include "base/gateway_proof.h"
 #include "base/secret.h"
+#include "trustee/workloads/workloads.h"
 
 namespace holdfast::server {
 namespace {
@@ -31,11 +32,14 @@ bool has_proof(const Exchange& exchange, const Peer& peer) {
 
 }  // namespace
 
-Result<void> check_gateway_access(const Operation& operation, const Exchange& exchange, const Peer& peer) {
+Result<void> check_gateway_access(Service& service, const Operation& operation, const Exchange& exchange,
+                                  const Peer& peer) {
   if (is_for_backends(operation)) return {};
   if (operation.route.path.starts_with("/v1/workloads") && has_proof(exchange, peer)) return {};
-  return fail(Code::refused, "caller.workload", "",
-              "a confined workload can use only flows, collections, subject requests, notices and receipts");
+  Error error{Code::refused, "caller.workload", "",
+              "a confined workload can use only flows, collections, subject requests, notices and receipts"};
+  service.trustee.workloads().record_refusal(exchange.caller(), error);
+  return tl::unexpected<Error>(std::move(error));
 }
 
 }  // namespace holdfast::server

@@ -7,7 +7,8 @@ namespace holdfast::server {
 
 /// For a request under a gateway's certificate. The workload reaches only the routes of an app's backend: tickets and
 /// proposals, for example, would publish its text. The routes of workloads need the gateway's proof. Errors: refused
-/// "caller.workload".
-Result<void> check_gateway_access(const Operation& operation, const Exchange& exchange, const Peer& peer);
+/// "caller.workload", which is recorded.
+Result<void> check_gateway_access(Service& service, const Operation& operation, const Exchange& exchange,
+                                  const Peer& peer);
 
 }  // namespace holdfast::server

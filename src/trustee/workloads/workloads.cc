@@ -133,6 +133,14 @@ Result<void> Trustee::check_confinement(const Caller& caller) const {
   return tl::unexpected<Error>(std::move(error));
 }
 
+std::vector<std::string> Workloads::names() const {
+  std::vector<std::string> out;
+  const auto active = impl_->active();
+  if (!active) return out;
+  for (const agreement::Workload& workload : (*active)->plan->workloads) out.push_back(workload.name);
+  return out;
+}
+
 Result<std::string> Workloads::list(const Caller& caller) const {
   HF_TRY(const auto active, impl_->active());
   HF_TRY(const auto party, impl_->party(*active, caller));
@@ -192,6 +200,10 @@ Task<std::uint64_t> Workloads::record_log_read(Caller caller, std::string worklo
       evidence::WorkloadLogRead{std::move(workload), members.hash("digest"), members.number("size_bytes")};
   if (!members.done()) co_return malformed_workload_request("{digest, size_bytes}");
   co_return co_await append_for_workload(*impl_, std::move(caller), std::move(event));
+}
+
+void Workloads::record_refusal(const Caller& caller, const Error& error) {
+  impl_->refuse(caller, "workload", {}, error);
 }
 
 void Workloads::note_contact(std::uint64_t instance) {

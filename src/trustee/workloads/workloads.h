@@ -5,6 +5,7 @@
 #include <map>
 #include <mutex>
 #include <string>
+#include <vector>
 
 #include "trustee/loops/task.h"
 #include "trustee/trustee.h"
@@ -21,6 +22,9 @@ class Workloads {
     std::string workload;
     std::uint64_t index = 0;
   };
+
+  /// The workloads of the agreement in force, which is public.
+  std::vector<std::string> names() const;
 
   // ---- for parties
   /// Every workload with its release, endpoints and instances. It has nothing that a workload controls.
@@ -39,6 +43,8 @@ class Workloads {
   Task<std::string> policy(Caller caller, InstanceId id, std::string machine, std::string seen);
   /// Logs a connection or a further reservation. Grants fewer bytes than wanted if the limit has fewer left.
   Task<std::string> reserve(Caller caller, InstanceId id, bool connects, std::string request);
+  /// Records that a workload called a route that it may not use.
+  void record_refusal(const Caller& caller, const Error& error);
   /// Logs totals and blocked attempts.
   Task<void> report(Caller caller, InstanceId id, std::string request);
 
