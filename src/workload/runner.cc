@@ -1,6 +1,7 @@
 #include "workload/runner.h"
 
 #include <boost/asio/signal_set.hpp>
+#include <thread>
 
 #include "workload/gateway/gateway.h"
 
@@ -13,8 +14,6 @@ using namespace std::chrono_literals;
 constexpr auto kLease = 3s;
 constexpr auto kRetryAfter = 250ms, kReportCheckEvery = 250ms;
 constexpr std::chrono::seconds kTotalsEvery{60}, kAttemptsEveryMin{1}, kAttemptsEveryMax{60};
-/// As many connections as this are resolved and logged at the same time, and share the log's syncs.
-constexpr std::size_t kPoolThreads = 16;
 
 /// An event loop whose pending tasks can be destroyed while the objects that they refer to still exist.
 class EventLoop : public asio::io_context {
@@ -27,13 +26,21 @@ class EventLoop : public asio::io_context {
 class Sandbox {
  public:
   Sandbox(const Launch& launch, SandboxNetwork network, Control* control)
-      : launch_(launch), network_(std::move(network)), gateway_(loop_, pool_, network_, control, launch.gateway) {
-    signals_.async_wait([this](const boost::system::error_code&, int) { loop_.stop(); });
+      : launch_(launch), network_(std::move(network)), gateway_(loop_, pools_, network_, control, launch.gateway) {
+    struct sigaction hangup {};
+    sigaction(SIGHUP, nullptr, &hangup);
+    if (hangup.sa_handler != SIG_IGN) signals_.add(SIGHUP);  // It is ignored under nohup.
+    signals_.async_wait([this](const boost::system::error_code&, int) {
+      is_signalled_ = true;
+      loop_.stop();
+    });
   }
   Sandbox(const Sandbox&) = delete;
   Sandbox& operator=(const Sandbox&) = delete;
   ~Sandbox() {
-    finish();
+    gateway_.shut_down();
+    pod_.reset();
+    pools_.finish();
     loop_.destroy_tasks();
   }
 
@@ -47,6 +54,7 @@ class Sandbox {
     for (const sealed::ContainerSpec& each : launch_.spec.containers) {
       HF_TRY(const UnpackedImage image, ImageStore(launch_.images_folder).get(each.image));
       HF_TRY(bundles_.emplace_back(), write_bundle(each, image, setup));
+      HF_CHECK(check_container_starts(runc_, network_, bundles_.back()));
     }
     return gateway_.listen();
   }
@@ -57,20 +65,32 @@ class Sandbox {
     loop_.run();
   }
 
-  /// Closes all connections, stops the containers and waits for calls in progress. The loop must not run again.
+  /// Closes all ports and destinations, and stops the containers. The loop serves the vault meanwhile.
   void finish() {
-    gateway_.close_all("the workload is stopping");
-    pod_.reset();
-    for (asio::thread_pool* pool : {&pool_, &watch_pool_}) {
-      pool->stop();
-      pool->join();
+    gateway_.shut_down();
+    is_finishing_ = true;
+    bool has_stopped = false;
+    const std::jthread stopper([this, &has_stopped] {
+      pod_.reset();
+      asio::post(loop_, [&has_stopped] { has_stopped = true; });
+    });
+    while (!has_stopped) {
+      loop_.restart();
+      loop_.run_one();
     }
+    pools_.finish();
   }
 
+  bool is_finishing() const { return is_finishing_; }
+  /// Also finds a signal that arrived after finish().
+  bool is_signalled() {
+    loop_.restart();
+    loop_.run_for(1ms);
+    return is_signalled_;
+  }
   asio::io_context& loop() { return loop_; }
   Gateway& gateway() { return gateway_; }
-  /// For the policy and the reports, which must not wait behind a burst of connections.
-  asio::thread_pool& watch_pool() { return watch_pool_; }
+  asio::thread_pool& watch_pool() { return pools_.watch; }
 
  private:
   const Launch& launch_;
@@ -79,8 +99,9 @@ class Sandbox {
   std::string runc_;
   std::vector<Bundle> bundles_;
   EventLoop loop_;
-  asio::signal_set signals_{loop_, SIGTERM, SIGINT, SIGHUP};
-  asio::thread_pool pool_{kPoolThreads}, watch_pool_{2};
+  asio::signal_set signals_{loop_, SIGTERM, SIGINT};
+  bool is_signalled_ = false, is_finishing_ = false;
+  BlockingPools pools_;
   Gateway gateway_;
   std::optional<Pod> pod_;
 };
@@ -96,6 +117,7 @@ class Instance {
     if (const Result<void> opened = apply_first_policy(); opened) {
       start_task(sandbox_.loop().get_executor(), follow_policy());
       start_task(sandbox_.loop().get_executor(), send_reports());
+      launch_.gateway.notify("the start is logged and the gateway is open; starting the containers");
       sandbox_.run(launch_.events);
     } else {
       end_ = tl::unexpected<Error>(opened.error());
@@ -106,7 +128,11 @@ class Instance {
         gateway_.unreported().empty() ? Result<void>() : control_.report(gateway_.unreported());
     if (!reported) launch_.gateway.notify("the last totals were not logged: " + reported.error().text());
     const Result<void> stopped = is_stop_logged_ ? Result<void>() : control_.stop();
-    if (!stopped && end_) launch_.gateway.notify("the stop was not logged: " + stopped.error().text());
+    // A stop during an upgrade, by the trustee or by a signal, must not be followed by the new release's start.
+    const bool is_stopped_already = !stopped && stopped.error().slug == "workload.instance.stopped";
+    if (!stopped && !is_stopped_already && end_)
+      launch_.gateway.notify("the stop was not logged: " + stopped.error().text());
+    if (end_ && (is_stopped_already || sandbox_.is_signalled())) return RunEnd::stopped;
     return end_;
   }
 
@@ -124,6 +150,7 @@ class Instance {
     while (true) {
       const Moment asked = steady_now();
       const Result<Policy> policy = co_await run_blocking(sandbox_.watch_pool(), fetch);
+      if (sandbox_.is_finishing()) co_return;
       if (policy) {
         const Result<void> applied = gateway_.apply(*policy, asked + kLease);
         if (!applied && policy->tag != seen_) launch_.gateway.notify(applied.error().text());
@@ -166,6 +193,7 @@ class Instance {
     Moment attempts_due = steady_now(), totals_due = steady_now() + kTotalsEvery;
     while (true) {
       co_await pause_for(kReportCheckEvery);
+      if (sandbox_.is_finishing()) co_return;
       const Moment now = steady_now();
       Report report;
       if (now >= attempts_due && !gateway_.unreported().blocked.empty()) {
@@ -181,7 +209,11 @@ class Instance {
       if (report.empty()) continue;
       const auto send = [this, &report] { return control_.report(report); };
       const Result<void> sent = co_await run_blocking(sandbox_.watch_pool(), send);
-      if (!sent && sent.error().code != Code::refused) keep_for_later(report);
+      if (!sent && sent.error().code == Code::refused) {
+        launch_.gateway.notify("some totals were not logged: " + sent.error().text());
+      } else if (!sent) {
+        keep_for_later(report);
+      }
     }
   }
 
@@ -232,9 +264,9 @@ Result<Report> run_trial(const Launch& launch, const std::vector<EndpointRule>& 
     return false;
   };
   sandbox.run(std::move(events));
+  sandbox.finish();
   sandbox.loop().restart();
   sandbox.loop().run_for(50ms);  // Attempts of the last moment may still wait in a socket.
-  sandbox.finish();
   return std::move(sandbox.gateway().unreported());
 }
 

@@ -301,6 +301,8 @@ def test_an_instance_follows_releases_and_stops_on_the_trustees_word(make_site, 
     instance = site.launch()
     again = subprocess.run(site.run_command("one"), capture_output=True, text=True)
     assert "[workload.running]" in again.stderr
+    mistyped = subprocess.run(site.run_command("two", ("--publish", "wbe=127.0.0.1:0")), capture_output=True, text=True)
+    assert mistyped.returncode == 2 and "it has web" in mistyped.stderr
 
     # The second release exits once. It then finds its file in the volume, and sends by name with its own client.
     script = ("[ -e /data/seen ] || { touch /data/seen; echo private-output; exit 7; }; "
@@ -331,3 +333,37 @@ def test_an_instance_follows_releases_and_stops_on_the_trustees_word(make_site, 
     assert instance.process.wait(60) == 4 and "withdrawn" in instance.printed()
     assert [each["machine"] for each in site.listed()["instances"]] == ["one"]
     site.assert_good()
+
+
+@pytest.mark.parametrize("by_signal", (True, False))
+def test_a_stop_during_an_upgrade_does_not_start_the_new_release(make_site, image, by_signal):
+    site = make_site({})
+    # This container stops only when the test lets it.
+    script = "trap 'echo stopping; until [ -e /data/go ]; do usleep 10000; done; exit' TERM; sleep 3600 & wait"
+    site.release(image, 2, f"    volumes: {{/data: data}}\n    command: {json.dumps(['sh', '-c', script])}\n")
+    instance = site.launch(options=("--stop-timeout", 60))
+    site.release(image, 3)
+    folder = instance.state / "workloads/site"
+    wait_until(lambda: (folder / "output.log").exists())
+    with pytest.raises(ConnectionRefusedError):
+        socket.create_connection(instance.published())
+    assert instance.resolve("holdfast.internal"), "the vault stays reachable while containers stop"
+    if by_signal:
+        instance.process.terminate()
+    else:
+        site.cli("workload", "stop", "site", profile="oracle")
+    (folder / "volumes/data/go").touch()
+    assert instance.process.wait(60) == 0 and "version 3" not in instance.printed()
+
+
+def test_a_response_arrives_although_the_peer_closed_without_reading_the_request(make_site):
+    mock = Mock(serve=lambda mock, connection: (connection.recv(1), connection.sendall(b"too large")))
+    site = make_site({"api": terms(mock)})
+    instance = site.launch()
+    for _ in range(5):
+        with instance.connect("api.example", mock.port) as connection:
+            connection.settimeout(30)  # The gateway must not wait a minute for a socket that was reset.
+            with pytest.raises(ConnectionError):
+                for _ in range(100_000):
+                    connection.sendall(bytes(10_000))
+            assert connection.recv(100) == b"too large"

@@ -43,6 +43,8 @@ def test_every_archive_format_gives_the_same_image(image, tmp_path):
     for name, content in archives.items():
         (tmp_path / name).write_bytes(content)
     shutil.unpack_archive(tmp_path / "oci.tar", tmp_path / "layout")
+    unpadded = Image(more_layers=[tar_of({"note": b"abc"})[:515]])  # `umoci insert` writes such layers.
+    assert try_script(unpadded.save(tmp_path / "inserted.tar"), "cat /note")[1] == ["abc"]
     for name in [*archives, "layout"]:
         result, output = try_script(tmp_path / name, "cat /www/index.html")
         assert (result["containers"][0]["image"], output) == (image.id, ["hello"]), name
@@ -75,16 +77,34 @@ def test_a_mistake_in_the_workload_file_is_named(site, image, tmp_path):
     good = image.save(tmp_path / "good.tar")
     for settings, cause in (("    comand: [a]\n", "did you mean 'command'"), ("    command: a b\n", "a list of words"),
                             ("    memory: 512M\n", "512MiB"), ("    volumes: {/data: /srv}\n", "folder of the host"),
+                            ("    volumes: {data: /data}\n", "comes first"), ("    ports: [80]\n", "in the agreement"),
+                            ("    environment:\n      A:\n", "'A' has no value"),
                             ("    tmpfs: [/proc/sys]\n", "outside /proc"), ("    secrets: [../key]\n", "file names")):
         done = site.submit(good, settings=settings, check=False)
         assert done.returncode == 2 and cause in done.stderr, done.stderr
 
 
 @needs_root
-def test_an_oversized_or_foreign_image_starts_nothing(tmp_path):
+def test_a_workload_file_saved_on_windows_is_read_and_a_variable_is_not_substituted_silently(image, tmp_path):
+    image.save(tmp_path / "a.tar")
+    text = "workload: a\nversion: 1\ncontainers:\n  a:\n    image: a.tar\n    command: [env]\n    environment:\n      A: ${B}"
+    (tmp_path / "workload.yaml").write_text(text, encoding="utf-8-sig", newline="\r\n")
+    done = run("workload", "try", tmp_path / "workload.yaml")
+    assert "a: A=${B}\n" in done.stderr and "without substitution" in done.stderr
+
+
+@needs_root
+def test_an_oversized_foreign_or_unstartable_image_starts_nothing(tmp_path):
     (tmp_path / "bomb.tar").write_bytes(tar_of(Image({"zeros": bytes(30 << 20)}).oci_files()))
     done = run("workload", "try", tmp_path / "bomb.tar", "--image-limit", "10MiB", check=False)
-    assert done.returncode == 2 and "[workload.image.large]" in done.stderr and "running" not in done.stderr
+    assert done.returncode == 2 and "[workload.image.large]" in done.stderr and "starting" not in done.stderr
+    with open(tmp_path / "lastlog", "wb") as sparse:
+        sparse.truncate(1 << 30)
+    layer = subprocess.run(["tar", "-cS", "-C", tmp_path, "lastlog"], capture_output=True, check=True).stdout
+    done = run("workload", "try", Image(more_layers=[layer]).save(tmp_path / "sparse.tar"), "--image-limit", "10MiB", check=False)
+    assert done.returncode == 2 and "[workload.image.large]" in done.stderr
+    done = run("workload", "try", Image().save(tmp_path / "good.tar"), "--", "no-such-program", check=False)
+    assert done.returncode == 2 and "[workload.container]" in done.stderr and "no-such-program" in done.stderr
     done = run("workload", "try", Image(architecture="s390x").save(tmp_path / "other.tar"), check=False)
     assert done.returncode == 2 and "--platform" in done.stderr
 

@@ -46,14 +46,14 @@ def tar_of(files):
 class Image:
     """Debian's static busybox, and a second layer with `files`."""
 
-    def __init__(self, files=None, architecture=ARCHITECTURE, **config):
+    def __init__(self, files=None, architecture=ARCHITECTURE, more_layers=()):
         busybox = pathlib.Path("/bin/busybox")
         programs = subprocess.run([busybox, "--list"], capture_output=True, text=True, check=True).stdout.split()
         base = {f"bin/{name}": "busybox" for name in programs} | {"bin/busybox": busybox.read_bytes()}
         own = {"etc/passwd": b"root:x:0:0::/:/bin/sh\napp:x:1234:4321::/:/bin/sh\n", "www/index.html": b"hello\n",
                "www/large": bytes(300_000), **(files or {})}
-        self.layers = [tar_of(base), tar_of(own)]
-        self.config = json.dumps({"os": "linux", "architecture": architecture, "config": {"Cmd": IDLE, **config},
+        self.layers = [tar_of(base), tar_of(own), *more_layers]
+        self.config = json.dumps({"os": "linux", "architecture": architecture, "config": {"Cmd": IDLE},
                                   "rootfs": {"type": "layers", "diff_ids": list(map(digest, self.layers))}}).encode()
         self.id = digest(self.config)
 
@@ -238,7 +238,7 @@ class Site(Holdfast):
     def run_command(self, machine, options=("--allow-address", AGREED)):
         return list(map(str, [
             BINARY, "workload", "run", "site", "--dir", self.dir, "--as", "gateway-app-us", "--machine", machine,
-            "--state", self.folder / f"state-{machine}", "--image", self.folder / "web.tar", "--stop-timeout", 2,
+            "--state", self.folder / f"state-{machine}", "--image", self.folder / "web.tar",
             "--publish", "web=127.0.0.1:0", "--resolve", f"api.example={AGREED}", *options]))
 
     def launch(self, machine="one", options=("--allow-address", AGREED)):

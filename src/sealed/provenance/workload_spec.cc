@@ -48,6 +48,9 @@ Result<void> check_mounts(const ContainerSpec& container) {
       "expected an absolute path without a trailing slash, outside /proc, /sys, /dev, "
       "/run/secrets and /run/holdfast";
   for (const auto& [path, volume] : container.volumes) {
+    if (!path.starts_with('/')) {
+      return bad_spec(container.name, "volumes", "the path in the container comes first, as in {/data: uploads}");
+    }
     if (!is_mount_point(path)) return bad_spec(container.name, "volumes", kPath);
     if (!is_release_name(volume)) {
       return bad_spec(container.name, "volumes",

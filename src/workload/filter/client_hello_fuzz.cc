@@ -2,8 +2,8 @@
 #include "workload/filter/client_hello.h"
 
 // A verdict must not change when more bytes arrive, or the result would depend on how the stream was split.
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data,
-                                      std::size_t size) {  // NOLINT(readability-identifier-naming)
+// NOLINTNEXTLINE(readability-identifier-naming)
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using holdfast::workload::ClientHello;
   const holdfast::ByteView stream(reinterpret_cast<const char*>(data), size);
   if (size >= holdfast::workload::kClientHelloBytesMax) return 0;

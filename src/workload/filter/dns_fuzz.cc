@@ -2,8 +2,8 @@
 #include "base/result.h"
 #include "workload/filter/dns.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data,
-                                      std::size_t size) {  // NOLINT(readability-identifier-naming)
+// NOLINTNEXTLINE(readability-identifier-naming)
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const auto query = holdfast::workload::parse_dns_query({reinterpret_cast<const char*>(data), size});
   if (!query) return 0;
   HF_ASSERT(query->name.size() <= 253 && holdfast::is_plain_line(query->name));

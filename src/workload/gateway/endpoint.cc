@@ -9,12 +9,13 @@ void reset_on_close(Tcp::socket& socket, bool resets) {
 }
 
 Connection::Connection(const asio::any_io_executor& loop, std::shared_ptr<Endpoint> of)
-    : inside(loop), outside(loop), endpoint(std::move(of)) {
+    : inside(loop), outside(loop), endpoint(std::move(of)), half_closed(loop) {
   endpoint->connections.push_back(*this);
 }
 
 void Connection::abort() {
   is_aborted = true;
+  half_closed.cancel();
   for (Tcp::socket* socket : {&outside, &inside}) {
     reset_on_close(*socket);
     boost::system::error_code ignored;

@@ -23,6 +23,7 @@ struct Connection : boost::intrusive::list_base_hook<boost::intrusive::link_mode
   IpAddress client;  ///< of a published port
   bool is_aborted = false;
   int directions_open = 2;
+  asio::steady_timer half_closed;  ///< cancelled when the second direction ends
 };
 
 /// The state of one destination or published port. A new definition in the agreement gets a new object.

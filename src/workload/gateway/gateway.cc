@@ -44,10 +44,10 @@ Result<Socket> bind_inside(const asio::any_io_executor& loop, const SandboxNetwo
 
 }  // namespace
 
-Gateway::Gateway(asio::io_context& loop, asio::thread_pool& pool, const SandboxNetwork& network, Control* control,
+Gateway::Gateway(asio::io_context& loop, BlockingPools& pools, const SandboxNetwork& network, Control* control,
                  GatewayOptions options)
     : loop_(loop.get_executor()),
-      pool_(pool),
+      pools_(pools),
       network_(network),
       control_(control),
       options_(std::move(options)),
@@ -62,7 +62,7 @@ Gateway::~Gateway() = default;
 
 Result<void> Gateway::listen() {
   if (options_.vault) {
-    HF_TRY(vault_, VaultProxy::create(*options_.vault, pool_));
+    HF_TRY(vault_, VaultProxy::create(*options_.vault, pools_.server));
     address_for(kVaultHost);
   }
   std::vector<asio::ip::address> addresses{asio::ip::address_v4::loopback()};
@@ -87,6 +87,7 @@ void Gateway::set_closed(Endpoint& endpoint, const std::string& reason) const {
 }
 
 Result<void> Gateway::apply(const Policy& policy, Moment lease_end) {
+  if (is_shut_down_) return {};
   agreement_ = policy.agreement;
   lease_end_ = lease_end;
   lease_timer_.expires_at(lease_end);
@@ -119,6 +120,15 @@ void Gateway::close_all(const std::string& reason) {
   }
 }
 
+void Gateway::shut_down() {
+  is_shut_down_ = true;
+  for (const auto& [name, endpoint] : endpoints_) {
+    endpoint->close("the workload is stopping");
+    boost::system::error_code ignored;
+    endpoint->listener.close(ignored);  // NOLINT(bugprone-unused-return-value)
+  }
+}
+
 void Gateway::drop_credit(bool to_return) {
   for (const auto& [name, endpoint] : endpoints_) {
     const std::uint64_t left = endpoint->credit.available(steady_now());
@@ -134,10 +144,11 @@ void Gateway::count_blocked(const std::string& attempt, std::uint64_t count) {
   blocked[blocked.size() < distinct_max || blocked.contains(text) ? text : "other attempts"] += count;
 }
 
-/// The kernel hands out the lowest free descriptor, so its number says whether the table is nearly full.
-bool Gateway::has_room() const {
+/// The kernel hands out the lowest free descriptor, so its number says whether the table is nearly full. Clients of
+/// published ports cannot take the last quarter from the workload's own connections.
+bool Gateway::has_room(bool is_inbound) const {
   const Descriptor probe(fcntl(network_.descriptor(), F_DUPFD_CLOEXEC, 0));
-  return probe && probe.get() < descriptors_max_;
+  return probe && probe.get() < (is_inbound ? descriptors_max_ / 4 * 3 : descriptors_max_);
 }
 
 Result<void> Gateway::publish(const std::shared_ptr<Endpoint>& endpoint) {
@@ -177,8 +188,9 @@ void Gateway::dispatch(Tcp::socket socket) {
   if (!target) return count_blocked("tcp to an unknown address");
   const auto named = host_of_address_.find(target->address);
   const std::string host = named == host_of_address_.end() ? target->address.text() : named->second;
-  if (!has_room()) return count_blocked("too many connections");
+  if (!has_room(false)) return count_blocked("too many connections");
   if (vault_ && host == kVaultHost && target->port == kVaultPort) {
+    if (!vault_->has_room()) return count_blocked("too many connections");
     return start_task(loop_, vault_->serve(std::move(socket)));
   }
   for (const auto& [name, endpoint] : endpoints_) {

@@ -3,7 +3,6 @@
 #include <boost/asio/ip/udp.hpp>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 
 #include "workload/gateway/endpoint.h"
@@ -15,12 +14,12 @@ namespace holdfast::workload {
 class VaultProxy;
 
 /// The only path between a sandbox and anything else. It starts closed, and stays open only as long as `apply` renews
-/// its lease. Only the loop's thread may call it. Its owner must stop the loop, join `pool`, and destroy the loop's
+/// its lease. Only the loop's thread may call it. Its owner must stop the loop, join `pools`, and destroy the loop's
 /// pending tasks before the gateway.
 class Gateway {
  public:
   /// `control` may be null if no policy has a destination.
-  Gateway(asio::io_context& loop, asio::thread_pool& pool, const SandboxNetwork& network, Control* control,
+  Gateway(asio::io_context& loop, BlockingPools& pools, const SandboxNetwork& network, Control* control,
           GatewayOptions options);
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
@@ -33,6 +32,8 @@ class Gateway {
   Result<void> apply(const Policy& policy, Moment lease_end);
   /// Closes every destination and port until the next `apply`.
   void close_all(const std::string& reason);
+  /// Closes them for good, and stops listening outside. The vault stays reachable, so that containers can finish.
+  void shut_down();
   /// Drops the reserved bytes. With `to_return`, the next report gives them back.
   void drop_credit(bool to_return);
 
@@ -46,7 +47,7 @@ class Gateway {
 
   // ---- gateway.cc: the policy and the listeners
   bool is_open(const Endpoint& endpoint) const { return endpoint.closed.empty() && steady_now() < lease_end_; }
-  bool has_room() const;
+  bool has_room(bool is_inbound) const;
   void set_closed(Endpoint& endpoint, const std::string& reason) const;
   Result<void> publish(const std::shared_ptr<Endpoint>& endpoint);
   Async<void> accept_inside(Tcp::acceptor listener);
@@ -61,8 +62,8 @@ class Gateway {
   bool refuses_for_limit(const Endpoint& endpoint);
   Async<bool> connect_outside(Connection& connection);
   Async<bool> reserve(Endpoint& endpoint, bool connects);
-  /// Blocks. The addresses that the guard lets through, or the attempt to count.
-  Result<std::vector<IpAddress>> resolve_outside(const EndpointRule& rule);
+  /// The addresses that the guard lets through. If there are none, the attempt is counted.
+  Async<std::vector<IpAddress>> resolve_outside(const EndpointRule& rule);
 
   // ---- inbound.cc
   Async<void> accept_outside(std::shared_ptr<Endpoint> endpoint);
@@ -77,7 +78,7 @@ class Gateway {
   Async<bool> send_out(Connection& connection, Bytes bytes);
 
   asio::any_io_executor loop_;
-  asio::thread_pool& pool_;
+  BlockingPools& pools_;
   const SandboxNetwork& network_;
   Control* control_;
   const GatewayOptions options_;
@@ -94,10 +95,9 @@ class Gateway {
   /// All connections read into this one buffer, so an idle connection has none.
   Bytes buffer_;
   int descriptors_max_ = 0;
-
-  std::mutex local_mutex_;
-  std::vector<IpAddress> local_addresses_;  ///< under local_mutex_, for the pool's threads
-  Moment local_addresses_expire_;           ///< under local_mutex_
+  bool is_shut_down_ = false;
+  std::vector<IpAddress> local_addresses_;
+  Moment local_addresses_expire_;
 };
 
 }  // namespace holdfast::workload

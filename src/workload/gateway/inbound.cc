@@ -21,7 +21,7 @@ Async<void> Gateway::accept_outside(std::shared_ptr<Endpoint> endpoint) {
       count_blocked("range " + name);
     } else if (endpoint->quota.available(client, SystemClock().now()) == 0) {
       count_blocked("limit " + name);
-    } else if (!has_room()) {
+    } else if (!has_room(true)) {
       count_blocked("too many connections");
     } else {
       auto connection = std::make_shared<Connection>(loop_, endpoint);

@@ -27,6 +27,22 @@ using Async = asio::awaitable<T>;
 /// Makes an operation return `[error_code, …]` instead of throwing.
 inline constexpr auto kTuple = asio::as_tuple(asio::use_awaitable);
 
+/// Each kind of blocking call has its own threads, so that a slow name server or a burst of connections delays no
+/// other.
+struct BlockingPools {
+  asio::thread_pool server{16};  ///< This many connections are logged at once, and share the log's syncs.
+  asio::thread_pool resolver{8};
+  asio::thread_pool watch{2};  ///< for the policy and the reports
+
+  /// Waits for calls in progress, and drops the others.
+  void finish() {
+    for (asio::thread_pool* pool : {&server, &resolver, &watch}) {
+      pool->stop();
+      pool->join();
+    }
+  }
+};
+
 inline Moment steady_now() { return std::chrono::steady_clock::now(); }
 
 /// Runs `task` on the loop. An exception ends the loop, and with it every connection.
@@ -54,6 +70,21 @@ inline Async<void> pause_for(std::chrono::milliseconds time) {
   asio::steady_timer timer(co_await asio::this_coro::executor, time);
   co_await timer.async_wait(kTuple);
 }
+
+/// Cancels what a socket waits for, unless this object is destroyed first.
+class Deadline {
+ public:
+  Deadline(Tcp::socket& socket, std::chrono::seconds time) : timer_(socket.get_executor(), time) {
+    timer_.async_wait([&socket, alive = std::weak_ptr(alive_)](const boost::system::error_code& cancelled) {
+      boost::system::error_code ignored;
+      if (!cancelled && !alive.expired()) socket.cancel(ignored);  // NOLINT(bugprone-unused-return-value)
+    });
+  }
+
+ private:
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  asio::steady_timer timer_;
+};
 
 inline Tcp::endpoint to_endpoint(const IpAddress& address, std::uint16_t port) {
   const asio::ip::address_v6 wide(address.bytes);

@@ -6,6 +6,7 @@
 #include "workload/filter/client_hello.h"
 #include "workload/gateway/gateway.h"
 #include "workload/gateway/resolve.h"
+#include "workload/gateway/vault_proxy.h"
 
 namespace holdfast::workload {
 namespace {
@@ -14,21 +15,6 @@ constexpr std::chrono::seconds kHelloWithin{30}, kConnectWithin{10};
 /// Another machine may return bytes, so a limit that is used up is asked about again after this time.
 constexpr std::chrono::seconds kExhaustedFor{1};
 constexpr std::chrono::seconds kLocalAddressesLast{1};
-
-/// Cancels what a socket waits for, unless this object is destroyed first.
-class Deadline {
- public:
-  Deadline(Tcp::socket& socket, std::chrono::seconds time) : timer_(socket.get_executor(), time) {
-    timer_.async_wait([&socket, alive = std::weak_ptr(alive_)](const boost::system::error_code& cancelled) {
-      boost::system::error_code ignored;
-      if (!cancelled && !alive.expired()) socket.cancel(ignored);  // NOLINT(bugprone-unused-return-value)
-    });
-  }
-
- private:
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
-  asio::steady_timer timer_;
-};
 
 /// A client sends no name for an IP address (RFC 6066, 3), and many mail servers send none after STARTTLS.
 bool is_agreed_name(const EndpointRule& rule, const std::string& name) {
@@ -75,25 +61,27 @@ Async<bool> Gateway::check_server_name(Connection& connection, Bytes& first_byte
   co_return false;
 }
 
-Result<std::vector<IpAddress>> Gateway::resolve_outside(const EndpointRule& rule) {
-  const auto fixed = options_.fixed_addresses.find(rule.host);
-  std::vector<IpAddress> addresses =
-      fixed == options_.fixed_addresses.end() ? resolve_host(rule.host) : std::vector{fixed->second};
-  std::string attempt = "unresolved " + rule.name;
-  const std::lock_guard lock(local_mutex_);
+Async<std::vector<IpAddress>> Gateway::resolve_outside(const EndpointRule& rule) {
+  std::vector<IpAddress> addresses;
+  if (const auto fixed = options_.fixed_addresses.find(rule.host); fixed != options_.fixed_addresses.end()) {
+    addresses.push_back(fixed->second);
+  } else {
+    addresses = co_await resolve_on(pools_.resolver, rule.host);
+  }
   if (steady_now() >= local_addresses_expire_) {
     local_addresses_ = interface_addresses();
     if (local_addresses_.empty()) addresses.clear();  // The guard cannot decide without them.
-    if (options_.vault) std::ranges::copy(resolve_host(options_.vault->host), std::back_inserter(local_addresses_));
+    if (vault_) std::ranges::copy(vault_->server_addresses(), std::back_inserter(local_addresses_));
     if (!addresses.empty()) local_addresses_expire_ = steady_now() + kLocalAddressesLast;
   }
+  std::string attempt = "unresolved " + rule.name;
   std::erase_if(addresses, [&](const IpAddress& address) {
     const std::string_view refusal = options_.guard.refusal(address, local_addresses_);
     if (!refusal.empty()) attempt = fmt::format("address {} of {} is {}", address.text(), rule.name, refusal);
     return !refusal.empty();
   });
-  if (addresses.empty()) return fail(Code::refused, "workload.address", "", attempt);
-  return addresses;
+  if (addresses.empty()) count_blocked(attempt);
+  co_return addresses;
 }
 
 bool Gateway::refuses_for_limit(const Endpoint& endpoint) {
@@ -106,17 +94,12 @@ bool Gateway::refuses_for_limit(const Endpoint& endpoint) {
 
 Async<bool> Gateway::connect_outside(Connection& connection) {
   Endpoint& endpoint = *connection.endpoint;
-  if (refuses_for_limit(endpoint)) co_return false;
-  const auto resolve = [this, &endpoint] { return resolve_outside(endpoint.rule); };
-  const Result<std::vector<IpAddress>> addresses = co_await run_blocking(pool_, resolve);
-  if (!addresses) {
-    count_blocked(addresses.error().what);
-    co_return false;
-  }
-  if (connection.is_aborted) co_return false;
+  if (connection.is_aborted || refuses_for_limit(endpoint)) co_return false;
+  const std::vector<IpAddress> addresses = co_await resolve_outside(endpoint.rule);
+  if (addresses.empty() || connection.is_aborted) co_return false;
   const bool is_logged = co_await reserve(endpoint, true);
   if (!is_logged) co_return false;
-  for (const IpAddress& address : *addresses) {
+  for (const IpAddress& address : addresses) {
     if (connection.is_aborted || !is_open(endpoint)) co_return false;
     connection.outside = Tcp::socket(loop_);
     const Deadline deadline(connection.outside, kConnectWithin);
@@ -134,29 +117,27 @@ Async<bool> Gateway::reserve(Endpoint& endpoint, bool connects) {
     co_await endpoint.reserved.async_wait(kTuple);
     co_return true;
   }
-  const bool needs_bytes = !endpoint.is_reserving && endpoint.credit.available(steady_now()) == 0;
   if (refuses_for_limit(endpoint)) co_return false;
-  const ReserveCall call{endpoint.rule.name, agreement_, needs_bytes ? endpoint.credit.next_block(steady_now()) : 0,
-                         connects};
-  if (needs_bytes) endpoint.is_reserving = true;
+  ReserveCall call{endpoint.rule.name, agreement_, 0, connects};
+  if (!endpoint.is_reserving && endpoint.credit.available(steady_now()) == 0) {
+    endpoint.is_reserving = true;
+    call.bytes = endpoint.credit.next_block(steady_now());
+  }
   const auto ask = [this, &call] { return control_->reserve(call); };
-  const Result<Grant> grant = co_await run_blocking(pool_, ask);
-  if (needs_bytes) {
+  const Result<Grant> grant = co_await run_blocking(pools_.server, ask);
+  const bool is_exhausted = !grant && ledger::is_over_byte_limit(grant.error());
+  if (call.bytes > 0) {
     endpoint.is_reserving = false;
+    endpoint.is_exhausted = is_exhausted;
+    endpoint.retry_at = steady_now() + kExhaustedFor;
     endpoint.reserved.cancel();
   }
   if (grant) {
-    if (needs_bytes) endpoint.is_exhausted = false;
     endpoint.credit.add(*grant);
-    co_return true;
+  } else {
+    count_blocked((is_exhausted ? "limit " : "closed ") + endpoint.rule.name);
   }
-  const bool is_exhausted = ledger::is_over_byte_limit(grant.error());
-  if (is_exhausted) {
-    endpoint.is_exhausted = true;
-    endpoint.retry_at = steady_now() + kExhaustedFor;
-  }
-  count_blocked((is_exhausted ? "limit " : "closed ") + endpoint.rule.name);
-  co_return false;
+  co_return grant.has_value();
 }
 
 }  // namespace holdfast::workload

@@ -1,5 +1,6 @@
 // Copies bytes between the two sockets of a connection. What leaves the sandbox is charged before it is sent.
 #include <linux/sockios.h>
+#include <netinet/tcp.h>
 #include <sys/ioctl.h>
 
 #include <boost/asio/write.hpp>
@@ -12,7 +13,7 @@ namespace {
 
 /// After this many reads in a row, a connection lets the others and the server's orders have the thread.
 constexpr int kReadsPerTurn = 8;
-constexpr std::chrono::seconds kDrainWithin{60};
+constexpr std::chrono::seconds kDrainWithin{60}, kHalfClosedWithin{60};
 
 bool would_block(ssize_t result) { return result < 0 && (errno == EAGAIN || errno == EINTR); }
 
@@ -33,24 +34,47 @@ Async<bool> send_rest(Tcp::socket& socket, Bytes bytes) {
   co_return !error;
 }
 
+/// After a reset the kernel still counts the bytes that it has dropped, so the state is checked too.
 bool has_unsent(Tcp::socket& socket) {
   int bytes = 0;
-  pollfd broken{socket.native_handle(), 0, 0};
-  const bool has_failed = poll(&broken, 1, 0) > 0 && (broken.revents & POLLERR) != 0;
-  return !has_failed && ioctl(socket.native_handle(), SIOCOUTQ, &bytes) == 0 && bytes > 0;
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  return getsockopt(socket.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) == 0 && info.tcpi_state != TCP_CLOSE &&
+         ioctl(socket.native_handle(), SIOCOUTQ, &bytes) == 0 && bytes > 0;
 }
 
-/// Passes the end of one direction on. After the second, the connection stays within reach of a suspension until the
-/// kernel has sent everything.
-Async<void> end_direction(Connection& connection, Tcp::socket& to) {
-  shutdown(to.native_handle(), SHUT_WR);
-  if (--connection.directions_open > 0) co_return;
+/// Waits until the kernel has sent everything outside. Until then the connection stays within reach of a suspension.
+Async<bool> drain(Connection& connection) {
   const Moment until = steady_now() + kDrainWithin;
   while (!connection.is_aborted && has_unsent(connection.outside) && steady_now() < until) {
     co_await pause_for(std::chrono::milliseconds(50));
   }
+  co_return steady_now() < until;
+}
+
+/// A client that never closes must not hold its descriptors after the workload has closed.
+Async<void> expire_half_closed(Connection& connection) {
+  do {
+    connection.half_closed.expires_after(kHalfClosedWithin);
+    const auto [cancelled] = co_await connection.half_closed.async_wait(kTuple);
+    if (cancelled || connection.directions_open == 0) co_return;
+  } while (has_unsent(connection.outside));
+  connection.abort();
+}
+
+/// Passes the end of one direction on. A failed write ends only its own direction too, because the peer may have sent
+/// a response before it closed.
+Async<void> end_direction(Connection& connection, Tcp::socket& to) {
+  if (connection.is_aborted) co_return;
+  shutdown(to.native_handle(), SHUT_WR);
+  if (--connection.directions_open > 0) {
+    if (&to == &connection.outside && !connection.endpoint->is_destination()) co_await expire_half_closed(connection);
+    co_return;
+  }
+  connection.half_closed.cancel();
+  const bool is_drained = co_await drain(connection);
   reset_on_close(connection.inside, false);
-  if (steady_now() < until) reset_on_close(connection.outside, false);
+  reset_on_close(connection.outside, !is_drained);
 }
 
 }  // namespace
@@ -133,9 +157,11 @@ Async<void> Gateway::pass_out(ConnectionPtr connection, Bytes pending) {
       charge(*connection, bytes.size());
       Bytes rest(send_now(connection->outside, bytes));
       if (!rest.empty()) is_good = co_await send_rest(connection->outside, std::move(rest));
+      if (!is_good) co_return co_await end_direction(*connection, connection->outside);
     }
     if (reads % kReadsPerTurn == kReadsPerTurn - 1) co_await asio::post(loop_, asio::use_awaitable);
   }
+  co_await drain(*connection);  // These bytes are charged, and may be the workload's last response.
   connection->abort();
 }
 
@@ -153,6 +179,7 @@ Async<void> Gateway::pass_in(ConnectionPtr connection) {
     unreported_.traffic[connection->endpoint->rule.name].received += static_cast<std::uint64_t>(size);
     Bytes rest(send_now(connection->inside, {buffer_.data(), static_cast<std::size_t>(size)}));
     if (!rest.empty()) is_good = co_await send_rest(connection->inside, std::move(rest));
+    if (!is_good) co_return co_await end_direction(*connection, connection->inside);
     if (reads % kReadsPerTurn == kReadsPerTurn - 1) co_await asio::post(loop_, asio::use_awaitable);
   }
   connection->abort();

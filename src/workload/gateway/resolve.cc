@@ -19,6 +19,12 @@ std::vector<IpAddress> resolve_host(const std::string& host) {
   return out;
 }
 
+Async<std::vector<IpAddress>> resolve_on(asio::thread_pool& pool, const std::string& host) {
+  const auto resolve = [&host] { return resolve_host(host); };
+  if (IpAddress::parse(host)) co_return resolve();
+  co_return co_await run_blocking(pool, resolve);
+}
+
 std::vector<IpAddress> interface_addresses() {
   ifaddrs* first = nullptr;
   if (getifaddrs(&first) != 0) return {};

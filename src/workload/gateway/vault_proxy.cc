@@ -12,8 +12,12 @@ namespace {
 
 using TlsStream = asio::ssl::stream<Tcp::socket>;
 
+constexpr long kVaultConnectionsMax = 512;
+constexpr std::chrono::seconds kVaultSetupWithin{10};
+
 struct TlsPair {
   TlsStream workload, server;
+  std::shared_ptr<bool> counted;
 };
 
 /// Copies until `from` ends, and then ends the other stream's socket in the same way. A failed write ends only this
@@ -40,6 +44,10 @@ Async<void> copy_tls(std::shared_ptr<TlsPair> pair, bool to_server) {
 
 Result<std::unique_ptr<VaultProxy>> VaultProxy::create(const VaultAccess& access, asio::thread_pool& pool) {
   std::unique_ptr<VaultProxy> out(new VaultProxy(access, pool));
+  out->server_addresses_ = resolve_host(access.host);
+  if (out->server_addresses_.empty()) {
+    return fail(Code::unavailable, "workload.system", access.host, "the server's name has no address");
+  }
   try {
     out->inside_.use_certificate_chain(asio::buffer(access.inside_certificate));
     out->inside_.use_private_key(asio::buffer(access.inside_key), asio::ssl::context::pem);
@@ -62,18 +70,24 @@ Result<std::unique_ptr<VaultProxy>> VaultProxy::create(const VaultAccess& access
   return out;
 }
 
+bool VaultProxy::has_room() const { return open_connections_.use_count() <= kVaultConnectionsMax; }
+
 Async<void> VaultProxy::serve(Tcp::socket socket) {
   const asio::any_io_executor loop = socket.get_executor();
-  const auto pair = std::make_shared<TlsPair>(TlsPair{{std::move(socket), inside_}, {loop, outside_}});
+  const auto pair =
+      std::make_shared<TlsPair>(TlsPair{{std::move(socket), inside_}, {loop, outside_}, open_connections_});
+  const Deadline for_workload(pair->workload.next_layer(), kVaultSetupWithin);
   const int enabled = 1;
   setsockopt(pair->workload.next_layer().native_handle(), IPPROTO_TCP, TCP_NODELAY, &enabled, sizeof enabled);
   const auto [refused] = co_await pair->workload.async_handshake(TlsStream::server, kTuple);
   if (refused) co_return;
-  const auto resolve = [this] { return resolve_host(host_); };
-  const std::vector<IpAddress> addresses = co_await run_blocking(pool_, resolve);
+  std::vector<IpAddress> addresses = co_await resolve_on(pool_, host_);
+  if (addresses.empty()) addresses = server_addresses_;
+  server_addresses_ = addresses;
   for (const IpAddress& address : addresses) {
     Tcp::socket& upstream = pair->server.next_layer();
     upstream = Tcp::socket(loop);
+    const Deadline for_server(upstream, kVaultSetupWithin);
     const Tcp::endpoint target = to_endpoint(address, port_);
     const auto [unreachable] = co_await upstream.async_connect(target, kTuple);
     if (unreachable) continue;

@@ -18,6 +18,7 @@
 #include <csignal>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 
 #include "base/plain.h"
 
@@ -120,12 +121,15 @@ Result<void> write_all(int descriptor, ByteView bytes) {
   return {};
 }
 
-Result<void> run_command(const Command& command, const std::function<Result<void>(const ByteSink&)>& feed) {
+namespace {
+
+/// Returns the file in memory that has the program's output.
+Result<Descriptor> run_for_output(const Command& command, const std::function<Result<void>(const ByteSink&)>& feed) {
   // The input is a socket, because only send() can suppress SIGPIPE.
   std::array<int, 2> ends{};
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return system_failure("open a socket");
   Descriptor theirs(ends[0]), ours(ends[1]);
-  const Descriptor output(memfd_create("output", MFD_CLOEXEC));
+  Descriptor output(memfd_create("output", MFD_CLOEXEC));
   if (!output) return system_failure("open a file in memory");
   HF_TRY(const pid_t child, spawn(command, theirs.get(), output.get()));
   close(theirs.release());
@@ -142,9 +146,24 @@ Result<void> run_command(const Command& command, const std::function<Result<void
   close(ours.release());
   const int code = wait_for_exit(child);
   HF_CHECK(fed);
-  if (code == 0) return {};
+  if (code == 0) return output;
   return fail(Code::unavailable, "workload.tool.failed", command.words.front(),
               fmt::format("exit code {}: {}", code, end_of_output(output.get())));
+}
+
+}  // namespace
+
+Result<void> run_command(const Command& command, const std::function<Result<void>(const ByteSink&)>& feed) {
+  HF_CHECK(run_for_output(command, feed));
+  return {};
+}
+
+Result<void> for_each_output_line(const Command& command, const std::function<Result<void>(const std::string&)>& take) {
+  HF_TRY(const Descriptor output, run_for_output(command, {}));
+  std::ifstream lines("/proc/thread-self/fd/" + std::to_string(output.get()));
+  if (!lines) return system_failure("read the output of " + command.words.front());
+  for (std::string line; std::getline(lines, line);) HF_CHECK(take(line));
+  return {};
 }
 
 Result<TemporaryFolder> TemporaryFolder::create(const std::string& parent) {

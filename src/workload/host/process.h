@@ -57,6 +57,9 @@ Result<void> write_all(int descriptor, ByteView bytes);
 /// end of the program's output.
 Result<void> run_command(const Command& command, const std::function<Result<void>(const ByteSink&)>& feed = {});
 
+/// Runs `command` to its end, and passes each line of its output to `take`. Errors: as run_command; those of `take`.
+Result<void> for_each_output_line(const Command& command, const std::function<Result<void>(const std::string&)>& take);
+
 /// A new private folder that is deleted with this object.
 class TemporaryFolder {
  public:

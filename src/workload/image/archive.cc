@@ -241,8 +241,10 @@ Result<const Image*> ImageArchive::choose(const std::optional<Hash>& id) const {
                     "image's configuration and not of its manifest",
                     sealed::image_digest_text(*id), fmt::join(ids, ", ")));
   }
-  return fail(Code::invalid, "workload.image.ambiguous", path_,
-              fmt::format("the archive has several images; choose one with 'digest': {}", fmt::join(ids, ", ")));
+  return fail(
+      Code::invalid, "workload.image.ambiguous", path_,
+      fmt::format("the archive has several images; save only one, or choose it with 'digest' in a workload file: {}",
+                  fmt::join(ids, ", ")));
 }
 
 Result<void> ImageArchive::verify_layers(const Image& image, const std::string& folder) const {

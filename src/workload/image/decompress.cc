@@ -42,7 +42,7 @@ tl::unexpected<Error> damaged_image(const std::string& what) {
 }
 
 Result<void> SizeBudget::take(std::uint64_t bytes) {
-  used += bytes;
+  used += std::min(bytes, bytes_max + 1);
   if (used <= bytes_max) return {};
   return fail(Code::invalid, "workload.image.large", "",
               "the image unpacks to more than " + with_commas(bytes_max) + " bytes; --image-limit raises the limit");

@@ -6,6 +6,7 @@
 
 #include <boost/json.hpp>
 #include <filesystem>
+#include <sstream>
 
 #include "base/file.h"
 #include "base/hash.h"
@@ -21,6 +22,27 @@ boost::json::object oci_descriptor(std::string_view type, const Hash& digest, st
           {"size", size}};
 }
 
+/// umoci fills the holes of sparse files, so a small layer can unpack to much more than its own size.
+Result<void> count_file_sizes(const std::string& layer, SizeBudget& budget) {
+  HF_TRY(const std::string tar, find_program("tar", "tar"));
+  const auto count_line = [&budget](const std::string& line) {
+    std::string mode, owner;
+    std::uint64_t file_bytes = 0;
+    std::istringstream(line) >> mode >> owner >> file_bytes;
+    return budget.take(file_bytes);
+  };
+  // `umoci insert` omits a layer's final padding, which GNU tar requires. It is added for the listing only.
+  constexpr std::uint64_t kTarBlockBytes = 512;
+  std::error_code failed;
+  const std::uint64_t size = std::filesystem::file_size(layer, failed);
+  if (!failed) std::filesystem::resize_file(layer, (size / kTarBlockBytes + 3) * kTarBlockBytes, failed);
+  const Result<void> counted = for_each_output_line({{tar, "-tv", "--numeric-owner", "-f", layer}}, count_line);
+  if (!failed) std::filesystem::resize_file(layer, size, failed);
+  if (failed) return system_failure("resize " + layer);
+  if (!counted && counted.error().where == tar) return damaged_image("a layer is not a tar file");
+  return counted;
+}
+
 /// Writes an OCI layout of verified, uncompressed layers. umoci then reads nothing that the archive could still change,
 /// and needs to know only one format.
 Result<void> write_layout(const ImageArchive& archive, const Image& image, const std::string& layout) {
@@ -28,7 +50,10 @@ Result<void> write_layout(const ImageArchive& archive, const Image& image, const
   HF_CHECK(make_folder(blobs));
   HF_CHECK(archive.verify_layers(image, blobs));
   boost::json::array layers;
+  SizeBudget budget{archive.bytes_max()};
   for (const Hash& digest : image.config.layer_digests) {
+    const Result<void> fits = count_file_sizes(blobs + "/" + to_hex(digest.view()), budget);
+    if (!fits) return archive.error_here(fits.error());
     std::error_code unknown;
     const std::uint64_t size = std::filesystem::file_size(blobs + "/" + to_hex(digest.view()), unknown);
     layers.push_back(oci_descriptor("layer.v1.tar", digest, size));

@@ -32,6 +32,8 @@ Result<void> prepare_host() {
   for (const char* program : {"runc", "umoci", "nft", "ip"}) {
     HF_CHECK(find_program(program, "runc umoci nftables iproute2"));
   }
+  // A closed pipe on standard output must not end the gateway before it has stopped the containers and logged that.
+  signal(SIGPIPE, SIG_IGN);
   // Users other than root must be able to read what a container gets. The folders above it are private.
   umask(022);
   // Each connection takes two descriptors.
@@ -42,6 +44,17 @@ Result<void> prepare_host() {
   const rlimit no_core_dumps{1, 1};  // Containers inherit this hard limit; bundle.cc says why it is not 0.
   setrlimit(RLIMIT_CORE, &no_core_dumps);
   return {};
+}
+
+Result<void> check_container_starts(const std::string& runc, const SandboxNetwork& network, const Bundle& bundle) {
+  const std::string state = bundle.folder + "/check";
+  const Result<void> created = run_command(
+      {{runc, "--root", state, "create", "--bundle", bundle.folder, bundle.name}, network.descriptor(), true});
+  if (created) return run_command({{runc, "--root", state, "delete", "--force", bundle.name}, -1, true});
+  return fail(
+      Code::invalid, "workload.container", bundle.name,
+      "the container cannot be created, and nothing was started (runc: " + created.error().what +
+          "). Check its command, that control groups are writable, and that its files are not on a noexec mount");
 }
 
 Result<void> PrivateTmpfs::mount_at(const std::string& folder) {

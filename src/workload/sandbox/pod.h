@@ -32,6 +32,10 @@ class PrivateTmpfs {
   std::string folder_;
 };
 
+/// Creates the container and deletes it without running it, so that a machine without control groups or a wrong command
+/// is reported before anything starts. Errors: invalid "workload.container".
+Result<void> check_container_starts(const std::string& runc, const SandboxNetwork& network, const Bundle& bundle);
+
 /// Both functions are called from the containers' threads.
 struct PodEvents {
   std::function<void(const std::string& container, std::string_view line)> on_output;

@@ -66,8 +66,8 @@ std::string ServerControl::instance_path() const {
 
 Result<sealed::ModuleStatement> ServerControl::fetch_release() {
   HF_TRY(const auto listed, send("GET", "/v1/workloads"));
-  HF_TRY(const auto workload, find_listed_workload(listed, settings_.workload));
-  const boost::json::value& release = json_member(workload, "release");
+  HF_TRY(listed_, find_listed_workload(listed, settings_.workload));
+  const boost::json::value& release = json_member(listed_, "release");
   if (!release.is_object()) {
     return fail(Code::refused, "workload.release", settings_.workload,
                 "no release of this workload is in force: none was released, or it was withdrawn");

@@ -24,6 +24,9 @@ class ServerControl final : public workload::Control {
   /// "workload.release".
   Result<sealed::ModuleStatement> fetch_release();
 
+  /// The workload's entry in GET /v1/workloads, as of the last fetch_release().
+  const boost::json::value& listed() const { return listed_; }
+
   Result<void> start() override;
   Result<workload::Policy> policy(const std::string& seen) override;
   Result<workload::Grant> reserve(const workload::ReserveCall& call) override;
@@ -35,6 +38,7 @@ class ServerControl final : public workload::Control {
   std::string instance_path() const;
 
   Settings settings_;
+  boost::json::value listed_;
   sealed::ModuleStatement release_;
   std::atomic<std::uint64_t> instance_ = 0;
   std::mutex mutex_;

@@ -173,7 +173,11 @@ Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
   HF_TRY(const StatementFile file, read_workload_statement(options.file));
   HF_TRY(Client client, Client::create(options.client));
   const std::string path = "/v1/modules/" + to_hex(file.statement.module.view()) + "/release";
-  HF_TRY(const auto response, parse_response(client.call("POST", path, file.envelope.encode(), kJsonBody)));
+  Result<fetch::Response> released = client.call("POST", path, file.envelope.encode(), kJsonBody);
+  if (!released && released.error().slug == "agreement.module.quorum") {
+    released.error().what += ". Workloads need the same signatures; add them with 'holdfast workload sign'";
+  }
+  HF_TRY(const auto response, parse_response(released));
   if (as_json) {
     print_release_json(file.statement, {{"receipt", json_number(response, "receipt")}});
   } else {

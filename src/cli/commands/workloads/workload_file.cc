@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <boost/algorithm/string/replace.hpp>
 #include <filesystem>
 
 #include "agreement/spelling.h"
@@ -60,8 +61,15 @@ class WorkloadFileReader {
   std::map<std::string, std::string> mapping(const Node* node, std::string_view what) {
     std::map<std::string, std::string> out;
     if (!node) return out;
-    if (node->kind != Node::Kind::map) expected(*node, what);
-    for (const Node::Member& member : node->members) out[member.key] = text(member.value, what);
+    if (node->kind != Node::Kind::map) findings_.add("workload.file", node->at, fmt::format("expected {}", what));
+    for (const Node::Member& member : node->members) {
+      if (member.value.kind == Node::Kind::null) {
+        findings_.add("workload.file", member.at,
+                      agreement::quoted(member.key) + " has no value; write \"\" for an empty one");
+      } else {
+        out[member.key] = text(member.value, what);
+      }
+    }
     return out;
   }
 
@@ -76,12 +84,34 @@ class WorkloadFileReader {
     }
   }
 
+  /// People often start from a Compose file.
+  void explain_compose_terms(const Node& container) {
+    static constexpr std::pair<std::string_view, std::string_view> kAdvice[] = {
+        {"ports", "ports are published in the agreement, under the workload's 'ports'"},
+        {"entrypoint", "'command' replaces both the image's entry point and its command"},
+        {"depends_on", "containers start together, and one that exits is restarted until what it needs is there"}};
+    for (const auto& [term, advice] : kAdvice) {
+      if (const Node::Member* found = container.find(term))
+        findings_.add("workload.file", found->at, std::string(advice));
+    }
+    const Node::Member* environment = container.find("environment");
+    if (!environment) return;
+    for (const Node::Member& variable : environment->value.members) {
+      if (variable.value.text.find("${") == std::string::npos) continue;
+      print_warning(
+          fmt::format("line {}: the value of {} is used as written, without substitution, and is public once "
+                      "submitted; use 'secrets' for passwords",
+                      variable.at.line, agreement::quoted(variable.key)));
+    }
+  }
+
   void read_container(const Node::Member& member) {
     const agreement::Terms terms(member.value, "a container",
                                  {"image", "digest", "command", "environment", "user", "workdir", "volumes", "tmpfs",
                                   "secrets", "memory", "processes"},
                                  findings_);
     read_image(terms);
+    explain_compose_terms(member.value);
     sealed::ContainerSpec& container = out_.spec.containers.emplace_back();
     container.name = member.key;
     container.command = list(terms.optional("command"), "a list of words, such as [gunicorn, app.wsgi]");
@@ -108,7 +138,11 @@ class WorkloadFileReader {
 
 Result<WorkloadFile> read_workload_file(const std::string& path) {
   HF_CHECK(require_input(path));
-  HF_TRY(const std::string document, read_input(path, agreement::kDocumentBytesMax));
+  HF_TRY(std::string document, read_input(path, agreement::kDocumentBytesMax));
+  // The statement is signed, and not this file, so the way in which an editor saved it does not matter.
+  if (document.starts_with("\xef\xbb\xbf")) document.erase(0, 3);
+  boost::algorithm::replace_all(document, "\r\n", "\n");
+  if (!document.ends_with('\n')) document += '\n';
   agreement::Findings findings;
   const std::optional<Node> root = agreement::read_yaml(document, findings);
   WorkloadFile out = root ? WorkloadFileReader(path, findings).read(*root) : WorkloadFile{};

@@ -12,6 +12,7 @@
 
 #include "base/file.h"
 #include "base/gateway_proof.h"
+#include "base/plain.h"
 #include "base/secret.h"
 #include "cli/commands/workloads/server_control.h"
 #include "cli/commands/workloads/workload_settings.h"
@@ -83,6 +84,26 @@ Result<ServerControl::Settings> control_settings(const WorkloadRunOptions& optio
   wipe(key);
   HF_TRY(out.proof, std::move(proof));
   return out;
+}
+
+/// A mistyped name must not leave a port on its default address, or a host with the system's resolver, unnoticed.
+Result<void> check_gateway_names(const workload::GatewayOptions& gateway, const boost::json::value& listed) {
+  const auto check = [&listed](const char* option, const std::string& name, const char* list,
+                               const char* member) -> Result<void> {
+    std::vector<std::string> known;
+    for (const boost::json::value& each : json_items(listed, list)) known.push_back(json_text(each, member));
+    if (std::ranges::count(known, name) > 0) return {};
+    return fail(Code::invalid, "cli.usage", option,
+                fmt::format("'{}' is not among the workload's {} in the agreement; it has {}", to_plain(name), list,
+                            known.empty() ? "none" : fmt::format("{}", fmt::join(known, ", "))));
+  };
+  for (const auto& [name, where] : gateway.listen) HF_CHECK(check("--publish", name, "ports", "name"));
+  for (const auto& [host, address] : gateway.fixed_addresses) {
+    // The destination may come with a later version of the agreement, so this is only a warning.
+    if (const Result<void> known = check("--resolve", host, "destinations", "host"); !known)
+      print_warning(known.error().text());
+  }
+  return {};
 }
 
 /// One process runs a workload in a state folder, because two would write to the same volumes.
@@ -181,6 +202,7 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   ServerControl control(settings);
   const std::string folder = state + "/workloads/" + options.name;
   HF_TRY(sealed::ModuleStatement release, control.fetch_release());
+  HF_CHECK(check_gateway_names(launch.gateway, control.listed()));
   HF_TRY(const workload::Descriptor lock, lock_workload(folder));
   while (true) {
     launch.spec = release.workload.value_or(sealed::WorkloadSpec{});

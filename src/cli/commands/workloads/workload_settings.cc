@@ -43,8 +43,7 @@ Result<workload::GatewayOptions> gateway_options(const GatewayFlags& flags) {
     const auto [name, written] = split_assignment(each);
     const auto endpoint = server::Endpoint::parse(written);
     const auto address = endpoint ? IpAddress::parse(endpoint->host) : std::nullopt;
-    if (!address)
-      return bad_gateway_flag("--publish", each, "the port, '=' and where it listens, such as 127.0.0.1:8000");
+    if (!address) return bad_gateway_flag("--publish", each, "PORT=IP-ADDRESS:NUMBER, such as web=127.0.0.1:8000");
     out.listen[name] = {*address, endpoint->port};
   }
   return out;

@@ -89,7 +89,8 @@ void print_workload(const boost::json::value& workload, const boost::json::value
                            counted(json_number(each, "count"), "time", "times"), json_text(each, "last"),
                            meaning.empty() ? "" : fmt::format(" ({})", meaning)));
   }
-  if (!activity.is_object()) print_line("  Only auditors and the trustee see byte counts and blocked attempts.");
+  print_line(activity.is_object() ? "  Byte counts and repeated attempts can be a minute behind."
+                                  : "  Only auditors and the trustee see byte counts and blocked attempts.");
 }
 
 Result<int> list_workloads(const WorkloadStatusOptions& options, bool as_json) {
@@ -141,7 +142,12 @@ Result<int> print_workload_logs(const WorkloadStatusOptions& options, bool as_js
 
 Result<int> stop_workload(const WorkloadStatusOptions& options, bool as_json) {
   HF_TRY(Client client, Client::create(options.client));
-  HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/workloads")));
+  Result<fetch::Response> reached = client.call("GET", "/v1/workloads");
+  if (!reached && reached.error().code == Code::unavailable) {
+    reached.error().what +=
+        ". Without the server, stop it on its machine: systemctl stop holdfast-workload@NAME, or SIGTERM";
+  }
+  HF_TRY(const auto listed, parse_response(reached));
   HF_TRY(const auto workload, find_listed_workload(listed, options.name));
   boost::json::array stopped;
   for (const boost::json::value& each : json_items(workload, "instances")) {

@@ -11,6 +11,7 @@
 #include "cli/commands/workloads/workload.h"
 #include "cli/commands/workloads/workload_file.h"
 #include "cli/commands/workloads/workload_settings.h"
+#include "cli/frame/interruption.h"
 #include "workload/runner.h"
 
 namespace holdfast::cli {
@@ -39,6 +40,7 @@ Result<WorkloadFile> describe_trial(const WorkloadTryOptions& options) {
 
 Result<void> unpack_trial_images(const WorkloadTryOptions& options, const std::string& scratch, WorkloadFile& file) {
   HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
+  const InterruptNotice notice("delete the unpacked files in " + scratch);
   const workload::ImageStore store(scratch + "/images");
   for (std::size_t i = 0; i < file.images.size(); ++i) {
     fmt::print(stderr, "unpacking {}\n", file.images[i].path);
@@ -135,7 +137,7 @@ Result<int> try_workload(const WorkloadTryOptions& options, bool as_json) {
     if (!restarts) exit_codes[container] = exit_code;
     return restarts;
   };
-  fmt::print(stderr, "running confined, without a vault; Ctrl-C stops it and lists what it tried to reach\n");
+  fmt::print(stderr, "starting it confined, without a vault; Ctrl-C stops it and lists what it tried to reach\n");
   const auto duration = options.seconds > 0 ? std::optional(std::chrono::seconds(options.seconds)) : std::nullopt;
   HF_TRY(const workload::Report report, workload::run_trial(launch, ports, duration));
   if (as_json) {
