@@ -87,7 +87,8 @@ class Deployment:
 
     def start(self, name: str, party: str, *options: Word) -> subprocess.Popen[bytes]:
         """Starts `workload run`, whose messages go to NAME.log. It has its own session, so Ctrl-C does not reach it before its server."""
-        self.holdfast("key", "certificate", "--gateway", party, shows="last")
+        if not list(self.folder.glob(f"*/clients/gateway-{party}.crt")):  # `holdfast dev` issues it by itself.
+            self.holdfast("key", "certificate", "--gateway", party, shows="last")
         words = ("workload", "run", name, "--as", f"gateway-{party}", "--state", "state", "--machine", "demo", *options)
         self.show(words, " &")
         with open(self.folder / f"{name}.log", "wb") as log:

@@ -32,8 +32,10 @@ def test_the_confined_backend_reads_and_writes_the_vault(browser, demo):  # noqa
     assert backend["destinations"] == [] and backend["activity"]["blocked"] == []
 
 
-def test_the_partys_own_certificate_is_refused(demo):
-    refused = run("find", "login", f"profile.email={MEMBER['email']}", "--dir", demo.holdfast, "--as", "app-us", check=False)
+def test_the_partys_own_certificate_is_refused(demo, tmp_path):
+    run("key", "certificate", "--party", "app-us", "--dir", demo.holdfast, "-o", tmp_path / "ordinary")
+    refused = run("find", "login", f"profile.email={MEMBER['email']}", "--dir", demo.holdfast, "--cert", tmp_path / "ordinary.crt",
+                  "--key", tmp_path / "ordinary.key", check=False)
     assert refused.returncode == 4 and "caller.confined" in refused.stderr, refused.stderr
 
 

@@ -29,7 +29,6 @@ def release_site(machine, tmp_path):  # noqa: F811
     for party in ("oracle", "treasury"):
         machine("holdfast", "workload", "sign", statement, "-k", f"{FOLDER}/hf/parties/{party}.key")
     machine("holdfast", "workload", "release", statement, *trial, "--as", "bytedance")
-    machine("holdfast", "key", "certificate", "--gateway", "site-us", *trial)
 
 
 def test_it_runs_a_workload_until_it_is_stopped(machine, package, tmp_path):  # noqa: F811

@@ -39,7 +39,6 @@ export async function releaseBackend({ holdfast, directory, folder, secret, orig
   await holdfast("workload", "submit", file, "--sign-with", key("bytedance"), ...as("bytedance"), "-o", statement);
   for (const party of ["oracle", "treasury"]) await holdfast("workload", "sign", statement, "--key", key(party));
   await holdfast("workload", "release", statement, ...as("bytedance"));
-  await holdfast("key", "certificate", "--gateway", "app-us", "--dir", directory);
   const places = ["--image", image, "--secrets", secrets, "--state", join(folder, "state"), "--publish", `web=${new URL(origin).host}`];
   return ["workload", "run", "backend", ...places, "--machine", "demo", ...as("gateway-app-us")];
 }
