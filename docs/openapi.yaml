@@ -616,7 +616,9 @@ paths:
       responses:
         '200':
           description: The subject was erased.
-          headers: {Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}}
+          headers:
+            Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
+            Holdfast-Workloads: {$ref: '#/components/headers/Workloads'}
           content:
             application/json:
               schema:
@@ -658,6 +660,7 @@ paths:
       responses:
         '200':
           description: One JSON object per line.
+          headers: {Holdfast-Workloads: {$ref: '#/components/headers/Workloads'}}
           content:
             application/x-ndjson:
               schema:
@@ -740,7 +743,8 @@ paths:
             A machine-readable export with data categories. `recipients` lists releases, and also exports and links that parties requested
             (with an empty `flow`). Each is described by the agreement that was in force at the time. `channels` lists the channels that
             leave no entry about an individual, each with the names of what it `carries`. `entries` contains the private parts of the
-            subject's log entries.
+            subject's log entries. If any version of the agreement had a confined workload, `workloads` lists each one with the
+            `destinations` that may have received the subject's data.
           headers:
             Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
             Holdfast-Salt: {$ref: '#/components/headers/Salt'}
@@ -2204,6 +2208,9 @@ components:
         for byte.
       schema: {type: string, const: as-written}
   headers:
+    Workloads:
+      description: The agreement's workloads, separated by commas, if it has any. Erasure does not reach their volumes and output
+      schema: {type: string}
     Receipt: {description: 'The receipt number, which is the index of the log entry that records the operation', schema: {type: integer}}
     Salt: {description: 16 bytes in hex. The log entry contains SHA-256(salt || body), schema: {type: string}}
     Pseudonym: {description: 'For a flow with `erase-within`, the pseudonym that identifies the subject in an erasure notice', schema: {type: string}}

@@ -20,12 +20,13 @@ CODE = re.compile(r'"([a-z]+(?:\.[a-z_-]+)+)"')
 NOT_ERRORS = re.compile(r"log_?\.event$|^bad_statement$")
 # Literals of a code's shape that are none: Fideslang's terms, the engine's properties and files, fields of a statement and
 # of examples. The kinds of entries are read from the room that has them.
-OTHER_LITERALS = re.compile(r"(user|essential|rocksdb|predicate|holdfast|src|profile|views)\.|(subject\.name|root\.keys|cluster\.key|agreement\.yaml|people\.csv)$")
+OTHER_LITERALS = re.compile(r"(user|essential|rocksdb|predicate|holdfast|src|profile|views|org)\.|(subject\.name|root\.keys|cluster\.key|agreement\.yaml|people\.csv"
+                            r"|ca\.crt|client\.crt|client\.key|index\.json|manifest\.json|sandbox\.internal)$")
 ENTRY_KINDS = ROOT / "src/evidence/formats/entry.cc"
 # "source code" of failures that no request is answered with: commands' own, those of a start, and bounds that callers are held to
 # before.
 NOT_OVER_HTTP = re.compile(
-    r"src/(analysis|cli|fetch|page|report|verify)/|src/base/(clock|cosignature|file|key|secret)\.cc|src/config/|src/server/(server|http/tls)\.cc"
+    r"src/(analysis|cli|fetch|page|report|verify|workload)/|src/base/(clock|cosignature|file|gateway_proof|key|secret)\.cc|src/config/|src/server/(server|http/tls)\.cc"
     r"|src/trustee/upkeep/whole\.cc|src/storage/(memory|rules)\.cc|src/storage/local/disk\.cc storage\.part"
     r"|src/evidence/recovery\.cc|src/vault/root_keys\.cc|src/sealed/provenance/source|src/trustee/jobs/job_runner\.cc job\.empty"
     r"|src/ledger/rules\.cc (job\.(product|size)|evidence\.time\.backwards)|src/storage/local/open_file\.cc"
@@ -34,6 +35,8 @@ NOT_OVER_HTTP = re.compile(
 # What these say is put together elsewhere in the sources than where the code stands.
 SAYS = {
     "agreement.region.unknown": "the home region is EU, EEA or a list of countries",
+    "workload.file": "each mistake in the workload file, with its line and column",
+    "workload.spec.malformed": "which setting of which container is not valid, and what is expected",
     "rules.option": "this term of a rule pack has one possible value",
     "witness.key.malformed": "this is no verifier key of a witness, of type 0x04, as 'holdfast witness' prints it",
     "witness.request.malformed": "a witness was sent what C2SP tlog-witness does not spell so",

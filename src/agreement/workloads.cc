@@ -12,6 +12,8 @@ namespace holdfast::agreement {
 namespace {
 
 constexpr std::size_t kWorkloadsMax = 16, kDestinationsMax = 64, kPortsMax = 8, kCollectedMax = 200, kRangesMax = 256;
+/// The gateway listens on these inside the sandbox (workload/sandbox/network.h).
+constexpr std::uint16_t kGatewayPortFirst = 65001, kGatewayPortLast = 65003;
 constexpr std::array<std::string_view, 3> kProtocols{"tls", "tcp", "smtp"};
 
 /// The name becomes part of a signed statement, a path and a systemd unit's name.
@@ -27,7 +29,8 @@ std::uint16_t read_port_number(const Terms& terms, Draft& draft) {
 
 ByteLimit read_byte_limit(const Terms& terms, bool per_address, Draft& draft) {
   const std::string_view expected =
-      per_address ? "a limit such as '100MiB per address and hour'" : "a limit such as '10MiB per day'";
+      per_address ? "a limit such as '100MiB per address and hour' (in B, KiB, MiB, GiB or TiB)"
+                  : "a limit such as '10MiB per day' (in B, KiB, MiB, GiB or TiB per hour, day, week, month or year)";
   const Node* node = terms.required("limit", expected);
   const std::string* text = node ? text_of(*node, expected, draft.findings) : nullptr;
   if (!text) return {};
@@ -108,6 +111,11 @@ void read_published_port(const Node::Member& member, Workload& workload, Draft& 
   out.line = member.at.line;
   const Terms terms(member.value, "a published port", {"port", "to", "use", "from", "limit"}, draft.findings);
   out.port = read_port_number(terms, draft);
+  if (out.port >= kGatewayPortFirst && out.port <= kGatewayPortLast) {
+    draft.findings.add("agreement.port.reserved", member.at,
+                       fmt::format("the gateway uses ports {} to {} inside the sandbox; choose another port",
+                                   kGatewayPortFirst, kGatewayPortLast));
+  }
   const Node* to = terms.required("to", "'subjects', or a party");
   // A party of that name must not escape the prohibitions that apply to it.
   const bool to_party = to && (to->text != "subjects" || draft.parties.find("subjects"));

@@ -40,6 +40,11 @@ Result<void> look_up_who(const Plan& plan, Asked& out) {
     out.counts[*party].why = Control::Why::itself;
     return {};
   }
+  if (const Workload* workload = plan.find_workload(who)) {
+    return fail(
+        Code::invalid, "analysis.party.unknown", "",
+        fmt::format("'{}' is a workload; ask about its party '{}' instead", who, plan.parties[workload->party].name));
+  }
   if (!is_country(who)) {
     return unknown("analysis.party.unknown", who,
                    "is neither a party of this agreement nor a country (an ISO 3166-1 code such as US)",

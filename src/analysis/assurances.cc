@@ -74,6 +74,14 @@ std::vector<Assurance> workload_assurances(const Plan& plan) {
     if (auto assurance = operation_assurance(plan, static_cast<PartyIndex>(party)))
       out.push_back(*std::move(assurance));
   }
+  out.push_back({false,
+                 "It rests on the operator's word that a workload does not signal data through the number, order and "
+                 "times of its entries in the public log."});
+  if (plan.version > 1) {
+    out.push_back({false,
+                   "It rests on the trustee's word that a workload's volumes keep no data from earlier versions of the "
+                   "agreement that this version would not give it."});
+  }
   out.push_back({false, fmt::format("It rests on the word of the trustee, {}, that it runs workloads only under "
                                     "Holdfast, on machines that it controls. A workload shares their kernel.",
                                     party_and_countries(plan, plan.trustee()))});

@@ -14,6 +14,7 @@
 #include "analysis/budgets.h"
 #include "analysis/joint.h"
 #include "analysis/notes.h"
+#include "base/address.h"
 
 namespace holdfast::analysis {
 namespace {
@@ -34,12 +35,47 @@ std::vector<Finding> find_uncategorised_keys(const Plan& plan) {
   return out;
 }
 
+/// Destinations that are valid, but to which a connection will probably fail.
+std::vector<Finding> find_doubtful_destinations(const Plan& plan) {
+  std::vector<Finding> out;
+  for (const Workload& workload : plan.workloads) {
+    for (const Destination& each : workload.destinations) {
+      if (each.protocol == Destination::Protocol::tls && (each.port == 25 || each.port == 587)) {
+        out.push_back(
+            {"analysis.destination.protocol", each.line, 1,
+             fmt::format("destination '{}' uses tls, but port {} usually needs STARTTLS; write 'protocol: smtp'",
+                         each.name, each.port)});
+      }
+      if (each.protocol == Destination::Protocol::smtp && each.port == 465) {
+        out.push_back(
+            {"analysis.destination.protocol", each.line, 1,
+             fmt::format("destination '{}' uses smtp, but port 465 usually starts with TLS; write 'protocol: tls'",
+                         each.name)});
+      }
+      if (each.host.find('.') == std::string::npos && !IpAddress::parse(each.host)) {
+        out.push_back({"analysis.destination.host", each.line, 1,
+                       fmt::format("host '{}' of destination '{}' has no dot and may be a container's name; containers "
+                                   "need no destination to reach each other",
+                                   each.host, each.name)});
+      }
+    }
+  }
+  return out;
+}
+
+/// The warnings that `check` prints too.
+std::vector<Finding> find_check_warnings(const Plan& plan) {
+  std::vector<Finding> out = find_uncategorised_keys(plan);
+  for (Finding& each : find_doubtful_destinations(plan)) out.push_back(std::move(each));
+  return out;
+}
+
 class Lint {
  public:
   explicit Lint(const Reach& reach) : reach_(reach), plan_(*reach.plan) {}
 
   std::vector<Finding> run() {
-    out_ = find_uncategorised_keys(plan_);
+    out_ = find_check_warnings(plan_);
     look_at_flows();
     look_at_limits();
     look_at_devices();
@@ -293,7 +329,7 @@ std::vector<Finding> lint(const Reach& reach) { return Lint(reach).run(); }
 
 std::vector<std::string> check_notes(const Plan& plan) {
   std::vector<std::string> out;
-  for (const Finding& finding : find_uncategorised_keys(plan)) {
+  for (const Finding& finding : find_check_warnings(plan)) {
     out.push_back(fmt::format("line {}: {}", finding.line, finding.message));
   }
   if (auto note = log_note(plan)) out.push_back(*std::move(note));

@@ -71,6 +71,7 @@ TEST(Workloads, AnswersNameTheDestinationOrPort) {
   EXPECT_THAT(ask_workload("can watcher learn user.name").sentence, HasSubstr("by auditing workload 'site'"));
   EXPECT_THAT(ask_workload("can keeper learn user.name").sentence, HasSubstr("by hosting workload 'site'"));
   EXPECT_FALSE(ask_workload("can mailer learn user.demographic as clear").yes);
+  EXPECT_THAT(ask(reach_of(workload_document()), "what can site learn").error().what, HasSubstr("its party 'backend'"));
 }
 
 TEST(Workloads, CellsHaveTheUseOfTheDestination) {
@@ -143,6 +144,14 @@ TEST(Workloads, LintCountsThePartiesOfWorkloadsAsActive) {
   for (const auto& finding : lint(reach_of(document))) found += finding.text() + "\n";
   EXPECT_THAT(found, AllOf(Not(HasSubstr("takes no part")), Not(HasSubstr("no collection has a field")),
                            HasSubstr("joined by the workload that sends them to 'mailer'")));
+}
+
+TEST(Workloads, CheckWarnsOfDestinationsThatWillProbablyFail) {
+  const auto notes = [](WorkloadEdits edits) { return check_notes(*reach_of(workload_document(edits)).plan); };
+  EXPECT_THAT(notes({{"mail.example", "'2001:db8::1'"}}), Not(Contains(StartsWith("line "))));
+  EXPECT_THAT(notes({{"protocol: smtp, ", ""}}), Contains(HasSubstr("write 'protocol: smtp'")));
+  EXPECT_THAT(notes({{"port: 587", "port: 465"}}), Contains(HasSubstr("write 'protocol: tls'")));
+  EXPECT_THAT(notes({{"mail.example", "db"}}), Contains(HasSubstr("may be a container's name")));
 }
 
 TEST(Workloads, DiffReportsEveryTermInBothDirections) {

@@ -255,7 +255,7 @@ class Rules {
                   "the entry has a private part, but the agreement in force names no auditors who could check it");
     }
     return fail(Code::refused, "evidence.private.exposed", "",
-                "the agreement in force names auditors, but the entry shows in public whom it is about");
+                "the agreement in force names auditors, but the entry shows its private members in public");
   }
 
  private:

@@ -28,7 +28,15 @@ class WorkloadRules {
 
   /// An instance can be stopped after its workload has left the agreement.
   Result<void> check(const evidence::Entry& entry, const evidence::WorkloadStopped& stopped) const {
-    if (!state_.is_trustee(entry.party)) HF_CHECK(of_gateway(entry, stopped.workload));
+    if (!state_.is_trustee(entry.party)) {
+      HF_TRY(const agreement::Workload* const workload, declared(stopped.workload));
+      if (const std::string& party = plan_.parties[workload->party].name; party != entry.party) {
+        return fail(Code::refused, "party.wrong", shown(entry.party),
+                    "only the trustee can stop a workload; parties that may suspend can close its ports and "
+                    "destinations with 'holdfast suspend " +
+                        party + "'");
+      }
+    }
     HF_CHECK(running(stopped.workload, stopped.instance));
     return {};
   }

@@ -77,14 +77,21 @@ void add_workload_stops(const Sheet& sheet, std::vector<Stop>& stops, std::vecto
     const std::string name = party ? plan.parties[*party].name : "the subjects";
     if (party) reached[*party] = true;
     if (const auto found = std::ranges::find(stops, name, &Stop::name); found != stops.end()) return *found;
-    if (!party) return stops.emplace_back(Stop{name, "as declared", "", false, false, {}});
+    // Holdfast does not check who connects to a port, or from where, so this lane crosses the border.
+    if (!party) return stops.emplace_back(Stop{name, "on the operator's word", "any country", true, false, {}});
     const std::string role(to_string(plan.parties[*party].role));
     return stops.emplace_back(Stop{name, role, sheet.place(*party), sheet.abroad(*party), false, {}});
   };
   for (const agreement::Workload& workload : plan.workloads) {
-    stop_of(workload.party).detail = "confined";
     for (const EndpointRow& row : endpoint_rows(plan, workload))
       stop_of(row.party).sent.push_back({workload.name, row});
+  }
+  // The trustee's box names a workload's party. It needs its own box only if a lane leads to it or it is abroad.
+  for (const agreement::Workload& workload : plan.workloads) {
+    if (reached[workload.party] || sheet.abroad(workload.party)) {
+      stop_of(workload.party).detail = "workload " + workload.name;
+    }
+    reached[workload.party] = true;
   }
 }
 
@@ -201,10 +208,12 @@ class Map {
                                  agreement::span_text(collection.keep)));
     }
     for (const agreement::Workload& workload : plan_.workloads) {
-      if (y + 40 > until) break;
+      if (y + 53 > until) break;
       ++shown;
       out += text_at(kVault + 10, y += 18, "flow", fitted(workload.name, kVaultWidth - 20, 11.5));
       out += text_at(kVault + 10, y += 13, "small", "confined workload");
+      out += text_at(kVault + 10, y += 13, "small",
+                     fitted("as " + plan_.parties[workload.party].name, kVaultWidth - 20, 9.5));
     }
     if (const std::size_t all = plan_.collections.size() + plan_.workloads.size(); shown < all) {
       out += text_at(kVault + 10, y + 16, "small", fmt::format("and {} more", all - shown));
@@ -252,7 +261,8 @@ class Map {
     lane += fmt::format(R"(<line class="lane" x1="{}" x2="{}" y1="{:.1f}" y2="{:.1f}"/>)", kVaultEnd, x - 6, y, y);
     lane += arrowhead(x, y);
     lane += text_at(kVaultEnd + 8, y - 6, "flow", fitted(name, room, 11.5));
-    lane += text_at(kVaultEnd + 8, y + 13, "small", fitted(terms, room, 9.5));
+    lane += text_at(kVaultEnd + 8, y + 12, "small", fitted(row.where, room, 9.5));
+    lane += text_at(kVaultEnd + 8, y + 23, "small", fitted("limit " + row.limit, room, 9.5));
     front_ += links_ ? fmt::format(R"(<a href="#workloads">{}</a>)", lane) : fmt::format("<g>{}</g>", lane);
   }
 

@@ -378,11 +378,12 @@ TEST(WorkloadPage, NamesDestinationsAsRecipientsAndKeepsAttemptsText) {
   expect_sound(page);
   for (const char* text : {"Workload web, version 1: released", "▲ abroad: IE", "recipient abroad, of 2",
                            "3 connections, 786.4 kB reserved, 500.0 kB sent", "dns &lt;script&gt;.example",
-                           "Holdfast enforces that workload", "It rests on the operator"}) {
+                           "Holdfast enforces that workload", "It rests on the operator", "logs totals once a minute",
+                           "that it blocked or that failed"}) {
     EXPECT_TRUE(holds(page, text));
   }
-  for (const char* text :
-       {"Nothing was released", "of whom something went abroad", "Module web", "workload.connected"}) {
+  for (const char* text : {"Nothing was released", "of whom something went abroad", "Module web", "workload.connected",
+                           "Method, for every flow"}) {
     EXPECT_FALSE(holds(page, text)) << text;
   }
 }

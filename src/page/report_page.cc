@@ -451,6 +451,12 @@ class Page {
     }
     out["passed_on"] = std::move(passed_on);
     out["has_recipients"] = !recipients.empty();
+    const auto any_recipient = [&recipients](std::string_view flag) {
+      return std::ranges::any_of(recipients, [flag](const json::value& each) { return each.at(flag).as_bool(); });
+    };
+    const bool any_endpoints = any_recipient("has_endpoints");
+    out["any_endpoints"] = any_endpoints;
+    out["has_method"] = any_endpoints ? any_recipient("has_flows") : !recipients.empty();
     out["recipients"] = std::move(recipients);
   }
 

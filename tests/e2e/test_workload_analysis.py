@@ -60,6 +60,9 @@ def test_check_states_the_assurances_and_refuses_a_prohibited_destination(docume
     assert code == 0 and any("collects only user.contact.phone_number" in note for note in told["notes"])
     code, told = agreement("check", document(lambda text: confined(text).replace("party: mailer", "party: bytedance")))
     assert code == 1 and "destination 'mail'" in told["findings"][0]["detail"]
+    for old, new, hint in (("port: 8000", "port: 65002", "the gateway uses ports"), ("10MiB", "10MB", "KiB, MiB")):
+        code, told = agreement("check", document(lambda text: confined(text).replace(old, new)))
+        assert code == 1 and hint in told["findings"][0]["detail"]
 
 
 def test_diff_fails_for_a_new_host_and_passes_for_a_lower_limit(document):
@@ -80,7 +83,9 @@ def test_every_form_of_show_has_the_workload(document, edit):
         for text in ("mail.example:587", "10MiB per day", "8000, from any address"):
             assert text in shown, (form, text)
         if form == ["--svg"]:
-            ElementTree.fromstring(shown)
+            drawn = {each.text for each in ElementTree.fromstring(shown).findall(".//{*}text")}
+            assert {"▲ any country", "on the operator's word", "limit 100MiB per address and hour"} <= drawn
+            assert "as app-us" in drawn
         else:
             assert "serves only subjects" in shown
     told = agreement("show", path)[1]

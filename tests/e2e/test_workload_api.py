@@ -212,6 +212,35 @@ def test_restriction_and_erasure_apply_to_a_workload_s_reads(released):
     assert disclose(workload, "site-account", "bo").status == 404
 
 
+def test_subject_requests_say_that_they_cover_only_the_vault(released, tmp_path):
+    def command(*words):
+        done = run(*words, "--as", "app-us", "--dir", released.dir, check=False)
+        return done.stdout + done.stderr
+
+    assert released.deposit(released.client("app-us"), "cy").status == 201
+    assert "everything held in the vault" in command("export", "cy", "--html", "-o", tmp_path / "cy.html")
+    unreached, hint = "own volumes and output (site)", "workload 'site' may keep its own data"
+    assert unreached in command("erase", "cy", "--yes")
+    for words in (["export", "cy"], ["erase", "cy", "--yes"]):
+        text = command(*words)
+        assert hint in text and "vault.subject.unknown" in text
+    (tmp_path / "ids").write_text("cy\n")
+    text = command("erase", "--from", tmp_path / "ids", "--yes")
+    assert hint in text and unreached in text
+    assert "workload" not in disclose(released.client("app-us"), "account", "cy").json()["detail"]
+
+
+def test_errors_name_the_workload_s_party(released):
+    def error(*words):
+        return run(*words, "--dir", released.dir, check=False).stderr
+
+    for target in (["site"], ["--module", "site"]):
+        assert "its party 'site-us'" in error("suspend", *target, "--key", released.folder / "oracle.key")
+    assert "key certificate --gateway x" in error("workload", "list", "--as", "gateway-x")
+    refusal = released.client("treasury").call("DELETE", released.running(released.release, "hints").path)
+    assert refusal.code == "party.wrong" and "holdfast suspend site-us" in refusal.json()["detail"]
+
+
 def test_a_gateway_certificate_survives_a_new_authority_but_not_a_revocation(site):
     release = approve(site)
     site.stop()

@@ -32,6 +32,7 @@ def check(logs, command, log, *more):
 def test_verify_lists_what_workloads_sent(logs):
     text = check(logs, ["verify"], "audit/log")
     assert "web, destination mail (smtp.mailer.example:587) to mailer" in text and "4 blocked attempts" in text and "GOOD" in text
+    assert "logs totals once a minute" in text
     workloads = json.loads(check(logs, ["verify"], "audit/log", "--json"))["workloads"]
     assert [(row["to"], row["connections"], row["sent_bytes"]) for row in workloads["destinations"] + workloads["ports"]] == [
         ("mailer", 3, 500000), ("bank", 1, 1200), ("subjects", 40, 3000000)]

@@ -57,6 +57,15 @@ std::string profiles_in(const WorkDir& dir, const std::string& wanted) {
   return names.empty() ? "" : fmt::format("; there are {}", fmt::join(names, ", "));
 }
 
+/// The option of `key certificate` that makes this profile.
+std::string certificate_option(std::string_view profile) {
+  for (const std::string_view prefix : {"subject-", "gateway-"}) {
+    if (!profile.starts_with(prefix)) continue;
+    return fmt::format("--{} {}", prefix.substr(0, prefix.size() - 1), profile.substr(prefix.size()));
+  }
+  return "--party NAME";
+}
+
 /// The files of --as, where no file was named by itself.
 Result<ClientOptions> complete(ClientOptions options) {
   const WorkDir dir(options.dir);
@@ -78,12 +87,9 @@ Result<ClientOptions> complete(ClientOptions options) {
           "that 'holdfast init' made");
     }
     if (!there) {
-      constexpr std::string_view kSubject = "subject-";
-      const bool person = options.as.starts_with(kSubject);
       return fail(Code::invalid, "cli.client.profile", dir.client_certificate(options.as),
                   fmt::format("there is no such client certificate{}; 'holdfast key certificate {}' makes one",
-                              profiles_in(dir, options.as),
-                              person ? "--subject " + options.as.substr(kSubject.size()) : "--party NAME"));
+                              profiles_in(dir, options.as), certificate_option(options.as)));
     }
     options.cert = dir.client_certificate(options.as);
     options.key = dir.client_key(options.as);

@@ -12,6 +12,7 @@
 #include "trustee/errors.h"
 #include "trustee/rights/console_sessions.h"
 #include "trustee/rights/rights.h"
+#include "trustee/workloads/workloads.h"
 #include "trustee/write/spelling.h"
 #include "trustee/write/writes.h"
 
@@ -42,6 +43,31 @@ bool is_serving_party(const Service& service, const trustee::Caller& caller) {
   if (caller.kind != trustee::Caller::Kind::party) return false;
   const auto standing = service.trustee.console_sessions().standing(caller.name);
   return standing && standing->serves_subjects;
+}
+
+/// A person whom the vault does not know may still be in a workload's own database.
+Error with_workload_hint(const Service& service, Error error) {
+  if (!vault::is_unknown(error)) return error;
+  const std::vector<std::string> names = service.trustee.workloads().names();
+  if (names.empty()) return error;
+  const bool is_one = names.size() == 1;
+  error.what =
+      fmt::format("in the vault, {}; {} '{}' may keep {} own data about this person, so ask the app", error.what,
+                  is_one ? "workload" : "workloads", fmt::join(names, "', '"), is_one ? "its" : "their");
+  return error;
+}
+
+template <Handler handler>
+Task<void> hinting(Service& service, Exchange& exchange) {
+  Result<void> done = co_await handler(service, exchange);
+  if (!done) done = tl::unexpected<Error>(with_workload_hint(service, std::move(done).error()));
+  co_return done;
+}
+
+/// Tells the caller of an erasure which workloads it does not reach.
+void name_unreached_workloads(const Service& service, Exchange& exchange) {
+  const std::vector<std::string> names = service.trustee.workloads().names();
+  if (!names.empty()) exchange.set_field("Holdfast-Workloads", fmt::format("{}", fmt::join(names, ", ")));
 }
 
 Task<void> export_subject(Service& service, Exchange& exchange) {
@@ -182,6 +208,7 @@ Task<void> erase(Service& service, Exchange& exchange) {
   if (!erased && !doubts[0].detail.empty()) erased.error().what += ", but " + doubts[0].detail;
   HF_CO_TRY(const trustee::Erasure erasure, std::move(erased));
   exchange.set_field("Holdfast-Receipt", std::to_string(erasure.done));
+  name_unreached_workloads(service, exchange);
   if (erasure.is_replayed) exchange.set_field("Idempotency-Replayed", "true");
   std::string body = "{" + doubts[0].json_member();
   append_members(body, erasure);
@@ -257,7 +284,7 @@ Task<void> send_lines(Service& service, Exchange& exchange, const std::vector<Ba
       append_members(out, *of_lines[i]);
       out += "}\n";
     } else {
-      append_error(out, of_lines[i].error());
+      append_error(out, with_workload_hint(service, of_lines[i].error()));
     }
   }
   co_return co_await exchange.send(out);
@@ -296,6 +323,7 @@ Task<void> object_many(Service& service, Exchange& exchange) {
 
 /// As many as are erased for the price of one.
 Task<void> erase_many(Service& service, Exchange& exchange) {
+  name_unreached_workloads(service, exchange);
   return answer_batch(service, exchange, {erase_lines, kErasuresTogether, BatchTerms::When::together});
 }
 
@@ -303,27 +331,31 @@ Task<void> erase_many(Service& service, Exchange& exchange) {
 
 std::vector<Operation> subject_routes() {
   return {
-      {{"GET", "/v1/subjects/{subject}/export"}, Discloses::by(Via::exports), Audience::certificate, export_subject},
+      {{"GET", "/v1/subjects/{subject}/export"},
+       Discloses::by(Via::exports),
+       Audience::certificate,
+       hinting<export_subject>},
       {{"PUT", "/v1/subjects/{subject}/restriction"},
        Discloses::by(Via::request_results),
        Audience::certificate,
-       restrict},
+       hinting<restrict>},
       {{"DELETE", "/v1/subjects/{subject}/restriction"},
        Discloses::by(Via::choices),
        Audience::certificate,
-       unrestrict},
-      {{"GET", "/v1/subjects/{subject}/choices"}, Discloses::by(Via::choices), Audience::certificate, choices},
+       hinting<unrestrict>},
+      {{"GET", "/v1/subjects/{subject}/choices"}, Discloses::by(Via::choices), Audience::certificate, hinting<choices>},
       {{"PUT", "/v1/subjects/{subject}/choices/{use}"},
        Discloses::by(Via::request_results),
        Audience::certificate,
-       choose},
+       hinting<choose>},
       {{"DELETE", "/v1/subjects/{subject}/choices/{use}"},
        Discloses::by(Via::choices),
        Audience::certificate,
-       withdraw_choice},
-      with_guards(
-          Guards::own_idempotency,
-          {{"DELETE", "/v1/subjects/{subject}"}, Discloses::by(Via::request_results), Audience::certificate, erase}),
+       hinting<withdraw_choice>},
+      with_guards(Guards::own_idempotency, {{"DELETE", "/v1/subjects/{subject}"},
+                                            Discloses::by(Via::request_results),
+                                            Audience::certificate,
+                                            hinting<erase>}),
       with_guards(Guards::own_idempotency,
                   {{"POST", "/v1/erasures"}, Discloses::by(Via::request_results), Audience::certificate, erase_many}),
       with_guards(

@@ -32,6 +32,21 @@ std::string path_of(const SubjectOptions& options, std::string_view what) {
   return fmt::format("/v1/subjects/{}{}", percent_encode(options.subject), what);
 }
 
+bool lists_workloads(const std::string& exported) {
+  boost::system::error_code wrong;
+  const boost::json::value parsed = boost::json::parse(exported, wrong);
+  return parsed.is_object() && parsed.get_object().contains("workloads");
+}
+
+/// `workloads` is the response header Holdfast-Workloads.
+void warn_of_unreached(std::string_view workloads) {
+  if (workloads.empty()) return;
+  print_warning(
+      fmt::format("erasure covers only the vault. It does not reach a workload's own volumes and output ({}); ask the "
+                  "app to delete its copies",
+                  to_plain(workloads)));
+}
+
 Result<int> export_subject(const SubjectOptions& options, bool as_json) {
   // First, since that it was asked for goes on record, and who received it is told by it.
   HF_CHECK(require_output(options.out, files_of(options.client)));
@@ -47,7 +62,8 @@ Result<int> export_subject(const SubjectOptions& options, bool as_json) {
     HF_CHECK(write_output(options.out, text, 0600));
     print_line(as_json ? fmt::format(R"({{"receipt":{},"salt":"{}"}})", answer.header("holdfast-receipt"),
                                      answer.header("holdfast-salt"))
-                       : options.out + ": everything held on this subject");
+                       : fmt::format("{}: everything held {}on this subject", options.out,
+                                     lists_workloads(answer.body) ? "in the vault " : ""));
   }
   fmt::print(stderr, "receipt {}, salt {}\n", answer.header("holdfast-receipt"), answer.header("holdfast-salt"));
   if (!answer.header("holdfast-other-spellings").empty()) {
@@ -101,6 +117,7 @@ Result<int> erase_list(const SubjectOptions& options) {
   if (failed > 0) more += fmt::format("; {} failed, see their lines, and give the same list again", failed);
   if (answers.missed > 0) more += fmt::format("; {} may still be held, see the warnings", answers.missed);
   fmt::print(stderr, "{} erased; of {} nothing was held{}\n", erased.size(), absent.size(), more);
+  warn_of_unreached(answers.workloads);
   return failed == 0 && answers.missed == 0 ? exit_ok : exit_error;
 }
 
@@ -152,6 +169,7 @@ Result<int> erase(const SubjectOptions& options, bool as_json) {
                     "server that is away are not called back; an export before an erasure tells who was given what.",
                     entry));
   }
+  warn_of_unreached(answer.header("holdfast-workloads"));
   return exit_ok;
 }
 

@@ -95,8 +95,10 @@ class ListSender {
     if (notice_) notice_->set(what_is_left());
     fetch::Headers headers = call_.headers;
     headers.insert(headers.end(), {{"Content-Type", "application/x-ndjson"}, kIdsAsWritten});
-    HF_CHECK(client_.stream("POST", call_.path, std::exchange(body_, {}), std::move(headers),
-                            [this](ByteView piece) { return take(piece); }));
+    HF_TRY(const fetch::Response response,
+           client_.stream("POST", call_.path, std::exchange(body_, {}), std::move(headers),
+                          [this](ByteView piece) { return take(piece); }));
+    answers_.workloads = response.header("holdfast-workloads");
     if (!waiting_.empty()) return fail(Code::corrupt, "cli.answer", "", "the server did not answer every line");
     try {
       progress_.update(0, answers_.good + answers_.bad());

@@ -39,6 +39,7 @@ struct SubjectAnswers {
   std::uint64_t bad() const;
   /// Of the ids that matched nobody, those that look damaged. The command must not exit with 0 if there are any.
   std::uint64_t missed = 0;
+  std::string workloads;  ///< the response header Holdfast-Workloads
 };
 
 /// True if the server refused the request, so that repeating it cannot help.
