@@ -58,6 +58,11 @@ std::string since(const Ledger::Suspension& by) {
          to_hex(by.order.view()).substr(0, 16) + ")";
 }
 
+std::string workload_hint(const agreement::Plan& plan, const std::string& name) {
+  const agreement::Workload* workload = plan.find_workload(name);
+  return workload ? "; it is a workload, so name its party '" + plan.parties[workload->party].name + "' instead" : "";
+}
+
 Result<Note> read_order(const DocumentReader& documents, const Hash& hash) {
   const std::string where = document_path(DocumentKind::order, hash);
   auto bytes = documents(DocumentKind::order, hash);
@@ -226,23 +231,19 @@ Result<evidence::OrderGiven> Ledger::State::judge_order(const Note& note, UnixMi
     return fail(Code::conflict, "order.known", order.says(),
                 "this order was given before, and counts once; sign a new one");
   }
-  const auto workload_hint = [this](const std::string& name) -> std::string {
-    const agreement::Workload* workload = plan->find_workload(name);
-    return workload ? "; it is a workload, so name its party '" + plan->parties[workload->party].name + "' instead"
-                    : "";
-  };
   if (order.what == Order::What::party || order.what == Order::What::certificates || !order.party.empty()) {
     const std::string& party = order.party.empty() ? order.name : order.party;
     if (!knows(party))
-      return refused("order.party", "the agreement in force has no party '" + party + "'" + workload_hint(party));
+      return refused("order.party",
+                     "the agreement in force has no party '" + party + "'" + workload_hint(*plan, party));
   }
   if (order.what == Order::What::flow && !find_flow(order.name)) {
     return refused("order.flow", "the agreement in force has no flow '" + order.name + "'");
   }
   if (order.what == Order::What::module &&
       std::ranges::none_of(plan->flows, [&](const agreement::Flow& flow) { return flow.runs(order.name); })) {
-    return refused("order.module",
-                   "no flow of the agreement in force runs a module '" + order.name + "'" + workload_hint(order.name));
+    return refused("order.module", "no flow of the agreement in force runs a module '" + order.name + "'" +
+                                       workload_hint(*plan, order.name));
   }
   HF_TRY(const std::vector<PartyIndex> signed_by, agreement::signers(*plan, note));
   switch (order.does) {

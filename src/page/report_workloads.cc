@@ -71,7 +71,9 @@ boost::json::object endpoint_row(const report::Endpoint& endpoint, std::size_t i
 
 boost::json::object blocked_row(const report::BlockedAttempts& blocked) {
   std::vector<std::pair<std::string, std::uint64_t>> sorted(blocked.targets.begin(), blocked.targets.end());
-  std::ranges::stable_sort(sorted, std::greater(), [](const auto& each) { return each.second; });
+  std::ranges::sort(sorted, [](const auto& a, const auto& b) {
+    return a.second != b.second ? a.second > b.second : a.first < b.first;
+  });
   boost::json::array targets;
   std::uint64_t others = blocked.others;
   for (const auto& [target, count] : sorted) {

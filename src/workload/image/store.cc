@@ -36,7 +36,7 @@ Result<void> count_file_sizes(const std::string& layer, SizeBudget& budget) {
   std::error_code failed;
   const std::uint64_t size = std::filesystem::file_size(layer, failed);
   if (!failed) std::filesystem::resize_file(layer, (size / kTarBlockBytes + 3) * kTarBlockBytes, failed);
-  const Result<void> counted = for_each_output_line({{tar, "-tv", "--numeric-owner", "-f", layer}}, count_line);
+  Result<void> counted = for_each_output_line({{tar, "-tv", "--numeric-owner", "-f", layer}}, count_line);
   if (!failed) std::filesystem::resize_file(layer, size, failed);
   if (failed) return system_failure("resize " + layer);
   if (!counted && counted.error().where == tar) return damaged_image("a layer is not a tar file");

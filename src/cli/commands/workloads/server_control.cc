@@ -49,7 +49,7 @@ Result<boost::json::value> ServerControl::send(const char* method, const std::st
   lock.unlock();
   fetch::Request request{method, settings_.server + path, {{std::string(kGatewayProofField), settings_.proof}}, {}};
   if (!body.empty()) {
-    request.headers.push_back(kJsonBody.front());
+    request.headers.push_back(json_body_headers().front());
     request.body = boost::json::serialize(body);
   }
   const Result<fetch::Response> response = client.send(request);

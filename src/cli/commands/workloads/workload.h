@@ -11,7 +11,7 @@
 namespace holdfast::cli {
 
 inline constexpr const char* kWorkloadStateDefault = "/var/lib/holdfast-workloads";
-inline const fetch::Headers kJsonBody{{"Content-Type", "application/json"}};
+inline fetch::Headers json_body_headers() { return {{"Content-Type", "application/json"}}; }
 
 void add_workload_approval(CLI::App& group, Session& session);  ///< submit, show, sign, release, withdraw
 void add_workload_status(CLI::App& group, Session& session);    ///< list, logs, stop

@@ -88,7 +88,8 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
   sealed::Envelope envelope;
   HF_TRY(envelope.payload, sealed::to_json(statement));
   envelope.sign(key);
-  HF_TRY(const auto response, parse_response(client.call("POST", "/v1/workloads", envelope.encode(), kJsonBody)));
+  HF_TRY(const auto response,
+         parse_response(client.call("POST", "/v1/workloads", envelope.encode(), json_body_headers())));
   HF_CHECK(write_output(out, envelope.encode() + "\n"));
   if (as_json) {
     print_release_json(statement, {{"file", out}, {"receipt", json_number(response, "receipt")}});
@@ -173,7 +174,7 @@ Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
   HF_TRY(const StatementFile file, read_workload_statement(options.file));
   HF_TRY(Client client, Client::create(options.client));
   const std::string path = "/v1/modules/" + to_hex(file.statement.module.view()) + "/release";
-  Result<fetch::Response> released = client.call("POST", path, file.envelope.encode(), kJsonBody);
+  Result<fetch::Response> released = client.call("POST", path, file.envelope.encode(), json_body_headers());
   if (!released && released.error().slug == "agreement.module.quorum") {
     released.error().what += ". Workloads need the same signatures; add them with 'holdfast workload sign'";
   }

@@ -129,7 +129,7 @@ Result<int> print_workload_logs(const WorkloadStatusOptions& options, bool as_js
   random_bytes(salt.data(), salt.size());
   const boost::json::object read{{"digest", to_hex(sha256({salt, shown}).view())}, {"size_bytes", shown.size()}};
   HF_TRY(const auto response, parse_response(client.call("POST", "/v1/workloads/" + options.name + "/log-reads",
-                                                         boost::json::serialize(read), kJsonBody)));
+                                                         boost::json::serialize(read), json_body_headers())));
   const std::uint64_t receipt = json_number(response, "receipt");
   if (as_json) {
     print_json(boost::json::object{{"receipt", receipt}, {"salt", to_hex(salt)}, {"output", shown}});
