@@ -310,7 +310,8 @@ def test_an_instance_follows_releases_and_stops_on_the_trustees_word(make_site, 
     second = Image({"www/index.html": b"second\n"})
     site.release(second, 2, f"    volumes: {{/data: data}}\n    command: {json.dumps(['sh', '-c', script])}\n")
     wait_until(lambda: fetch(instance.published()) == b"second\n", instance.printed)
-    assert mock.received == b"from-inside\n" and "private-output" not in instance.printed()
+    wait_until(lambda: mock.received == b"from-inside\n")
+    assert "private-output" not in instance.printed()
     starts = [entry for entry in site.entries() if entry["kind"] == "workload.started"]
     assert [(entry["version"], entry["machine"], len(entry["images"])) for entry in starts] == [(1, "one", 1), (2, "one", 1)]
 

@@ -1,6 +1,7 @@
 """Real containers for tests: a small image, mocks on loopback, and a workload that runs under `holdfast workload run`."""
 import concurrent.futures
 import ctypes
+import glob
 import gzip
 import hashlib
 import io
@@ -126,9 +127,9 @@ class Mock:
 
 def descendants(pid):
     found = []
-    for task in pathlib.Path(f"/proc/{pid}/task").glob("*"):
+    for file in glob.glob(f"/proc/{pid}/task/*/children"):  # Unlike pathlib, it ignores a process that ends meanwhile.
         try:
-            children = map(int, (task / "children").read_text().split())
+            children = map(int, pathlib.Path(file).read_text().split())
         except OSError:
             continue
         for child in children:

@@ -22,6 +22,7 @@ struct Connection : boost::intrusive::list_base_hook<boost::intrusive::link_mode
   std::shared_ptr<Endpoint> endpoint;
   IpAddress client;  ///< of a published port
   bool is_aborted = false;
+  bool has_write_failed = false;  ///< to the outside
   int directions_open = 2;
   asio::steady_timer half_closed;  ///< cancelled when the second direction ends
 };

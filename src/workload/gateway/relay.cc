@@ -124,6 +124,7 @@ Async<bool> Gateway::send_out(Connection& connection, Bytes bytes) {
     }
     charge(connection, size);
     const auto [error, sent] = co_await asio::async_write(connection.outside, asio::buffer(rest.data(), size), kTuple);
+    connection.has_write_failed = error.failed();
     if (error) co_return false;
     rest.remove_prefix(size);
   }
@@ -157,10 +158,11 @@ Async<void> Gateway::pass_out(ConnectionPtr connection, Bytes pending) {
       charge(*connection, bytes.size());
       Bytes rest(send_now(connection->outside, bytes));
       if (!rest.empty()) is_good = co_await send_rest(connection->outside, std::move(rest));
-      if (!is_good) co_return co_await end_direction(*connection, connection->outside);
+      connection->has_write_failed = !is_good;
     }
     if (reads % kReadsPerTurn == kReadsPerTurn - 1) co_await asio::post(loop_, asio::use_awaitable);
   }
+  if (connection->has_write_failed) co_return co_await end_direction(*connection, connection->outside);
   co_await drain(*connection);  // These bytes are charged, and may be the workload's last response.
   connection->abort();
 }
