@@ -19,6 +19,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     HF_ASSERT(again ? again->name == caller->name : caller->name.size() > 1400);
   }
   const bool party = caller->kind == trustee::Caller::Kind::party;
-  HF_ASSERT(in.starts_with(party ? "spiffe://example.org/party/" : "spiffe://example.org/subject/"));
+  const std::string kind = caller->is_gateway ? "gateway" : party ? "party" : "subject";
+  HF_ASSERT(in.starts_with("spiffe://example.org/" + kind + "/") && (party || !caller->is_gateway));
   return 0;
 }
