@@ -1136,6 +1136,7 @@ TEST_F(TrusteeTest, rows_that_came_before_an_erasure_do_not_bring_the_subject_ba
   EXPECT_EQ(summary->problems[0].line, 1u);
   EXPECT_FALSE(is_there("u1"));
   EXPECT_TRUE(is_there("u2"));
+  waiting.reset();  // An import must not outlive its trustee, which is opened again below.
 
   // One that broke off, and is sent again under its key: it began before the erasure.
   {
