@@ -68,7 +68,6 @@ class Sandbox {
   /// Closes all ports and destinations, and stops the containers. The loop serves the vault meanwhile.
   void finish() {
     gateway_.shut_down();
-    is_finishing_ = true;
     bool has_stopped = false;
     const std::jthread stopper([this, &has_stopped] {
       pod_.reset();
@@ -81,7 +80,6 @@ class Sandbox {
     pools_.finish();
   }
 
-  bool is_finishing() const { return is_finishing_; }
   /// Also finds a signal that arrived after finish().
   bool is_signalled() {
     loop_.restart();
@@ -100,7 +98,7 @@ class Sandbox {
   std::vector<Bundle> bundles_;
   EventLoop loop_;
   asio::signal_set signals_{loop_, SIGTERM, SIGINT};
-  bool is_signalled_ = false, is_finishing_ = false;
+  bool is_signalled_ = false;
   BlockingPools pools_;
   Gateway gateway_;
   std::optional<Pod> pod_;
@@ -150,7 +148,7 @@ class Instance {
     while (true) {
       const Moment asked = steady_now();
       const Result<Policy> policy = co_await run_blocking(sandbox_.watch_pool(), fetch);
-      if (sandbox_.is_finishing()) co_return;
+      if (gateway_.is_shut_down()) co_return;
       if (policy) {
         const Result<void> applied = gateway_.apply(*policy, asked + kLease);
         if (!applied && policy->tag != seen_) launch_.gateway.notify(applied.error().text());
@@ -193,7 +191,7 @@ class Instance {
     Moment attempts_due = steady_now(), totals_due = steady_now() + kTotalsEvery;
     while (true) {
       co_await pause_for(kReportCheckEvery);
-      if (sandbox_.is_finishing()) co_return;
+      if (gateway_.is_shut_down()) co_return;
       const Moment now = steady_now();
       Report report;
       if (now >= attempts_due && !gateway_.unreported().blocked.empty()) {

@@ -34,6 +34,7 @@ class Gateway {
   void close_all(const std::string& reason);
   /// Closes them for good, and stops listening outside. The vault stays reachable, so that containers can finish.
   void shut_down();
+  bool is_shut_down() const { return is_shut_down_; }
   /// Drops the reserved bytes. With `to_return`, the next report gives them back.
   void drop_credit(bool to_return);
 

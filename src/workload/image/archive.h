@@ -9,8 +9,6 @@
 
 namespace holdfast::workload {
 
-inline constexpr std::uint64_t kImageBytesDefault = std::uint64_t{10} << 30;
-
 /// What an image's configuration says about running it (OCI image-spec, config.md).
 struct ImageConfig {
   std::vector<std::string> command;  ///< the entry point, then its default arguments
