@@ -8,7 +8,7 @@
 
 namespace holdfast::workload {
 
-/// Keeps a destination's name from leading into the trustee's own network. Whoever runs the destination's DNS chooses
+/// Keeps a destination's name from leading into the trustee's own network. The owner of the destination's DNS chooses
 /// the addresses, and the gateway connects from the trustee's machine.
 struct AddressGuard {
   std::vector<AddressRange> allowed;  ///< exceptions that the trustee configured
