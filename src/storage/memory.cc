@@ -29,7 +29,7 @@ struct MemoryJournal {
 };
 
 struct Content {
-  std::map<LockerId, MemoryLocker> shelves[2];
+  std::map<LockerId, MemoryLocker> shelves[kShelves];
   std::map<std::string, Bytes, std::less<>> blobs;
   std::map<std::string, MemoryJournal, std::less<>> journals;
   std::map<std::string, LeaseState, std::less<>> leases;
@@ -127,6 +127,7 @@ class MemoryStore final : public MovableStore {
     });
   }
 
+  Result<bool> shred_removed_keys(const std::function<bool()>&) override { return true; }
   Result<void> scrub(Shelf, const LockerId&) override { return {}; }
 
   Result<std::vector<ListedLocker>> list_versions(Shelf shelf, std::optional<LockerId> after,

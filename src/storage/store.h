@@ -15,8 +15,13 @@
 
 namespace holdfast::storage {
 
-/// Two places that never share a file, so that a backup of records holds no key.
-enum class Shelf : std::uint8_t { records, keys };
+/// Records never share a file with the other two shelves, so that a backup of records holds no key.
+enum class Shelf : std::uint8_t {
+  records,
+  keys,      ///< the only shelf that can be shredded on every engine; shredding costs as much as the shelf is large
+  key_tree,  ///< keys that the caller has encrypted; stored and backed up with `keys`, but never shredded
+};
+inline constexpr std::size_t kShelves = 3;
 
 /// Counts the changes of one locker; 0: the locker does not exist.
 using Version = std::uint64_t;
@@ -40,6 +45,18 @@ struct LockerChange {
   std::vector<Bytes> deletes;  ///< item keys, removed before the puts; absent ones are fine
 };
 
+/// What to fetch from one locker.
+struct LockerRead {
+  LockerId locker;
+  std::optional<std::vector<Bytes>> keys;  ///< nothing: all items; empty: only the version
+};
+
+struct LockerContent {
+  /// No newer than the items, so a change that expects this version fails if they have changed since.
+  Version version = 0;
+  std::vector<Item> items;  ///< those that exist, in key order
+};
+
 struct Blob {
   std::string name;  ///< [a-zA-Z0-9/._-]+, at most 200 bytes
   Bytes bytes;
@@ -58,6 +75,8 @@ class Store {
   /// One item; nothing when item or locker is absent.
   virtual Result<std::optional<Bytes>> get(Shelf, const LockerId&, ByteView key) const = 0;
   virtual Result<Version> version(Shelf, const LockerId&) const = 0;
+  /// One result per read, in order. A remote engine has all of the reads in flight at once.
+  virtual std::vector<Result<LockerContent>> fetch(Shelf, std::span<const LockerRead>) const;
   /// Applies every change, each atomic alone; returns once all that were applied are on disk. One result per
   /// change, its new version, in order; a conflict of one does not touch the others. One call syncs once.
   virtual std::vector<Result<Version>> apply(std::span<const LockerChange>) = 0;
@@ -71,6 +90,9 @@ class Store {
   /// Removes the locker, and returns only when none of its values can be found in any file of the engine:
   /// memtables flushed, tables compacted, obsolete files and logs deleted, and the files searched to prove it.
   virtual Result<void> shred(Shelf, std::span<const LockerId>) = 0;
+  /// Gives the guarantee of `shred` for every locker that was ever removed from the keys shelf. The cost follows the
+  /// shelf's former size. Returns false if `stop` ended it early; a later call does the rest.
+  virtual Result<bool> shred_removed_keys(const std::function<bool()>& stop) = 0;
   /// Up to `count` existing lockers in id order, after `after` (nothing: from the start).
   virtual Result<std::vector<LockerId>> list(Shelf, std::optional<LockerId> after, std::size_t count) const = 0;
 

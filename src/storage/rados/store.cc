@@ -106,6 +106,8 @@ class RadosStore final : public MovableStore, public SharedStore {
         "it lies sealed, and its key is destroyed on the servers' machines");
   }
   /// The OSDs compact their own files. A backup copies items and not files, so it holds no deleted item.
+  Result<bool> shred_removed_keys(const std::function<bool()>&) override { return false; }
+
   Result<void> scrub(Shelf, const LockerId&) override { return {}; }
   Result<std::vector<ListedLocker>> list_versions(Shelf shelf, std::optional<LockerId> after,
                                                   std::size_t count) const override {

@@ -29,6 +29,7 @@ class RocksLockers {
   /// One at a time.
   Result<void> shred(std::span<const LockerId> ids);
   Result<void> scrub(const LockerId& id);
+  Result<void> scrub_all();
   Result<std::vector<ListedLocker>> list(std::optional<LockerId> after, std::size_t count) const;
 
  private:

@@ -42,6 +42,12 @@ Result<void> RocksLockers::scrub(const LockerId& id) {
   return instance_.purge();
 }
 
+Result<void> RocksLockers::scrub_all() {
+  HF_CHECK(instance_.flush());
+  HF_CHECK(compact({}));
+  return instance_.purge();
+}
+
 Result<void> RocksLockers::compact(std::span<const LockerId> ids) {
   rocksdb::CompactRangeOptions options;
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
@@ -51,7 +57,7 @@ Result<void> RocksLockers::compact(std::span<const LockerId> ids) {
     if (!status.ok()) return tl::unexpected<Error>(instance_.error(status));
     return {};
   };
-  if (ids.size() > kRangesMax) return run(nullptr, nullptr);
+  if (ids.empty() || ids.size() > kRangesMax) return run(nullptr, nullptr);
   for (const LockerId& id : ids) {
     const Bytes end = after_prefix(Bytes(id.view()));
     const rocksdb::Slice first = slice(id.view()), last(end);

@@ -96,6 +96,13 @@ class RocksStore final : public MovableStore {
     return lockers(shelf).shred(ids);
   }
 
+  Result<bool> shred_removed_keys(const std::function<bool()>&) override {
+    HF_CHECK(begin());
+    const std::lock_guard lock(upkeep_);
+    HF_CHECK(key_lockers_.scrub_all());
+    return true;
+  }
+
   Result<void> scrub(Shelf shelf, const LockerId& id) override {
     HF_CHECK(begin());
     return lockers(shelf).scrub(id);

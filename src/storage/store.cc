@@ -1,0 +1,37 @@
+#include "storage/store.h"
+
+#include <algorithm>
+
+namespace holdfast::storage {
+namespace {
+
+Result<LockerContent> fetch_one(const Store& store, Shelf shelf, const LockerRead& read) {
+  LockerContent out;
+  HF_TRY(out.version, store.version(shelf, read.locker));
+  if (!read.keys) {
+    HF_CHECK(store.scan(shelf, read.locker, {}, {}, [&out](ByteView key, ByteView value) {
+      out.items.push_back({Bytes(key), Bytes(value)});
+      return true;
+    }));
+    return out;
+  }
+  std::vector<Bytes> keys = *read.keys;
+  std::ranges::sort(keys);
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  for (Bytes& key : keys) {
+    HF_TRY(auto value, store.get(shelf, read.locker, key));
+    if (value) out.items.push_back({std::move(key), *std::move(value)});
+  }
+  return out;
+}
+
+}  // namespace
+
+std::vector<Result<LockerContent>> Store::fetch(Shelf shelf, std::span<const LockerRead> reads) const {
+  std::vector<Result<LockerContent>> out;
+  out.reserve(reads.size());
+  for (const LockerRead& read : reads) out.push_back(fetch_one(*this, shelf, read));
+  return out;
+}
+
+}  // namespace holdfast::storage
