@@ -354,9 +354,9 @@ class Vault {
   Result<void> visit_keys(const std::function<bool(const Erasure& would_be)>& visit) const;
   /// Begun and not finished, from before a restart too.
   Result<std::vector<Erasure>> unfinished_erasures() const;
-  /// Shreds the keys, then removes the records, then forgets the erasure. On return nobody can read those subjects
-  /// any more, from no file. Takes as long as the engine needs to rewrite its files, however many are finished at
-  /// once. May be repeated after a failure. Call it off the serving threads.
+  /// Shreds the keys, then removes the records, then forgets the erasure. On return, no file of the store lets anyone
+  /// read those subjects. The cost follows their number. May be repeated after a failure. Call it off the serving
+  /// threads.
   Result<void> finish_erasures(std::span<const Erasure> erasures);
 
   /// For erasures of people who are not there: as far as last_erasure() knows they were erased now, so that a batch
@@ -379,6 +379,13 @@ class Vault {
   /// Visits the pseudonym of every subject whose records can be read. Returns the other lockers: their key is missing,
   /// or belongs to a later subject with the same id. finish_erasures() removes them.
   Result<std::vector<Erasure>> find_orphans(const std::function<void(const Pseudonym&)>& visit_intact) const;
+
+  // ---- stores of earlier releases
+  /// Moves the subjects' keys into the key tree until `stop` returns true; a later call continues. Until it has
+  /// finished, an erasure costs as much as the store is large.
+  Result<void> migrate_keys(const std::function<bool()>& stop);
+  /// An estimate of its progress, or nothing if there is nothing to move.
+  std::optional<unsigned> key_migration_percent() const;
 
   // ---- rotation
   /// Makes a new root key (unless an earlier rotation was interrupted: then that one goes on), wraps every data key
