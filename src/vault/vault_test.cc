@@ -53,7 +53,7 @@ TEST_F(VaultTest, MakesManySubjectsAtOneSync) {
   const std::uint64_t before = faults.writes();
   const std::string_view ids[] = {"a", "b", "", "a", "c"};
   const auto made = vault->open_or_create(ids);
-  EXPECT_EQ(faults.writes(), before + 1);
+  EXPECT_EQ(faults.writes(), before + 2) << "one for the new branches of the key tree, and one for its leaves";
   ASSERT_EQ(made.size(), 5u);
   EXPECT_EQ(made[0]->pseudonym(), made[3]->pseudonym());
   EXPECT_EQ(made[1]->pseudonym(), vault->open("b")->pseudonym());
