@@ -36,7 +36,7 @@ holdfast_room(written DIR disclosure/written USES disclosure agreement base LIBS
 holdfast_headers(sealed_ring DIR sealed/ring)
 # What sealed modules are made of and speak, without the engine that runs them.
 holdfast_room(sealed_formats DIR sealed/formats USES sealed_ring evidence_formats disclosure agreement base LIBS Boost::json fmt::fmt)
-holdfast_room(evidence USES evidence_formats storage base LIBS PkgConfig::zstd TESTS_USE storage_rocksdb)
+holdfast_room(evidence FOLDERS subjects USES evidence_formats storage base LIBS PkgConfig::zstd TESTS_USE storage_rocksdb)
 # Its workers live under limits that no sanitizer fits in.
 holdfast_room(sealed PLAIN USES sealed_ring base)
 # What the trustee does with modules before and between their runs, and with what they make.

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/result.h"
+#include "evidence/subjects/index.h"
 #include "trustee/cluster.h"
 #include "trustee/governance/expiry_watcher.h"
 #include "trustee/governance/migrations.h"
@@ -26,6 +27,7 @@ struct LeaderRole {
 
   Followers followers;
   std::unique_ptr<evidence::Log> log;
+  std::unique_ptr<evidence::subjects::Index> subject_index;
   std::unique_ptr<evidence::Witnesses> witnesses;  ///< null if none is configured
   std::unique_ptr<CommitQueue> commits;
   std::unique_ptr<Refusals> refusals;

@@ -100,6 +100,7 @@ Trustee::~Trustee() {
     leader->refusals->finish();  // puts what it counted on record, so before the log closes
     leader->commits.reset();
     leader->witnesses.reset();
+    leader->subject_index.reset();
     leader->log.reset();
   }
 }
@@ -112,6 +113,7 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
   HF_CHECK(impl->open_vault());
   HF_TRY(leader.log, evidence::Log::open(store, std::move(log_key), impl->clock, *impl->state));
   HF_CHECK(bind_history(store, *impl->vault, *leader.log));
+  leader.subject_index = std::make_unique<evidence::subjects::Index>(store, *leader.log);
   if (impl->options.witnesses) leader.witnesses = impl->options.witnesses(*leader.log);
   leader.commits = std::make_unique<CommitQueue>(*impl->vault);
   leader.refusals = std::make_unique<Refusals>([raw = impl.get()](const Refusal& refusal, std::uint64_t count) {
@@ -134,6 +136,7 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
   HF_CHECK(impl->start());
   leader.job_runner = std::make_unique<JobRunner>(*impl);
   leader.sweeper.start();
+  leader.subject_index->start();
   return std::unique_ptr<Trustee>(new Trustee(std::move(impl)));
 }
 

@@ -222,6 +222,11 @@ std::vector<std::pair<std::string, std::uint64_t>> Trustee::statistics() const {
   auto out = impl_->store.statistics();
   add_index_statistics(impl_->vault->index_status(), out);
   out.emplace_back("evidence_waiting", impl_->log().waiting());
+  const auto subject_index = impl_->role.leader().subject_index->status();
+  out.emplace_back("subject_index_unindexed", subject_index.unindexed_entries);
+  out.emplace_back("subject_index_repairs_waiting", subject_index.repairs_waiting);
+  out.emplace_back("subject_index_repairs_done", subject_index.repairs_done);
+  out.emplace_back("subject_index_failing", subject_index.is_failing ? 1 : 0);
   out.emplace_back("erasures_waiting", impl_->role.leader().erasures.waiting());
   const TrustedClock::View time = impl_->clock.look();
   impl_->state->ledger([&](const ledger::Ledger& ledger) {

@@ -129,7 +129,8 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id) {
         subject, [&](vault::CollectionId id, const vault::StoredRecord& stored) { return writer.record(id, stored); },
         [&](vault::CollectionId id, const vault::StoredRow& stored) { return writer.row(id, stored); }));
     HF_CHECK(std::move(writer.failed));
-    HF_TRY(const SubjectHistory history, read_history(impl_->log(), *declared, subject.pseudonym()));
+    HF_TRY(const SubjectHistory history,
+           read_history(*impl_->role.leader().subject_index, *declared, subject.pseudonym()));
     const auto chosen = impl_->state->ledger([&](const auto& l) { return l.choices(subject.pseudonym()); });
 
     Disclosure out;

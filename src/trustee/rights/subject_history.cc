@@ -147,12 +147,13 @@ json::object describe_destination(const Plan& plan, const agreement::Channel& ch
 
 }  // namespace
 
-Result<SubjectHistory> read_history(const evidence::Log& log, const Declared& declared, const Pseudonym& subject) {
+Result<SubjectHistory> read_history(evidence::subjects::Index& subjects, const Declared& declared,
+                                    const Pseudonym& subject) {
   SubjectHistory out;
   Recipients recipients(declared);
-  HF_CHECK(log.search(to_base64url(subject.view()), [&](std::uint64_t index, ByteView record) {
+  HF_CHECK(subjects.search(subject, [&](std::uint64_t index, ByteView record) {
     const auto entry = evidence::Entry::decode(record);
-    if (!entry || entry->subject() == nullptr || *entry->subject() != subject) return true;
+    if (!entry || entry->subject() == nullptr || *entry->subject() != subject) return;
     if (entry->salt)
       out.entries.push_back(json::object{{"index", index}, {"private", evidence::private_part_of(record)}});
     if (const auto* objected = std::get_if<evidence::SubjectObjected>(&entry->event)) {
@@ -161,7 +162,6 @@ Result<SubjectHistory> read_history(const evidence::Log& log, const Declared& de
       out.chosen_at[consented->use] = entry->at;
     }
     recipients.add(*entry);
-    return true;
   }));
   out.recipients = recipients.list();
   return out;

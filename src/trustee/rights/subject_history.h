@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "evidence/log.h"
+#include "evidence/subjects/index.h"
 #include "trustee/governance/declared.h"
 
 namespace holdfast::trustee {
@@ -18,8 +18,9 @@ struct SubjectHistory {
   ChosenAt chosen_at;             ///< when they last chose, by use
 };
 
-/// Reads the whole log.
-Result<SubjectHistory> read_history(const evidence::Log& log, const Declared& declared, const Pseudonym& subject);
+/// Blocks while it reads the bundles that mention the subject.
+Result<SubjectHistory> read_history(evidence::subjects::Index& subjects, const Declared& declared,
+                                    const Pseudonym& subject);
 
 /// The channels of all agreements whose use leaves no entry about a single person.
 boost::json::array standing_channels(const Declared& declared, std::uint32_t version_in_force);
