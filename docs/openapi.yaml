@@ -636,6 +636,7 @@ paths:
         '403': {$ref: '#/components/responses/Refused'}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
+        '429': {$ref: '#/components/responses/SubjectRate'}
         '500': {$ref: '#/components/responses/Failed'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/erasures:
@@ -685,6 +686,7 @@ paths:
         '403': {$ref: '#/components/responses/Refused'}
         '408': {$ref: '#/components/responses/Timeout'}
         '415': {$ref: '#/components/responses/Media'}
+        '429': {$ref: '#/components/responses/SubjectRate'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/objections/{use}:
     parameters:
@@ -730,6 +732,7 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         '408': {$ref: '#/components/responses/Timeout'}
         '415': {$ref: '#/components/responses/Media'}
+        '429': {$ref: '#/components/responses/SubjectRate'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/subjects/{subject}/export:
     parameters: [{$ref: '#/components/parameters/subject'}, {$ref: '#/components/parameters/SubjectIds'}]
@@ -756,6 +759,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
         '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/SubjectRate'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/subjects/{subject}/restriction:
     parameters: [{$ref: '#/components/parameters/subject'}, {$ref: '#/components/parameters/SubjectIds'}]
@@ -780,6 +784,7 @@ paths:
         '403': {$ref: '#/components/responses/Refused'}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
+        '429': {$ref: '#/components/responses/SubjectRate'}
         '503': {$ref: '#/components/responses/Unavailable'}
     delete:
       tags: [subjects]
@@ -808,6 +813,7 @@ paths:
         '403': {$ref: '#/components/responses/Refused'}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
+        '429': {$ref: '#/components/responses/SubjectRate'}
         '501': {$ref: '#/components/responses/NoConsole'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/console/links:
@@ -825,6 +831,7 @@ paths:
               schema: {$ref: '#/components/schemas/ConsoleLink'}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
+        '429': {$ref: '#/components/responses/SubjectRate'}
         '501': {$ref: '#/components/responses/NoConsole'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/subjects/{subject}/choices:
@@ -847,6 +854,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
         '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/SubjectRate'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/subjects/{subject}/choices/{use}:
     parameters:
@@ -888,6 +896,7 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/Large'}
         '415': {$ref: '#/components/responses/Media'}
+        '429': {$ref: '#/components/responses/SubjectRate'}
         '503': {$ref: '#/components/responses/Unavailable'}
     delete:
       tags: [subjects]
@@ -2614,6 +2623,11 @@ components:
       description: |
         A limit in the agreement is reached (limit.exceeded), a privacy budget is spent (aggregate.spent), a rule pack's bulk threshold
         is reached (rule.threshold), or a destination's byte limit is used up (workload.limit). For a limit, `Retry-After` reports when to retry.
+      headers: {Retry-After: {$ref: '#/components/headers/RetryAfter'}}
+      content: *problem
+    SubjectRate:
+      description: |
+        The caller sent too many requests about one subject (subject.rate). Nothing was done. `Retry-After` reports when to retry.
       headers: {Retry-After: {$ref: '#/components/headers/RetryAfter'}}
       content: *problem
     Failed:

@@ -27,6 +27,9 @@ bounds:
   handshake-seconds: 5
   header-seconds: 10
   idle-seconds: 60
+  subject-exports-per-hour: 60      # per subject, including views of My data; 0: no limit
+  subject-requests-per-hour: 300    # per subject: choices, restriction, erasure and sign-in links
+  party-exports-per-hour: 600       # per party and subject
 sealed:                             # limits and sandbox for sealed modules
   workers: 1                        # worker processes per module
   # cores: [2, 3]                    # CPU cores to pin workers to, round-robin; use dedicated cores

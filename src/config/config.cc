@@ -170,13 +170,19 @@ void read_bounds(Reader& reader, const Node& node, Bounds& bounds) {
   const auto seconds = [&reader](std::chrono::seconds& out) {
     return [&reader, &out](const Node& n) { out = std::chrono::seconds(reader.number(n, 1, kSecondsMax)); };
   };
+  const auto rate = [&reader](std::uint32_t& out) {
+    return [&reader, &out](const Node& n) { out = reader.number(n, 0, 1'000'000); };
+  };
   reader.map(node, "bounds",
              {{"connections", false, [&](const Node& n) { bounds.connections = reader.number(n, 1, 1'000'000); }},
               {"header-bytes", false, [&](const Node& n) { bounds.header_bytes = reader.number(n, 1024, 1u << 20); }},
               {"body-bytes", false, [&](const Node& n) { bounds.body_bytes = reader.number(n, 1024, 64u << 20); }},
               {"handshake-seconds", false, seconds(bounds.handshake)},
               {"header-seconds", false, seconds(bounds.header)},
-              {"idle-seconds", false, seconds(bounds.idle)}});
+              {"idle-seconds", false, seconds(bounds.idle)},
+              {"subject-exports-per-hour", false, rate(bounds.subject_exports_per_hour)},
+              {"subject-requests-per-hour", false, rate(bounds.subject_requests_per_hour)},
+              {"party-exports-per-hour", false, rate(bounds.party_exports_per_hour)}});
 }
 
 void read_sealed(Reader& reader, const Node& node, trustee::SealedOptions& options) {

@@ -33,6 +33,10 @@ struct Bounds {
   std::chrono::seconds handshake{5};
   std::chrono::seconds header{10};  ///< from a request's first byte to the end of its header
   std::chrono::seconds idle{60};    ///< between requests, for a whole body, and for each 64 KiB of a stream
+  // Rate limits, each for one subject. 0 turns a limit off.
+  std::uint32_t subject_exports_per_hour = 60;
+  std::uint32_t subject_requests_per_hour = 300;  ///< the subject's other requests
+  std::uint32_t party_exports_per_hour = 600;     ///< by each party that serves subjects
 };
 
 enum class LogLevel : std::uint8_t { debug, info, warn, error };

@@ -7,6 +7,7 @@
 #include "server/http/request.h"
 #include "server/routes/gateway_access.h"
 #include "server/routes/guards.h"
+#include "server/routes/subject_limits.h"
 #include "trustee/trustee.h"
 
 namespace holdfast::server {
@@ -368,6 +369,9 @@ Async<Result<void>> Session::call(Exchange& exchange) {
   Shared& shared = core_.shared();
   const Operation& operation = shared.operations[exchange.match().route];
   if (exchange.caller().is_gateway) HF_CO_CHECK(check_gateway_access(shared.service, operation, exchange, peer_));
+  if (exchange.caller().kind == trustee::Caller::Kind::subject) {
+    HF_CO_CHECK(limit_own_request(shared.service, operation, exchange.caller()));
+  }
   // The ledger checks a flow's suspension together with the flow's own. All other channels are checked here, before
   // any error can show whether a subject exists.
   if (!operation.route.path.starts_with("/v1/flows/")) {

@@ -29,6 +29,17 @@ test("a person begins at their own data, and sees who got what, each time with i
   assert.deepEqual(said, []);
 }, { as: "subject:u-1" }));
 
+test("a rate limit says what happened and when to try again", () => visit(async (page) => {
+  await page.getByRole("heading", { name: "Your data", exact: true }).waitFor();
+  await page.route("**/export", (route) => route.fulfill({ status: 429, headers: { "Retry-After": "90" }, json: { code: "subject.rate" } }), { times: 1 });
+  await page.reload();
+  const alert = page.getByRole("alert");
+  await alert.getByRole("heading", { name: "Too many requests in a short time" }).waitFor();
+  await alert.getByText("You can try again in 2 minutes.").waitFor();
+  await alert.getByRole("button", { name: "Try again" }).click();
+  await page.getByRole("heading", { name: "Your data", exact: true }).waitFor();
+}, { as: "subject:u-2" }));
+
 test("they take it along, as JSON and as tables", () => visit(async (page) => {
   const whole = await saved(page, () => page.getByRole("button", { name: "Download all (JSON)" }).click());
   assert.equal(JSON.parse(whole.text).collections.views.records.length, 60);

@@ -15,6 +15,7 @@ export function RefusalPanel({ refusal, again }: { refusal: Refusal; again?: (()
     <section class={refusal.code === "unreachable" ? "panel off" : "panel bad"} role="alert">
       <h2>{title}</h2>
       <p>{(t.remedies as Record<string, string>)[refusal.code] ?? text}</p>
+      {refusal.status === 429 && refusal.retryAfter > 0 && refusal.retryAfter <= 3600 && <p>{t.retryIn(Math.ceil(refusal.retryAfter / 60))}</p>}
       {refusal.detail && <p class="soft small lines"><span lang="en">{refusal.detail.split("\n").map(plain).join("\n")}</span> <code>{plain(refusal.code)}</code></p>}
       {again && <button type="button" onClick={again}>{t.retry}</button>}
     </section>

@@ -5,6 +5,8 @@ export class Refusal extends Error {
     readonly detail = "",
     readonly status = 0,
     readonly where = "",
+    /** From Retry-After, in seconds; 0 if the response has none. */
+    readonly retryAfter = 0,
   ) {
     super(detail || code);
   }
@@ -39,5 +41,5 @@ export async function send(path: string, { method = "GET", body, headers }: Send
   }
   if (answer.ok) return answer;
   const problem = (await answer.json().catch(() => ({}))) as Partial<Record<"code" | "detail" | "where", string>>;
-  throw new Refusal(problem.code ?? `status.${answer.status}`, problem.detail, answer.status, problem.where);
+  throw new Refusal(problem.code ?? `status.${answer.status}`, problem.detail, answer.status, problem.where, Number(answer.headers.get("Retry-After")) || 0);
 }

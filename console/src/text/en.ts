@@ -27,6 +27,7 @@ export const en = {
   themes: { auto: "System", light: "Light", dark: "Dark" },
   loading: "Loading the evidence …",
   retry: "Try again",
+  retryIn: (minutes: number) => (minutes === 1 ? "You can try again in a minute." : `You can try again in ${minutes} minutes.`),
   footer: (trustee: string) => `This page is served by ${trustee || "the trustee"}, the party it reports on. For an independent check, use`,
   version: (version: number) => `version ${version}`,
   /** Above what the server explains, in its own words. */
@@ -72,6 +73,7 @@ export const en = {
     fault: ["Server error", "Try again. If the problem persists, send the trustee the details below."],
     refused: ["The server refused the request", "The reason is shown below."],
     "session.none": ["You are signed out", "Sign in again to continue."],
+    "subject.rate": ["Too many requests in a short time", "The last request was not carried out. Changes that you made before it are saved, but this page may not show them yet."],
     "caller.role": ["Your party is not allowed to do this", "The agreement assigns this action to another role."],
     "analysis.question.malformed": ["The question was not understood", "Choose a suggestion above, or follow one of these patterns:"],
     "analysis.category.unknown": ["The agreement has no such data category", "Type “who can learn ” and choose a suggestion."],

@@ -29,6 +29,7 @@ const texts: Texts = {
   themes: { auto: "Comme le système", light: "Clair", dark: "Sombre" },
   loading: "Chargement des preuves …",
   retry: "Réessayer",
+  retryIn: (minutes) => (minutes === 1 ? "Vous pourrez réessayer dans une minute." : `Vous pourrez réessayer dans ${minutes} minutes.`),
   footer: (trustee) => `Cette page vient ${from(trustee)}, dont elle vous parle. Pour une vérification indépendante, utilisez`,
   version: (version) => `version ${version}`,
   inEnglish: "Les explications de chaque ligne viennent du serveur, qui ne les donne qu’en anglais.",
@@ -75,6 +76,7 @@ const texts: Texts = {
     "session.none": ["Vous êtes déconnecté", "Reconnectez-vous, et cela reprendra."],
     "analysis.question.malformed": ["Cette question n’est pas lisible", "Choisissez-en une ci-dessus, ou écrivez-la en anglais, comme l’une de celles-ci :"],
     "analysis.category.unknown": ["Il n’y a pas de telles données dans l’accord", "Écrivez « who can learn » et choisissez dans ce qui est proposé."],
+    "subject.rate": ["Trop de demandes en peu de temps", "La dernière demande n’a pas été exécutée. Vos modifications précédentes sont enregistrées, mais cette page ne les affiche peut-être pas encore."],
     "caller.role": ["Ce n’est pas pour votre partie", "L’accord le donne à d’autres."],
   },
   remedies: {

@@ -12,6 +12,7 @@
 #include "server/http/exchange.h"
 #include "server/metrics.h"
 #include "server/routes/discloses.h"
+#include "server/routes/rate_limiter.h"
 
 namespace holdfast::server {
 
@@ -23,6 +24,7 @@ struct Service {
   const AccessLog& log;
   ConsoleAccess* console;  ///< null: nobody can sign in here
   const std::atomic<bool>& stopping;
+  RateLimiter subject_rates{};
 };
 
 /// Who may ask.

@@ -8,6 +8,7 @@
 #include "server/routes/batch.h"
 #include "server/routes/guards.h"
 #include "server/routes/routes.h"
+#include "server/routes/subject_limits.h"
 #include "server/routes/written_erasure.h"
 #include "trustee/errors.h"
 #include "trustee/rights/console_sessions.h"
@@ -71,6 +72,10 @@ void name_unreached_workloads(const Service& service, Exchange& exchange) {
 }
 
 Task<void> export_subject(Service& service, Exchange& exchange) {
+  // Any other party is refused below, and its refusals must reach the log.
+  if (is_serving_party(service, exchange.caller())) {
+    HF_CO_CHECK(limit_party_export(service, exchange.caller(), exchange.parameter(0)));
+  }
   HF_CO_TRY(std::vector<std::string> held, subjects_of(service, exchange));
   HF_CO_TRY(trustee::Disclosure disclosed,
             co_await service.trustee.rights().export_subject(exchange.caller(), std::move(held.front())));
@@ -331,10 +336,7 @@ Task<void> erase_many(Service& service, Exchange& exchange) {
 
 std::vector<Operation> subject_routes() {
   return {
-      {{"GET", "/v1/subjects/{subject}/export"},
-       Discloses::by(Via::exports),
-       Audience::certificate,
-       hinting<export_subject>},
+      {{"GET", kExportPath}, Discloses::by(Via::exports), Audience::certificate, hinting<export_subject>},
       {{"PUT", "/v1/subjects/{subject}/restriction"},
        Discloses::by(Via::request_results),
        Audience::certificate,

@@ -1,0 +1,49 @@
+#include "server/routes/subject_limits.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace holdfast::server {
+namespace {
+
+/// Flows are not among them, because the agreement sets their limits.
+constexpr std::string_view kSelfService[] = {"/v1/subjects/", "/v1/erasures", "/v1/objections/", "/v1/console/links"};
+
+struct SubjectLimit {
+  std::string_view setting, counted;
+  std::uint32_t per_hour;
+};
+
+Result<void> count_against(Service& service, const SubjectLimit& limit, std::string_view party,
+                           std::string_view subject) {
+  Bytes key;
+  for (const std::string_view part : {limit.setting, party, subject}) put_sized(key, part);
+  const std::chrono::seconds wait = service.subject_rates.take(key, limit.per_hour, RateLimiter::Clock::now());
+  if (wait.count() == 0) return {};
+  return fail(Code::exhausted, "subject.rate", "",
+              fmt::format("too many {}: the limit is {} an hour. Nothing was done; wait {} s and send the request "
+                          "again. The trustee sets this limit with 'bounds: {}'",
+                          limit.counted, limit.per_hour, wait.count(), limit.setting),
+              static_cast<int>(wait.count()));
+}
+
+}  // namespace
+
+Result<void> limit_own_request(Service& service, const Operation& operation, const trustee::Caller& subject) {
+  const std::string_view path = operation.route.path;
+  if (std::ranges::none_of(kSelfService, [path](std::string_view prefix) { return path.starts_with(prefix); }))
+    return {};
+  const Bounds& bounds = service.config.bounds;
+  const SubjectLimit exports{"subject-exports-per-hour", "exports of your data", bounds.subject_exports_per_hour};
+  const SubjectLimit others{"subject-requests-per-hour", "requests about your data", bounds.subject_requests_per_hour};
+  return count_against(service, path == kExportPath ? exports : others, "", subject.name);
+}
+
+Result<void> limit_party_export(Service& service, const trustee::Caller& party, std::string_view subject) {
+  const SubjectLimit limit{"party-exports-per-hour", "exports of this subject by your party",
+                           service.config.bounds.party_exports_per_hour};
+  return count_against(service, limit, party.name, subject);
+}
+
+}  // namespace holdfast::server

@@ -1,0 +1,16 @@
+// Rate limits on subjects' requests. Each limit has its own bucket, so exports cannot use up the requests that a person
+// needs to object or to erase, and a party cannot use up a person's exports. Errors: exhausted "subject.rate".
+#pragma once
+
+#include "server/routes/routes.h"
+
+namespace holdfast::server {
+
+inline constexpr std::string_view kExportPath = "/v1/subjects/{subject}/export";
+
+/// Counts a request whose caller is a subject, if it is for a self-service route.
+Result<void> limit_own_request(Service& service, const Operation& operation, const trustee::Caller& subject);
+/// Counts an export that a party requests for `subject`. Exports of different subjects do not limit each other.
+Result<void> limit_party_export(Service& service, const trustee::Caller& party, std::string_view subject);
+
+}  // namespace holdfast::server
