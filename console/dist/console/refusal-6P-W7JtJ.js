@@ -1,3 +1,0 @@
-import{u as o,c as i,aa as d,a as n,p as l}from"./main-CDS_-9vm.js";function p({refusal:e,again:t}){const{t:s}=o();if(i().phase==="in"&&e.code===d)return null;const[a,c]=s.refusals[e.code]??(e.status>=500?s.refusals.fault:s.refusals.refused);return n("section",{class:e.code==="unreachable"?"panel off":"panel bad",role:"alert",children:[n("h2",{children:a}),n("p",{children:s.remedies[e.code]??c}),e.detail&&n("p",{class:"soft small lines",children:[n("span",{lang:"en",children:e.detail.split(`
-`).map(l).join(`
-`)})," ",n("code",{children:l(e.code)})]}),t&&n("button",{type:"button",onClick:t,children:s.retry})]})}export{p as R};
