@@ -102,6 +102,7 @@ Trustee::~Trustee() {
     leader->refusals->finish();  // puts what it counted on record, so before the log closes
     leader->commits.reset();
     leader->witnesses.reset();
+    leader->subject_index.reset();
     leader->log.reset();
   }
 }
@@ -114,6 +115,7 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
   HF_CHECK(impl->open_vault());
   HF_TRY(leader.log, evidence::Log::open(store, std::move(log_key), impl->clock, *impl->state));
   HF_CHECK(bind_history(store, *impl->vault, *leader.log));
+  leader.subject_index = std::make_unique<evidence::subjects::Index>(store, *leader.log);
   if (impl->options.witnesses) leader.witnesses = impl->options.witnesses(*leader.log);
   leader.commits = std::make_unique<CommitQueue>(*impl->vault);
   leader.refusals = std::make_unique<Refusals>([raw = impl.get()](const Refusal& refusal, std::uint64_t count) {
@@ -137,6 +139,7 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
   leader.job_runner = std::make_unique<JobRunner>(*impl);
   leader.key_upkeep.start();
   leader.sweeper.start();
+  leader.subject_index->start();
   return std::unique_ptr<Trustee>(new Trustee(std::move(impl)));
 }
 
