@@ -151,6 +151,26 @@ def test_a_large_transfer_arrives_whole_in_both_directions(make_site):
         assert connection.makefile("rb").read() == data
 
 
+def test_each_connection_of_a_burst_is_logged_and_passes(make_site):
+    mock = Mock()
+    site = make_site({"api": terms(mock)})
+    instance = site.launch()
+    assert instance.echoes("api.example", mock.port)
+    # The server is paused so that more connections wait for their entries than the gateway has calls in flight.
+    site.process.send_signal(signal.SIGSTOP)
+    try:
+        address = instance.resolve("api.example")
+        burst = [instance.connect(address, mock.port) for _ in range(40)]
+        assert mock.connections == 1
+    finally:
+        site.process.send_signal(signal.SIGCONT)
+    for connection in burst:
+        with connection:
+            connection.sendall(b"a")
+            assert connection.recv(1) == b"a"
+    assert sum(entry["kind"] == "workload.connected" for entry in site.entries()) == mock.connections == 41
+
+
 def test_a_limit_holds_across_machines_and_a_crash_forfeits_its_block(make_site):
     mock = Mock(serve=Mock.swallow)
     site = make_site({"api": terms(mock, limit="256KiB per year")})

@@ -9,8 +9,11 @@
 #include "agreement/plan.h"
 #include "base/result.h"
 #include "workload/filter/allowances.h"
+#include "workload/gateway/loop.h"
 
 namespace holdfast::workload {
+
+class ServerLink;
 
 /// A destination or a published port, as the agreement in force defines it.
 struct EndpointRule {
@@ -52,7 +55,7 @@ struct ReserveCall {
   bool connects = false;
 };
 
-/// The server's side of one instance. The calls block, and several threads make them at once.
+/// The server's side of one instance. All calls except `reserve` block, and several threads make them at once.
 class Control {
  public:
   virtual ~Control() = default;
@@ -60,8 +63,8 @@ class Control {
   virtual Result<void> start() = 0;
   /// Waits up to a second while the policy still has the tag `seen`.
   virtual Result<Policy> policy(const std::string& seen) = 0;
-  /// Returns once the entry is on disk.
-  virtual Result<Grant> reserve(const ReserveCall& call) = 0;
+  /// Returns once the entry is on disk. A new connection waits for it, so it runs on the gateway's loop.
+  virtual Async<Result<Grant>> reserve(ServerLink& server, const ReserveCall& call) = 0;
   virtual Result<void> report(const Report& report) = 0;
   virtual Result<void> stop() = 0;
 };

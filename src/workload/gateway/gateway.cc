@@ -62,7 +62,8 @@ Gateway::~Gateway() = default;
 
 Result<void> Gateway::listen() {
   if (options_.vault) {
-    HF_TRY(vault_, VaultProxy::create(*options_.vault, pools_.server));
+    HF_TRY(server_, ServerLink::create(*options_.vault, loop_, pools_.server));
+    HF_TRY(vault_, VaultProxy::create(*options_.vault, *server_));
     address_for(kVaultHost);
   }
   std::vector<asio::ip::address> addresses{asio::ip::address_v4::loopback()};

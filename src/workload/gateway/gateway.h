@@ -18,14 +18,14 @@ class VaultProxy;
 /// pending tasks before the gateway.
 class Gateway {
  public:
-  /// `control` may be null if no policy has a destination.
+  /// `control` and `options.vault` may be absent if no policy has a destination.
   Gateway(asio::io_context& loop, BlockingPools& pools, const SandboxNetwork& network, Control* control,
           GatewayOptions options);
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;
   ~Gateway();
 
-  /// Opens the listeners inside the sandbox. Errors: unavailable "workload.system"; those of VaultProxy.
+  /// Opens the listeners inside the sandbox. Errors: unavailable "workload.system"; those of ServerLink and VaultProxy.
   Result<void> listen();
   /// Closes the connections that `policy` no longer allows. Errors: unavailable "workload.publish"; the rest of the
   /// policy then applies.
@@ -83,6 +83,7 @@ class Gateway {
   const SandboxNetwork& network_;
   Control* control_;
   const GatewayOptions options_;
+  std::unique_ptr<ServerLink> server_;
   std::unique_ptr<VaultProxy> vault_;
 
   std::uint64_t agreement_ = 0;

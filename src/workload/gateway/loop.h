@@ -30,9 +30,9 @@ inline constexpr auto kTuple = asio::as_tuple(asio::use_awaitable);
 /// Each kind of blocking call has its own threads, so that a slow name server or a burst of connections delays no
 /// other.
 struct BlockingPools {
-  asio::thread_pool server{16};  ///< This many connections are logged at once, and share the log's syncs.
-  asio::thread_pool resolver{8};
-  asio::thread_pool watch{2};  ///< for the policy and the reports
+  asio::thread_pool server{4};    ///< resolves the server's name
+  asio::thread_pool resolver{8};  ///< resolves the names of destinations
+  asio::thread_pool watch{2};     ///< for the policy and the reports
 
   /// Waits for calls in progress, and drops the others.
   void finish() {

@@ -6,7 +6,7 @@
 #include "workload/filter/client_hello.h"
 #include "workload/gateway/gateway.h"
 #include "workload/gateway/resolve.h"
-#include "workload/gateway/vault_proxy.h"
+#include "workload/gateway/server_link.h"
 
 namespace holdfast::workload {
 namespace {
@@ -71,7 +71,7 @@ Async<std::vector<IpAddress>> Gateway::resolve_outside(const EndpointRule& rule)
   if (steady_now() >= local_addresses_expire_) {
     local_addresses_ = interface_addresses();
     if (local_addresses_.empty()) addresses.clear();  // The guard cannot decide without them.
-    if (vault_) std::ranges::copy(vault_->server_addresses(), std::back_inserter(local_addresses_));
+    std::ranges::copy(server_->addresses(), std::back_inserter(local_addresses_));
     if (!addresses.empty()) local_addresses_expire_ = steady_now() + kLocalAddressesLast;
   }
   std::string attempt = "unresolved " + rule.name;
@@ -123,8 +123,7 @@ Async<bool> Gateway::reserve(Endpoint& endpoint, bool connects) {
     endpoint.is_reserving = true;
     call.bytes = endpoint.credit.next_block(steady_now());
   }
-  const auto ask = [this, &call] { return control_->reserve(call); };
-  const Result<Grant> grant = co_await run_blocking(pools_.server, ask);
+  const Result<Grant> grant = co_await control_->reserve(*server_, call);
   const bool is_exhausted = !grant && ledger::is_over_byte_limit(grant.error());
   if (call.bytes > 0) {
     endpoint.is_reserving = false;

@@ -1,16 +1,11 @@
 #include "workload/gateway/vault_proxy.h"
 
-#include <boost/asio/ssl/host_name_verification.hpp>
-#include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/write.hpp>
 
 #include "workload/gateway/endpoint.h"
-#include "workload/gateway/resolve.h"
 
 namespace holdfast::workload {
 namespace {
-
-using TlsStream = asio::ssl::stream<Tcp::socket>;
 
 constexpr long kVaultConnectionsMax = 512;
 constexpr std::chrono::seconds kVaultSetupWithin{10};
@@ -42,30 +37,17 @@ Async<void> copy_tls(std::shared_ptr<TlsPair> pair, bool to_server) {
 
 }  // namespace
 
-Result<std::unique_ptr<VaultProxy>> VaultProxy::create(const VaultAccess& access, asio::thread_pool& pool) {
-  std::unique_ptr<VaultProxy> out(new VaultProxy(access, pool));
-  out->server_addresses_ = resolve_host(access.host);
-  if (out->server_addresses_.empty()) {
-    return fail(Code::unavailable, "workload.system", access.host, "the server's name has no address");
-  }
+Result<std::unique_ptr<VaultProxy>> VaultProxy::create(const VaultAccess& access, ServerLink& server) {
+  std::unique_ptr<VaultProxy> out(new VaultProxy(server));
   try {
     out->inside_.use_certificate_chain(asio::buffer(access.inside_certificate));
     out->inside_.use_private_key(asio::buffer(access.inside_key), asio::ssl::context::pem);
     out->inside_.add_certificate_authority(asio::buffer(access.inside_authority));
     out->inside_.set_verify_mode(asio::ssl::verify_peer | asio::ssl::verify_fail_if_no_peer_cert);
     SSL_CTX_set_num_tickets(out->inside_.native_handle(), 0);
-    out->outside_.use_certificate_chain_file(access.certificate_file);
-    out->outside_.use_private_key_file(access.key_file, asio::ssl::context::pem);
-    if (access.authority_file.empty()) {
-      out->outside_.set_default_verify_paths();
-    } else {
-      out->outside_.load_verify_file(access.authority_file);
-    }
-    out->outside_.set_verify_mode(asio::ssl::verify_peer);
-    out->outside_.set_verify_callback(asio::ssl::host_name_verification(access.host));
   } catch (const boost::system::system_error& error) {
-    return fail(Code::invalid, "workload.certificate", access.certificate_file,
-                std::string("the gateway's certificate or key cannot be used: ") + error.what());
+    return fail(Code::invalid, "workload.certificate", kVaultHost,
+                std::string("the certificate for the sandbox cannot be used: ") + error.what());
   }
   return out;
 }
@@ -75,31 +57,17 @@ bool VaultProxy::has_room() const { return open_connections_.use_count() <= kVau
 Async<void> VaultProxy::serve(Tcp::socket socket) {
   const asio::any_io_executor loop = socket.get_executor();
   const auto pair =
-      std::make_shared<TlsPair>(TlsPair{{std::move(socket), inside_}, {loop, outside_}, open_connections_});
+      std::make_shared<TlsPair>(TlsPair{{std::move(socket), inside_}, server_.new_stream(), open_connections_});
   const Deadline for_workload(pair->workload.next_layer(), kVaultSetupWithin);
   const int enabled = 1;
   setsockopt(pair->workload.next_layer().native_handle(), IPPROTO_TCP, TCP_NODELAY, &enabled, sizeof enabled);
   const auto [refused] = co_await pair->workload.async_handshake(TlsStream::server, kTuple);
   if (refused) co_return;
-  std::vector<IpAddress> addresses = co_await resolve_on(pool_, host_);
-  if (addresses.empty()) addresses = server_addresses_;
-  server_addresses_ = addresses;
-  for (const IpAddress& address : addresses) {
-    Tcp::socket& upstream = pair->server.next_layer();
-    upstream = Tcp::socket(loop);
-    const Deadline for_server(upstream, kVaultSetupWithin);
-    const Tcp::endpoint target = to_endpoint(address, port_);
-    const auto [unreachable] = co_await upstream.async_connect(target, kTuple);
-    if (unreachable) continue;
-    setsockopt(upstream.native_handle(), IPPROTO_TCP, TCP_NODELAY, &enabled, sizeof enabled);
-    if (!IpAddress::parse(host_)) SSL_set_tlsext_host_name(pair->server.native_handle(), host_.c_str());
-    const auto [untrusted] = co_await pair->server.async_handshake(TlsStream::client, kTuple);
-    if (untrusted) co_return;
-    reset_on_close(pair->workload.next_layer(), false);
-    start_task(loop, copy_tls(pair, true));
-    start_task(loop, copy_tls(pair, false));
-    co_return;
-  }
+  const bool is_connected = co_await server_.connect(pair->server);
+  if (!is_connected) co_return;
+  reset_on_close(pair->workload.next_layer(), false);
+  start_task(loop, copy_tls(pair, true));
+  start_task(loop, copy_tls(pair, false));
 }
 
 }  // namespace holdfast::workload

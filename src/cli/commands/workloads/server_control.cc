@@ -5,6 +5,7 @@
 #include <boost/json.hpp>
 
 #include "base/gateway_proof.h"
+#include "workload/gateway/server_link.h"
 
 namespace holdfast::cli {
 namespace {
@@ -33,6 +34,11 @@ workload::Policy::Entry parse_endpoint(const boost::json::value& endpoint) {
   return out;
 }
 
+Result<boost::json::value> parse_body_or_problem(const Result<fetch::Response>& response) {
+  if (response && !response->ok()) return tl::unexpected<Error>(error_of(*response));
+  return parse_response(response);
+}
+
 }  // namespace
 
 ServerControl::ServerControl(Settings settings) : settings_(std::move(settings)) {
@@ -56,8 +62,7 @@ Result<boost::json::value> ServerControl::send(const char* method, const std::st
   lock.lock();
   idle_.push_back(std::move(client));
   lock.unlock();
-  if (response && !response->ok()) return tl::unexpected<Error>(error_of(*response));
-  return parse_response(response);
+  return parse_body_or_problem(response);
 }
 
 std::string ServerControl::instance_path() const {
@@ -103,13 +108,21 @@ Result<workload::Policy> ServerControl::policy(const std::string& seen) {
   return out;
 }
 
-Result<workload::Grant> ServerControl::reserve(const workload::ReserveCall& call) {
+workload::Async<Result<workload::Grant>> ServerControl::reserve(workload::ServerLink& server,
+                                                                const workload::ReserveCall& call) {
   const auto asked = std::chrono::steady_clock::now();
-  HF_TRY(const auto response,
-         send("POST", instance_path() + (call.connects ? "/connections" : "/reservations"),
-              {{"destination", call.destination}, {"agreement", call.agreement}, {"bytes", call.bytes}}));
-  return workload::Grant{json_number(response, "bytes"), static_cast<UnixMillis>(json_number(response, "window_end")),
-                         asked + std::chrono::milliseconds(json_number(response, "valid_ms"))};
+  const std::string path = instance_path() + (call.connects ? "/connections" : "/reservations");
+  const std::string proof = fmt::format("{}: {}\r\n", kGatewayProofField, settings_.proof);
+  const std::string body = boost::json::serialize(
+      boost::json::object{{"destination", call.destination}, {"agreement", call.agreement}, {"bytes", call.bytes}});
+  auto posted = co_await server.post(path, proof, body);
+  if (!posted) co_return tl::unexpected<Error>(std::move(posted).error());
+  const auto parsed = parse_body_or_problem(fetch::Response{posted->status, {}, std::move(posted->body)});
+  if (!parsed) co_return tl::unexpected<Error>(parsed.error());
+  const boost::json::value& response = *parsed;
+  co_return workload::Grant{json_number(response, "bytes"),
+                            static_cast<UnixMillis>(json_number(response, "window_end")),
+                            asked + std::chrono::milliseconds(json_number(response, "valid_ms"))};
 }
 
 Result<void> ServerControl::report(const workload::Report& report) {

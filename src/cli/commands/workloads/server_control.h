@@ -29,7 +29,8 @@ class ServerControl final : public workload::Control {
 
   Result<void> start() override;
   Result<workload::Policy> policy(const std::string& seen) override;
-  Result<workload::Grant> reserve(const workload::ReserveCall& call) override;
+  workload::Async<Result<workload::Grant>> reserve(workload::ServerLink& server,
+                                                   const workload::ReserveCall& call) override;
   Result<void> report(const workload::Report& report) override;
   Result<void> stop() override;
 
