@@ -38,6 +38,7 @@ help:
 	@echo 'make tsan              the same under the thread sanitizer, and the whole server under load for a minute'
 	@echo 'make fuzz MINUTES=10   every fuzz target for that long'
 	@echo 'make bench             every figure beside its peer: nginx, PostgreSQL, SHA-256; ONLY=read,deposit ROUNDS=1 SECONDS_EACH=1'
+	@echo 'make bench AGAINST=COMMIT ONLY=read   those rows as ratios to the program of an earlier commit, which is built once'
 	@echo 'make soak RUNS=10000    the server under faults of disk, power, clock, memory and clients; SEED=n plays it again'
 	@echo 'make soak-cluster RUNS=200   three servers on Ceph, killed, stalled and cut off; as root'
 	@echo 'make lint              linters and format checks on new code (CI runs it too); ALL=1 includes unchanged C++'

@@ -1,4 +1,5 @@
 """Measures a Holdfast and its peers side by side, alternating; bench/run.sh starts it. README.md says what and how."""
+import contextlib
 import importlib
 import os
 import pathlib
@@ -9,6 +10,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT / "tests/e2e"), str(ROOT / "bench"), str(ROOT / "examples/workload")]
+import against  # noqa: E402
 import machine  # noqa: E402
 from holdfast import run  # noqa: E402
 from ours import Ours, write_views  # noqa: E402
@@ -28,7 +30,8 @@ class Bench:
     server_core, load_core = machine.SERVER_CORE, machine.LOAD_CORE
     big_views = BIG_VIEWS
 
-    def __init__(self, build):
+    def __init__(self, build, next_round=lambda: None):
+        self.next_round = next_round
         self.build, self.folder, self.table = build, build / "bench" / "run", Table()
         self.round_count = int(os.environ.get("ROUNDS", "5"))
         self.seconds = float(os.environ.get("SECONDS_EACH", "4"))
@@ -39,11 +42,13 @@ class Bench:
     # ---- telling
     @staticmethod
     def say(what):
-        print(f"bench: {what}", file=sys.stderr, flush=True)
+        label = os.environ.get("BENCH_LABEL")
+        print(f"bench: {label}: {what}" if label else f"bench: {what}", file=sys.stderr, flush=True)
 
     def rounds(self, what, most=100):
         count = min(self.round_count, most)
         for each in range(count):
+            self.next_round()
             self.say(f"{what}: round {each + 1} of {count}")
             yield each
 
@@ -122,24 +127,50 @@ def chosen():
     return [name for name in GROUPS if not names or name in names]
 
 
+def measure(bench, name, errors=(SystemExit, AssertionError, OSError, subprocess.SubprocessError)):
+    """Runs one group of rows. Returns why it could not be measured, as a list that is empty after a success."""
+    group = importlib.import_module(f"rows.{name}")
+    lacking = sorted(missing_packages().intersection(group.NEEDS))
+    if lacking:
+        failure = f"'{name}' is NOT measured, {' and '.join(lacking)} missing: make deps-bench"
+    else:
+        try:
+            group.measure(bench)
+            return []
+        except errors as failed:
+            failure = f"'{name}' could NOT be measured: {failed}"
+    Bench.say(failure)
+    return [failure]
+
+
+def measure_in_turns(build, groups, turns):
+    """One side of a comparison (against.py). An earlier program can make a row fail in any way, such as by a missing field."""
+    bench, failures = Bench(build, turns.next_round), []
+    try:
+        with contextlib.suppress(KeyboardInterrupt):
+            turns.next_round()
+            for name in groups:
+                failures += measure(bench, name, (SystemExit, Exception))
+                turns.send(rows=bench.table.rows, failures=failures)
+    finally:
+        bench.stop()
+    if not failures:
+        shutil.rmtree(bench.folder)
+
+
 def main():
-    groups, missing, not_measured = chosen(), missing_packages(), []
+    groups, build, not_measured = chosen(), pathlib.Path(sys.argv[1]), []
+    if against.TURNS_VARIABLE in os.environ:
+        return measure_in_turns(build, groups, against.Turns(int(os.environ[against.TURNS_VARIABLE])))
     if len(os.sched_getaffinity(0)) < 2:
         Bench.say("only one core: server and load share it, so the figures are not comparable")
-    bench = Bench(pathlib.Path(sys.argv[1]))
+    if os.environ.get("AGAINST"):
+        raise SystemExit(against.compare(os.environ["AGAINST"], build, groups))
+    bench = Bench(build)
     try:
         for name in groups:
-            group = importlib.import_module(f"rows.{name}")
-            lacking = sorted(missing.intersection(group.NEEDS))
-            if lacking:
-                not_measured.append(f"'{name}' is NOT measured, {' and '.join(lacking)} missing: make deps-bench")
-                Bench.say(not_measured[-1])
-                continue
             try:
-                group.measure(bench)
-            except (SystemExit, AssertionError, OSError, subprocess.SubprocessError) as failed:
-                not_measured.append(f"'{name}' could NOT be measured: {failed}")
-                Bench.say(not_measured[-1])
+                not_measured += measure(bench, name)
             except KeyboardInterrupt:  # what was measured until then is still told
                 not_measured.append(f"'{name}' and what follows it is NOT measured: interrupted")
                 break

@@ -1,6 +1,7 @@
 #!/bin/bash
 # bench/run.sh BUILD_DIR: measures BUILD_DIR/bin/holdfast beside its peers, prints one table and writes build/bench.json.
 # ROUNDS (5) and SECONDS_EACH (4) say how long. It passes whenever everything could be measured, however fast it was.
+# With AGAINST=COMMIT, it compares each row with that commit's program instead.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 if (( $# != 1 )) || [[ ! -d $1 ]]; then

@@ -13,17 +13,17 @@ class Table:
             noisy=False, **more):
         """One line. `values` and `peers`: one of each round, neighbours in time. `of`: whether reach and stretch are
         of the ratio to the peer or of the value itself; `less`: whether less is better. `more` goes into the JSON."""
-        ratios = [a / b for a, b in zip(values, peers)] if peers else None
+        ratios = [a / b for a, b in zip(values, peers) if b] if peers else None
         judged = statistics.median(ratios if ratios and of == "ratio" else values)
         noisy = noisy or any(max(of_one) > NOISE * min(of_one) for of_one in (values, peers) if of_one)
         self.rows.append({
             "id": name, "work": work, "value": statistics.median(values), "unit": unit, "peer": peer,
             "peer_value": statistics.median(peers) if peers else None,
             "ratio": statistics.median(ratios) if ratios else None, "reach": reach, "stretch": stretch,
-            "reached": reached(judged, reach, stretch, less, noisy), "noisy": noisy,
+            "reached": reached(judged, reach, stretch, less, noisy), "noisy": noisy, "rounds": list(values),
             "spread": {"value": spread(values), "peer_value": spread(peers), "ratio": spread(ratios)}, **more})
 
-    def print(self):
+    def print(self, with_peers=True):
         lines = [("id", "work", "value", "", "peer", "ratio", "reach", "stretch", "reached")]
         for row in self.rows:
             lines.append((row["id"], row["work"], number(row["value"]), row["unit"], number(row["peer_value"]),
@@ -35,7 +35,7 @@ class Table:
                             for i, (text, width) in enumerate(zip(line, widths))).rstrip())
         print()
         for row in self.rows:
-            if row["peer"]:
+            if row["peer"] and with_peers:
                 print(f"{row['id']}: beside {row['peer']}")
 
     def write(self, path):
