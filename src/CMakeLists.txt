@@ -3,7 +3,7 @@ add_custom_target(unit_tests)
 # tests/negative links a copy of each of these, with a bug in it, before the room: here too they are objects of their own.
 set_source_files_properties(disclosure/form.cc disclosure/inspect.cc disclosure/token.cc evidence/checkpoints.cc
   evidence/committer.cc ledger/choices.cc ledger/rules.cc ledger/spending.cc storage/journal/journal.cc trustee/read/disclose.cc vault/cipher.cc
-  vault/erasure.cc vault/reading.cc vault/sweep.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  vault/key_tree_shred.cc vault/reading.cc vault/sweep.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 set_source_files_properties(agreement/channels.cc ledger/disclosed.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # The kernel's header does not go with the C library's, a report's flow is not an agreement's, and Google's headers define
 # names of everybody's.

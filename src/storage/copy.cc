@@ -19,18 +19,18 @@ constexpr std::chrono::minutes kLease{1};  // nobody else wants it: time alone l
 /// Of so many things the mean size says what the rest will take; after as many again it is asked anew.
 constexpr std::uint64_t kSampled = 1000;
 
-using Parts = std::array<std::unique_ptr<CopyPart>, 3>;
+using Parts = std::array<std::unique_ptr<CopyPart>, kShelves + 1>;
 
 /// Keys come first and the evidence last: so a copy that is cut short is not whole to any version of the program.
 Parts parts_of(const Store& from, Store& to) {
   const MovableStore& source = movable(from);
   MovableStore& target = movable(to);
-  return {copy_lockers(source, target, Shelf::keys), copy_lockers(source, target, Shelf::records),
-          copy_blobs(source, target)};
+  return {copy_lockers(source, target, Shelf::keys), copy_lockers(source, target, Shelf::key_tree),
+          copy_lockers(source, target, Shelf::records), copy_blobs(source, target)};
 }
 
 Result<bool> is_empty(const Store& store, std::span<const std::string> journals) {
-  for (const Shelf shelf : {Shelf::keys, Shelf::records}) {
+  for (const Shelf shelf : {Shelf::keys, Shelf::key_tree, Shelf::records}) {
     HF_TRY(const auto lockers, store.list(shelf, std::nullopt, 1));
     if (!lockers.empty()) return false;
   }
@@ -169,7 +169,7 @@ Result<StoreSum> copy_store(const Store& source, Store& target, const CopySize& 
   const auto tell = [&options](std::string_view step, std::uint64_t done, std::uint64_t total) {
     if (options.progress) options.progress(step, done, total);
   };
-  std::array<PartSum, 3> sums;
+  std::array<PartSum, kShelves + 1> sums;
   // Once more where something else was there under the same name and version, as of a store that was restored since.
   for (std::uint64_t round = 0, differing = 1; differing > 0; ++round) {
     if (round == 2) {
@@ -196,7 +196,8 @@ Result<StoreSum> copy_store(const Store& source, Store& target, const CopySize& 
       HF_TRY(sums[i], parts[i]->compare(count, differing));
     }
   }
-  StoreSum out{sums[0], sums[1], sums[2], {}};
+  const PartSum keys{sums[0].count + sums[1].count, sha256({sums[0].digest.view(), sums[1].digest.view()})};
+  StoreSum out{keys, sums[2], sums[3], {}};
   for (const std::string& journal : options.journals) {
     HF_TRY(const PartSum sum, copy_journal(source, target, journal));
     out.entries.count += sum.count;

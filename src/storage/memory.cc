@@ -112,9 +112,13 @@ class MemoryStore final : public MovableStore {
     return {};
   }
 
-  Result<void> remove(Shelf shelf, std::span<const LockerId> ids) override { return shred(shelf, ids); }
-
   Result<void> shred(Shelf shelf, std::span<const LockerId> ids) override {
+    if (faults_.fails_shreds_)
+      return fail(Code::unavailable, "storage.fault.injected", "memory", "the test asked for this write to fail");
+    return remove(shelf, ids);
+  }
+
+  Result<void> remove(Shelf shelf, std::span<const LockerId> ids) override {
     return write([&](Content& content) -> Result<void> {
       auto& lockers = content.shelves[static_cast<int>(shelf)];
       for (const LockerId& id : ids) {

@@ -27,6 +27,8 @@ class MemoryFaults {
 
   /// The `nth` write from now (1: the next one) fails, and `count - 1` after it.
   void fail_write(std::uint64_t nth, Mode mode = Mode::before, std::uint64_t count = 1);
+  /// While set, every shred fails without a change, and other writes succeed.
+  void fail_shreds(bool fail) { fails_shreds_ = fail; }
   /// Power lost and back: what no caller was told to be durable is gone. A later acknowledged write makes durable
   /// what went before it, as in a log. No call may run meanwhile.
   void crash();
@@ -43,6 +45,7 @@ class MemoryFaults {
  private:
   friend class MemoryStore;
   std::atomic<std::uint64_t> writes_{0}, syncs_{0}, fail_first_{0}, fail_last_{0};
+  std::atomic<bool> fails_shreds_{false};
   std::atomic<Mode> mode_{Mode::before};
   const Clock* clock_ = nullptr;
   std::optional<std::uint64_t> room_;

@@ -150,6 +150,9 @@ struct Trustee::Impl {
   Result<void> open_vault();
   void open_modules();
   Result<void> start();
+  /// Logs the erasures that a crash left begun in the vault only, so that their subjects' data is not released.
+  Result<void> record_begun_erasures();
+  /// Finishes the erasures that are in the log. No batch of the ErasureQueue may run meanwhile.
   Result<void> finish_erasures();
   /// One batch of the ErasureQueue.
   std::vector<Result<Erasure>> erase_together(std::span<const AskedErasure> asked);

@@ -14,6 +14,7 @@
 #include "trustee/read/aggregate_tables.h"
 #include "trustee/refusals.h"
 #include "trustee/rights/erasure_queue.h"
+#include "trustee/upkeep/key_upkeep.h"
 #include "trustee/upkeep/sweeper.h"
 
 namespace holdfast::trustee {
@@ -36,6 +37,7 @@ struct LeaderRole {
   /// Orders and acknowledgements of notices run here one at a time, and never wait behind other work.
   boost::asio::thread_pool giving_orders{1};
   ErasureQueue erasures;
+  KeyUpkeep key_upkeep;
   Sweeper sweeper;
 };
 

@@ -40,6 +40,7 @@ LeaderRole::LeaderRole(Trustee::Impl& self)
     : migrations(self),
       expiries(self),
       erasures([&self](std::span<const AskedErasure> asked) { return self.erase_together(asked); }),
+      key_upkeep(self),
       sweeper(self) {}
 
 Trustee::Impl::Impl(storage::Store& s, vault::RootKeys& r, const Clock& c, TrusteeOptions o, LeaderLink* leader)
@@ -86,6 +87,7 @@ Trustee::~Trustee() {
   impl_->stopping = true;
   if (leader) {
     leader->sweeper.join();
+    leader->key_upkeep.join();
     leader->job_runner.reset();
   }
   impl_->jobs.join();
@@ -133,6 +135,7 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
   impl->open_modules();
   HF_CHECK(impl->start());
   leader.job_runner = std::make_unique<JobRunner>(*impl);
+  leader.key_upkeep.start();
   leader.sweeper.start();
   return std::unique_ptr<Trustee>(new Trustee(std::move(impl)));
 }
@@ -165,7 +168,9 @@ Result<void> Trustee::Impl::start() {
   role.leader().expiries.check(went_back);
   refresh_modules();
   HF_CHECK(refresh_lookups());
-  HF_CHECK(finish_erasures());
+  HF_CHECK(record_begun_erasures());
+  // The recovery compares keys with records, so it needs the erasures finished. Otherwise KeyUpkeep finishes them.
+  if (restored) HF_CHECK(finish_erasures());
   return recover_from_restore(*this);
 }
 
@@ -330,6 +335,7 @@ void Trustee::Impl::refuse(const Caller& caller, const char* operation, const st
                                operation, known ? flow : std::string(), error);
 }
 
+StoreReaders& Trustee::readers() { return impl_->readers; }
 evidence::Log& Trustee::log() { return impl_->log(); }
 bool Trustee::has_agreement() const { return impl_->state->active() != nullptr; }
 

@@ -8,6 +8,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/json.hpp>
+#include <future>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -573,6 +574,7 @@ std::unique_ptr<storage::Store> left_of(storage::Store& whole, Parts parts) {
   auto out = storage::open_memory();
   if (parts.records) copy_shelf(whole, *out, storage::Shelf::records);
   if (parts.keys) copy_shelf(whole, *out, storage::Shelf::keys);
+  if (parts.keys) copy_shelf(whole, *out, storage::Shelf::key_tree);
   if (parts.log) copy_log(whole, *out);
   return out;
 }
@@ -763,6 +765,33 @@ TEST_F(TrusteeTest, an_export_tells_all_and_an_erasure_leaves_nothing) {
   deposit("u1");  // whoever comes back is somebody new to the evidence
   const auto again = run(trustee_->rights().export_subject(kApp, "u1"));
   EXPECT_NE(json::parse(again->payload).at_pointer("/pseudonym"), told.at_pointer("/pseudonym"));
+}
+
+TEST_F(TrusteeTest, an_erasure_that_keeps_failing_blocks_no_start_and_is_finished_later) {
+  adopt();
+  deposit("u1");
+  deposit("u2");
+  faults_.fail_shreds(true);
+  EXPECT_FALSE(run(trustee_->rights().erase(kApp, "u1")));
+  std::promise<std::string> first_notice;
+  std::once_flag once;
+  TrusteeOptions options;
+  options.notice = [&](const ClockNotice& notice) {
+    std::call_once(once, [&] { first_notice.set_value(std::string(notice.name)); });
+  };
+  open(options);
+  EXPECT_EQ(first_notice.get_future().get(), "erasure.unfinished");
+  EXPECT_FALSE(run(trustee_->reads().disclose(kApp, "account", "u1")));
+  EXPECT_FALSE(run(trustee_->rights().export_subject(kApp, "u1")));
+  EXPECT_TRUE(run(trustee_->reads().disclose(kApp, "account", "u2")));
+  const auto is_done = [&] {
+    return std::holds_alternative<evidence::ErasureDone>(entry(trustee_->log().size() - 1).event);
+  };
+  EXPECT_FALSE(is_done());
+  faults_.fail_shreds(false);
+  open();
+  EXPECT_TRUE(is_done());
+  deposit("u1");
 }
 
 TEST_F(TrusteeTest, an_export_gives_each_value_as_it_was_deposited_whatever_its_field_became) {

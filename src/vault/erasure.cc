@@ -54,21 +54,15 @@ std::vector<Result<void>> Vault::begin_erasures(std::span<const Erasure> erasure
 }
 
 Result<void> Vault::visit_keys(const std::function<bool(const Erasure&)>& visit) const {
-  std::optional<LockerId> after;
-  for (;;) {
-    constexpr std::size_t kAtOnce = 256;
-    HF_TRY(const auto lockers, impl_->store.list(Shelf::keys, after, kAtOnce));
-    if (lockers.empty()) return {};
-    for (const LockerId& locker : lockers) {
-      // Not by open(), which would remember all of them in place of those who are asked for.
-      auto raw = locker == kVaultLocker || locker == kTodoLocker ? Bytes() : impl_->data_key(locker).value_or(Bytes());
-      if (raw.empty()) continue;
-      const auto pseudonym = Pseudonym::from(ByteView(raw).substr(Key256::kSize));
-      wipe(raw);
-      if (pseudonym && !visit({locker, *pseudonym})) return {};
-    }
-    after = lockers.back();
-  }
+  return impl_->wrapped_keys.visit([&](const LockerId& locker, ByteView wrapped) {
+    // Not by open(), which would remember all of them in place of those who are asked for.
+    auto raw = impl_->unwrap(locker, wrapped);
+    if (!raw) raw = impl_->data_key(locker);  // a rotation may have ended since the key was read
+    if (!raw) return true;
+    const auto pseudonym = Pseudonym::from(ByteView(*raw).substr(Key256::kSize));
+    wipe(*raw);
+    return !pseudonym || visit({locker, *pseudonym});
+  });
 }
 
 Result<std::vector<Erasure>> Vault::unfinished_erasures() const {
@@ -98,7 +92,7 @@ Result<void> Vault::finish_erasures(std::span<const Erasure> erasures) {
     lockers.push_back(erasure.locker);
     done.deletes.emplace_back(erasure.locker.view());
   }
-  HF_CHECK(impl_->store.shred(Shelf::keys, lockers));
+  HF_CHECK(impl_->wrapped_keys.shred(lockers));
   for (const LockerId& locker : lockers) impl_->keys.forget(locker);
   HF_CHECK(impl_->keep_erased(lockers, number));
   for (std::size_t i = 0; i < lockers.size(); i += kRemovedTogether) {
@@ -119,6 +113,9 @@ Result<void> Vault::finish_erasures(std::span<const Erasure> erasures) {
 
 std::uint64_t Vault::erasures() const { return impl_->erasures; }
 
-void Vault::forget_keys(std::vector<Pseudonym> erased) { impl_->keys.forget(std::move(erased)); }
+void Vault::forget_keys(std::vector<Pseudonym> erased) {
+  impl_->wrapped_keys.forget();
+  impl_->keys.forget(std::move(erased));
+}
 
 }  // namespace holdfast::vault

@@ -15,11 +15,11 @@ Result<std::optional<Hash>> history_of(const storage::Store& store, Shelf shelf,
               "what says which evidence this belongs to is cut short; restore a backup");
 }
 
-/// Is there a locker on `shelf` beside the vault's `own`, and the index, which is nothing without others?
-Result<bool> holds_more(const storage::Store& store, Shelf shelf, const LockerId& own) {
-  HF_TRY(const auto lockers, store.list(shelf, std::nullopt, 3));
+/// Is there a locker of records beside the vault's own, and the index, which is nothing without others?
+Result<bool> holds_records(const storage::Store& store) {
+  HF_TRY(const auto lockers, store.list(Shelf::records, std::nullopt, 3));
   for (const LockerId& locker : lockers) {
-    if (locker != own && (shelf == Shelf::keys || locker != kIndexLocker)) return true;
+    if (locker != kBatchLocker && locker != kIndexLocker) return true;
   }
   return false;
 }
@@ -39,8 +39,8 @@ Result<Holdings> Vault::holdings(const storage::Store& store) {
   Holdings out;
   HF_TRY(const auto own_key, store.get(Shelf::keys, kVaultLocker, kKeyItem));
   out.own_key = own_key.has_value();
-  HF_TRY(out.subject_keys, holds_more(store, Shelf::keys, kVaultLocker));
-  HF_TRY(out.records, holds_more(store, Shelf::records, kBatchLocker));
+  HF_TRY(out.subject_keys, WrappedKeys::exist_in(store));
+  HF_TRY(out.records, holds_records(store));
   if (!out.records) {
     HF_TRY(out.records, holds_answers(store));
   }

@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "storage/rocksdb/file_search.h"
 #include "storage/rocksdb/store.h"
+#include "vault/key_tree.h"
 #include "vault/testing.h"
 
 namespace holdfast::vault {
@@ -236,7 +237,7 @@ TEST_F(Upkeep, ErasesAndStartsAnew) {
 
   EXPECT_EQ(vault->open("a").error().slug, "vault.subject.unknown");
   EXPECT_TRUE(items(vault->locker_of("a")).empty());
-  EXPECT_TRUE(items(vault->locker_of("a"), Shelf::keys).empty());
+  EXPECT_EQ(*KeyTree(*store).find(vault->locker_of("a")), std::nullopt);
   EXPECT_TRUE(vault->unfinished_erasures()->empty());
   EXPECT_TRUE(read("b"));
   EXPECT_NE(subject("a").pseudonym(), before);
@@ -304,7 +305,7 @@ TEST_F(Upkeep, NotesTheErasureOfSomebodyWhoIsNotThere) {
 }
 
 TEST_F(Upkeep, FinishesAnErasureAfterACrashAtEveryWrite) {
-  for (std::uint64_t nth = 1; nth < 12; ++nth) {
+  for (std::uint64_t nth = 1; nth < 22; ++nth) {
     for (const auto mode : {storage::MemoryFaults::Mode::before, storage::MemoryFaults::Mode::after}) {
       const std::string id = "s" + std::to_string(nth) + (mode == storage::MemoryFaults::Mode::after ? "a" : "b");
       ASSERT_TRUE(put(id, record_of({{1, "a"}})));
@@ -520,8 +521,8 @@ TEST(UpkeepOnDisk, AnErasedKeyAndItsNameAreInNoFile) {
     ASSERT_TRUE((*vault)->put(*draft, {1, 24h}, record));
     ASSERT_TRUE((*vault)->commit(std::move(*draft)));
   }
-  const LockerId ada = (*vault)->locker_of("ada");
-  gone.push_back(**(*store)->get(Shelf::keys, ada, "key"));
+  // Without the root of the key tree, nothing decrypts the key (key_tree_test.cc).
+  gone.push_back(**(*store)->get(Shelf::keys, kTreeRootLockers[0], "root"));
   const auto subject = (*vault)->open("ada");
   const auto erasure = (*vault)->begin_erasure(*subject);
   gone.emplace_back(erasure->pseudonym.view());

@@ -1,7 +1,7 @@
 #include "vault/vault.h"
 
 #include <algorithm>
-#include <unordered_map>
+#include <unordered_set>
 
 #include "base/hash.h"
 #include "vault/vault_impl.h"
@@ -42,6 +42,7 @@ Result<std::unique_ptr<Vault>> Vault::create(storage::Store& store, RootKeys& ro
 
 Result<void> Vault::Impl::start() {
   HF_TRY(vault_key, own_key());
+  HF_CHECK(wrapped_keys.open());
   locator_key = derive_key(vault_key, "holdfast vault locator");
   batch_key = derive_key(vault_key, "holdfast vault batch answers");
   index_key = derive_key(vault_key, "holdfast vault index");
@@ -55,13 +56,15 @@ Result<Key256> Vault::Impl::own_key() {
   if (!wrapped) {
     HF_TRY(const auto records, store.list(Shelf::records, std::nullopt, 1));
     HF_TRY(const auto others, store.list(Shelf::keys, std::nullopt, 1));
-    if (!records.empty() || !others.empty()) {
+    HF_TRY(const bool has_subject_keys, WrappedKeys::exist_in(store));
+    if (!records.empty() || !others.empty() || has_subject_keys) {
       return fail(Code::corrupt, "vault.keys.missing", "",
                   "there are records, but the vault's own key is gone; restore the keys part of the backup too");
     }
     const Key256 fresh = Key256::random();
     HF_TRY(wrapped, roots.wrap(fresh.view(), key_context(kVaultLocker)));
-    const LockerChange change{Shelf::keys, kVaultLocker, 0, {{Bytes(kKeyItem), *wrapped}}, {}};
+    const LockerChange change{
+        Shelf::keys, kVaultLocker, 0, {{Bytes(kKeyItem), *wrapped}, {Bytes(kMigratedItem), "1"}}, {}};
     HF_CHECK(store.apply({&change, 1}).front());
   }
   HF_TRY(Bytes raw, roots.unwrap(*wrapped, key_context(kVaultLocker)));
@@ -102,7 +105,7 @@ Result<Bytes> Vault::Impl::unwrap(const LockerId& locker, ByteView wrapped) cons
 /// The unwrapped key of a subject; the caller wipes it.
 Result<Bytes> Vault::Impl::data_key(const LockerId& locker) const {
   for (Bytes before;;) {
-    HF_TRY(auto wrapped, store.get(Shelf::keys, locker, kKeyItem));
+    HF_TRY(auto wrapped, wrapped_keys.find(locker));
     if (!wrapped) return unknown_subject();
     auto raw = unwrap(locker, *wrapped);
     // A rotation may end between the two: then the root key is gone, and another wrap is there to be read.
@@ -111,25 +114,37 @@ Result<Bytes> Vault::Impl::data_key(const LockerId& locker) const {
   }
 }
 
-Result<Subject> Vault::Impl::open(const LockerId& locker) const {
+std::optional<Subject> Vault::Impl::open_cached(const LockerId& locker) const {
   Subject subject;
   subject.erasures_ = erasures;  // before the read: an erasure that ends between the two is noticed at commit
   subject.locker_ = locker;
-  const std::uint64_t generation = keys.generation();
   const bool kept = keys.find(locker, [&subject](const KeyCache::Key& key) {
     std::ranges::copy(key.key, subject.key_.data());
     subject.pseudonym_ = key.pseudonym;
   });
-  if (kept) return subject;
-  HF_TRY(Bytes raw, data_key(locker));
+  if (!kept) return std::nullopt;
+  return subject;
+}
+
+Subject Vault::Impl::open_with(const LockerId& locker, Bytes& raw, const BeforeRead& before) const {
+  Subject subject;
+  subject.erasures_ = before.erasures;
+  subject.locker_ = locker;
   std::copy_n(raw.begin(), Key256::kSize, subject.key_.data());
   subject.pseudonym_ = *Pseudonym::from(ByteView(raw).substr(Key256::kSize));
   wipe(raw);
   KeyCache::Key key{locker, {}, subject.pseudonym_};
   std::copy_n(subject.key_.data(), Key256::kSize, key.key.data());
-  keys.keep(key, generation);
+  keys.keep(key, before.cache_generation);
   wipe(&key, sizeof key);
   return subject;
+}
+
+Result<Subject> Vault::Impl::open(const LockerId& locker) const {
+  if (auto cached = open_cached(locker)) return std::move(*cached);
+  const BeforeRead before = before_read();
+  HF_TRY(Bytes raw, data_key(locker));
+  return open_with(locker, raw, before);
 }
 
 /// The pseudonym is keyed from the data key, and stored with it, wrapped, since a subject is opened far more often
@@ -187,54 +202,72 @@ Result<Subject> Vault::open_or_create(std::string_view subject_id) {
   return std::move(open_or_create(std::span(&subject_id, 1)).front());
 }
 
+std::vector<Result<Subject>> Vault::Impl::open_or_create(std::span<const LockerId> lockers) {
+  const BeforeRead before = before_read();
+  std::vector<std::optional<std::pair<Subject, Bytes>>> made(lockers.size());
+  const auto stored = wrapped_keys.find_or_add(lockers, [&](std::size_t i) -> Result<Bytes> {
+    // This runs after the lookup, so a key that is absent because it was just shredded is not replaced.
+    if (is_erasing(lockers[i])) return still_erasing();
+    HF_TRY(auto fresh, make_subject(lockers[i]));
+    return made[i].emplace(std::move(fresh)).second;
+  });
+  const auto subject_of = [&](std::size_t i) -> Result<Subject> {
+    HF_CHECK(stored[i]);
+    if (auto& fresh = made[i]; fresh && fresh->second == *stored[i]) return std::move(fresh->first);
+    auto raw = unwrap(lockers[i], *stored[i]);
+    // A rotation may have ended since the lookup. open() handles that.
+    return raw ? open_with(lockers[i], *raw, before) : open(lockers[i]);
+  };
+  std::vector<Result<Subject>> out;
+  out.reserve(lockers.size());
+  for (std::size_t i = 0; i < lockers.size(); ++i) out.push_back(subject_of(i));
+  return out;
+}
+
 std::vector<Result<Subject>> Vault::open_or_create(std::span<const std::string_view> subject_ids) {
   std::vector<Result<Subject>> out;
   out.reserve(subject_ids.size());
-  std::vector<LockerChange> changes;
-  std::vector<std::size_t> makers;  // of each change, the index into `out`
-  std::unordered_map<LockerId, std::size_t, FixedHasher> making;
-  std::vector<std::size_t> again;  // those to be opened once the changes are made
+  std::vector<LockerId> uncached;
+  std::vector<std::size_t> positions, repeated;  // in `out`: of each uncached locker, and of ids that came before
+  std::unordered_set<LockerId, FixedHasher> seen;
   const Gate::Pass pass(impl_->gate);
 
   for (const std::string_view id : subject_ids) {
-    out.push_back(open(id));
-    const bool unknown = !out.back() && out.back().error().code == Code::not_found;
-    if (!out.back() && !unknown) continue;
-    const LockerId locker = unknown ? locker_of(id) : out.back()->locker();
-    // Asked after the look at the store: what is absent because it was just shredded is seen here.
-    if (impl_->is_erasing(locker)) {
-      out.back() = still_erasing();
+    if (auto valid = check_subject_id(id); !valid) {
+      out.emplace_back(tl::unexpected(std::move(valid).error()));
       continue;
     }
-    if (!unknown) continue;
-    if (!making.emplace(locker, out.size() - 1).second) {
-      again.push_back(out.size() - 1);
+    const LockerId locker = locker_of(id);
+    if (auto cached = impl_->open_cached(locker)) {
+      out.emplace_back(std::move(*cached));
       continue;
     }
-    auto made = impl_->make_subject(locker);
-    if (!made) {
-      out.back() = tl::unexpected(std::move(made).error());
-      continue;
-    }
-    out.back() = std::move(made->first);
-    out.back()->id_ = id;
-    // 0: only if there is no such locker still; whoever came first made the key.
-    changes.push_back({Shelf::keys, locker, 0, {{Bytes(kKeyItem), std::move(made->second)}}, {}});
-    makers.push_back(out.size() - 1);
+    const bool is_first = seen.insert(locker).second;
+    if (is_first) uncached.push_back(locker);
+    (is_first ? positions : repeated).push_back(out.size());
+    out.emplace_back(Subject());
   }
-  if (!changes.empty()) {
-    auto applied = impl_->store.apply(changes);
-    for (std::size_t i = 0; i < applied.size(); ++i) {
-      if (applied[i]) continue;
-      if (applied[i].error().code == Code::conflict) {
-        again.push_back(makers[i]);
-      } else {
-        out[makers[i]] = tl::unexpected(std::move(applied[i]).error());
-      }
-    }
+  if (!uncached.empty()) {
+    auto opened = impl_->open_or_create(uncached);
+    for (std::size_t n = 0; n < opened.size(); ++n) out[positions[n]] = std::move(opened[n]);
   }
-  for (const std::size_t i : again) out[i] = open(subject_ids[i]);
+  for (const std::size_t i : repeated) {
+    const LockerId locker = locker_of(subject_ids[i]);
+    out[i] = std::move(impl_->open_or_create({&locker, 1}).front());
+  }
+  for (std::size_t i = 0; i < out.size(); ++i) {
+    if (!out[i]) continue;
+    out[i]->id_ = subject_ids[i];
+    if (impl_->is_erasing(out[i]->locker())) out[i] = still_erasing();
+  }
   return out;
+}
+
+Result<void> Vault::migrate_keys(const std::function<bool()>& stop) { return impl_->wrapped_keys.migrate(stop); }
+
+std::optional<unsigned> Vault::key_migration_percent() const {
+  if (impl_->wrapped_keys.is_migrated()) return std::nullopt;
+  return impl_->wrapped_keys.percent_migrated();
 }
 
 }  // namespace holdfast::vault

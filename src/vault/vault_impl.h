@@ -9,11 +9,9 @@
 #include "vault/key_cache.h"
 #include "vault/migration.h"
 #include "vault/vault.h"
+#include "vault/wrapped_keys.h"
 
 namespace holdfast::vault {
-
-/// The item of a locker on the keys shelf that holds its wrapped key.
-inline constexpr std::string_view kKeyItem = "key";
 
 /// In a locker of the vault's own on each shelf: the history that the shelf belongs to.
 inline constexpr std::string_view kHistoryItem = "history";
@@ -25,8 +23,6 @@ inline constexpr std::string_view kErasuresItem = "erasures";
 inline constexpr std::string_view kVersionsItem = "versions";
 
 /// Lockers of the vault's own. A subject's locker is a MAC, which meets one of these with odds of 2^-128.
-inline constexpr LockerId kVaultLocker{};  ///< keys: the vault's own key, history
-inline constexpr LockerId kTodoLocker{{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}};  ///< keys: locker → pseudonym
 inline constexpr LockerId kBatchLocker{
     {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2}};  ///< records: answers, erasures, history
 
@@ -60,6 +56,7 @@ struct Vault::Impl {
   std::mutex todo_mutex;                              ///< guards the todo locker against being shredded while it fills
   std::mutex rotation_mutex;
   mutable KeyCache keys;
+  mutable WrappedKeys wrapped_keys{store};
 
   Result<void> start();
   Result<Key256> own_key();
@@ -67,6 +64,16 @@ struct Vault::Impl {
 
   /// not_found "vault.subject.unknown".
   Result<Subject> open(const LockerId& locker) const;
+  std::optional<Subject> open_cached(const LockerId& locker) const;
+  /// The state of the vault before a key is read, so that an erasure that ends in between is noticed.
+  struct BeforeRead {
+    std::uint64_t erasures, cache_generation;
+  };
+  BeforeRead before_read() const { return {erasures, keys.generation()}; }
+  /// Wipes `raw`, the subject's unwrapped key.
+  Subject open_with(const LockerId& locker, Bytes& raw, const BeforeRead& before) const;
+  /// The lockers must be distinct. The caller holds a pass of the gate.
+  std::vector<Result<Subject>> open_or_create(std::span<const LockerId> lockers);
   Result<Bytes> data_key(const LockerId& locker) const;
   Result<Bytes> unwrap(const LockerId& locker, ByteView wrapped) const;
   /// A new data key and its wrapped form, not yet stored.
@@ -89,9 +96,14 @@ struct Vault::Impl {
     return judged(subject, unseal_chunk(subject.key_, subject.locker(), item_key, value));
   }
   Result<StoredRecord> stored_record(const Subject& subject, ByteView item_key, ByteView value) const;
+  /// not_found "vault.record.unknown" if `value` is absent or past its keep.
+  Result<StoredRecord> kept_record(const Subject& subject, const Retention& retention, ByteView item_key,
+                                   const std::optional<Bytes>& value) const;
 
   /// As the draft would leave it.
   Result<std::optional<Bytes>> load(const Draft& draft, ByteView item_key) const;
+  /// As the draft found it.
+  Result<std::optional<Bytes>> load_stored(const Draft& draft, ByteView item_key) const;
   static void put(Draft& draft, Bytes item_key, Bytes value);
   Result<std::optional<Remembered>> recall(const Key256& key, const LockerId& locker, std::string_view name) const;
   Result<std::uint64_t> erasures_so_far() const;
@@ -160,6 +172,15 @@ struct Vault::Impl {
                                      bool any_value = false) const;
   Result<std::vector<LockerId>> indexed(const PlainWanted& wanted) const;
   Result<bool> is_taken(const PlainWanted& wanted, const LockerId& by) const;
+  Result<Found> find(const Lookups* now, std::span<const Wanted> wanted) const;
+  // ---- index_batch.cc
+  /// True where the index has no entry for the value. False only means that `is_taken` must decide.
+  std::vector<bool> are_unindexed(std::span<const PlainWanted> wanted) const;
+  /// Saves new subjects' drafts the index read in `note_lookups`. The commit checks their values again.
+  void note_unindexed(std::span<Result<Draft>> drafts, CollectionId collection,
+                      std::span<const ByteView> records) const;
+  /// The 'b' items of each subject.
+  std::vector<Result<storage::LockerContent>> owned_entries(std::span<const LockerId> lockers) const;
   // ---- index_maintenance.cc
   /// Migrates to `now` and drops the entries that it does not need. Returns early when `stop` or other lookups say so.
   Result<void> migrate_index(const std::shared_ptr<const Lookups>& now, const std::function<bool()>& stop);
@@ -181,9 +202,6 @@ struct Vault::Impl {
   Result<std::uint64_t> expire_answers(Draft& draft) const;
   /// What was deposited then or before is past its keep now.
   UnixMillis expired_until(std::chrono::seconds keep) const;
-
-  /// Wraps the lockers' keys anew where the newest root key does not wrap them already.
-  Result<void> rewrap(std::span<const LockerId> lockers, const RootKeyId& newest);
 };
 
 }  // namespace holdfast::vault

@@ -8,6 +8,7 @@
 
 #include "base/hash.h"
 #include "vault/items.h"
+#include "vault/key_tree.h"
 #include "vault/testing.h"
 
 namespace holdfast::vault {
@@ -52,7 +53,7 @@ TEST_F(VaultTest, MakesManySubjectsAtOneSync) {
   const std::uint64_t before = faults.writes();
   const std::string_view ids[] = {"a", "b", "", "a", "c"};
   const auto made = vault->open_or_create(ids);
-  EXPECT_EQ(faults.writes(), before + 1);
+  EXPECT_EQ(faults.writes(), before + 2) << "one for the new branches of the key tree, and one for its leaves";
   ASSERT_EQ(made.size(), 5u);
   EXPECT_EQ(made[0]->pseudonym(), made[3]->pseudonym());
   EXPECT_EQ(made[1]->pseudonym(), vault->open("b")->pseudonym());
@@ -406,10 +407,12 @@ TEST_F(VaultTest, NoticesValuesThatWereMoved) {
 TEST_F(VaultTest, NoticesKeysThatWereMoved) {
   ASSERT_TRUE(put("ada", record_of({{1, "Ada"}})));
   ASSERT_TRUE(put("bob", record_of({{1, "Bob"}})));
-  const auto adas = items(vault->locker_of("ada"), storage::Shelf::keys);
-  overwrite(vault->locker_of("bob"), "key", adas.front().value, storage::Shelf::keys);
+  const LockerId bob = vault->locker_of("bob");
+  KeyTree tree(*store);
+  const auto adas = *tree.find(vault->locker_of("ada"));
+  ASSERT_TRUE(tree.update({&bob, 1}, [&](std::size_t, const auto&) { return adas; }).front());
   EXPECT_EQ(vault->open("bob").error().slug, "vault.wrapped.damaged");
-  overwrite(vault->locker_of("bob"), "key", "short", storage::Shelf::keys);
+  overwrite(leaf_of(bob), Bytes(bob.view()), "short", storage::Shelf::key_tree);
   EXPECT_EQ(vault->open("bob").error().code, Code::corrupt);
 }
 
@@ -433,7 +436,7 @@ TEST_F(VaultTest, KeepsNothingReadable) {
   ASSERT_TRUE(put("ada@example.org", record_of({{1, "Lovelace-in-the-clear"}})));
   ASSERT_TRUE(append("ada@example.org", {{"view-in-the-clear", record_of({{1, "Lovelace-in-the-clear"}})}}));
   ASSERT_TRUE(vault->remember_batch("key-in-the-clear", {{}, "answer-in-the-clear"}));
-  for (const storage::Shelf shelf : {storage::Shelf::records, storage::Shelf::keys}) {
+  for (const storage::Shelf shelf : {storage::Shelf::records, storage::Shelf::keys, storage::Shelf::key_tree}) {
     const auto lockers = store->list(shelf, std::nullopt, 100);
     ASSERT_FALSE(lockers->empty());
     for (const LockerId& locker : *lockers) {

@@ -53,6 +53,18 @@ def test_a_damaged_id_erases_nobody_else_and_fails_with_its_cause(shared, tmp_pa
     assert again.returncode == 0 and "8 ids matched nobody (lines 1, 2," in again.stderr
 
 
+def test_an_id_inside_pasted_text_fails_and_so_do_several(shared, tmp_path):
+    hold(shared, "lee@x.org", "w23", "w26")
+    done = erase_list(shared, tmp_path, 'Ann Lee <lee@x.org>\n"Ann Lee" <lee@x.org>\n<td>w23</td>\nw23 w26\n')
+    doubts = [json.loads(line)["doubt"] for line in done.stdout.splitlines()]
+    assert done.returncode == 1 and [doubt.get("held_as") for doubt in doubts] == ["lee@x.org", "lee@x.org", "w23", None]
+    assert "line 4: not erased: it contains the ids of several subjects" in done.stderr
+
+
+def test_a_list_of_addresses_that_are_no_ids_is_warned_of(shared, tmp_path):
+    assert "NOT erased; 'holdfast find'" in erase_list(shared, tmp_path, "in-a-field@x.org\n").stderr
+
+
 @pytest.mark.parametrize("id, cause", [("7.20001E+06", "exponent"), ("7200012345678910000", "15th digit"), ("#REF!", "error message")])
 def test_an_id_that_lost_characters_fails(shared, tmp_path, id, cause):
     done = erase_list(shared, tmp_path, f"\n{id}\n")

@@ -9,11 +9,13 @@ judge shares no code with the server: it reads the log's tiles, hashes the tree 
 """
 import base64
 import collections
+import contextlib
 import hashlib
 import http.client
 import json
 import pathlib
 import random
+import re
 import sys
 import threading
 import time
@@ -77,7 +79,7 @@ class Memory:
         self.checkpoints = {}   # size -> root
         self.trees = {}         # what the judge itself saw: size -> root
         self.sealed = set()     # pieces of ciphertext that were on disk
-        self.canaries = {}      # subject -> what its creation wrote to data/keys
+        self.canaries = {}      # subject -> the roots of the key tree when it was created
         self.version = self.version_asked = 1  # of the agreement: acknowledged, and asked for last
         self.asked = self.answered = 0
 
@@ -561,15 +563,26 @@ def judge_retention(memory, app, name, until):
         pause = min(2 * pause, 1)
 
 
-def judge_erasure_on_disk(holdfast, memory, pieces=40):
-    """What the creation of an erased subject wrote to data/keys (its wrapped key) must be in no file there."""
-    for name, written in list(memory.canaries.items()):
+def key_files(holdfast):
+    for path in (holdfast.dir / "data/keys").glob("*.*"):
+        with contextlib.suppress(FileNotFoundError):  # the engine has deleted it since
+            yield path, path.read_bytes()
+
+
+def tree_roots(holdfast):
+    """The roots of the key tree in data/keys. A write-ahead log has a value's length before it, and a table its type."""
+    item = re.compile(rb"[\xf0\xf1]root(?:\x20|\x01.{7})(.{32})", re.DOTALL)
+    return {root for _, content in key_files(holdfast) for root in item.findall(content)}
+
+
+def judge_erasure_on_disk(holdfast, memory):
+    """No file may hold a root of the key tree from which an erased subject's key could be reached."""
+    for name, roots in list(memory.canaries.items()):
         if memory.subjects[name].erased != {True}:
             continue
-        for path in (holdfast.dir / "data/keys").glob("*.*"):
-            content = path.read_bytes()
-            if any(written[i:i + pieces] in content for i in range(0, len(written) - pieces, 8)):
-                memory.wrong(f"{name} was erased and what its key was wrapped as is still in {path.name}")
+        for path, content in key_files(holdfast):
+            if any(root in content for root in roots):
+                memory.wrong(f"{name} was erased and a root that decrypts its key is still in {path.name}")
 
 
 def log_bytes(folder):
@@ -596,9 +609,8 @@ def probe_nonce(holdfast, memory, piece=64):
 
 
 def plant_canary(holdfast, memory, name):
-    """Makes a subject while nothing else happens, and remembers what its key became on disk."""
-    keys, app = holdfast.dir / "data/keys", holdfast.client("app-us")
-    before = len(log_bytes(keys))
+    """Makes a subject while nothing else happens, and remembers the root that its key is encrypted under."""
+    app = holdfast.client("app-us")
     one = memory.subjects[name]
     one.profiles = {None, "11111"}
     answer = app.call("PUT", f"/v1/collections/profile/subjects/{name}",
@@ -606,7 +618,7 @@ def plant_canary(holdfast, memory, name):
                       {"Content-Type": "application/json"})
     if answer.status == 201:
         one.profiles = {"11111"}
-        memory.canaries[name] = log_bytes(keys)[before:]
+        memory.canaries[name] = tree_roots(holdfast)
     app.close()
 
 

@@ -40,7 +40,7 @@ holdfast_mutant(form-not-applied disclosure src/disclosure/form.cc)
 holdfast_mutant(form-not-applied-nor-inspected disclosure src/disclosure/form.cc src/disclosure/inspect.cc)
 holdfast_mutant(restriction-ignored ledger src/ledger/rules.cc)
 holdfast_mutant(choices-ignored ledger src/ledger/choices.cc)
-holdfast_mutant(erasure-without-shredding vault src/vault/erasure.cc)
+holdfast_mutant(erasure-without-shredding vault src/vault/key_tree_shred.cc)
 holdfast_mutant(record-keys-bypass-prohibitions agreement src/agreement/channels.cc)
 holdfast_mutant(export-not-a-disclosure ledger src/ledger/disclosed.cc)
 

@@ -11,8 +11,9 @@ namespace {
 
 constexpr std::string_view kCellSeparators = ",;\t";
 
-/// Braces without quotes in them are a GUID as Windows writes it.
+/// Braces without quotes in them are a GUID as Windows writes it. A mail program writes `"Ann Lee" <ann@x.org>`.
 bool is_json_line(std::string_view line) {
+  if (line.ends_with('>')) return false;
   return line.starts_with('"') || (line.starts_with('{') && line.find('"') != std::string_view::npos);
 }
 

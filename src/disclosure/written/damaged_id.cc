@@ -89,10 +89,10 @@ class Variants {
   explicit Variants(std::string_view id) : given_(id), core_(id) {}
   const std::string& core() const { return core_; }
 
-  void add(std::string id, std::string_view difference) {
+  void add(std::string id, std::string_view difference, bool is_part = false) {
     const auto same = [&id](const IdVariant& each) { return each.id == id; };
     if (id.empty() || id == given_ || all_.size() == kIdVariantsMax) return;
-    if (std::none_of(all_.begin(), all_.end(), same)) all_.push_back({std::move(id), difference});
+    if (std::none_of(all_.begin(), all_.end(), same)) all_.push_back({std::move(id), difference, is_part});
   }
   /// Adds `id`, and derives later variants from it.
   void undo(std::string id, std::string_view difference) {
@@ -214,6 +214,18 @@ void add_leading_zeros(Variants& out) {
   for (; id.size() <= kWidthMax; id.insert(0, 1, '0')) out.add(id, kByZeros);
 }
 
+/// Mail programs, tables and URLs put text around an id: `Ann Lee <ann@x.org>`, `<td>e23</td>`, `?id=e23`.
+void add_words(Variants& out, std::string_view text) {
+  constexpr std::string_view kBreaks = " \t,;:|/?&=<>()[]{}\"";
+  constexpr int kWordsMax = 12;
+  for (int words = 0; words < kWordsMax; ++words) {
+    text.remove_prefix(std::min(text.find_first_not_of(kBreaks), text.size()));
+    const std::string_view word = text.substr(0, text.find_first_of(kBreaks));
+    out.add(std::string(word), "more text around the id", true);
+    text.remove_prefix(word.size());
+  }
+}
+
 Variants undone(std::string_view id) {
   Variants out(id);
   undo_wrappers(out);
@@ -227,8 +239,9 @@ std::vector<IdVariant> id_variants(std::string_view id, bool thorough) {
   if (thorough) {
     const std::string unwrapped = out.core();
     out.undo(disclosure::without_invisible(unwrapped), kByInvisible);
-    out.add(unwrapped.substr(0, unwrapped.find_first_of(" ,;\t|")), "more text after the id");
-    out.add(unwrapped.substr(unwrapped.rfind(' ') + 1), "more text before the id");
+    out.add(unwrapped.substr(0, unwrapped.find_first_of(" ,;\t|")), "more text after the id", true);
+    out.add(unwrapped.substr(unwrapped.rfind(' ') + 1), "more text before the id", true);
+    add_words(out, id);
     undo_percent_encoding(out);
     undo_backslashes(out);
     undo_typography(out);

@@ -12,6 +12,7 @@ namespace holdfast::written {
 struct IdVariant {
   std::string id;
   std::string_view difference;  ///< "an apostrophe": completes "the two differ by"
+  bool is_part = false;         ///< one of several words in the text, of which others may be ids too
 };
 
 /// The ids that `id` may have been before it was damaged, and those that the same damage makes of it. The likely ones

@@ -28,6 +28,13 @@ TEST(DamagedId, TheCleanIdIsAVariantOfADamagedOne) {
   EXPECT_EQ(difference("u\u20131007", "U-1007"), "letter case");
 }
 
+TEST(DamagedId, AnIdInsideOtherTextIsAVariant) {
+  for (const char* pasted : {"Ann Lee <ann@x.org>", "ann@x.org<mailto:ann@x.org>", "[ann@x.org](mailto:ann@x.org)",
+                             "Ann Lee (ann@x.org)", "id=ann@x.org", "<td>ann@x.org</td>", "bob@x.org/ann@x.org"}) {
+    EXPECT_EQ(difference(pasted, "ann@x.org"), "more text around the id") << pasted;
+  }
+}
+
 TEST(DamagedId, ADamagedIdIsAVariantOfTheCleanOne) {
   EXPECT_EQ(difference("6400123", "'6400123", false), "an apostrophe");
   EXPECT_EQ(difference("6400123", "6400123.0", false), "the format of a number");

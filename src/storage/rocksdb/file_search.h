@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -20,7 +21,8 @@ class FileSearch {
   /// The path of the first file beneath `directory` that contains one; nothing when none does. Files that vanish
   /// meanwhile are passed over. RocksDB's logs (*.log) are read also without their block headers, which may cut a
   /// string in two. unavailable ("storage.search") when a file cannot be read.
-  Result<std::optional<std::string>> first_hit(const std::string& directory) const;
+  Result<std::optional<std::string>> first_hit(const std::string& directory,
+                                               const std::set<std::string>& skipped_names = {}) const;
 
  private:
   Result<bool> in_file(const std::string& path, bool without_headers) const;

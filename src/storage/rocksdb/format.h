@@ -9,7 +9,8 @@ namespace holdfast::storage {
 /// What the files of a database mean: layout of lockers, blobs and journals, and of what the rooms above put into
 /// them. Grows by one when an older version could no longer read what this one writes.
 inline constexpr unsigned kStoreFormat = 7;
-/// Format 7 only adds to format 6: gaps in chunks of rows, a floor of record versions, and a versioned lookup index.
+/// Format 7 only adds to format 6: gaps in chunks of rows, a floor of record versions, a versioned lookup index, and
+/// the key tree.
 inline constexpr unsigned kOldestStoreFormat = 6;
 
 /// Beside a database's files: "holdfast store 7".

@@ -10,6 +10,7 @@
 #include <rocksdb/utilities/checkpoint.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <boost/endian/conversion.hpp>
 #include <cerrno>
 #include <cstring>
@@ -33,10 +34,10 @@ constexpr int kReasonsMax = 133;  // of Linux's errno
 
 std::size_t memtable_bytes(FamilyKind kind) {
   if (kind == FamilyKind::states) return 1u << 20;  // stays in the processor's caches
-  return kind == FamilyKind::keys ? 4u << 20 : 16u << 20;
+  return kind == FamilyKind::keys || kind == FamilyKind::key_tree ? 4u << 20 : 16u << 20;
 }
 
-/// Each group of erasures rewrites all files of keys. A filter is the one thing that the engine calls all along that
+/// Compactions of keys run while requests are served. A filter is the one thing that the engine calls all along that
 /// way; this one keeps every key.
 class YieldingFilter final : public rocksdb::CompactionFilter {
  public:
@@ -48,7 +49,8 @@ class YieldingFilter final : public rocksdb::CompactionFilter {
 };
 
 rocksdb::ColumnFamilyOptions family_options(FamilyKind kind, const RocksShared& shared) {
-  const bool by_locker = kind == FamilyKind::items || kind == FamilyKind::keys;
+  const bool has_keys = kind == FamilyKind::keys || kind == FamilyKind::key_tree;
+  const bool by_locker = kind == FamilyKind::items || has_keys;
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = shared.cache;
   table.cache_index_and_filter_blocks = true;
@@ -57,7 +59,7 @@ rocksdb::ColumnFamilyOptions family_options(FamilyKind kind, const RocksShared& 
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   table.data_block_index_type = rocksdb::BlockBasedTableOptions::kDataBlockBinaryAndHash;
   table.format_version = 5;
-  if (kind == FamilyKind::keys) {
+  if (has_keys) {
     table.metadata_cache_options.top_level_index_pinning = rocksdb::PinningTier::kAll;
     table.metadata_cache_options.unpartitioned_pinning = rocksdb::PinningTier::kAll;
   }
@@ -68,7 +70,9 @@ rocksdb::ColumnFamilyOptions family_options(FamilyKind kind, const RocksShared& 
   options.target_file_size_base = kind == FamilyKind::keys ? 2u << 20 : 32u << 20;
   options.level_compaction_dynamic_level_bytes = true;
   static const YieldingFilter yielding;
-  if (kind == FamilyKind::keys) options.compaction_filter = &yielding;
+  if (has_keys) options.compaction_filter = &yielding;
+  // Every few shreds, their small tables are merged into the base level. Its size bounds what that costs.
+  if (kind == FamilyKind::key_tree) options.max_bytes_for_level_base = 32u << 20;
   if (by_locker) {
     options.prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(LockerId::kSize));
     // In one skip list of all items nearly each step is a cache miss; here each locker has a list of its own behind a
@@ -204,6 +208,21 @@ std::vector<rocksdb::ColumnFamilyDescriptor> describe(const std::vector<FamilySp
   return descriptors;
 }
 
+/// Removes the optional families that an existing database lacks.
+std::vector<rocksdb::ColumnFamilyDescriptor> without_missing(std::vector<rocksdb::ColumnFamilyDescriptor> descriptors,
+                                                             const std::vector<FamilySpec>& families,
+                                                             const rocksdb::DBOptions& options,
+                                                             const std::string& path) {
+  std::vector<std::string> names;
+  // If the database is new or damaged, opening it creates the families or reports the damage.
+  if (!families.back().is_optional || !rocksdb::DB::ListColumnFamilies(options, path, &names).ok()) return descriptors;
+  for (std::size_t i = families.size(); i-- > 0;) {
+    if (!families[i].is_optional || std::ranges::find(names, descriptors[i].name) != names.end()) continue;
+    descriptors.erase(descriptors.begin() + static_cast<std::ptrdiff_t>(i));
+  }
+  return descriptors;
+}
+
 /// What was asked for as often as deletions were stopped. RocksDB 9 has no other way.
 rocksdb::Status delete_files_again(rocksdb::DB& db) {
 #if ROCKSDB_MAJOR < 9
@@ -266,7 +285,8 @@ Result<std::unique_ptr<RocksInstance>> RocksInstance::open(const std::string& pa
                                                            const std::vector<FamilySpec>& families) {
   rocksdb::DBOptions options = database_options(shared);
   if (families.front().kind == FamilyKind::blobs) write_in_steps(options, path);
-  const auto descriptors = describe(families, shared);
+  const auto all = describe(families, shared);
+  const auto descriptors = without_missing(all, families, options, path);
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   rocksdb::DB* db = nullptr;
   const rocksdb::Status status = shared.read_only
@@ -275,17 +295,40 @@ Result<std::unique_ptr<RocksInstance>> RocksInstance::open(const std::string& pa
   // The families come last, and before anything is written.
   if (shared.read_only && status.IsInvalidArgument()) return tl::unexpected<Error>(none_yet(path));
   if (!status.ok()) return tl::unexpected<Error>(open_error(status, path));
-  std::unique_ptr<RocksInstance> out(new RocksInstance(path, db, std::move(handles)));
+  std::unique_ptr<RocksInstance> out(new RocksInstance(path, db, all));
+  for (rocksdb::ColumnFamilyHandle* handle : handles) {
+    const auto described = std::ranges::find(all, handle->GetName(), &rocksdb::ColumnFamilyDescriptor::name);
+    out->families_[static_cast<std::size_t>(described - all.begin())] = handle;
+  }
   if (!shared.read_only) delete_empty_logs(path);
   return out;
 }
 
+std::vector<rocksdb::ColumnFamilyHandle*> RocksInstance::present_families() const {
+  std::vector<rocksdb::ColumnFamilyHandle*> out(families_.begin(), families_.end());
+  std::erase(out, nullptr);
+  return out;
+}
+
+Result<void> RocksInstance::add_missing_families() {
+  for (std::size_t i = 0; i < families_.size(); ++i) {
+    if (families_[i] != nullptr) continue;
+    rocksdb::ColumnFamilyHandle* created = nullptr;
+    const rocksdb::Status status = db_->CreateColumnFamily(descriptors_[i].options, descriptors_[i].name, &created);
+    // The family exists even if only the options file could not be written.
+    if (created != nullptr) families_[i] = created;
+    if (!status.ok()) return tl::unexpected<Error>(error(status));
+  }
+  return {};
+}
+
 RocksInstance::~RocksInstance() {
-  for (rocksdb::ColumnFamilyHandle* family : families_) db_->DestroyColumnFamilyHandle(family);
+  for (rocksdb::ColumnFamilyHandle* family : present_families()) db_->DestroyColumnFamilyHandle(family);
   db_->Close();  // what was acknowledged is synced already, so there is nothing left to fail
 }
 
 Result<std::optional<Bytes>> RocksInstance::get(std::size_t family, ByteView key) const {
+  if (families_[family] == nullptr) return std::optional<Bytes>();
   rocksdb::PinnableSlice value;
   const rocksdb::Status status = db_->Get(rocksdb::ReadOptions(), families_[family], slice(key), &value);
   if (status.IsNotFound()) return std::optional<Bytes>();
@@ -315,7 +358,7 @@ Result<void> RocksInstance::health() const { return failed_.health(path_); }
 Result<void> RocksInstance::flush() {
   rocksdb::FlushOptions options;
   options.allow_write_stall = true;
-  const rocksdb::Status status = db_->Flush(options, families_);
+  const rocksdb::Status status = db_->Flush(options, present_families());
   if (!status.ok()) return tl::unexpected<Error>(error(status));
   return {};
 }
@@ -332,6 +375,16 @@ std::vector<std::pair<std::string, std::uint64_t>> RocksInstance::table_sizes() 
   db_->GetLiveFilesMetaData(&tables);
   std::vector<std::pair<std::string, std::uint64_t>> out;
   for (const auto& table : tables) out.emplace_back(table.name, table.size);
+  return out;
+}
+
+std::set<std::string> RocksInstance::tables_outside(std::size_t family) const {
+  std::vector<rocksdb::LiveFileMetaData> tables;
+  db_->GetLiveFilesMetaData(&tables);
+  std::set<std::string> out;
+  for (const auto& table : tables) {
+    if (table.column_family_name != descriptors_[family].name) out.insert(table.relative_filename);
+  }
   return out;
 }
 
@@ -363,7 +416,7 @@ Result<void> RocksInstance::checkpoint(const std::string& path) {
 
 std::uint64_t RocksInstance::property(const char* name) const {
   std::uint64_t sum = 0;
-  for (rocksdb::ColumnFamilyHandle* family : families_) {
+  for (rocksdb::ColumnFamilyHandle* family : present_families()) {
     std::uint64_t value = 0;
     if (db_->GetIntProperty(family, name, &value)) sum += value;
   }

@@ -10,6 +10,7 @@
 #include <atomic>
 #include <initializer_list>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,16 +29,18 @@ struct RocksShared {
 
 /// How a column family is read.
 enum class FamilyKind {
-  items,   ///< many small values; points, and prefixes that begin with a locker id
-  keys,    ///< as items, few and hot: small files, indexes always in memory
-  states,  ///< as plain, tiny, and written with every change of a locker
-  plain,   ///< points and ranges
-  blobs,   ///< as plain, large, and written while requests wait for the same disk
+  items,     ///< many small values; points, and prefixes that begin with a locker id
+  keys,      ///< as items, few and hot: small files, indexes always in memory
+  key_tree,  ///< as keys, but many, and flushed by every shred
+  states,    ///< as plain, tiny, and written with every change of a locker
+  plain,     ///< points and ranges
+  blobs,     ///< as plain, large, and written while requests wait for the same disk
 };
 
 struct FamilySpec {
   const char* name;
   FamilyKind kind;
+  bool is_optional = false;  ///< a database of an older format lacks it until add_missing_families()
 };
 
 /// One RocksDB database in a directory of its own, with its column families. Thread-safe.
@@ -56,7 +59,11 @@ class RocksInstance {
   RocksInstance& operator=(const RocksInstance&) = delete;
 
   rocksdb::DB& db() const { return *db_; }
+  /// Null for an optional family that is missing.
   rocksdb::ColumnFamilyHandle* family(std::size_t index) const { return families_[index]; }
+  /// An older version cannot open the database afterwards, so call it only after upgrade_format(). One caller at a
+  /// time.
+  Result<void> add_missing_families();
   const std::string& path() const { return path_; }
 
   /// Nothing when absent.
@@ -77,6 +84,8 @@ class RocksInstance {
   std::vector<std::string> live_files() const;
   /// Of these files those with records, and how long the engine made each.
   std::vector<std::pair<std::string, std::uint64_t>> table_sizes() const;
+  /// The file names of the tables in use by all families but this one.
+  std::set<std::string> tables_outside(std::size_t family) const;
   /// As long as it lives, the engine deletes no file.
   class KeptFiles {
    public:
@@ -101,12 +110,18 @@ class RocksInstance {
 
  private:
   static Error open_error(const rocksdb::Status& status, const std::string& path);
-  RocksInstance(std::string path, rocksdb::DB* db, std::vector<rocksdb::ColumnFamilyHandle*> families)
-      : path_(std::move(path)), db_(db), families_(std::move(families)), changes_(db->GetLatestSequenceNumber()) {}
+  RocksInstance(std::string path, rocksdb::DB* db, std::vector<rocksdb::ColumnFamilyDescriptor> descriptors)
+      : path_(std::move(path)),
+        db_(db),
+        descriptors_(std::move(descriptors)),
+        families_(descriptors_.size()),
+        changes_(db->GetLatestSequenceNumber()) {}
+  std::vector<rocksdb::ColumnFamilyHandle*> present_families() const;
 
   std::string path_;
   std::unique_ptr<rocksdb::DB> db_;
-  std::vector<rocksdb::ColumnFamilyHandle*> families_;
+  std::vector<rocksdb::ColumnFamilyDescriptor> descriptors_;
+  std::vector<std::atomic<rocksdb::ColumnFamilyHandle*>> families_;
   std::atomic<std::uint64_t> changes_;
   WriteFailure failed_;
 };

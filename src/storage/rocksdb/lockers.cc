@@ -6,8 +6,6 @@
 namespace holdfast::storage {
 namespace {
 
-constexpr std::size_t kItems = 0;
-constexpr std::size_t kStates = 1;
 constexpr std::size_t kBatchBytesMax = 32u << 20;
 
 Bytes item_key(const LockerId& id, ByteView key) {
@@ -42,7 +40,10 @@ const std::vector<FamilySpec>& records_families() {
 }
 
 const std::vector<FamilySpec>& keys_families() {
-  static const std::vector<FamilySpec> families{{"items", FamilyKind::keys}, {"states", FamilyKind::states}};
+  static const std::vector<FamilySpec> families{{"items", FamilyKind::keys},
+                                                {"states", FamilyKind::states},
+                                                {"tree-items", FamilyKind::key_tree, true},
+                                                {"tree-states", FamilyKind::states, true}};
   return families;
 }
 
@@ -58,7 +59,7 @@ RocksLockers::Locks RocksLockers::lock(std::vector<std::size_t> stripes) {
 }
 
 Result<std::optional<Bytes>> RocksLockers::get(const LockerId& id, ByteView key) const {
-  return instance_.get(kItems, item_key(id, key));
+  return instance_.get(items_, item_key(id, key));
 }
 
 Result<LockerState> RocksLockers::state(const LockerId& id) const {
@@ -75,7 +76,7 @@ Result<LockerState> RocksLockers::locked_state(const LockerId& id) const {
 }
 
 Result<LockerState> RocksLockers::stored_state(const LockerId& id) const {
-  HF_TRY(const std::optional<Bytes> stored, instance_.get(kStates, id.view()));
+  HF_TRY(const std::optional<Bytes> stored, instance_.get(states_, id.view()));
   if (!stored) return LockerState{};
   return decode_locker(*stored, instance_.path());
 }
@@ -99,11 +100,11 @@ void RocksLockers::apply(std::span<const LockerChange> changes, std::span<const 
     HF_TRY(const LockerState next, places ? after_placing(change) : after_change(known->second, change));
     if (!next.exists) return Version{0};
     known->second = next;
-    for (const Bytes& key : change.deletes) batch.Delete(instance_.family(kItems), item_key(change.locker, key));
+    for (const Bytes& key : change.deletes) batch.Delete(instance_.family(items_), item_key(change.locker, key));
     for (const Item& item : change.puts) {
-      batch.Put(instance_.family(kItems), item_key(change.locker, item.key), slice(item.value));
+      batch.Put(instance_.family(items_), item_key(change.locker, item.key), slice(item.value));
     }
-    batch.Put(instance_.family(kStates), slice(change.locker.view()), encode(next));
+    batch.Put(instance_.family(states_), slice(change.locker.view()), encode(next));
     return next.version();
   };
   std::vector<std::size_t> batched;
@@ -133,13 +134,14 @@ void RocksLockers::apply(std::span<const LockerChange> changes, std::span<const 
 
 Result<void> RocksLockers::scan(const LockerId& id, ByteView prefix, ByteView from,
                                 const std::function<bool(ByteView, ByteView)>& visit) const {
+  if (instance_.family(items_) == nullptr) return {};
   const Bytes start = item_key(id, std::max(prefix, from));
   const Bytes end = after_prefix(item_key(id, prefix));
   const rocksdb::Slice end_slice(end);
   rocksdb::ReadOptions options;
   options.prefix_same_as_start = true;  // lets the filters skip files without this locker
   if (!end.empty()) options.iterate_upper_bound = &end_slice;
-  const std::unique_ptr<rocksdb::Iterator> it(instance_.db().NewIterator(options, instance_.family(kItems)));
+  const std::unique_ptr<rocksdb::Iterator> it(instance_.db().NewIterator(options, instance_.family(items_)));
   for (it->Seek(start); it->Valid(); it->Next()) {
     if (!visit(view(it->key()).substr(LockerId::kSize), view(it->value()))) break;
   }
@@ -158,19 +160,20 @@ Result<void> RocksLockers::remove(std::span<const LockerId> ids, std::vector<Byt
     if (!present.exists) continue;
     stripes_[stripe(id)].last.reset();
     HF_CHECK(scan(id, {}, {}, [&](ByteView key, ByteView value) {
-      batch.Delete(instance_.family(kItems), item_key(id, key));
+      batch.Delete(instance_.family(items_), item_key(id, key));
       if (removed) removed->emplace_back(value);
       return true;
     }));
-    batch.Put(instance_.family(kStates), slice(id.view()), encode(after_removal(present)));
+    batch.Put(instance_.family(states_), slice(id.view()), encode(after_removal(present)));
   }
   return batch.Count() == 0 ? Result<void>() : instance_.write(batch);
 }
 
 Result<std::vector<ListedLocker>> RocksLockers::list(std::optional<LockerId> after, std::size_t count) const {
   std::vector<ListedLocker> out;
+  if (instance_.family(states_) == nullptr) return out;
   const std::unique_ptr<rocksdb::Iterator> it(
-      instance_.db().NewIterator(rocksdb::ReadOptions(), instance_.family(kStates)));
+      instance_.db().NewIterator(rocksdb::ReadOptions(), instance_.family(states_)));
   if (after) {
     it->Seek(slice(after->view()));
     if (it->Valid() && view(it->key()) == after->view()) it->Next();

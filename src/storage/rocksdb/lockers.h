@@ -11,11 +11,12 @@
 
 namespace holdfast::storage {
 
-/// The lockers of one shelf, in an instance of their own. Family 0: locker id || item key -> value; family 1: locker
-/// id -> its state. A locker's compare-and-set runs under the mutex of its stripe. Thread-safe.
+/// The lockers of one shelf, in two families of an instance. The first: locker id || item key -> value; the second:
+/// locker id -> its state. A locker's compare-and-set runs under the mutex of its stripe. Thread-safe.
 class RocksLockers {
  public:
-  explicit RocksLockers(RocksInstance& instance) : instance_(instance), stripes_(kStripes) {}
+  explicit RocksLockers(RocksInstance& instance, std::size_t first_family = 0)
+      : instance_(instance), items_(first_family), states_(first_family + 1), stripes_(kStripes) {}
 
   Result<std::optional<Bytes>> get(const LockerId& id, ByteView key) const;
   Result<LockerState> state(const LockerId& id) const;  ///< does not wait for a write to this locker
@@ -51,6 +52,7 @@ class RocksLockers {
   Result<void> compact(std::span<const LockerId> ids);
 
   RocksInstance& instance_;
+  const std::size_t items_, states_;
   mutable std::vector<Stripe> stripes_;
   /// What a shred removed, and no search has found to be gone yet: the next one has to.
   struct {

@@ -15,6 +15,7 @@ constexpr std::size_t kRangesMax = 8;
 }  // namespace
 
 Result<void> RocksLockers::shred(std::span<const LockerId> ids) {
+  if (ids.empty() && unproven_.ids.empty()) return {};
   // Also for lockers that are gone already: a shred that a crash cut short is finished by the next one.
   unproven_.ids.insert(unproven_.ids.end(), ids.begin(), ids.end());
   HF_CHECK(remove(ids, &unproven_.values));
@@ -26,7 +27,8 @@ Result<void> RocksLockers::shred(std::span<const LockerId> ids) {
     HF_CHECK(instance_.flush());
     HF_CHECK(compact(unproven_.ids));
     HF_CHECK(instance_.purge());
-    HF_TRY(left, search.first_hit(instance_.path()));
+    // The other families never held these values, and their tables grow with the store.
+    HF_TRY(left, search.first_hit(instance_.path(), instance_.tables_outside(items_)));
     if (!left) {
       unproven_ = {};
       return {};
@@ -53,7 +55,7 @@ Result<void> RocksLockers::compact(std::span<const LockerId> ids) {
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
   options.allow_write_stall = true;
   const auto run = [&](const rocksdb::Slice* first, const rocksdb::Slice* last) -> Result<void> {
-    const rocksdb::Status status = instance_.db().CompactRange(options, instance_.family(0), first, last);
+    const rocksdb::Status status = instance_.db().CompactRange(options, instance_.family(items_), first, last);
     if (!status.ok()) return tl::unexpected<Error>(instance_.error(status));
     return {};
   };

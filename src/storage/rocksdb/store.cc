@@ -3,6 +3,7 @@
 #include <atomic>
 #include <filesystem>
 #include <optional>
+#include <utility>
 
 #include "storage/errors.h"
 #include "storage/movable.h"
@@ -36,6 +37,7 @@ class RocksStore final : public MovableStore {
       : parts_(std::move(parts)),
         record_lockers_(*parts_.records),
         key_lockers_(*parts_.keys),
+        tree_lockers_(*parts_.keys, 2),
         log_shelf_(*parts_.log, options.clock ? *options.clock : system_clock_, std::move(parts_.journals),
                    parts_.journal_options, [this] { return parts_.marks(); }),
         begun_(options.read_only) {}
@@ -70,13 +72,14 @@ class RocksStore final : public MovableStore {
       return std::vector<Result<Version>>(changes.size(), tl::unexpected<Error>(begun.error()));
     }
     std::vector<Result<Version>> results(changes.size(), Version{0});
-    std::vector<std::size_t> keys, records;
-    for (std::size_t i = 0; i < changes.size(); ++i) {
-      (changes[i].shelf == Shelf::keys ? keys : records).push_back(i);
-    }
     // Keys first: a crash between the two leaves a key without records rather than records without their key.
-    if (!keys.empty()) key_lockers_.apply(changes, keys, results, places);
-    if (!records.empty()) record_lockers_.apply(changes, records, results, places);
+    for (const Shelf shelf : {Shelf::keys, Shelf::key_tree, Shelf::records}) {
+      std::vector<std::size_t> which;
+      for (std::size_t i = 0; i < changes.size(); ++i) {
+        if (changes[i].shelf == shelf) which.push_back(i);
+      }
+      if (!which.empty()) lockers(shelf).apply(changes, which, results, places);
+    }
     return results;
   }
 
@@ -201,8 +204,11 @@ class RocksStore final : public MovableStore {
   }
 
  private:
-  const RocksLockers& lockers(Shelf shelf) const { return shelf == Shelf::keys ? key_lockers_ : record_lockers_; }
-  RocksLockers& lockers(Shelf shelf) { return shelf == Shelf::keys ? key_lockers_ : record_lockers_; }
+  const RocksLockers& lockers(Shelf shelf) const {
+    if (shelf == Shelf::records) return record_lockers_;
+    return shelf == Shelf::keys ? key_lockers_ : tree_lockers_;
+  }
+  RocksLockers& lockers(Shelf shelf) { return const_cast<RocksLockers&>(std::as_const(*this).lockers(shelf)); }
 
   /// For before the first change, leases apart: a start that changes nothing leaves the parts as old as they were.
   Result<void> begin() {
@@ -212,13 +218,14 @@ class RocksStore final : public MovableStore {
     const std::string parts[] = {parts_.records->path(), parts_.keys->path(), parts_.log->path()};
     for (const std::string& part : parts) HF_CHECK(upgrade_format(part));
     HF_CHECK(begin_together(parts));
+    HF_CHECK(parts_.keys->add_missing_families());
     begun_ = true;
     return {};
   }
 
   SystemClock system_clock_;
   RocksParts parts_;
-  RocksLockers record_lockers_, key_lockers_;
+  RocksLockers record_lockers_, key_lockers_, tree_lockers_;
   RocksLog log_shelf_;
   std::mutex upkeep_, begin_;
   std::atomic<bool> begun_;

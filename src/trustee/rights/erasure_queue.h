@@ -22,8 +22,8 @@ struct AskedErasure {
   std::shared_ptr<const RequestKey> request = nullptr;  ///< null: it has no idempotency key
 };
 
-/// Collects erasures and runs them in batches on one thread of its own. A batch rewrites the engine's key files and
-/// waits for a running backup, so it takes a second or two whatever its size. Thread-safe.
+/// Collects erasures and runs them in batches on one thread of its own. Each batch replaces the root of the key tree
+/// and waits for a running backup, whatever its size. Thread-safe.
 class ErasureQueue {
  public:
   /// Erasures beyond this number wait for the next batch, which bounds how long one batch takes.

@@ -1,5 +1,5 @@
-// Erasure (GDPR 17). The engine's key files are rewritten and searched for it, which takes a second or two however many
-// keys go: so all who wait are erased together.
+// Erasure (GDPR 17). Replacing the root of the key tree costs the same for one key as for many, so all who wait are
+// erased together.
 #include <algorithm>
 #include <unordered_map>
 
@@ -188,7 +188,7 @@ class Together {
         continue;
       }
       each.receipts.asked = answers[n]->index;
-      // Copies may go at once: from here on a failure is made good by the next start.
+      // Copies may go at once: from here on KeyUpkeep finishes the erasure after a failure.
       for (const std::uint32_t collection : each.followed) {
         self_.changes.add(collection, trustee::Change::Kind::erased, each.subject);
       }
@@ -203,7 +203,10 @@ class Together {
     std::vector<vault::Erasure> erasures;
     for (const Leaving& each : leaving_) erasures.push_back(each.erasure);
     const auto finished = self_.vault->finish_erasures(erasures);
-    if (!finished) return keep_good([&](std::size_t) { return &finished.error(); });
+    if (!finished) {
+      self_.role.leader().key_upkeep.retry_erasures();
+      return keep_good([&](std::size_t) { return &finished.error(); });
+    }
     std::vector<Trustee::Impl::Said> said;
     for (const Leaving& each : leaving_) {
       if (each.receipts.asked != 0) said.push_back({self_.own_name(), evidence::ErasureDone{each.erasure.pseudonym}});
@@ -217,6 +220,7 @@ class Together {
         leaving_[i].receipts.done = (*answer)->index;
       } else {
         failed[i] = &answer->error();
+        self_.role.leader().key_upkeep.retry_erasures();
       }
       ++answer;
     }
@@ -230,6 +234,11 @@ class Together {
   std::unordered_map<std::string, std::size_t> places_;  ///< of each subject in `leaving_`, while that grows
   std::unordered_map<const RequestKey*, std::uint64_t> first_uses_;  ///< Vault::erasures() when each key first came
 };
+
+bool is_in_log(const Trustee::Impl& self, const vault::Erasure& erasure) {
+  return self.state->ledger(
+      [&](const ledger::Ledger& l) { return l.erasing(erasure.pseudonym) || l.erased(erasure.pseudonym); });
+}
 
 }  // namespace
 
@@ -276,20 +285,26 @@ std::vector<Result<Erasure>> Trustee::Impl::erase_together(std::span<const Asked
   return Together(*this, asked).run();
 }
 
-/// What a crash left half done: begun in the vault, perhaps not yet on record; or gone from the vault, and only the
-/// last entry missing.
-Result<void> Trustee::Impl::finish_erasures() {
+Result<void> Trustee::Impl::record_begun_erasures() {
   HF_TRY(const auto begun, vault->unfinished_erasures());
+  std::vector<Said> said;
   for (const vault::Erasure& erasure : begun) {
-    const bool known = state->ledger(
-        [&](const ledger::Ledger& l) { return l.erasing(erasure.pseudonym) || l.erased(erasure.pseudonym); });
-    if (!known) HF_CHECK(append_now(own_name(), evidence::ErasureAsked{erasure.pseudonym}));
+    if (!is_in_log(*this, erasure)) said.push_back({own_name(), evidence::ErasureAsked{erasure.pseudonym}});
   }
-  if (!begun.empty()) HF_CHECK(vault->finish_erasures(begun));
-  const auto unfinished = state->ledger([](const ledger::Ledger& l) { return l.erasures_unfinished(); });
-  for (const Pseudonym& pseudonym : unfinished) {
-    HF_CHECK(append_now(own_name(), evidence::ErasureDone{pseudonym}));
+  for (const auto& appended : append_all(said)) HF_CHECK(appended);
+  return {};
+}
+
+Result<void> Trustee::Impl::finish_erasures() {
+  HF_TRY(auto begun, vault->unfinished_erasures());
+  // The request of any other has failed. Its retry or the next start logs it.
+  std::erase_if(begun, [this](const vault::Erasure& erasure) { return !is_in_log(*this, erasure); });
+  HF_CHECK(vault->finish_erasures(begun));
+  std::vector<Said> said;
+  for (const Pseudonym& pseudonym : state->ledger([](const ledger::Ledger& l) { return l.erasures_unfinished(); })) {
+    said.push_back({own_name(), evidence::ErasureDone{pseudonym}});
   }
+  for (const auto& appended : append_all(said)) HF_CHECK(appended);
   return {};
 }
 
@@ -300,13 +315,14 @@ Result<void> Trustee::Impl::erase_again() {
     if (state->ledger([&](const ledger::Ledger& l) { return l.erased(one.pseudonym); })) back.push_back(one);
     return !stopping;
   }));
-  for (const vault::Erasure& one : back) {
-    // As one that was asked for: begun in the vault, so that a crash does not forget it, and in turn with others.
+  for (std::size_t at = 0; at < back.size() && !stopping; at += ErasureQueue::kBatchSizeMax) {
+    const auto batch = std::span(back).subspan(at, std::min(ErasureQueue::kBatchSizeMax, back.size() - at));
+    // As ones that were asked for: begun in the vault, so that a crash does not forget them, and in turn with others.
     const auto erase = [&]() -> Result<void> {
-      HF_TRY(const vault::Subject subject, vault->open_locker(one.locker));
-      if (subject.pseudonym() != one.pseudonym) return {};
-      HF_TRY(const vault::Erasure begun, vault->begin_erasure(subject));
-      return vault->finish_erasures(std::span(&begun, 1));
+      for (const Result<void>& begun : vault->begin_erasures(batch)) {
+        if (!begun && !vault::is_unknown(begun.error())) return begun;
+      }
+      return finish_erasures();
     };
     HF_CHECK(role.leader().erasures.run_between_batches(erase));
   }

@@ -17,14 +17,19 @@ namespace {
 
 IdDoubt doubt_of(const Trustee::Impl& self, const AnsweredId& answered) {
   if (!vault::check_subject_id(answered.id)) return {};
+  IdDoubt of_part;
   for (written::IdVariant& variant : written::id_variants(answered.id, !answered.matched)) {
-    if (!vault::check_subject_id(variant.id)) continue;
+    if (!vault::check_subject_id(variant.id) || (!of_part.detail.empty() && !variant.is_part)) continue;
     const auto opened = self.open_with_records(variant.id);
-    if (opened) {
-      return {"somebody is held under an id that differs by " + std::string(variant.difference), std::move(variant.id)};
-    }
-    if (opened.error().code != Code::not_found) return {"similar ids could not be checked", ""};
+    if (!opened && opened.error().code != Code::not_found) return {"similar ids could not be checked", ""};
+    if (!opened) continue;
+    // Naming one of them would have the others overlooked.
+    if (!of_part.detail.empty()) return {"it contains the ids of several subjects; give each on a line of its own", ""};
+    IdDoubt doubt{"somebody is held under an id that differs by " + std::string(variant.difference), variant.id};
+    if (!variant.is_part) return doubt;
+    of_part = std::move(doubt);
   }
+  if (!of_part.detail.empty()) return of_part;
   const auto damage = answered.matched ? std::nullopt : written::lossy_damage(answered.id);
   return damage ? IdDoubt{"the id " + std::string(*damage), ""} : IdDoubt{};
 }

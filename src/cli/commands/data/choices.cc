@@ -47,24 +47,34 @@ Result<int> show_choices(Client& client, const ChoiceOptions& options, bool as_j
   return exit_ok;
 }
 
-/// After a withdrawal, choices about broader and narrower uses may still decide what flows give.
-Result<void> show_remaining(Client& client, const ChoiceOptions& options) {
+/// After a withdrawal, choices about broader and narrower uses may still decide what flows give. Returns all choices.
+Result<std::map<std::string, std::string>> show_remaining(Client& client, const ChoiceOptions& options) {
   HF_TRY(const auto answer, client.call("GET", options.path(), {}, {kIdsAsWritten}));
-  HF_TRY(const auto choices, parse_choices(answer.body));
+  HF_TRY(auto choices, parse_choices(answer.body));
   for (const auto& [use, choice] : choices) {
     if (!agreement::covers(use, options.use) && !agreement::covers(options.use, use)) continue;
     print_line(fmt::format("still in force: {} to {}", to_plain(choice), to_plain(use)));
   }
-  return {};
+  return choices;
+}
+
+/// The nearest choice at or above `use` applies. A use sorts after those that cover it.
+bool is_objected(const std::map<std::string, std::string>& choices, std::string_view use) {
+  bool out = false;
+  for (const auto& [chosen, choice] : choices) {
+    if (agreement::covers(chosen, use)) out = choice == "objected";
+  }
+  return out;
 }
 
 /// A flow that rests on another basis continues, whatever the subject has just chosen.
-void warn_of_other_bases(Client& client, const ChoiceOptions& options) {
+void warn_of_other_bases(Client& client, const ChoiceOptions& options,
+                         const std::map<std::string, std::string>& remaining) {
   const auto plan = read_in_force(client, "");
   if (!plan) return;  // The choice is recorded, so a rule pack that is not installed here must not fail the command.
   for (const agreement::Flow& flow : (*plan)->flows) {
     if (!agreement::covers(options.use, flow.use) || flow.needs_consent()) continue;
-    if (options.object && flow.yields_to_objection()) continue;
+    if (flow.yields_to_objection() && (options.object || is_objected(remaining, flow.use))) continue;
     print_warning(fmt::format("flow '{}' to {} does not rest on consent, and continues{}", flow.name,
                               (*plan)->parties[flow.to].name,
                               flow.yields_to_objection() ? " unless the subject objects" : " despite an objection"));
@@ -99,8 +109,11 @@ Result<int> choose(const ChoiceOptions& options, bool as_json) {
   }
   const std::string_view outcome = has_withdrawn(answer.body) ? choice : "there was nothing to withdraw";
   print_line(fmt::format("{}: {}, entry {} of the evidence", options.use, outcome, answer.header("holdfast-receipt")));
-  if (options.withdraw) HF_CHECK(show_remaining(client, options));
-  if (!options.consent) warn_of_other_bases(client, options);
+  std::map<std::string, std::string> remaining;
+  if (options.withdraw) {
+    HF_TRY(remaining, show_remaining(client, options));
+  }
+  if (!options.consent) warn_of_other_bases(client, options, remaining);
   return exit_ok;
 }
 

@@ -98,15 +98,25 @@ Result<int> erase_list(const SubjectOptions& options) {
   // Whoever stands in the list twice is one person, erased once: of them all that is kept is a hash.
   std::unordered_set<std::size_t> erased, absent;
   std::uint64_t gone = 0;
+  bool has_absent_address = false, has_erased_address = false;
   const auto count = [&](std::string_view subject, std::string_view code) {
     const std::size_t person = hash_of_person(subject);
     const bool is_gone = vault::is_unknown({Code::not_found, code, "", ""});
     if (is_gone) ++gone;
     if (code.empty()) erased.insert(person);
     if (is_gone) absent.insert(person);
+    if (subject.find('@') == std::string_view::npos) return;
+    has_absent_address = has_absent_address || is_gone;
+    has_erased_address = has_erased_address || code.empty();
   };
   const SubjectCall call{"/v1/erasures", kErasuresTogether, "erasing", true, {}, count, "erased", options.encoding};
   HF_TRY(const SubjectAnswers answers, send_subjects(options.client, call, options.from));
+  // Ids can be addresses, and then a repeated list looks the same. So this is a warning, not a failure.
+  if (has_absent_address && !has_erased_address) {
+    print_warning(
+        "the list has e-mail addresses, and none of them is a subject id. A person who has the address in a field "
+        "was NOT erased; 'holdfast find' returns the id for an address");
+  }
   std::erase_if(absent, [&](const std::size_t person) { return erased.contains(person); });
   const std::uint64_t failed = answers.bad() - gone;
   const std::uint64_t again = answers.good + gone - erased.size() - absent.size();

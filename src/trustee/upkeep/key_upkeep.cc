@@ -1,0 +1,94 @@
+#include "trustee/upkeep/key_upkeep.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/priority.h"
+#include "trustee/impl.h"
+
+namespace holdfast::trustee {
+namespace {
+
+/// Most interrupted erasures finish well within this, and then no caller sees them half done.
+constexpr std::chrono::seconds kErasureWaitAtStart{5};
+/// A client that retries a failed erasure sooner than this still gets its receipts.
+constexpr std::chrono::seconds kKeyUpkeepRetry{10};
+constexpr std::chrono::hours kKeyUpkeepIdle{1};
+constexpr unsigned kPercentPerNotice = 10;
+
+}  // namespace
+
+void KeyUpkeep::start() {
+  thread_ = std::thread([this] { run(); });
+  std::unique_lock lock(mutex_);
+  changed_.wait_for(lock, kErasureWaitAtStart, [this] { return has_tried_erasures_; });
+}
+
+void KeyUpkeep::join() {
+  HF_ASSERT(self_.stopping);
+  {
+    const std::lock_guard lock(mutex_);
+    changed_.notify_all();
+  }
+  if (thread_.joinable()) thread_.join();
+}
+
+void KeyUpkeep::retry_erasures() {
+  const std::lock_guard lock(mutex_);
+  erasures_due_ = std::min(erasures_due_.load(), std::chrono::steady_clock::now() + kKeyUpkeepRetry);
+  changed_.notify_all();
+}
+
+void KeyUpkeep::report(std::string_view name, const std::string& what, bool is_urgent) {
+  if (what == last_notice_ || !self_.options.notice) return;
+  last_notice_ = what;
+  self_.options.notice({name, what, is_urgent});
+}
+
+Result<void> KeyUpkeep::finish_erasures() {
+  auto finished = self_.role.leader().erasures.run_between_batches([this] { return self_.finish_erasures(); });
+  const std::lock_guard lock(mutex_);
+  has_tried_erasures_ = true;
+  changed_.notify_all();
+  return finished;
+}
+
+Result<void> KeyUpkeep::migrate() {
+  if (!self_.vault->key_migration_percent()) return {};
+  HF_CHECK(self_.vault->migrate_keys([this] {
+    const unsigned percent = self_.vault->key_migration_percent().value_or(0) / kPercentPerNotice * kPercentPerNotice;
+    report("keys.migrating", fmt::format("moving the subjects' keys into the key tree: {} % done. Requests are served "
+                                         "meanwhile, and erasures are slower until it ends",
+                                         percent));
+    return self_.stopping || are_erasures_due();
+  }));
+  if (!self_.vault->key_migration_percent()) report("keys.migrated", "all subjects' keys are in the key tree");
+  return {};
+}
+
+void KeyUpkeep::run() {
+  give_way();
+  std::unique_lock lock(mutex_);
+  while (!self_.stopping) {
+    const bool finishes = are_erasures_due();
+    if (finishes) erasures_due_ = Time::max();
+    lock.unlock();
+    if (const auto finished = finishes ? finish_erasures() : Result<void>(); !finished) {
+      report("erasure.unfinished",
+             "erasures are not finished and will be retried; their data is not released meanwhile: " +
+                 finished.error().text(),
+             true);
+      retry_erasures();
+    }
+    const auto migrated = migrate();
+    if (!migrated) report("keys.migrating", "moving the keys failed and will be retried: " + migrated.error().text());
+    lock.lock();
+    if (self_.stopping) return;
+    const bool is_migrated = !self_.vault->key_migration_percent();
+    const Time later = std::chrono::steady_clock::now() + (is_migrated ? kKeyUpkeepIdle : kKeyUpkeepRetry);
+    changed_.wait_until(lock, std::min(erasures_due_.load(), later));
+  }
+}
+
+}  // namespace holdfast::trustee
