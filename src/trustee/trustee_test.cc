@@ -783,6 +783,7 @@ TEST_F(TrusteeTest, an_erasure_that_keeps_failing_blocks_no_start_and_is_finishe
   EXPECT_EQ(first_notice.get_future().get(), "erasure.unfinished");
   EXPECT_FALSE(run(trustee_->reads().disclose(kApp, "account", "u1")));
   EXPECT_FALSE(run(trustee_->rights().export_subject(kApp, "u1")));
+  EXPECT_EQ(run(trustee_->rights().erase(kApp, "u1")).error().code, Code::unavailable) << "not 'erased or never here'";
   EXPECT_TRUE(run(trustee_->reads().disclose(kApp, "account", "u2")));
   const auto is_done = [&] {
     return std::holds_alternative<evidence::ErasureDone>(entry(trustee_->log().size() - 1).event);

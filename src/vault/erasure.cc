@@ -31,9 +31,11 @@ std::vector<Result<void>> Vault::begin_erasures(std::span<const Erasure> erasure
   for (std::size_t i = 0; i < erasures.size(); ++i) {
     const Erasure& erasure = erasures[i];
     const auto now = impl_->open(erasure.locker);
-    if (!now) {
+    // An interrupted erasure may have deleted the key, and not yet made it unrecoverable.
+    const bool is_resumed = !now && is_unknown(now.error()) && impl_->is_erasing(erasure.locker);
+    if (!now && !is_resumed) {
       out[i] = tl::unexpected<Error>(now.error());
-    } else if (now->pseudonym() != erasure.pseudonym) {
+    } else if (now && now->pseudonym() != erasure.pseudonym) {
       out[i] = fail(Code::not_found, "vault.subject.unknown", "", "what was held on this subject is erased already");
     } else {
       begun.push_back(i);
@@ -45,7 +47,7 @@ std::vector<Result<void>> Vault::begin_erasures(std::span<const Erasure> erasure
     // Before the write: one that fails may be on disk all the same, and then a restart finishes the erasure. Until it
     // does, nothing may be acknowledged that would go along with it.
     const std::lock_guard erasing_lock(impl_->erasing_mutex);
-    for (const std::size_t i : begun) impl_->erasing.insert(erasures[i].locker);
+    for (const std::size_t i : begun) impl_->erasing.emplace(erasures[i].locker, erasures[i].pseudonym);
   }
   const auto applied = impl_->store.apply({&change, 1});
   if (applied.front()) return out;
@@ -65,10 +67,19 @@ Result<void> Vault::visit_keys(const std::function<bool(const Erasure&)>& visit)
   });
 }
 
+// Memory has more than the todo locker after a failure in writing or shredding that locker.
 Result<std::vector<Erasure>> Vault::unfinished_erasures() const {
   std::vector<Erasure> out;
+  const std::lock_guard lock(impl_->erasing_mutex);
+  out.reserve(impl_->erasing.size());
+  for (const auto& [locker, pseudonym] : impl_->erasing) out.push_back({locker, pseudonym});
+  return out;
+}
+
+Result<std::vector<Erasure>> Vault::Impl::stored_erasures() const {
+  std::vector<Erasure> out;
   bool fine = true;
-  HF_CHECK(impl_->store.scan(Shelf::keys, kTodoLocker, {}, {}, [&](ByteView locker, ByteView pseudonym) {
+  HF_CHECK(store.scan(Shelf::keys, kTodoLocker, {}, {}, [&](ByteView locker, ByteView pseudonym) {
     const auto where = LockerId::from(locker);
     const auto who = Pseudonym::from(pseudonym);
     fine = where && who;
@@ -81,8 +92,13 @@ Result<std::vector<Erasure>> Vault::unfinished_erasures() const {
 }
 
 Result<void> Vault::finish_erasures(std::span<const Erasure> erasures) {
-  if (erasures.empty()) return {};
   const std::lock_guard one_at_a_time(impl_->finishing_mutex);
+  if (erasures.empty()) {
+    // A crash may have interrupted the last step.
+    const std::lock_guard lock(impl_->todo_mutex);
+    HF_TRY(const auto left, impl_->stored_erasures());
+    return left.empty() ? impl_->store.shred(Shelf::keys, std::span(&kTodoLocker, 1)) : Result<void>();
+  }
   const std::uint64_t number = impl_->erasures + 1;
   // Whoever comes from now on sees that these are being erased; those under way may still write, and are waited for.
   impl_->gate.drain();
@@ -103,7 +119,7 @@ Result<void> Vault::finish_erasures(std::span<const Erasure> erasures) {
 
   const std::lock_guard lock(impl_->todo_mutex);
   HF_CHECK(impl_->store.apply({&done, 1}).front());
-  HF_TRY(const auto left, unfinished_erasures());
+  HF_TRY(const auto left, impl_->stored_erasures());
   if (left.empty()) HF_CHECK(impl_->store.shred(Shelf::keys, std::span(&kTodoLocker, 1)));
   impl_->erasures = number;  // before they may come back: who opened one of them earlier is asked to look again
   const std::lock_guard erasing_lock(impl_->erasing_mutex);
@@ -114,6 +130,11 @@ Result<void> Vault::finish_erasures(std::span<const Erasure> erasures) {
 std::uint64_t Vault::erasures() const { return impl_->erasures; }
 
 void Vault::forget_keys(std::vector<Pseudonym> erased) {
+  std::ranges::sort(erased);
+  {
+    const std::lock_guard lock(impl_->erasing_mutex);
+    std::erase_if(impl_->erasing, [&](const auto& each) { return std::ranges::binary_search(erased, each.second); });
+  }
   impl_->wrapped_keys.forget();
   impl_->keys.forget(std::move(erased));
 }

@@ -60,7 +60,10 @@ void KeyBranches::forget() {
 
 Result<void> KeyBranches::check() {
   const std::lock_guard lock(io_mutex_);
-  HF_CHECK(node(kTrunk));
+  // The trunk is created first, so it must exist if any part of the tree did before.
+  HF_TRY(const auto parts, store_.list(storage::Shelf::key_tree, std::nullopt, 1));
+  HF_TRY(const std::optional<Key256> second_root, root(1));
+  HF_CHECK(parts.empty() && !second_root ? node(kTrunk) : existing_node(kTrunk));
   return {};
 }
 

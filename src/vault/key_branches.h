@@ -39,7 +39,7 @@ class KeyBranches {
 
   explicit KeyBranches(storage::Store& store) : store_(store) {}
 
-  /// Fails if the trunk exists and does not open.
+  /// Fails if the tree exists and its trunk is missing or does not open.
   Result<void> check();
   /// From the cache if possible. In the writing process, the cache is never behind an acknowledged write.
   Result<NodePtr> branch(std::uint8_t index);

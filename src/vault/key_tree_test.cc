@@ -205,6 +205,15 @@ TEST_F(KeyTreeTest, DamageIsReportedAndDoesNotBlockANeighboursErasure) {
   EXPECT_EQ(tree->check().error().slug, "vault.key_tree.damaged");
 }
 
+TEST_F(KeyTreeTest, ATreeWithoutItsTrunkIsNotTakenForANewOne) {
+  add_first(2);
+  LockerId trunk{};
+  trunk.bytes.back() = 2;
+  ASSERT_TRUE(store->remove(storage::Shelf::key_tree, trunk));
+  restart();
+  EXPECT_EQ(tree->check().error().slug, "vault.key_tree.damaged");
+}
+
 // ---- The migration of key lockers
 
 class KeyMigration : public VaultTest {
@@ -289,6 +298,7 @@ TEST_F(KeyMigration, RunsBesideErasuresRotationsAndDeposits) {
     });
     for (int n = 0; n < 20; ++n) erase(n);
   }
+  ASSERT_TRUE(migrate());
   EXPECT_EQ(roots->ids().size(), 1u);
   expect_all_from(20);
 }

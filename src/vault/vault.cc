@@ -35,8 +35,8 @@ Result<std::unique_ptr<Vault>> Vault::create(storage::Store& store, RootKeys& ro
   auto impl = std::make_unique<Impl>(store, roots, clock);
   HF_CHECK(impl->start());
   std::unique_ptr<Vault> vault(new Vault(std::move(impl)));
-  HF_TRY(const auto unfinished, vault->unfinished_erasures());
-  for (const Erasure& erasure : unfinished) vault->impl_->erasing.insert(erasure.locker);
+  HF_TRY(const auto unfinished, vault->impl_->stored_erasures());
+  for (const Erasure& erasure : unfinished) vault->impl_->erasing.emplace(erasure.locker, erasure.pseudonym);
   return vault;
 }
 

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <mutex>
+#include <unordered_map>
 #include <unordered_set>
 
 #include "vault/gate.h"
@@ -50,10 +51,10 @@ struct Vault::Impl {
   /// Passed by whoever writes under a key it read or wrapped before: after drain() no such write is under way.
   Gate gate;
   mutable std::mutex erasing_mutex;
-  std::unordered_set<LockerId, FixedHasher> erasing;  ///< begun or tried to, not finished
-  std::atomic<std::uint64_t> erasures{0};             ///< finished, over all starts
-  std::mutex finishing_mutex;                         ///< one call finishes erasures at a time
-  std::mutex todo_mutex;                              ///< guards the todo locker against being shredded while it fills
+  std::unordered_map<LockerId, Pseudonym, FixedHasher> erasing;  ///< begun or tried to, not finished
+  std::atomic<std::uint64_t> erasures{0};                        ///< finished, over all starts
+  std::mutex finishing_mutex;                                    ///< one call finishes erasures at a time
+  std::mutex todo_mutex;  ///< guards the todo locker against being shredded while it fills
   std::mutex rotation_mutex;
   mutable KeyCache keys;
   mutable WrappedKeys wrapped_keys{store};
@@ -61,6 +62,8 @@ struct Vault::Impl {
   Result<void> start();
   Result<Key256> own_key();
   bool is_erasing(const LockerId& locker) const;
+  /// The erasures in the todo locker.
+  Result<std::vector<Erasure>> stored_erasures() const;
 
   /// not_found "vault.subject.unknown".
   Result<Subject> open(const LockerId& locker) const;

@@ -207,7 +207,6 @@ std::unique_lock<std::mutex> WrappedKeys::lock_migration() {
 }
 
 Result<void> WrappedKeys::move_to_tree(std::span<const LockerId> lockers) {
-  const std::lock_guard no_rotation(rewrap_mutex_);
   const auto lock = lock_migration();
   const auto contents = fetch_key_lockers(lockers);
   for (const auto& content : contents) HF_CHECK(content);
@@ -223,7 +222,9 @@ Result<void> WrappedKeys::migrate(const std::function<bool()>& stop) {
   if (is_migrated_) return {};
   // A key locker is removed once it is moved, so the listing is the only cursor that a restart needs.
   const auto step = [&](std::span<const LockerId> lockers) -> Result<bool> {
-    if (stop()) return false;
+    // A rotation can take hours, and the caller has other work.
+    const std::unique_lock no_rotation(rewrap_mutex_, std::try_to_lock);
+    if (!no_rotation || stop()) return false;
     HF_CHECK(move_to_tree(lockers));
     percent_migrated_ = lockers.back().bytes.front() * 100u / 256u;
     return true;

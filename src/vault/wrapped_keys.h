@@ -51,7 +51,8 @@ class WrappedKeys {
   bool is_migrated() const { return is_migrated_; }
   /// An estimate below 100, from the position among the evenly distributed locker ids.
   unsigned percent_migrated() const { return percent_migrated_; }
-  /// Moves the key lockers into the tree until none is left or `stop` returns true. A later call continues.
+  /// Moves the key lockers into the tree until none is left, `stop` returns true or a rotation runs. A later call
+  /// continues.
   Result<void> migrate(const std::function<bool()>& stop);
 
  private:

@@ -30,7 +30,8 @@ class RocksLockers {
   /// One at a time.
   Result<void> shred(std::span<const LockerId> ids);
   Result<void> scrub(const LockerId& id);
-  Result<void> scrub_all();
+  /// Returns once every table that this shelf's items had before is deleted, or false if `stop` ended it.
+  Result<bool> scrub_all(const std::function<bool()>& stop);
   Result<std::vector<ListedLocker>> list(std::optional<LockerId> after, std::size_t count) const;
 
  private:
@@ -50,6 +51,10 @@ class RocksLockers {
   Result<LockerState> stored_state(const LockerId& id) const;
   Locks lock(std::vector<std::size_t> stripes);
   Result<void> compact(std::span<const LockerId> ids);
+  /// An empty bound is open.
+  Result<void> compact(ByteView first, ByteView last);
+  /// The files in the instance's folder that are, or were, tables of this shelf's items.
+  Result<std::set<std::string>> item_tables() const;
 
   RocksInstance& instance_;
   const std::size_t items_, states_;

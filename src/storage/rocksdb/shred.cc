@@ -1,6 +1,8 @@
 #include <rocksdb/options.h>
 
+#include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <thread>
 
 #include "storage/rocksdb/file_search.h"
@@ -11,6 +13,12 @@ namespace {
 
 constexpr int kAttempts = 8;
 constexpr std::size_t kRangesMax = 8;
+constexpr unsigned kFirstBytesPerRange = 16;
+
+tl::unexpected<Error> values_left(const std::string& file) {
+  return fail(Code::unavailable, "storage.shred.left", file,
+              "removed values are still in this file; a reader or a backup may hold it, so try again", 5);
+}
 
 }  // namespace
 
@@ -34,8 +42,7 @@ Result<void> RocksLockers::shred(std::span<const LockerId> ids) {
       return {};
     }
   }
-  return fail(Code::unavailable, "storage.shred.left", *left,
-              "removed values are still in this file; a reader or a backup may hold it, so try again", 5);
+  return values_left(*left);
 }
 
 Result<void> RocksLockers::scrub(const LockerId& id) {
@@ -44,27 +51,53 @@ Result<void> RocksLockers::scrub(const LockerId& id) {
   return instance_.purge();
 }
 
-Result<void> RocksLockers::scrub_all() {
-  HF_CHECK(instance_.flush());
-  HF_CHECK(compact({}));
-  return instance_.purge();
+Result<std::set<std::string>> RocksLockers::item_tables() const {
+  const std::set<std::string> others = instance_.tables_outside(items_);
+  std::set<std::string> out;
+  std::error_code failed;
+  for (std::filesystem::directory_iterator it(instance_.path(), failed), end; !failed && it != end;
+       it.increment(failed)) {
+    if (it->path().extension() == ".sst" && !others.contains(it->path().filename())) out.insert(it->path().filename());
+  }
+  if (failed) return tl::unexpected<Error>(disk_error(failed.value(), instance_.path()));
+  return out;
 }
 
-Result<void> RocksLockers::compact(std::span<const LockerId> ids) {
+Result<bool> RocksLockers::scrub_all(const std::function<bool()>& stop) {
+  HF_CHECK(instance_.flush());
+  HF_TRY(const std::set<std::string> before, item_tables());
+  // Erasures and a shutdown wait for one range at most.
+  for (unsigned first = 0; first < 256; first += kFirstBytesPerRange) {
+    if (stop()) return false;
+    const unsigned next = first + kFirstBytesPerRange;
+    HF_CHECK(compact(Bytes(1, static_cast<char>(first)), next < 256 ? Bytes(1, static_cast<char>(next)) : Bytes()));
+  }
+  std::string left;
+  for (int attempt = 0; attempt < kAttempts; ++attempt) {
+    if (attempt > 0) std::this_thread::sleep_for(std::chrono::milliseconds(10 << attempt));
+    HF_CHECK(instance_.purge());
+    HF_TRY(const std::set<std::string> now, item_tables());
+    const auto found = std::ranges::find_first_of(now, before);
+    if (found == now.end()) return true;
+    left = *found;
+  }
+  return values_left(instance_.path() + "/" + left);
+}
+
+Result<void> RocksLockers::compact(ByteView first, ByteView last) {
   rocksdb::CompactRangeOptions options;
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
   options.allow_write_stall = true;
-  const auto run = [&](const rocksdb::Slice* first, const rocksdb::Slice* last) -> Result<void> {
-    const rocksdb::Status status = instance_.db().CompactRange(options, instance_.family(items_), first, last);
-    if (!status.ok()) return tl::unexpected<Error>(instance_.error(status));
-    return {};
-  };
-  if (ids.empty() || ids.size() > kRangesMax) return run(nullptr, nullptr);
-  for (const LockerId& id : ids) {
-    const Bytes end = after_prefix(Bytes(id.view()));
-    const rocksdb::Slice first = slice(id.view()), last(end);
-    HF_CHECK(run(&first, end.empty() ? nullptr : &last));
-  }
+  const rocksdb::Slice from = slice(first), to = slice(last);
+  const rocksdb::Status status = instance_.db().CompactRange(
+      options, instance_.family(items_), first.empty() ? nullptr : &from, last.empty() ? nullptr : &to);
+  if (!status.ok()) return tl::unexpected<Error>(instance_.error(status));
+  return {};
+}
+
+Result<void> RocksLockers::compact(std::span<const LockerId> ids) {
+  if (ids.size() > kRangesMax) return compact({}, {});
+  for (const LockerId& id : ids) HF_CHECK(compact(id.view(), after_prefix(Bytes(id.view()))));
   return {};
 }
 

@@ -99,11 +99,9 @@ class RocksStore final : public MovableStore {
     return lockers(shelf).shred(ids);
   }
 
-  Result<bool> shred_removed_keys(const std::function<bool()>&) override {
+  Result<bool> shred_removed_keys(const std::function<bool()>& stop) override {
     HF_CHECK(begin());
-    const std::lock_guard lock(upkeep_);
-    HF_CHECK(key_lockers_.scrub_all());
-    return true;
+    return key_lockers_.scrub_all(stop);
   }
 
   Result<void> scrub(Shelf shelf, const LockerId& id) override {

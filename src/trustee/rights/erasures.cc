@@ -57,20 +57,33 @@ class Together {
     leaving_ = std::move(good);
   }
 
+  /// An interrupted erasure may have deleted the key without making it unrecoverable. "Unknown" would be untrue then.
+  std::optional<vault::Erasure> interrupted(const std::string& id) {
+    if (!unfinished_) {
+      unfinished_.emplace();
+      for (const auto& each : self_.vault->unfinished_erasures().value_or(std::vector<vault::Erasure>())) {
+        unfinished_->emplace(each.locker, each);
+      }
+    }
+    const auto found = unfinished_->find(self_.vault->locker_of(id));
+    return found == unfinished_->end() ? std::nullopt : std::optional(found->second);
+  }
+
   /// False: nothing is held on them.
   bool look(std::size_t place, const std::string& party) {
     yield_now_and_then();
     const std::string& id = asked_[place].subject;
     const auto subject = self_.vault->open(id);
-    if (!subject) {
+    const auto erasure = subject ? vault::Erasure{subject->locker(), subject->pseudonym()} : interrupted(id);
+    if (!erasure) {
       results_[place] = tl::unexpected<Error>(subject.error());
       return !vault::is_unknown(subject.error());
     }
     const auto [known, is_new] = places_.emplace(id, leaving_.size());
     if (is_new) {
-      leaving_.push_back(
-          {{}, party, id, {subject->locker(), subject->pseudonym()}, self_.followed_with(*subject), Erasure{}});
-      leaving_.back().receipts.had_records = self_.vault->has_records(subject->locker()).value_or(true);
+      leaving_.push_back({{}, party, id, *erasure, {}, Erasure{}});
+      if (subject) leaving_.back().followed = self_.followed_with(*subject);
+      leaving_.back().receipts.had_records = !subject || self_.vault->has_records(erasure->locker).value_or(true);
     }
     leaving_[known->second].asked.push_back(place);
     return true;
@@ -158,7 +171,9 @@ class Together {
     };
     bool has_waited = false;
     for (Leaving& each : leaving_) {
-      if (!is_bare(each)) continue;
+      const bool is_logged =
+          self_.state->ledger([&](const ledger::Ledger& l) { return l.erasing(each.erasure.pseudonym); });
+      if (is_logged || !is_bare(each)) continue;
       if (!std::exchange(has_waited, true)) self_.vault->wait_for_commits();
       each.is_known = !is_bare(each);
     }
@@ -200,6 +215,7 @@ class Together {
   }
 
   void finish() {
+    if (leaving_.empty()) return;
     std::vector<vault::Erasure> erasures;
     for (const Leaving& each : leaving_) erasures.push_back(each.erasure);
     const auto finished = self_.vault->finish_erasures(erasures);
@@ -231,6 +247,7 @@ class Together {
   std::span<const AskedErasure> asked_;
   std::vector<Result<Erasure>> results_;
   std::vector<Leaving> leaving_;
+  std::optional<std::unordered_map<LockerId, vault::Erasure, FixedHasher>> unfinished_;  ///< read when first needed
   std::unordered_map<std::string, std::size_t> places_;  ///< of each subject in `leaving_`, while that grows
   std::unordered_map<const RequestKey*, std::uint64_t> first_uses_;  ///< Vault::erasures() when each key first came
 };
@@ -299,11 +316,12 @@ Result<void> Trustee::Impl::finish_erasures() {
   HF_TRY(auto begun, vault->unfinished_erasures());
   // The request of any other has failed. Its retry or the next start logs it.
   std::erase_if(begun, [this](const vault::Erasure& erasure) { return !is_in_log(*this, erasure); });
+  const auto logged = state->ledger([](const ledger::Ledger& l) { return l.erasures_unfinished(); });
+  if (begun.empty() && logged.empty()) return {};
   HF_CHECK(vault->finish_erasures(begun));
   std::vector<Said> said;
-  for (const Pseudonym& pseudonym : state->ledger([](const ledger::Ledger& l) { return l.erasures_unfinished(); })) {
-    said.push_back({own_name(), evidence::ErasureDone{pseudonym}});
-  }
+  said.reserve(logged.size());
+  for (const Pseudonym& pseudonym : logged) said.push_back({own_name(), evidence::ErasureDone{pseudonym}});
   for (const auto& appended : append_all(said)) HF_CHECK(appended);
   return {};
 }
@@ -324,7 +342,10 @@ Result<void> Trustee::Impl::erase_again() {
       }
       return finish_erasures();
     };
-    HF_CHECK(role.leader().erasures.run_between_batches(erase));
+    auto erased = role.leader().erasures.run_between_batches(erase);
+    if (erased) continue;
+    role.leader().key_upkeep.retry_erasures();
+    return erased;
   }
   return {};
 }

@@ -48,6 +48,7 @@ void KeyUpkeep::report(std::string_view name, const std::string& what, bool is_u
 
 Result<void> KeyUpkeep::finish_erasures() {
   auto finished = self_.role.leader().erasures.run_between_batches([this] { return self_.finish_erasures(); });
+  if (finished) last_notice_.clear();
   const std::lock_guard lock(mutex_);
   has_tried_erasures_ = true;
   changed_.notify_all();

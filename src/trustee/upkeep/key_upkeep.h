@@ -13,7 +13,7 @@
 namespace holdfast::trustee {
 
 /// The thread that finishes interrupted erasures, and migrates the keys of a store from an earlier release. It retries
-/// both until they succeed, so that neither can keep the server from starting. Thread-safe.
+/// both until they succeed, so that an ordinary start depends on neither. Thread-safe.
 class KeyUpkeep {
  public:
   /// `self` must outlive it.
