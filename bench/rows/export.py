@@ -3,6 +3,7 @@ import os
 import re
 import statistics
 import time
+from typing import Any
 
 from ours import READER, WRITER
 
@@ -13,7 +14,7 @@ OWN_ENTRIES = 20  # of each measured subject, spread evenly over the log
 MEASURED = 20  # subjects of one round; each is exported once, because an export adds an entry about its subject
 
 
-def measure(bench):
+def measure(bench: Any) -> None:
     measured = [[f"p{PEOPLE + each * MEASURED + i}" for i in range(MEASURED)] for each in range(bench.round_count)]
     servers = []
     try:
@@ -29,19 +30,20 @@ def measure(bench):
             ours.stop()
 
 
-def fill(ours, entries, measured):
+def fill(ours: Any, entries: int, measured: list[str]) -> None:
     others = [f"p{i}" for i in range(PEOPLE)]
     for step in range(1, OWN_ENTRIES + 1):
         ours.batch(measured)
         while (missing := entries * step // OWN_ENTRIES - ours.entries()) > 0:
             ours.batch(others[:missing])
     client = ours.client(READER)
-    ours.holdfast.wait_for(lambda: int(re.search(rb'"subject_index_unindexed"} (\d+)', client.call("GET", "/metrics").body)[1]) <= 256)
+    ours.holdfast.wait_for(lambda: int(re.findall(rb'"subject_index_unindexed"} (\d+)', client.call("GET", "/metrics").body)[0]) <= 256)
 
 
-def export_ms(servers, subjects):
+def export_ms(servers: list[Any], subjects: list[str]) -> list[float]:
     """The median time on each server. The servers alternate, so that noise affects both alike."""
-    clients, times = [ours.client(WRITER) for ours in servers], [[] for _ in servers]
+    clients = [ours.client(WRITER) for ours in servers]
+    times: list[list[float]] = [[] for _ in servers]
     for client in clients:
         client.call("GET", "/healthz")  # the handshake is not timed
     for subject in subjects:

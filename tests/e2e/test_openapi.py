@@ -55,6 +55,7 @@ def answers(tmp_path_factory):
     app, oracle, operator, nobody = everyone["app-us"], everyone["oracle"], everyone["bytedance"], one.client()
     try:
         exercise(call, one, app, oracle, operator, nobody)
+        exercise_rates(call, one.subject_client("hasty"))
     finally:
         one.stop()
     return seen
@@ -325,6 +326,16 @@ def exercise_guards(call, one, app, operator, nobody):
     one.stop()
     run("store", "mark-restored", "--dir", one.dir)
     call(one.start(adopt=False).client("app-us"), "POST", "/v1/notices/1/acknowledgement")
+
+
+def exercise_rates(call, subject):
+    """Repeats each self-service request until the default rate limit refuses it."""
+    own = "/v1/subjects/hasty"
+    for method, path in (("GET", f"{own}/export"), ("GET", f"{own}/choices"), ("PUT", f"{own}/choices/marketing"),
+                         ("DELETE", f"{own}/choices/marketing"), ("PUT", f"{own}/restriction"), ("DELETE", f"{own}/restriction"),
+                         ("POST", f"{own}/links"), ("DELETE", own), ("POST", "/v1/console/links"), ("POST", "/v1/erasures"),
+                         ("POST", "/v1/objections/marketing")):
+        assert any(call(subject, method, path).status == 429 for _ in range(400)), path
 
 
 def exercise_tickets(call, app, operator, nobody):
