@@ -241,4 +241,78 @@ TEST_P(Conformance, batches_of_many_threads_over_the_same_lockers_all_count) {
   for (std::uint64_t n = 0; n < kLockers; ++n) EXPECT_EQ(version(id(n)), static_cast<Version>(kThreads * kRounds));
 }
 
+TEST_P(Conformance, the_key_tree_is_a_shelf_of_its_own) {
+  ASSERT_TRUE(apply(put(id(1), "k", "record")));
+  ASSERT_TRUE(apply(put(id(1), "k", "key", 0, Shelf::keys)));
+  ASSERT_TRUE(apply(put(id(1), "k", "leaf", 0, Shelf::key_tree)));
+  ASSERT_TRUE(apply(put(id(2), "k", "node", 0, Shelf::key_tree)));
+  const LockerId first = id(1);
+  ASSERT_TRUE(store_->shred(Shelf::keys, {&first, 1}));
+  reopen();
+  EXPECT_EQ(get(id(1), "k"), "record");
+  EXPECT_EQ(get(id(1), "k", Shelf::key_tree), "leaf");
+  EXPECT_EQ(*store_->list(Shelf::key_tree, std::nullopt, 10), (std::vector{id(1), id(2)}));
+  EXPECT_TRUE(store_->list(Shelf::keys, std::nullopt, 10)->empty());
+  ASSERT_TRUE(store_->remove(Shelf::key_tree, id(1)));
+  EXPECT_EQ(*store_->list(Shelf::key_tree, std::nullopt, 10), std::vector{id(2)});
+  EXPECT_EQ(get(id(1), "k"), "record");
+}
+
+TEST_P(Conformance, fetch_returns_versions_and_items_in_the_order_of_the_reads) {
+  using Keys = std::vector<Bytes>;
+  for (const Shelf shelf : {Shelf::records, Shelf::keys, Shelf::key_tree}) {
+    LockerChange large{shelf, id(1), 0, {}, {}};
+    for (int n = 1000; n < 2100; ++n) large.puts.push_back({std::to_string(n), "of " + std::to_string(n)});
+    ASSERT_TRUE(apply(large));
+    ASSERT_TRUE(apply(put(id(1), "1000", "later", 1, shelf)));
+    std::vector<LockerRead> reads{{id(1), std::nullopt},
+                                  {id(2), std::nullopt},
+                                  {id(1), Keys{}},
+                                  {id(1), Keys{"2099", "absent", "1000", "2099"}},
+                                  {id(1), std::nullopt, "105"},
+                                  {id(2), Keys{"1000"}}};
+    reads.resize(300, {id(1), Keys{"1001"}});  // more than an engine has in flight
+    const auto found = store_->fetch(shelf, reads);
+    ASSERT_EQ(found.size(), reads.size());
+    const std::size_t counts[] = {1100, 0, 0, 2, 10, 0};
+    for (std::size_t i = 0; i < found.size(); ++i) {
+      ASSERT_TRUE(found[i]) << found[i].error().text();
+      EXPECT_EQ(found[i]->version, reads[i].locker == id(1) ? 2u : 0u) << i;
+      ASSERT_EQ(found[i]->items.size(), i < std::size(counts) ? counts[i] : 1) << i;
+    }
+    for (std::size_t i = 1; i < large.puts.size(); ++i) {
+      ASSERT_EQ(found[0]->items[i].key, large.puts[i].key);
+      ASSERT_EQ(found[0]->items[i].value, large.puts[i].value);
+    }
+    EXPECT_EQ(found[3]->items[0].value, "later");
+    EXPECT_EQ(found[3]->items[1].key, "2099");
+    EXPECT_EQ(found[4]->items[0].key, "1050");
+    EXPECT_EQ(found.back()->items[0].value, "of 1001");
+    EXPECT_TRUE(apply(put(id(2), "k", "v", found[1]->version, shelf)));
+    EXPECT_TRUE(apply(put(id(1), "k", "v", found[0]->version, shelf)));
+    EXPECT_TRUE(
+        fails(apply(put(id(1), "k", "w", found[0]->version, shelf)), Code::conflict, "storage.version.conflict"));
+  }
+}
+
+TEST_P(Conformance, shredding_removed_keys_keeps_the_others_and_can_be_interrupted) {
+  std::vector<LockerId> removed;
+  for (std::uint64_t n = 0; n < 12; ++n) {
+    ASSERT_TRUE(apply(put(id(n * 128), "k", "key " + std::to_string(n), 0, Shelf::keys)));
+    if (n % 3 != 0) removed.push_back(id(n * 128));
+  }
+  ASSERT_TRUE(store_->remove(Shelf::keys, removed));
+  ASSERT_TRUE(apply(put(id(128), "k", "again", 0, Shelf::keys)));
+  int steps = 20;
+  ASSERT_TRUE(store_->shred_removed_keys([&steps] { return --steps < 0; }));
+  reopen();
+  EXPECT_EQ(store_->shred_removed_keys([] { return false; }), true);
+  EXPECT_EQ(get(id(128), "k", Shelf::keys), "again");
+  for (std::uint64_t n = 2; n < 12; ++n) {
+    EXPECT_EQ(get(id(n * 128), "k", Shelf::keys),
+              n % 3 == 0 ? std::optional("key " + std::to_string(n)) : std::nullopt);
+  }
+  EXPECT_EQ(store_->list(Shelf::keys, std::nullopt, 100)->size(), 5u);
+}
+
 }  // namespace holdfast::storage

@@ -9,7 +9,7 @@ Result<LockerContent> fetch_one(const Store& store, Shelf shelf, const LockerRea
   LockerContent out;
   HF_TRY(out.version, store.version(shelf, read.locker));
   if (!read.keys) {
-    HF_CHECK(store.scan(shelf, read.locker, {}, {}, [&out](ByteView key, ByteView value) {
+    HF_CHECK(store.scan(shelf, read.locker, read.prefix, {}, [&out](ByteView key, ByteView value) {
       out.items.push_back({Bytes(key), Bytes(value)});
       return true;
     }));

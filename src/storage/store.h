@@ -49,6 +49,7 @@ struct LockerChange {
 struct LockerRead {
   LockerId locker;
   std::optional<std::vector<Bytes>> keys;  ///< nothing: all items; empty: only the version
+  Bytes prefix = {};                       ///< without `keys`: only the items whose key starts with this
 };
 
 struct LockerContent {

@@ -69,7 +69,7 @@ Result<std::vector<std::string>> RadosBlobs::list(std::string_view prefix, std::
                                                   std::size_t count) const {
   return names_.list(prefix, after, count, [this](std::span<const std::string> names) -> Result<std::vector<bool>> {
     std::vector<Read> reads(names.size());
-    for (std::size_t i = 0; i < names.size(); ++i) reads[i].bytes(0).start(cluster_, blob_object(names[i]));
+    for (std::size_t i = 0; i < names.size(); ++i) reads[i].stat().start(cluster_, blob_object(names[i]));
     std::vector<bool> out;
     for (std::size_t i = 0; i < names.size(); ++i) {
       const int result = reads[i].wait();

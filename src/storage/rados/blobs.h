@@ -14,7 +14,7 @@ namespace holdfast::storage {
 /// being and goes after it, so that a crash leaves at most a name of nothing, which listing leaves out. Thread-safe.
 class RadosBlobs {
  public:
-  explicit RadosBlobs(Cluster& cluster) : cluster_(cluster), names_(cluster) {}
+  RadosBlobs(Cluster& cluster, Maps& maps) : cluster_(cluster), names_(maps) {}
 
   Result<void> put(std::span<const Blob> blobs);
   Result<std::optional<Bytes>> get(std::string_view name) const;

@@ -49,6 +49,10 @@ Write& Write::create() {
   rados_write_op_create(operation_.get(), LIBRADOS_CREATE_EXCLUSIVE, nullptr);
   return *this;
 }
+Write& Write::require_existence() {
+  rados_write_op_assert_exists(operation_.get());
+  return *this;
+}
 Write& Write::require(const char* attribute, ByteView value) {
   rados_write_op_cmpxattr(operation_.get(), attribute, LIBRADOS_CMPXATTR_OP_EQ, value.data(), value.size());
   return *this;
@@ -169,9 +173,14 @@ Read& Read::require_version(std::uint64_t version) {
   rados_read_op_assert_version(out_->operation, version);
   return *this;
 }
-Read& Read::bytes(std::size_t most) {
-  out_->content.resize(most);
+Read& Read::stat() {
   rados_read_op_stat(out_->operation, &out_->size, nullptr, &out_->results[2]);
+  return *this;
+}
+Read& Read::bytes(std::size_t most) {
+  HF_ASSERT(most > 0);
+  out_->content.resize(most);
+  stat();
   rados_read_op_read(out_->operation, 0, most, out_->content.data(), &out_->got, &out_->results[3]);
   return *this;
 }
@@ -252,6 +261,14 @@ Result<std::unique_ptr<Cluster>> Cluster::connect(const RadosOptions& options) {
     return fail(Code::not_found, "storage.rados.pool", options.pool,
                 "the cluster has no such pool; make it: ceph osd pool create " + options.pool +
                     " && ceph osd pool application enable " + options.pool + " holdfast");
+  }
+  // The monitors return this setting only for an erasure-coded pool.
+  const std::string profile = boost::json::serialize(boost::json::object{
+      {"prefix", "osd pool get"}, {"pool", options.pool}, {"var", "erasure_code_profile"}, {"format", "json"}});
+  if (const auto answer = out->ask_monitors(profile.c_str()); answer && answer->contains("erasure_code_profile")) {
+    return fail(Code::invalid, "storage.rados.erasure_coded", options.pool,
+                "this pool is erasure-coded and cannot store key-value data (omap); create a replicated pool: ceph osd "
+                "pool create NAME replicated");
   }
   rados_ioctx_set_namespace(out->io_, options.name_space.c_str());
   char* address = nullptr;

@@ -52,6 +52,8 @@ class Write final : public Flight {
 
   /// -EEXIST if the object is there.
   Write& create();
+  /// -ENOENT unless it is.
+  Write& require_existence();
   /// -ECANCELED unless the attribute, or the omap's value, is just this; an absent one is empty. -ENOENT: no object.
   Write& require(const char* attribute, ByteView value);
   Write& require_item(ByteView key, ByteView value);
@@ -90,7 +92,9 @@ class Read final : public Flight {
   /// Up to `count` keys that start with `prefix`, behind `after`.
   Read& page(const Bytes& after, const Bytes& prefix, std::uint64_t count);
   Read& require_version(std::uint64_t version);
-  /// The size, and the bytes if they are no more than `most`.
+  /// Only the size.
+  Read& stat();
+  /// The size, and the bytes if they are no more than `most`, which must not be 0: librados reads everything then.
   Read& bytes(std::size_t most);
 
   void start(const Cluster& cluster, const std::string& object);
@@ -124,7 +128,7 @@ class Read final : public Flight {
 class Cluster {
  public:
   /// Errors: unavailable ("storage.rados.away"), not_found ("storage.rados.pool"), invalid ("storage.rados.conf",
-  /// "storage.rados.denied").
+  /// "storage.rados.denied", "storage.rados.erasure_coded").
   static Result<std::unique_ptr<Cluster>> connect(const RadosOptions& options);
   ~Cluster();
   Cluster(const Cluster&) = delete;

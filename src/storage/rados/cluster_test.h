@@ -7,6 +7,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <string>
+#include <thread>
 
 #include "storage/rados/library/rados.h"
 
@@ -50,6 +51,16 @@ class TestCluster {
   pid_t child_ = -1;
   int hold_ = -1;
 };
+
+/// The bound is for what hangs.
+inline bool eventually(const std::function<bool()>& holds) {
+  const auto end = std::chrono::steady_clock::now() + std::chrono::minutes(3);
+  while (!holds()) {
+    if (std::chrono::steady_clock::now() > end) return false;
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  return true;
+}
 
 inline Result<std::unique_ptr<Store>> open_here(const RadosOptions& options, std::shared_ptr<Store> keys) {
   Result<std::unique_ptr<Store>> out;

@@ -1,14 +1,19 @@
 #include "storage/rados/head.h"
 
+#include <algorithm>
+
 #include "base/hash.h"
 
 namespace holdfast::storage {
 namespace {
 
 // Attributes of the head. `proof` shows whether a cluster key is this store's.
-constexpr char kFormat[] = "format", kFormatNow[] = "2", kId[] = "id", kProof[] = "proof";
-// Format 2 only adds to this one, as store format 7 does to 6.
-constexpr char kFormatBefore[] = "1";
+constexpr char kFormat[] = "format", kFormatNow[] = "3", kId[] = "id", kProof[] = "proof";
+// Format 3 adds the key tree, maps with parts and paged re-encryption of drawers. It reads the earlier ones as they
+// are.
+constexpr std::string_view kFormatsRead[] = {"1", "2", kFormatNow};
+// Set until the large objects of an earlier format have been split.
+constexpr char kUnsplit[] = "unsplit";
 constexpr std::size_t kIdBytes = 16;
 // In the store on this machine, beside the id. `made`: the head was seen in the cluster.
 constexpr LockerId kHere{};
@@ -42,11 +47,16 @@ Result<void> save_known(Store& local, const Known& known) {
   return {};
 }
 
-Result<void> require_match(const Read& head, const Known& known, const std::string& where) {
-  if (const std::string format = head.attribute(kFormat); format != kFormatNow && format != kFormatBefore) {
+Result<void> require_known_format(const Read& head, const std::string& where) {
+  if (const std::string format = head.attribute(kFormat); std::ranges::count(kFormatsRead, format) == 0) {
     return fail(Code::unsupported, "storage.format", where,
                 "this store has format '" + format + "', which this version does not know; take a newer one");
   }
+  return {};
+}
+
+Result<void> require_match(const Read& head, const Known& known, const std::string& where) {
+  HF_CHECK(require_known_format(head, where));
   if (known.id == head.attribute(kId) && known.proof() == head.attribute(kProof)) return {};
   return fail(
       Code::corrupt, "storage.parts.differ", where,
@@ -54,18 +64,29 @@ Result<void> require_match(const Read& head, const Known& known, const std::stri
       "cluster.key in it, and start with an empty folder data/");
 }
 
-/// Makes older versions refuse a store that this one may write to.
-Result<void> upgrade_head(Cluster& cluster, const Read& head, const RadosOptions& options) {
-  if (options.read_only || options.role == RadosOptions::Role::observer || head.attribute(kFormat) == kFormatNow)
-    return {};
-  Write write;
-  write.set(kFormat, kFormatNow).start(cluster, kHead);
-  const int result = write.wait();
-  if (result < 0) return cluster.error(result, kHead, true);
-  return {};
+}  // namespace
+
+Result<bool> upgrade_head(Cluster& cluster) {
+  for (const Patience patience(cluster);;) {
+    Read read;
+    read.attributes().start(cluster, kHead);
+    if (const int result = read.wait(); result < 0) return cluster.error(result, kHead);
+    const std::string format = read.attribute(kFormat);
+    if (format == kFormatNow) return !read.attribute(kUnsplit).empty();
+    HF_CHECK(require_known_format(read, kHead));
+    Write write;
+    write.require(kFormat, format).set(kFormat, kFormatNow).set(kUnsplit, "1").start(cluster, kHead);
+    const int result = write.wait();
+    if (result < 0 && (result != -ETIMEDOUT || patience.is_over())) return cluster.error(result, kHead, true);
+  }
 }
 
-}  // namespace
+Result<void> note_objects_split(Cluster& cluster) {
+  Write write;
+  write.set(kUnsplit, "").start(cluster, kHead);
+  const int result = write.wait();
+  return result < 0 ? Result<void>(cluster.error(result, kHead)) : Result<void>();
+}
 
 Result<Key256> open_head(Cluster& cluster, Store& local, const RadosOptions& options) {
   const std::string where = options.pool + "/" + options.name_space;
@@ -78,7 +99,6 @@ Result<Key256> open_head(Cluster& cluster, Store& local, const RadosOptions& opt
     if (result == 0) {
       if (joins) known = {read.attribute(kId), options.cluster_key->copy(), false};
       HF_CHECK(require_match(read, known, where));
-      HF_CHECK(upgrade_head(cluster, read, options));
       if (!std::exchange(known.was_made, true) && !options.read_only) HF_CHECK(save_known(local, known));
       return std::move(known.cluster_key);
     }

@@ -11,4 +11,9 @@ inline constexpr char kHead[] = "holdfast";
 /// is. Answers the cluster key. Errors: "storage.format", "storage.parts.differ", "storage.rados.none", "storage.none".
 Result<Key256> open_head(Cluster& cluster, Store& local, const RadosOptions& options);
 
+/// For a new leader, before it writes anything else: makes earlier releases refuse the store. Returns true until
+/// `note_objects_split` has followed the upgrade. Errors: "storage.format".
+Result<bool> upgrade_head(Cluster& cluster);
+Result<void> note_objects_split(Cluster& cluster);
+
 }  // namespace holdfast::storage

@@ -6,6 +6,8 @@ namespace holdfast::storage {
 namespace {
 
 constexpr char kRing[] = "keyring", kRingItem[] = "ring", kPrivateKey[] = "server key";
+/// The associated data of the stored ring. Formats 1 and 2 use kRing.
+constexpr char kRingPlace[] = "keyring of format 3";
 constexpr std::size_t kSlotsMax = 4096;
 
 /// Private keys lie in the last lockers of the local shelf. A free one is used again, as a removed locker leaves a
@@ -102,7 +104,10 @@ Result<void> Keyring::read() {
     ring->version = read.version();
     if (ring->version == current()->version) return {};
     const std::vector<Item> items = read.take_items();
-    const auto plain = items.empty() ? std::nullopt : unseal(cluster_key_, kRing, items.front().value);
+    if (items.empty()) return damaged_ring();
+    auto plain = unseal(cluster_key_, kRingPlace, items.front().value);
+    ring->is_legacy = !plain;
+    if (!plain) plain = unseal(cluster_key_, kRing, items.front().value);
     if (!plain || !decode_ring(*plain, *ring)) return damaged_ring();
     HF_CHECK(open(*ring));
   }
@@ -133,7 +138,8 @@ Result<void> Keyring::update(const std::function<bool(Ring&)>& change) {
     if (ring.is_open) HF_CHECK(seal_keys(ring));
     Write write;
     ring.version == 0 ? write.create() : write.require_version(ring.version);
-    write.put(kRingItem, seal(cluster_key_, kRing, encode_ring(ring))).start(cluster_, kRing);
+    write.put(kRingItem, seal(cluster_key_, ring.is_legacy ? kRing : kRingPlace, encode_ring(ring)))
+        .start(cluster_, kRing);
     const int result = write.wait();
     if (result < 0 && !is_lost_race(result) && result != -ETIMEDOUT) return cluster_.error(result, kRing, true);
   }
@@ -164,6 +170,11 @@ Result<void> Keyring::drop(std::span<const LockerId> names) {
     ++ring.generation;
     return ring.keys.size() != before;
   });
+}
+
+Result<void> Keyring::exclude_legacy_servers() {
+  const std::lock_guard lock(mutex_);
+  return update([](Ring& ring) { return std::exchange(ring.is_legacy, false); });
 }
 
 Result<void> Keyring::make_next() {

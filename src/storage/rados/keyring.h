@@ -30,7 +30,8 @@ class Keyring {
     std::uint64_t generation = 0;  ///< how often keys were dropped
     std::map<std::string, Member, std::less<>> members;
     Bytes sealed;
-    bool is_open = false;  ///< this server could open `sealed`, which has the keys
+    bool is_legacy = false;  ///< servers of formats 1 and 2 can read it
+    bool is_open = false;    ///< this server could open `sealed`, which has the keys
     std::map<LockerId, Secret> keys;
   };
 
@@ -49,6 +50,10 @@ class Keyring {
   /// Makes a key under each name. Every member can open them on return.
   Result<void> add(std::span<const LockerId> names);
   Result<void> drop(std::span<const LockerId> names);
+
+  /// Makes the ring unreadable to servers of formats 1 and 2. They check the head's format only when they open the
+  /// store, but read the ring four times a second and before they lead.
+  Result<void> exclude_legacy_servers();
 
   /// Renews, unless this process has done so since keys were last dropped. Makes this server a member if it is none.
   Result<void> renew();

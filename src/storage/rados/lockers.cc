@@ -4,20 +4,34 @@
 #include <cerrno>
 #include <charconv>
 #include <map>
+#include <numeric>
 
 #include "storage/rados/item_key.h"
 
 namespace holdfast::storage {
 namespace {
 
-constexpr char kState[] = "state";
+constexpr const char* kState = Maps::kState;
 constexpr std::size_t kMarks = 8, kMarkBytes = 8;
 constexpr std::size_t kRememberedMax = 50'000;
-constexpr unsigned kIndexes = 256;
 constexpr std::size_t kChangeBytesMax = 80u << 20;  // an OSD takes 90 MiB at once (osd_max_write_size)
-// A scan's first page is small, since items may be large; the next ones weigh about kPageBytes.
-constexpr std::uint64_t kFirstPage = 32, kPageMax = 1024;  // osd_max_omap_entries_per_request
-constexpr std::size_t kPageBytes = 4u << 20, kWholeBytes = 8u << 20;
+// A scan's first page is small where items may be large.
+constexpr std::uint64_t kFirstPage = 32;
+constexpr std::size_t kWholeBytes = 8u << 20;
+
+char letter_of(Shelf shelf) {
+  switch (shelf) {
+    case Shelf::records:
+      return 'r';
+    case Shelf::keys:
+      return 'k';
+    case Shelf::key_tree:
+      break;
+  }
+  return 't';
+}
+
+bool is_item_key(ByteView key) { return !key.empty() && key.size() <= kItemKeyBytesMax; }
 
 }  // namespace
 
@@ -45,13 +59,21 @@ struct RadosLockers::Work {
   }
 };
 
+RadosLockers::RadosLockers(Cluster& cluster, Maps& maps, Splitter& splitter, Shelf shelf, ShelfKeys* secrets)
+    : cluster_(cluster),
+      maps_(maps),
+      splitter_(splitter),
+      letter_(letter_of(shelf)),
+      first_page_(shelf == Shelf::key_tree ? kPageMax : kFirstPage),
+      secrets_(secrets) {}
+
 // ---- States
 
 std::string RadosLockers::object_of(const LockerId& id) const {
   return std::string("locker/") + letter_ + "/" + to_hex(id.view());
 }
 
-std::string RadosLockers::index_of(unsigned first_byte) const {
+std::string RadosLockers::listing_of(unsigned first_byte) const {
   const char byte = static_cast<char>(first_byte);
   return std::string("lockers/") + letter_ + "/" + to_hex(ByteView(&byte, 1));
 }
@@ -75,7 +97,17 @@ Result<RadosLockers::Seen> RadosLockers::seen_by(Read& read, const LockerId& id,
   const int result = read.wait();
   if (result == -ENOENT) return Seen{};
   if (result < 0) return cluster_.error(result, object_of(id), for_write);
-  auto seen = parse(read.attribute(kState));
+  return seen_from(read.attribute(kState), read.attribute(kToken), id);
+}
+
+Result<RadosLockers::Seen> RadosLockers::seen_in(const Maps::Page& page, const LockerId& id) const {
+  return page.exists ? seen_from(page.state, page.token, id) : Seen{};
+}
+
+Result<RadosLockers::Seen> RadosLockers::seen_from(const std::string& state, const std::string& token,
+                                                   const LockerId& id) const {
+  auto seen = parse(state);
+  if (seen) seen->token = token;
   if (seen) return std::move(*seen);
   return fail(Code::corrupt, "storage.corrupt", object_of(id),
               "the state of this locker is malformed; restore the pool from a backup");
@@ -98,10 +130,20 @@ void RadosLockers::remember(const LockerId& id, std::optional<Seen> seen) const 
 }
 
 Result<LockerState> RadosLockers::state(const LockerId& id) const {
-  Read read;
-  read.attributes().start(cluster_, object_of(id));
-  HF_TRY(const Seen seen, seen_by(read, id));
-  return seen.state;
+  HF_TRY(const auto found, states({&id, 1}));
+  return found.front();
+}
+
+Result<std::vector<LockerState>> RadosLockers::states(std::span<const LockerId> ids) const {
+  std::vector<Maps::Query> queries;
+  for (const LockerId& id : ids) queries.push_back({object_of(id), std::vector<Bytes>()});
+  std::vector<LockerState> out;
+  for (auto& result : maps_.read(queries)) {
+    HF_TRY(const Maps::Page page, std::move(result));
+    HF_TRY(const Seen seen, seen_in(page, ids[out.size()]));
+    out.push_back(seen.state);
+  }
+  return out;
 }
 
 // ---- Reading
@@ -119,28 +161,27 @@ Result<std::optional<Bytes>> RadosLockers::opened(const LockerId& id, const Item
 }
 
 Result<std::optional<Bytes>> RadosLockers::get(const LockerId& id, ByteView key) const {
-  if (key.empty() || key.size() > kItemKeyBytesMax) return std::optional<Bytes>();
+  if (!is_item_key(key)) return std::optional<Bytes>();
+  if (!secrets_) {
+    HF_TRY(Maps::Page page, maps_.read(Maps::Query{object_of(id), std::vector<Bytes>{to_omap_key(key)}}));
+    return page.items.empty() ? std::optional<Bytes>() : std::optional<Bytes>(std::move(page.items.front().value));
+  }
   const Bytes keys[] = {to_omap_key(key)};
   for (int attempt = 0;; ++attempt) {
     Read read;
     read.items(keys).start(cluster_, object_of(id));
-    Secret secret;
-    bool is_remembered = false;
-    if (secrets_) {
-      const auto seen = attempt == 0 ? remembered(id) : std::nullopt;
-      if (seen) secret = seen->secret;
-      is_remembered = secret != nullptr;
-      if (!secret) {
-        HF_TRY(const auto found, secrets_->find({&id, 1}));  // while the item is on its way
-        secret = found.front();
-      }
+    const auto seen = attempt == 0 ? remembered(id) : std::nullopt;
+    Secret secret = seen ? seen->secret : nullptr;
+    const bool is_remembered = secret != nullptr;
+    if (!secret) {
+      HF_TRY(const auto found, secrets_->find({&id, 1}));  // while the item is on its way
+      secret = found.front();
     }
     const int result = read.wait();
     if (result == -ENOENT) return std::optional<Bytes>();
     if (result < 0) return cluster_.error(result, object_of(id));
     std::vector<Item> items = read.take_items();
     if (items.empty()) return std::optional<Bytes>();
-    if (!secrets_) return std::optional<Bytes>(std::move(items.front().value));
     auto plain = opened(id, items.front(), secret);
     // The locker may have been shredded and begun anew since its secret was read.
     if (plain || (!is_remembered && attempt > 1)) return plain;
@@ -148,112 +189,177 @@ Result<std::optional<Bytes>> RadosLockers::get(const LockerId& id, ByteView key)
   }
 }
 
+Result<std::vector<Item>> RadosLockers::decoded(const LockerId& id, std::vector<Item> stored,
+                                                const Secret& secret) const {
+  if (secrets_ && !secret) return std::vector<Item>();
+  for (Item& item : stored) {
+    auto key = from_omap_key(item.key);
+    if (!key) {
+      return fail(Code::corrupt, "storage.corrupt", object_of(id),
+                  "a key of this locker is malformed; restore the pool from a backup");
+    }
+    if (secrets_) {
+      HF_TRY(std::optional<Bytes> plain, opened(id, item, secret));
+      item.value = std::move(plain).value_or(Bytes());
+    }
+    item.key = *std::move(key);
+  }
+  return stored;
+}
+
 Result<void> RadosLockers::scan(const LockerId& id, ByteView prefix, ByteView from,
                                 const std::function<bool(ByteView, ByteView)>& visit) const {
-  const Bytes stored_prefix = escape(prefix);
   const Bytes start = from > prefix ? escape(from) : Bytes();
+  Maps::Query query{object_of(id), std::nullopt, start, escape(prefix), first_page_};
   const Patience patience(cluster_);
   std::vector<Item> found;
   std::size_t bytes = 0;
   std::string state;
-  Bytes after = start;
-  std::uint64_t count = kFirstPage;
   Secret secret;
-  const auto show = [&]() -> Result<bool> {
-    for (Item& item : found) {
-      const auto key = from_omap_key(item.key);
-      if (!key) {
-        return fail(Code::corrupt, "storage.corrupt", object_of(id),
-                    "a key of this locker is malformed; restore the pool from a backup");
-      }
-      if (secrets_) {
-        HF_TRY(std::optional<Bytes> plain, opened(id, item, secret));
-        if (!plain) continue;
-        item.value = std::move(*plain);
-      }
-      if (!visit(*key, item.value)) return false;
-    }
-    found.clear();
-    return true;
-  };
-  bool is_whole = true;  // until it is too much to be kept: then pages are shown as they come
   for (;;) {
-    Read read;
-    read.attributes().page(after, stored_prefix, count).start(cluster_, object_of(id));
+    HF_TRY(Maps::Page page, maps_.read(query));
+    if (!page.exists) return {};
     if (secrets_ && state.empty()) {
       HF_TRY(const auto secrets, secrets_->find({&id, 1}));
       secret = secrets.front();
     }
-    const int result = read.wait();
-    if (result == -ENOENT) return {};
-    if (result < 0) return cluster_.error(result, object_of(id));
-    const std::string now = read.attribute(kState);
-    if (is_whole && !state.empty() && now != state && !patience.is_over()) {
-      // It was changed between two pages, and half a change is never shown.
-      found.clear(), state.clear(), after = start, bytes = 0;
+    // Up to kWholeBytes are held back, so that half a change is not shown. Beyond that, pages are shown as they come.
+    if (bytes < kWholeBytes && !state.empty() && page.state != state && !patience.is_over()) {
+      found.clear(), state.clear(), query.after = start, bytes = 0;
       continue;
     }
-    state = now;
-    std::vector<Item> page = read.take_items();
-    std::size_t page_bytes = 0;
-    for (const Item& item : page) page_bytes += item.key.size() + item.value.size();
-    if (!page.empty()) {
-      after = page.back().key;
-      count = std::clamp<std::uint64_t>(kPageBytes * page.size() / std::max<std::size_t>(1, page_bytes), 1, kPageMax);
+    state = page.state;
+    query.count = page.items.empty() ? std::min(kPageMax, 2 * query.count) : next_page_count(page.items);
+    for (const Item& item : page.items) bytes += item.key.size() + item.value.size();
+    // A locker with parts is too large and too busy to wait for a moment without changes.
+    if (!page.token.empty()) bytes = kWholeBytes;
+    std::ranges::move(page.items, std::back_inserter(found));
+    query.after = page.next.value_or(Bytes());
+    if (page.next && bytes < kWholeBytes) continue;
+    HF_TRY(const std::vector<Item> items, decoded(id, std::exchange(found, {}), secret));
+    for (const Item& item : items) {
+      if (!visit(item.key, item.value)) return {};
     }
-    bytes += page_bytes;
-    std::ranges::move(page, std::back_inserter(found));
-    if (!read.has_more() || page_bytes == 0) {
-      HF_CHECK(show());
-      return {};
-    }
-    if (bytes < kWholeBytes) continue;
-    is_whole = false;
-    HF_TRY(const bool goes_on, show());
-    if (!goes_on) return {};
+    if (!page.next) return {};
   }
+}
+
+/// For a locker that changed while `fetch` read it.
+Result<LockerContent> RadosLockers::fetch_alone(const LockerRead& read) const {
+  HF_TRY(const LockerState before, state(read.locker));
+  LockerContent out{before.version(), {}};
+  HF_CHECK(scan(read.locker, read.keys ? ByteView() : ByteView(read.prefix), {}, [&](ByteView key, ByteView value) {
+    if (!read.keys || std::ranges::count(*read.keys, key) > 0) out.items.push_back({Bytes(key), Bytes(value)});
+    return true;
+  }));
+  return out;
+}
+
+std::vector<Result<LockerContent>> RadosLockers::fetch(std::span<const LockerRead> reads) const {
+  std::vector<Result<LockerContent>> out(reads.size());
+  std::vector<Maps::Query> queries;
+  std::vector<LockerId> ids;
+  for (const LockerRead& read : reads) {
+    ids.push_back(read.locker);
+    queries.push_back({object_of(read.locker), std::nullopt, {}, escape(read.prefix), first_page_});
+    if (!read.keys) continue;
+    std::vector<Bytes>& keys = queries.back().keys.emplace();
+    for (const Bytes& key : *read.keys) {
+      if (is_item_key(key)) keys.push_back(to_omap_key(key));
+    }
+  }
+  const auto secrets = secrets_ ? secrets_->find(ids) : std::vector<Secret>(ids.size());
+  if (!secrets) return std::vector<Result<LockerContent>>(reads.size(), tl::unexpected<Error>(secrets.error()));
+  std::vector<std::string> states(reads.size());  // at each locker's first page
+  // Returns where the next page begins.
+  const auto take = [&](std::size_t i, Result<Maps::Page> result) -> Result<std::optional<Bytes>> {
+    HF_TRY(Maps::Page page, std::move(result));
+    HF_TRY(Seen seen, seen_in(page, ids[i]));
+    const bool is_first = states[i].empty(), has_changed = !is_first && page.state != states[i];
+    const bool has_items = !page.items.empty();
+    auto items = decoded(ids[i], std::move(page.items), (*secrets)[i]);
+    // The secret was read first, so the locker may have got another since.
+    if (has_changed || (secrets_ && has_items && (!items || items->empty()))) {
+      out[i] = fetch_alone(reads[i]);
+      return std::optional<Bytes>();
+    }
+    HF_CHECK(items);
+    std::ranges::move(*items, std::back_inserter(out[i]->items));
+    out[i]->version = seen.state.version();
+    states[i] = page.state;
+    if (is_first) remember(ids[i], std::move(seen));
+    return page.next;
+  };
+  std::vector<std::size_t> which(reads.size());
+  std::iota(which.begin(), which.end(), std::size_t{0});
+  while (!queries.empty()) {
+    std::vector<Result<Maps::Page>> pages = maps_.read(queries);
+    std::vector<Maps::Query> asked = std::exchange(queries, {});
+    const std::vector<std::size_t> whose = std::exchange(which, {});
+    for (std::size_t at = 0; at < asked.size(); ++at) {
+      if (pages[at] && !pages[at]->items.empty()) asked[at].count = next_page_count(pages[at]->items);
+      const auto next = take(whose[at], std::move(pages[at]));
+      if (!next) out[whose[at]] = tl::unexpected<Error>(next.error());
+      const std::optional<Bytes> after = next.value_or(std::nullopt);
+      if (!after) continue;
+      asked[at].after = *after;
+      queries.push_back(std::move(asked[at]));
+      which.push_back(whose[at]);
+    }
+  }
+  return out;
+}
+
+// ---- Listing
+
+/// A listing names a locker before it exists, and may still name one that was removed.
+Result<void> RadosLockers::add_existing(std::span<const LockerId> named, std::size_t count,
+                                        std::vector<ListedLocker>& out) const {
+  constexpr std::size_t kCheckedTogetherMin = 16;
+  while (!named.empty() && out.size() < count) {
+    const auto some = named.first(std::min(named.size(), std::max(kCheckedTogetherMin, count - out.size())));
+    HF_TRY(const std::vector<LockerState> found, states(some));
+    for (std::size_t i = 0; i < some.size() && out.size() < count; ++i) {
+      if (found[i].exists) out.push_back({some[i], found[i].version()});
+    }
+    named = named.subspan(some.size());
+  }
+  return {};
 }
 
 Result<std::vector<ListedLocker>> RadosLockers::list(std::optional<LockerId> after, std::size_t count) const {
   std::vector<ListedLocker> out;
   unsigned next = after ? after->bytes.front() : 0;
   Bytes behind = after ? to_hex(after->view()) : Bytes();
-  // Few lockers lie in few of the indexes, so that more and more are asked at once until one has something.
+  // Few lockers lie in few of the listings, so that more and more are asked at once until one has something.
   std::size_t together = 1;
-  while (next < kIndexes && out.size() < count) {
-    std::vector<Read> reads(std::min<std::size_t>(together, kIndexes - next));
-    for (std::size_t i = 0; i < reads.size(); ++i) {
-      reads[i].page(i == 0 ? behind : Bytes(), {}, std::min<std::uint64_t>(count, kPageMax));
-      reads[i].start(cluster_, index_of(next + static_cast<unsigned>(i)));
+  std::uint64_t page_count = std::min<std::uint64_t>(count, kPageMax);
+  while (next < kListings && out.size() < count) {
+    std::vector<Maps::Query> queries;
+    for (unsigned i = next; i < kListings && queries.size() < together; ++i) {
+      queries.push_back({listing_of(i), std::nullopt, i == next ? behind : Bytes(), {}, page_count});
     }
     std::vector<LockerId> named;
-    unsigned reached = next;
-    for (Read& read : reads) {
-      const int result = read.wait();
-      if (result < 0 && result != -ENOENT) return cluster_.error(result, index_of(reached));
-      const std::vector<Item> page = result == 0 ? read.take_items() : std::vector<Item>();
-      for (const Item& entry : page) {
+    for (auto& result : maps_.read(queries)) {
+      HF_TRY(const Maps::Page page, std::move(result));
+      for (const Item& entry : page.items) {
         if (const auto id = LockerId::from(from_hex(entry.key).value_or(Bytes()))) named.push_back(*id);
       }
-      if (result == 0 && read.has_more() && !page.empty()) {
-        behind = page.back().key;
-        break;  // this index goes on
-      }
-      ++reached;
-      behind.clear();
+      behind = page.next.value_or(Bytes());
+      if (page.next) break;
+      ++next;
     }
-    next = reached;
-    together = named.empty() ? together * 4 : 1;
-
-    // An index names lockers before they come into being, and never forgets one that was removed.
-    std::vector<Read> states(named.size());
-    for (std::size_t i = 0; i < named.size(); ++i) states[i].attributes().start(cluster_, object_of(named[i]));
-    for (std::size_t i = 0; i < named.size(); ++i) {
-      HF_TRY(const Seen seen, seen_by(states[i], named[i]));
-      if (seen.state.exists && out.size() < count) out.push_back({named[i], seen.state.version()});
-    }
+    together = named.empty() && behind.empty() ? together * 4 : 1;
+    if (!behind.empty()) page_count = std::min(kPageMax, 4 * page_count);
+    HF_CHECK(add_existing(named, count, out));
   }
   return out;
+}
+
+Result<void> RadosLockers::unlist(std::span<const LockerId> ids) {
+  Maps::KeysByObject entries;
+  for (const LockerId& id : ids) entries[listing_of(id.bytes.front())].push_back(to_hex(id.view()));
+  return maps_.erase(entries);
 }
 
 // ---- Changes
@@ -271,9 +377,9 @@ Result<void> RadosLockers::look(std::vector<Work>& works) const {
   return {};
 }
 
-/// Names new lockers in their indexes, and gives every one its secret.
+/// Names new lockers in their listings, and gives every one its secret.
 Result<void> RadosLockers::prepare(std::vector<Work*>& due) {
-  std::map<unsigned, std::vector<Item>> entries;
+  Maps::KeysByObject entries;
   std::vector<Work*> existing, fresh;
   const auto ids_of = [](const std::vector<Work*>& works) {
     std::vector<LockerId> ids;
@@ -282,12 +388,10 @@ Result<void> RadosLockers::prepare(std::vector<Work*>& due) {
   };
   for (Work* const work : due) {
     work->starts_over = false;
-    if (work->seen->text.empty()) entries[work->id.bytes.front()].push_back({to_hex(work->id.view()), {}});
+    if (!work->seen->state.exists) entries[listing_of(work->id.bytes.front())].push_back(to_hex(work->id.view()));
     if (!secrets_ || work->seen->secret || !work->steps[work->next].first) continue;
     (work->seen->text.empty() ? fresh : existing).push_back(work);
   }
-  std::map<unsigned, Write> writes;
-  for (const auto& [index, names] : entries) writes[index].put(names).start(cluster_, index_of(index));
   if (!existing.empty()) {
     HF_TRY(const std::vector<Secret> secrets, secrets_->find(ids_of(existing)));
     for (std::size_t i = 0; i < existing.size(); ++i) {
@@ -301,16 +405,7 @@ Result<void> RadosLockers::prepare(std::vector<Work*>& due) {
     HF_TRY(const std::vector<Secret> secrets, secrets_->make(ids_of(fresh)));
     for (std::size_t i = 0; i < fresh.size(); ++i) fresh[i]->seen->secret = secrets[i];
   }
-  for (auto& [index, write] : writes) {
-    int result = write.wait();
-    if (result == -ETIMEDOUT) {  // putting the same again does no harm
-      Write again;
-      again.put(entries[index]).start(cluster_, index_of(index));
-      result = again.wait();
-    }
-    if (result < 0) return cluster_.error(result, index_of(index), true);
-  }
-  return {};
+  return maps_.insert(entries);
 }
 
 /// Finishes the steps that need no write. Is there one that does?
@@ -362,7 +457,8 @@ void RadosLockers::send(Work& work) const {
   }
   work.write.set(kState, work.text);
   if (!change) {
-    work.write.drop_all();
+    work.write.require(kToken, seen.token).drop_all();
+    if (!seen.token.empty()) work.write.set(kToken, "");
   } else {
     std::vector<Bytes> deletes;
     for (const Bytes& key : change->deletes) deletes.push_back(to_omap_key(key));
@@ -373,7 +469,8 @@ void RadosLockers::send(Work& work) const {
       puts.push_back({std::move(key), std::move(value)});
     }
     if (work.starts_over) work.write.drop_all();
-    work.write.drop(deletes).put(puts);
+    if (!seen.text.empty()) Maps::add_deletes(work.write, seen.token, deletes);
+    work.write.put(puts);
   }
   work.write.start(cluster_, object_of(work.id));
 }
@@ -382,7 +479,11 @@ void RadosLockers::take_answer(Work& work) {
   const int result = work.write.wait();
   if (result == 0) {
     auto seen = parse(work.text);
-    if (seen && work.goal.exists) seen->secret = work.seen->secret;
+    if (seen && work.goal.exists) seen->secret = work.seen->secret, seen->token = work.seen->token;
+    const LockerChange* const change = work.steps[work.next].first;
+    // The keys shelf has only small lockers, and `starts_over` would not clear their parts.
+    if (change && !secrets_) splitter_.note(object_of(work.id), weight_of(change->puts) + change->deletes.size());
+    if (!change && !work.seen->token.empty()) splitter_.note_removal();
     remember(work.id, seen);
     work.seen = std::move(seen);
     work.is_fresh = true;

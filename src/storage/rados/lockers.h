@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "storage/movable.h"
+#include "storage/rados/maps.h"
 #include "storage/rados/shelf_keys.h"
 #include "storage/rules.h"
 
@@ -19,11 +20,14 @@ namespace holdfast::storage {
 class RadosLockers {
  public:
   /// `secrets`: seals what lies here; null: values lie as they are.
-  RadosLockers(Cluster& cluster, Shelf shelf, ShelfKeys* secrets)
-      : cluster_(cluster), letter_(shelf == Shelf::keys ? 'k' : 'r'), secrets_(secrets) {}
+  RadosLockers(Cluster& cluster, Maps& maps, Splitter& splitter, Shelf shelf, ShelfKeys* secrets);
 
   Result<std::optional<Bytes>> get(const LockerId& id, ByteView key) const;
   Result<LockerState> state(const LockerId& id) const;
+  /// In the order of `ids`, with the reads in flight together.
+  Result<std::vector<LockerState>> states(std::span<const LockerId> ids) const;
+  /// As Store::fetch. A following `apply` uses the states that it read.
+  std::vector<Result<LockerContent>> fetch(std::span<const LockerRead> reads) const;
   /// Those of `changes` that `which` names, in that order; answers into `results`. `places`: as MovableStore::place.
   void apply(std::span<const LockerChange> changes, std::span<const std::size_t> which,
              std::vector<Result<Version>>& results, bool places = false);
@@ -31,6 +35,13 @@ class RadosLockers {
                     const std::function<bool(ByteView, ByteView)>& visit) const;
   Result<void> remove(std::span<const LockerId> ids);
   Result<std::vector<ListedLocker>> list(std::optional<LockerId> after, std::size_t count) const;
+  /// Takes removed lockers out of the listings. Nobody may write them during the call.
+  Result<void> unlist(std::span<const LockerId> ids);
+
+  std::string object_of(const LockerId& id) const;
+  /// The map of the ids that begin with this byte.
+  std::string listing_of(unsigned first_byte) const;
+  static constexpr unsigned kListings = 256;
 
  private:
   /// A state as it lies there: with marks of the last changes, by which a change whose answer was lost is known again.
@@ -38,14 +49,19 @@ class RadosLockers {
     std::string text;  ///< as the attribute has it; empty: there is no object
     LockerState state;
     std::vector<std::string> marks;  ///< of the newest change, the one before …
+    std::string token;               ///< of its parts (maps.h)
     Secret secret;                   ///< read after the state was; null: not known
   };
   struct Work;
 
-  std::string object_of(const LockerId& id) const;
-  std::string index_of(unsigned first_byte) const;
   static std::optional<Seen> parse(const std::string& text);
   Result<Seen> seen_by(Read& read, const LockerId& id, bool for_write = false) const;
+  Result<Seen> seen_in(const Maps::Page& page, const LockerId& id) const;
+  Result<Seen> seen_from(const std::string& state, const std::string& token, const LockerId& id) const;
+  /// Converts stored items to the caller's keys and values. Drops those whose secret is gone.
+  Result<std::vector<Item>> decoded(const LockerId& id, std::vector<Item> stored, const Secret& secret) const;
+  Result<LockerContent> fetch_alone(const LockerRead& read) const;
+  Result<void> add_existing(std::span<const LockerId> named, std::size_t count, std::vector<ListedLocker>& out) const;
 
   Result<void> look(std::vector<Work>& works) const;
   Result<void> prepare(std::vector<Work*>& due);
@@ -63,7 +79,10 @@ class RadosLockers {
   void remember(const LockerId& id, std::optional<Seen> seen) const;
 
   Cluster& cluster_;
+  Maps& maps_;
+  Splitter& splitter_;
   const char letter_;
+  const std::uint64_t first_page_;  ///< items
   ShelfKeys* const secrets_;
   mutable std::mutex seen_mutex_;
   mutable std::unordered_map<LockerId, Seen, FixedHasher> seen_;

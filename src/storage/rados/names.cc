@@ -6,7 +6,6 @@
 namespace holdfast::storage {
 namespace {
 
-constexpr std::uint64_t kNamesPage = 1024;  // osd_max_omap_entries_per_request
 constexpr std::size_t kKnownMax = 100'000;
 
 std::string folder_object(const std::string& folder) { return "names/" + folder; }
@@ -42,35 +41,22 @@ std::string just_before(std::string name) {
 }  // namespace
 
 Result<void> Names::add(std::span<const std::string> names) {
-  std::map<std::string, std::vector<Item>> entries;
+  Maps::KeysByObject entries;
   std::vector<std::string> folders;
   {
     const std::lock_guard lock(known_mutex_);
     for (const std::string& name : names) {
       auto [folder, key] = place_of(name);
-      entries[folder].push_back({std::move(key), {}});
+      entries[folder_object(folder)].push_back(std::move(key));
       while (!folder.empty() && !known_.contains(folder)) {
         folders.push_back(folder);
         auto [above, own] = place_of_folder(folder);
-        entries[above].push_back({std::move(own), {}});
+        entries[folder_object(above)].push_back(std::move(own));
         folder = std::move(above);
       }
     }
   }
-  for (int attempt = 0;; ++attempt) {
-    std::map<std::string, Write> writes;
-    for (const auto& [folder, items] : entries) writes[folder].put(items).start(cluster_, folder_object(folder));
-    bool is_answered = true;
-    for (auto& [folder, write] : writes) {
-      const int result = write.wait();
-      if (result == -ETIMEDOUT && attempt == 0) {  // putting the same again does no harm
-        is_answered = false;
-      } else if (result < 0) {
-        return cluster_.error(result, folder_object(folder), true);
-      }
-    }
-    if (is_answered) break;
-  }
+  HF_CHECK(maps_.insert(entries));
   const std::lock_guard lock(known_mutex_);
   if (known_.size() > kKnownMax) known_.clear();
   known_.insert(folders.begin(), folders.end());
@@ -78,18 +64,12 @@ Result<void> Names::add(std::span<const std::string> names) {
 }
 
 Result<void> Names::remove(std::span<const std::string> names) {
-  std::map<std::string, std::vector<Bytes>> entries;
+  Maps::KeysByObject entries;
   for (const std::string& name : names) {
     auto [folder, key] = place_of(name);
-    entries[folder].push_back(std::move(key));
+    entries[folder_object(folder)].push_back(std::move(key));
   }
-  std::map<std::string, Write> writes;
-  for (const auto& [folder, keys] : entries) writes[folder].drop(keys).start(cluster_, folder_object(folder));
-  for (auto& [folder, write] : writes) {
-    const int result = write.wait();
-    if (result < 0 && result != -ENOENT) return cluster_.error(result, folder_object(folder), true);
-  }
-  return {};
+  return maps_.erase(entries);
 }
 
 struct Names::Walk {
@@ -109,14 +89,10 @@ Result<void> Names::walk(const std::string& folder, Walk& walk) const {
     return std::string(name.substr(0, name.find('/') == std::string_view::npos ? name.size() : name.find('/') + 1));
   };
   const std::string prefix = part_of(walk.prefix);
-  std::string behind = just_before(part_of(walk.after));
+  Maps::Query query{folder_object(folder), std::nullopt, just_before(part_of(walk.after)), prefix,
+                    std::min<std::uint64_t>(kPageMax, walk.count)};
   while (!walk.is_done()) {
-    Read read;
-    read.page(behind, prefix, std::min<std::uint64_t>(kNamesPage, walk.count)).start(cluster_, folder_object(folder));
-    const int result = read.wait();
-    if (result == -ENOENT) return {};
-    if (result < 0) return cluster_.error(result, folder_object(folder));
-    const std::vector<Item> page = read.take_items();
+    HF_TRY(const Maps::Page page, maps_.read(query));
     std::vector<std::string> leaves;
     const auto flush = [&]() -> Result<void> {
       if (leaves.empty()) return {};
@@ -127,7 +103,7 @@ Result<void> Names::walk(const std::string& folder, Walk& walk) const {
       leaves.clear();
       return {};
     };
-    for (const Item& item : page) {
+    for (const Item& item : page.items) {
       std::string name = item.key == kNameless ? folder : folder + item.key;
       if (!item.key.ends_with('/')) {
         if (name > walk.after) leaves.push_back(std::move(name));
@@ -137,8 +113,9 @@ Result<void> Names::walk(const std::string& folder, Walk& walk) const {
       if (!walk.is_done()) HF_CHECK(this->walk(name, walk));
     }
     HF_CHECK(flush());
-    if (!read.has_more() || page.empty()) return {};
-    behind = page.back().key;
+    if (!page.next) return {};
+    query.after = *page.next;
+    if (page.items.empty()) query.count = std::min(kPageMax, 4 * query.count);  // a run of deleted names
   }
   return {};
 }

@@ -7,15 +7,15 @@
 #include <string>
 #include <vector>
 
-#include "storage/rados/cluster.h"
+#include "storage/rados/maps.h"
 
 namespace holdfast::storage {
 
-/// An index of names in order, as folders: an object for each, whose omap has what lies in it, `name` or `folder/`. The
+/// An index of names in order, as folders: a map for each, which has what lies in it, `name` or `folder/`. The
 /// order of such keys is the order of the whole names. Thread-safe.
 class Names {
  public:
-  explicit Names(Cluster& cluster) : cluster_(cluster) {}
+  explicit Names(Maps& maps) : maps_(maps) {}
 
   Result<void> add(std::span<const std::string> names);
   Result<void> remove(std::span<const std::string> names);
@@ -28,7 +28,7 @@ class Names {
   struct Walk;
   Result<void> walk(const std::string& folder, Walk& walk) const;
 
-  Cluster& cluster_;
+  Maps& maps_;
   std::mutex known_mutex_;
   std::set<std::string> known_;  ///< folders that the index has; none is ever taken out
 };

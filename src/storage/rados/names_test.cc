@@ -33,7 +33,10 @@ TEST(ItemKey, keeps_order_and_prefixes_without_a_zero) {
 TEST(RadosNames, come_in_the_order_of_whole_names_from_any_prefix_and_start) {
   const auto cluster = Cluster::connect(TestCluster::fresh());
   ASSERT_TRUE(cluster) << cluster.error().text();
-  Names names(**cluster);
+  Splitter splitter(**cluster, 4);  // so small that folders get parts during the test
+  splitter.start();
+  Maps maps(**cluster, splitter);
+  Names names(maps);
   std::mt19937 random(11);
   const auto any = [&](std::size_t length) {
     std::string out;

@@ -1,19 +1,20 @@
 #include "storage/rados/shelf_keys.h"
 
 #include <algorithm>
+#include <list>
 #include <map>
 #include <set>
+
+#include "storage/rados/parts.h"
 
 namespace holdfast::storage {
 namespace {
 
-constexpr char kKeyName[] = "key";  // a drawer's attribute
-constexpr int kDrawers = 256;
-constexpr std::uint64_t kDrawerPage = 1024;  // osd_max_omap_entries_per_request
-constexpr std::size_t kNameBytes = 15;
+// A drawer's attributes. While it is being re-encrypted, `next` names the new key and `cursor` the last secret that is
+// done. `stale` is set when a secret was discarded after the newest key came into use.
+constexpr char kKeyName[] = "key", kNextKeyName[] = "next", kCursor[] = "cursor", kStale[] = "stale";
+constexpr std::size_t kNameBytes = 15, kDrawersPerStep = 32;
 
-/// Locker ids are keyed hashes, so any byte spreads them; the first chooses the index that lists them.
-std::uint8_t drawer_of(const LockerId& locker) { return locker.bytes.back(); }
 std::string drawer_object(std::uint8_t drawer) {
   return "drawer/" + to_hex(ByteView(reinterpret_cast<char*>(&drawer), 1));
 }
@@ -38,6 +39,16 @@ tl::unexpected<Error> damaged_drawer(std::uint8_t drawer) {
               "a secret in this drawer does not open under the drawer's key; restore the pool from a backup");
 }
 
+/// The caller wipes it.
+std::optional<Bytes> unseal_secret(std::span<const Key256> keys, const Item& item) {
+  for (const Key256& key : keys) {
+    if (auto secret = unseal(key, item.key, item.value)) return secret;
+  }
+  return std::nullopt;
+}
+
+std::string key_names(const Read& read) { return read.attribute(kKeyName) + read.attribute(kNextKeyName); }
+
 }  // namespace
 
 // ---- Keys
@@ -57,7 +68,7 @@ Result<std::map<ShelfKeys::Drawer, std::string>> ShelfKeys::new_keys(const std::
     const std::string& name = out[drawer] = to_hex(random_bytes(kNameBytes));
     places.push_back(*key_place(drawer, name));
   }
-  HF_CHECK(keyring_.add(places));
+  if (!places.empty()) HF_CHECK(keyring_.add(places));
   return out;
 }
 
@@ -68,6 +79,15 @@ std::vector<std::string> ShelfKeys::names(Drawer drawer) const {
   first.bytes.front() = drawer;
   for (auto at = ring->keys.lower_bound(first); at != ring->keys.end() && at->first.bytes.front() == drawer; ++at) {
     out.push_back(to_hex(at->first.view().substr(1)));
+  }
+  return out;
+}
+
+Result<std::vector<Key256>> ShelfKeys::keys_of(Drawer drawer, const Read& read) const {
+  std::vector<Key256> out;
+  HF_TRY(out.emplace_back(), key(drawer, read.attribute(kKeyName)));
+  if (const std::string next = read.attribute(kNextKeyName); !next.empty()) {
+    HF_TRY(out.emplace_back(), key(drawer, next));
   }
   return out;
 }
@@ -99,13 +119,13 @@ Result<std::vector<Secret>> ShelfKeys::find(std::span<const LockerId> lockers) c
         by_drawer.erase(drawer);
         continue;
       }
-      const auto key = this->key(drawer, read.attribute(kKeyName));
+      const auto key = keys_of(drawer, read);
       if (!key) {
         // It may have been replaced since the drawer was read.
         if (is_missing_key(key.error()) && !patience.is_over()) {
           Read again;
           again.attributes().start(cluster_, drawer_object(drawer));
-          if (again.wait() == 0 && again.attribute(kKeyName) != read.attribute(kKeyName)) continue;
+          if (again.wait() == 0 && key_names(again) != key_names(read)) continue;
         }
         return tl::unexpected<Error>(key.error());
       }
@@ -113,7 +133,7 @@ Result<std::vector<Secret>> ShelfKeys::find(std::span<const LockerId> lockers) c
         const Bytes id = to_hex(lockers[i].view());
         const auto item = std::ranges::find(found, id, &Item::key);
         if (item == found.end()) continue;
-        auto secret = unseal(*key, id, item->value);
+        auto secret = unseal_secret(*key, *item);
         auto opened = secret ? Key256::from(*secret) : Result<Key256>(fail(Code::corrupt, "storage.corrupt", "", ""));
         if (secret) wipe(*secret);
         if (!opened) {
@@ -151,7 +171,9 @@ Result<std::vector<Secret>> ShelfKeys::make(std::span<const LockerId> lockers) {
       Write& write = writes[drawer];
       std::string name = exists ? read.attribute(kKeyName) : std::string();
       if (exists) {
-        write.require(kKeyName, name);
+        const std::string next = read.attribute(kNextKeyName);
+        write.require(kKeyName, name).require(kNextKeyName, next);
+        if (!next.empty()) name = next;
       } else {
         // A key that is here already may be that of a drawer whose making is still on its way.
         const std::vector<std::string> kept = names(drawer);
@@ -192,138 +214,167 @@ Result<std::vector<Secret>> ShelfKeys::make(std::span<const LockerId> lockers) {
   }
 }
 
-Result<std::map<ShelfKeys::Drawer, ShelfKeys::Content>> ShelfKeys::read(const Resealed& drawers) const {
-  std::map<Drawer, Content> out;
-  const Patience patience(cluster_);
-  std::set<Drawer> unread;
-  for (const auto& [drawer, without] : drawers) unread.insert(drawer);
-  while (!unread.empty()) {
-    std::map<Drawer, Read> pages;
-    for (const Drawer drawer : unread) {
-      const Content& content = out[drawer];
-      Read& page = pages[drawer];
-      if (content.exists) page.require_version(content.version);
-      page.attributes().page(content.sealed.empty() ? Bytes() : content.sealed.back().key, {}, kDrawerPage);
-      page.start(cluster_, drawer_object(drawer));
-    }
-    for (auto& [drawer, page] : pages) {
-      Content& content = out[drawer];
-      const int result = page.wait();
-      if (result == -ERANGE || result == -EOVERFLOW) {  // it changed since its first page
-        content = {};
-        if (patience.is_over()) return cluster_.error(-ETIMEDOUT, drawer_object(drawer));
-        continue;
-      }
-      if (result < 0 && result != -ENOENT) return cluster_.error(result, drawer_object(drawer));
-      if (result == 0) {
-        content.exists = true;
-        content.version = page.version();
-        content.key_name = page.attribute(kKeyName);
-        std::ranges::move(page.take_items(), std::back_inserter(content.sealed));
-      }
-      if (result == -ENOENT || !page.has_more()) unread.erase(drawer);
-    }
+Result<std::vector<LockerId>> ShelfKeys::owners(Drawer drawer, const std::optional<LockerId>& after) const {
+  Read read;
+  read.page(after ? to_hex(after->view()) : Bytes(), {}, kPageMax).start(cluster_, drawer_object(drawer));
+  const int result = read.wait();
+  if (result == -ENOENT) return std::vector<LockerId>();
+  if (result < 0) return cluster_.error(result, drawer_object(drawer));
+  std::vector<LockerId> out;
+  for (const Item& item : read.take_items()) {
+    const auto id = LockerId::from(from_hex(item.key).value_or(Bytes()));
+    if (!id) return damaged_drawer(drawer);
+    out.push_back(*id);
   }
   return out;
 }
 
-Result<void> ShelfKeys::reseal(Resealed drawers) {
+std::set<ShelfKeys::Drawer> ShelfKeys::all_drawers() {
+  std::set<Drawer> out;
+  for (unsigned i = 0; i < kDrawers; ++i) out.insert(static_cast<Drawer>(i));
+  return out;
+}
+
+Result<void> ShelfKeys::check() const {
   const Patience patience(cluster_);
-  std::vector<Drawer> all;
-  for (const auto& [drawer, without] : drawers) all.push_back(drawer);
-  HF_TRY(const auto fresh, new_keys(all));
-  while (!drawers.empty()) {
-    HF_TRY(const auto contents, read(drawers));
-    std::map<Drawer, Write> writes;
-    for (const auto& [drawer, content] : contents) {
-      const std::string& name = fresh.at(drawer);
-      if (!content.exists || content.key_name == name) {  // done, though no answer came
-        drawers.erase(drawer);
-        continue;
-      }
-      if (patience.is_over()) return cluster_.error(-ETIMEDOUT, drawer_object(drawer), true);
-      HF_TRY(const Key256 old_key, key(drawer, content.key_name));
-      HF_TRY(const Key256 new_key, key(drawer, name));
-      std::vector<Item> sealed;
-      for (const Item& item : content.sealed) {
-        if (drawers[drawer].contains(item.key)) continue;
-        auto secret = unseal(old_key, item.key, item.value);
-        if (!secret) return damaged_drawer(drawer);
-        sealed.push_back({item.key, seal(new_key, item.key, *secret)});
-        wipe(*secret);
-      }
-      // The version also keeps out whatever was sent earlier and is still on its way, so that the old keys can go.
-      Write& write = writes[drawer];
-      write.require_version(content.version).drop_all().set(kKeyName, name).put(sealed);
-      write.start(cluster_, drawer_object(drawer));
-    }
-    for (auto& [drawer, write] : writes) {
-      const int result = write.wait();
-      if (result == 0) {
-        drawers.erase(drawer);
-      } else if (!is_lost_race(result) && result != -ETIMEDOUT) {
-        return cluster_.error(result, drawer_object(drawer), true);
+  std::map<Drawer, std::string> unchecked;  // with the key names that were missing at the last look
+  for (const Drawer drawer : all_drawers()) unchecked[drawer];
+  while (!unchecked.empty()) {
+    std::map<Drawer, Read> reads;
+    for (const auto& each : unchecked) reads[each.first].attributes().start(cluster_, drawer_object(each.first));
+    for (auto& [drawer, read] : reads) {
+      const int result = read.wait();
+      if (result < 0 && result != -ENOENT) return cluster_.error(result, drawer_object(drawer));
+      const auto keys = result == 0 ? keys_of(drawer, read) : std::vector<Key256>();
+      if (keys) {
+        unchecked.erase(drawer);
+      } else if (std::exchange(unchecked[drawer], key_names(read)) == key_names(read) || patience.is_over()) {
+        return tl::unexpected<Error>(keys.error());  // otherwise the leader may have replaced the key meanwhile
       }
     }
   }
   return {};
 }
 
-Result<void> ShelfKeys::destroy_old(const Resealed& drawers) {
-  std::map<Drawer, Read> reads;
-  for (const auto& [drawer, without] : drawers) reads[drawer].attributes().start(cluster_, drawer_object(drawer));
-  std::vector<LockerId> old;
-  for (auto& [drawer, read] : reads) {
-    const int result = read.wait();
-    if (result == -ENOENT) continue;
-    if (result < 0) return cluster_.error(result, drawer_object(drawer));
-    const std::string used = read.attribute(kKeyName);
-    const std::vector<std::string> kept = names(drawer);
-    for (const std::string& name : kept) {
-      if (name != used) old.push_back(*key_place(drawer, name));
-    }
-  }
-  return old.empty() ? Result<void>() : keyring_.drop(old);
-}
-
 // ---- Erasure
 
-Result<void> ShelfKeys::shred(std::span<const LockerId> lockers, const std::function<Result<void>()>& remove) {
-  // Held to the end: whoever else seals a drawer anew meanwhile may have a key here that no answer speaks of yet.
+Result<void> ShelfKeys::discard(std::span<const LockerId> lockers) {
+  std::map<Drawer, std::vector<Bytes>> left;
+  for (const LockerId& locker : lockers) left[drawer_of(locker)].push_back(to_hex(locker.view()));
   const std::lock_guard lock(change_);
-  HF_TRY(const std::vector<Secret> there, find(lockers));
-  Resealed concerned;
-  for (std::size_t i = 0; i < lockers.size(); ++i) {
-    const Drawer drawer = drawer_of(lockers[i]);
-    // One with two keys was left by an erasure that was cut short: its old key goes only after another change.
-    const std::vector<std::string> kept = names(drawer);
-    if (there[i] || kept.size() > 1) concerned[drawer].insert(to_hex(lockers[i].view()));
+  for (const Patience patience(cluster_); !left.empty();) {
+    std::map<Drawer, Read> reads;
+    for (const auto& [drawer, ids] : left) reads[drawer].items(ids).start(cluster_, drawer_object(drawer));
+    std::map<Drawer, Write> writes;
+    for (auto& [drawer, read] : reads) {
+      const int result = read.wait();
+      if (result < 0 && result != -ENOENT) return cluster_.error(result, drawer_object(drawer));
+      if (result == -ENOENT || read.take_items().empty()) {
+        left.erase(drawer);
+      } else {
+        writes[drawer].drop(left[drawer]).set(kStale, "1").start(cluster_, drawer_object(drawer));
+      }
+    }
+    for (auto& [drawer, write] : writes) {
+      const int result = write.wait();
+      if (result == -ETIMEDOUT && !patience.is_over()) continue;
+      if (result < 0) return cluster_.error(result, drawer_object(drawer), true);
+      left.erase(drawer);
+    }
   }
-  if (!concerned.empty()) HF_CHECK(reseal(concerned));
-  HF_CHECK(remove());
-  return destroy_old(concerned);
+  return {};
 }
 
-Result<void> ShelfKeys::check(bool mend) {
+/// One write to a drawer. It asserts the object's version, which also keeps out every earlier write that is still in
+/// flight. Once it is confirmed, the keys that the drawer does not name can therefore be dropped.
+struct ShelfKeys::Step {
+  Drawer drawer = 0;
+  Read head, page;
+  std::string key, next;  ///< after `send`: as the write leaves them
+  bool is_stale = false;
+  Write write;
+};
+
+Result<void> ShelfKeys::send(Step& step) const {
+  const std::string object = drawer_object(step.drawer);
+  step.write.require_version(step.head.version());
+  if (!step.next.empty()) {
+    // A page of a later version is harmless, because the write then fails.
+    if (const int result = step.page.wait(); result < 0) return cluster_.error(result, object);
+    std::vector<Item> items = step.page.take_items();
+    HF_TRY(const std::vector<Key256> old_keys, keys_of(step.drawer, step.head));
+    HF_TRY(const Key256 new_key, key(step.drawer, step.next));
+    for (Item& item : items) {
+      auto secret = unseal_secret(old_keys, item);
+      if (!secret) return damaged_drawer(step.drawer);
+      item.value = seal(new_key, item.key, *secret);
+      wipe(*secret);
+    }
+    const bool is_last = !step.page.has_more() || items.empty();
+    if (is_last) step.key = std::exchange(step.next, {});
+    step.write.put(items).set(kCursor, is_last ? Bytes() : items.back().key);
+  }
+  step.write.set(kKeyName, step.key).set(kNextKeyName, step.next).set(kStale, step.is_stale ? "1" : "");
+  step.write.start(cluster_, object);
+  return {};
+}
+
+Result<bool> ShelfKeys::advance(std::span<const Drawer> drawers, std::set<Drawer>& unfinished) {
   const std::lock_guard lock(change_);
-  std::vector<Read> reads(kDrawers);
-  for (int i = 0; i < kDrawers; ++i) {
-    reads[static_cast<std::size_t>(i)].attributes().start(cluster_, drawer_object(static_cast<Drawer>(i)));
+  std::list<Step> steps;
+  for (const Drawer drawer : drawers) {
+    Step& step = steps.emplace_back();
+    step.drawer = drawer;
+    step.head.attributes().start(cluster_, drawer_object(drawer));
   }
-  Resealed cut_short;
-  for (int i = 0; i < kDrawers; ++i) {
-    const auto drawer = static_cast<Drawer>(i);
-    Read& read = reads[static_cast<std::size_t>(i)];
-    const int result = read.wait();
-    if (result == -ENOENT) continue;
-    if (result < 0) return cluster_.error(result, drawer_object(drawer));
-    HF_CHECK(key(drawer, read.attribute(kKeyName)));
-    const std::vector<std::string> kept = names(drawer);
-    if (kept.size() > 1) cut_short[drawer];
+  std::vector<Drawer> beginning;
+  for (Step& step : steps) {
+    const int result = step.head.wait();
+    if (result < 0 && result != -ENOENT) return cluster_.error(result, drawer_object(step.drawer));
+    if (result == 0) {
+      step.key = step.head.attribute(kKeyName);
+      step.next = step.head.attribute(kNextKeyName);
+      step.is_stale = !step.head.attribute(kStale).empty();
+    }
+    if (step.is_stale || !step.next.empty()) {
+      step.page.page(step.head.attribute(kCursor), {}, kPageMax).start(cluster_, drawer_object(step.drawer));
+      if (step.next.empty()) beginning.push_back(step.drawer);
+    } else if (result == -ENOENT || names(step.drawer).size() <= 1) {
+      unfinished.erase(step.drawer);
+    }
   }
-  if (!mend || cut_short.empty()) return {};
-  HF_CHECK(reseal(cut_short));
-  return destroy_old(cut_short);
+  bool has_advanced = steps.remove_if([&](const Step& step) { return !unfinished.contains(step.drawer); }) > 0;
+  HF_TRY(const auto fresh, new_keys(beginning));
+  for (Step& step : steps) {
+    if (const auto name = fresh.find(step.drawer); name != fresh.end()) step.next = name->second, step.is_stale = false;
+    HF_CHECK(send(step));
+  }
+  std::vector<LockerId> old;
+  for (Step& step : steps) {
+    const int result = step.write.wait();
+    if (is_lost_race(result) || result == -ETIMEDOUT) continue;
+    if (result < 0) return cluster_.error(result, drawer_object(step.drawer), true);
+    has_advanced = true;
+    for (const std::string& name : names(step.drawer)) {
+      const auto place = key_place(step.drawer, name);
+      if (place && name != step.key && name != step.next) old.push_back(*place);
+    }
+    if (step.next.empty() && !step.is_stale) unfinished.erase(step.drawer);
+  }
+  if (!old.empty()) HF_CHECK(keyring_.drop(old));
+  return has_advanced;
+}
+
+Result<bool> ShelfKeys::rekey(std::set<Drawer> drawers, const std::function<bool()>& stop) {
+  for (Patience patience(cluster_); !drawers.empty();) {
+    if (stop()) return false;
+    const auto count = static_cast<std::ptrdiff_t>(std::min(kDrawersPerStep, drawers.size()));
+    const std::vector<Drawer> some(drawers.begin(), std::next(drawers.begin(), count));
+    HF_TRY(const bool has_advanced, advance(some, drawers));
+    if (has_advanced) patience = Patience(cluster_);
+    if (patience.is_over()) return cluster_.error(-ETIMEDOUT, drawer_object(some.front()), true);
+  }
+  return true;
 }
 
 }  // namespace holdfast::storage

@@ -1,7 +1,9 @@
 #include <algorithm>
 #include <charconv>
 #include <optional>
+#include <thread>
 
+#include "base/pause.h"
 #include "base/secret.h"
 #include "storage/rados/blobs.h"
 #include "storage/rados/claim.h"
@@ -27,12 +29,21 @@ class RadosStore final : public MovableStore, public SharedStore {
         cluster_(std::move(cluster)),
         keyring_(*cluster_, *keys_, cluster_key_, options_),
         shelf_keys_(*cluster_, keyring_),
-        records_(*cluster_, Shelf::records, nullptr),
-        sealed_(*cluster_, Shelf::keys, &shelf_keys_),
-        blobs_(*cluster_),
+        splitter_(*cluster_, options.object_weight_max),
+        maps_(*cluster_, splitter_),
+        records_(*cluster_, maps_, splitter_, Shelf::records, nullptr),
+        sealed_(*cluster_, maps_, splitter_, Shelf::keys, &shelf_keys_),
+        tree_(*cluster_, maps_, splitter_, Shelf::key_tree, nullptr),
+        blobs_(*cluster_, maps_),
         journals_(*cluster_, options.clock ? *options.clock : system_clock_),
         claim_(*cluster_, kHead, options_),
         membership_(*cluster_, keyring_, claim_, cluster_key_, options_) {}
+
+  /// The background threads write, so they end before the claim is given up.
+  ~RadosStore() override {
+    upkeep_ = {};
+    splitter_.stop();
+  }
 
   static Result<std::unique_ptr<RadosStore>> open(const RadosOptions& options, std::shared_ptr<Store> keys) {
     HF_TRY(auto cluster, Cluster::connect(options));
@@ -69,6 +80,9 @@ class RadosStore final : public MovableStore, public SharedStore {
     HF_TRY(const LockerState state, lockers(shelf).state(id));
     return state.version();
   }
+  std::vector<Result<LockerContent>> fetch(Shelf shelf, std::span<const LockerRead> reads) const override {
+    return lockers(shelf).fetch(reads);
+  }
   std::vector<Result<Version>> apply(std::span<const LockerChange> changes) override { return apply(changes, false); }
   std::vector<Result<Version>> place(std::span<const LockerChange> changes) override { return apply(changes, true); }
   std::vector<Result<Version>> apply(std::span<const LockerChange> changes, bool places) {
@@ -76,13 +90,17 @@ class RadosStore final : public MovableStore, public SharedStore {
       return std::vector<Result<Version>>(changes.size(), tl::unexpected<Error>(may.error()));
     }
     std::vector<Result<Version>> results(changes.size(), Version{0});
-    std::vector<std::size_t> keys, records;
-    for (std::size_t i = 0; i < changes.size(); ++i) {
-      (changes[i].shelf == Shelf::keys ? keys : records).push_back(i);
+    // Keys first: a crash in between leaves a key without records rather than records without their key.
+    for (const Shelf shelf : {Shelf::keys, Shelf::key_tree, Shelf::records}) {
+      std::vector<std::size_t> which;
+      for (std::size_t i = 0; i < changes.size(); ++i) {
+        if (changes[i].shelf == shelf) which.push_back(i);
+      }
+      if (which.empty()) continue;
+      std::shared_lock lock(removing_keys_, std::defer_lock);
+      if (shelf == Shelf::keys) lock.lock();
+      lockers(shelf).apply(changes, which, results, places);
     }
-    // Keys first: a crash between the two leaves a key without records rather than records without their key.
-    if (!keys.empty()) sealed_.apply(changes, keys, results, places);
-    if (!records.empty()) records_.apply(changes, records, results, places);
     return results;
   }
   Result<void> scan(Shelf shelf, const LockerId& id, ByteView prefix, ByteView from,
@@ -91,13 +109,22 @@ class RadosStore final : public MovableStore, public SharedStore {
   }
   Result<void> remove(Shelf shelf, std::span<const LockerId> ids) override {
     HF_CHECK(may_write());
-    return (shelf == Shelf::keys ? sealed_ : records_).remove(ids);
+    if (shelf != Shelf::keys) return lockers(shelf).remove(ids);
+    const std::unique_lock lock(removing_keys_);
+    return remove_keys(ids);
   }
   Result<void> shred(Shelf shelf, std::span<const LockerId> ids) override {
     HF_CHECK(may_write());
     if (shelf == Shelf::keys) {
       const std::lock_guard lock(erasing_);
-      HF_CHECK(shelf_keys_.shred(ids, [&] { return sealed_.remove(ids); }));
+      std::set<ShelfKeys::Drawer> drawers;
+      for (const LockerId& id : ids) drawers.insert(ShelfKeys::drawer_of(id));
+      {
+        const std::unique_lock removing(removing_keys_);
+        HF_CHECK(remove_keys(ids));
+        HF_CHECK(shelf_keys_.discard(ids));
+      }
+      HF_CHECK(shelf_keys_.rekey(std::move(drawers), [] { return false; }));
       return membership_.await_renewals();
     }
     return fail(
@@ -105,10 +132,27 @@ class RadosStore final : public MovableStore, public SharedStore {
         "no file can be searched on the cluster's disks, so only what lies on the shelf of keys is shredded here: "
         "it lies sealed, and its key is destroyed on the servers' machines");
   }
+  Result<bool> shred_removed_keys(const std::function<bool()>& stop) override {
+    HF_CHECK(may_write());
+    // Drawers are re-encrypted in groups, because every server replaces its key pair after each drop of keys.
+    constexpr std::size_t kGroup = 16;
+    std::set<ShelfKeys::Drawer> group;
+    for (const ShelfKeys::Drawer drawer : ShelfKeys::all_drawers()) {
+      HF_TRY(const bool is_pruned, discard_removed(drawer, stop));
+      if (!is_pruned) return false;
+      group.insert(drawer);
+      if (group.size() < kGroup) continue;
+      HF_TRY(const bool is_rekeyed, shelf_keys_.rekey(std::exchange(group, {}), stop));
+      if (!is_rekeyed) return false;
+    }
+    HF_CHECK(membership_.await_renewals());
+    return true;
+  }
   /// The OSDs compact their own files. A backup copies items and not files, so it holds no deleted item.
-  Result<bool> shred_removed_keys(const std::function<bool()>&) override { return false; }
-
-  Result<void> scrub(Shelf, const LockerId&) override { return {}; }
+  Result<void> scrub(Shelf shelf, const LockerId& id) override {
+    HF_CHECK(may_write());
+    return splitter_.purge(lockers(shelf).object_of(id));
+  }
   Result<std::vector<ListedLocker>> list_versions(Shelf shelf, std::optional<LockerId> after,
                                                   std::size_t count) const override {
     return lockers(shelf).list(after, count);
@@ -183,6 +227,8 @@ class RadosStore final : public MovableStore, public SharedStore {
     auto out = keys_->statistics();
     out.emplace_back("rados_operations", cluster_->operations());
     out.emplace_back("rados_unanswered", cluster_->unanswered());
+    out.emplace_back("rados_upkeep_pending", splitter_.pending() + (is_upkeep_due_ ? 1 : 0));
+    out.emplace_back("rados_upkeep_failures", splitter_.failures() + upkeep_failures_);
     const auto all = servers();
     out.emplace_back("servers", all.size());
     out.emplace_back("servers_following", std::ranges::count(all, ServerInfo::State::following, &ServerInfo::state));
@@ -193,29 +239,88 @@ class RadosStore final : public MovableStore, public SharedStore {
   }
 
  private:
-  const RadosLockers& lockers(Shelf shelf) const { return shelf == Shelf::keys ? sealed_ : records_; }
+  const RadosLockers& lockers(Shelf shelf) const {
+    return shelf == Shelf::keys ? sealed_ : shelf == Shelf::key_tree ? tree_ : records_;
+  }
+  RadosLockers& lockers(Shelf shelf) {
+    return shelf == Shelf::keys ? sealed_ : shelf == Shelf::key_tree ? tree_ : records_;
+  }
   Result<void> may_write() const { return options_.alone && !options_.read_only ? claim_.check() : Result<void>(); }
 
   Result<void> start() {
     if (!options_.read_only && options_.role != RadosOptions::Role::owner) return membership_.start();
     HF_CHECK(keyring_.refresh());
     HF_CHECK(keyring_.require_open());
-    if (options_.read_only) return shelf_keys_.check(false);
+    if (options_.read_only) return shelf_keys_.check();
     HF_CHECK(claim_.take());
     HF_CHECK(begin_term());
     return membership_.start();
   }
 
-  /// Ends what the leader before left half done.
+  /// The caller holds removing_keys_. Without `unlist`, listing the shelf would cost as much as its former size.
+  Result<void> remove_keys(std::span<const LockerId> ids) {
+    HF_CHECK(sealed_.remove(ids));
+    return sealed_.unlist(ids);
+  }
+
+  /// Discards the secrets of the drawer's lockers that do not exist, a page at a time. False if `stop` ended it early.
+  Result<bool> discard_removed(ShelfKeys::Drawer drawer, const std::function<bool()>& stop) {
+    for (std::optional<LockerId> after; !stop();) {
+      HF_TRY(const std::vector<LockerId> owners, shelf_keys_.owners(drawer, after));
+      if (owners.empty()) return true;
+      after = owners.back();
+      const std::unique_lock lock(removing_keys_);
+      HF_TRY(const std::vector<LockerState> states, sealed_.states(owners));
+      std::vector<LockerId> removed;
+      for (std::size_t i = 0; i < owners.size(); ++i) {
+        if (!states[i].exists) removed.push_back(owners[i]);
+      }
+      HF_CHECK(sealed_.unlist(removed));
+      HF_CHECK(shelf_keys_.discard(removed));
+    }
+    return false;
+  }
+
+  /// What an earlier leader left unfinished is done in the background, so that it cannot delay or fail a start.
   Result<void> begin_term() {
     HF_CHECK(membership_.step());
-    HF_CHECK(shelf_keys_.check(true));
-    return drop_snapshot();
+    HF_CHECK(shelf_keys_.check());
+    HF_TRY(const bool is_unsplit, upgrade_head(*cluster_));
+    HF_CHECK(keyring_.exclude_legacy_servers());
+    HF_CHECK(drop_snapshot());
+    splitter_.start();
+    is_upkeep_due_ = true;
+    upkeep_ = std::jthread([this, is_unsplit](const std::stop_token& stop) {
+      constexpr std::chrono::seconds kRetryAfter{5};
+      while (!finish_earlier_work(is_unsplit, stop)) {
+        ++upkeep_failures_;
+        if (!pause_for(kRetryAfter, stop) || claim_.is_lost()) return;
+      }
+      is_upkeep_due_ = false;
+    });
+    return {};
+  }
+
+  Result<void> finish_earlier_work(bool is_unsplit, const std::stop_token& stop) {
+    HF_CHECK(shelf_keys_.rekey(ShelfKeys::all_drawers(), [&stop] { return stop.stop_requested(); }));
+    if (!is_unsplit || stop.stop_requested()) return {};
+    // The vault's own lockers have the lowest ids. Any other large object is found when it next grows.
+    constexpr std::size_t kOwnLockersMax = 16;
+    HF_TRY(const std::vector<ListedLocker> own, records_.list(std::nullopt, kOwnLockersMax));
+    std::vector<std::string> objects;
+    for (const ListedLocker& each : own) objects.push_back(records_.object_of(each.id));
+    for (unsigned i = 0; i < RadosLockers::kListings; ++i) objects.push_back(records_.listing_of(i));
+    for (const std::string& object : objects) {
+      HF_CHECK(splitter_.examine(object, stop));
+      if (stop.stop_requested()) return {};
+    }
+    return note_objects_split(*cluster_);
   }
 
   /// The store as it is now. Its reader has the drawers' keys of this moment in memory, so erasures wait only for that.
   Result<std::unique_ptr<RadosStore>> open_snapshot() {
     const std::lock_guard lock(erasing_);
+    const auto paused = shelf_keys_.pause();
     HF_CHECK(keyring_.renew());  // a renewal that is due would take the private key away under the reader
     HF_TRY(const std::uint64_t snapshot, cluster_->begin_snapshot());
     if (const auto noted = note_snapshot(std::to_string(snapshot)); !noted) {
@@ -252,12 +357,19 @@ class RadosStore final : public MovableStore, public SharedStore {
   const std::unique_ptr<Cluster> cluster_;
   Keyring keyring_;
   ShelfKeys shelf_keys_;
-  RadosLockers records_, sealed_;
+  Splitter splitter_;
+  Maps maps_;
+  RadosLockers records_, sealed_, tree_;
   RadosBlobs blobs_;
   RadosJournals journals_;
   Claim claim_;
   Membership membership_;
   std::mutex erasing_, backing_up_;
+  /// Shared by writers of the keys shelf. Exclusive while a locker's absence decides about its secret or its listing.
+  std::shared_mutex removing_keys_;
+  std::atomic<bool> is_upkeep_due_ = false;
+  std::atomic<std::uint64_t> upkeep_failures_ = 0;
+  std::jthread upkeep_;
 };
 
 Result<std::unique_ptr<Store>> open_rados(const RadosOptions& options, std::shared_ptr<Store> keys) {

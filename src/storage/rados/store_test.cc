@@ -17,16 +17,6 @@
 namespace holdfast::storage {
 namespace {
 
-/// The bound is for what hangs.
-bool eventually(const std::function<bool()>& holds) {
-  const auto end = std::chrono::steady_clock::now() + std::chrono::minutes(3);
-  while (!holds()) {
-    if (std::chrono::steady_clock::now() > end) return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
-  }
-  return true;
-}
-
 /// Another server of the store, once it has the keys.
 std::unique_ptr<Store> follower(RadosOptions options, const std::string& name, MemoryFaults* disk) {
   options.server = options.server_id = name;

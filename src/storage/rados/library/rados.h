@@ -40,6 +40,9 @@ struct RadosOptions {
   std::chrono::milliseconds patience{15'000};
   /// A server that was not heard of for so long is fenced and replaced by another.
   std::chrono::milliseconds silence{10'000};
+  /// An object with more keys than this, or 4 KiB times this in bytes, is split (splitter.h). Ceph warns at 200,000
+  /// keys.
+  std::uint64_t object_weight_max = 32'768;
   /// Only the leader writes. False is for tests of what two processes do to each other.
   bool alone = true;
   /// Only looks: every write fails.
