@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "base/hash.h"
 #include "vault/vault_impl.h"
 
@@ -37,6 +39,13 @@ std::optional<std::uint64_t> decode_count(ByteView bytes) {
 tl::unexpected<Error> malformed(ByteView item_key) {
   return fail(Code::corrupt, "vault.item.malformed", place(kBatchLocker, item_key),
               "a count of erasures is cut short; restore a backup");
+}
+
+Result<std::optional<std::uint64_t>> unseal_count(const Key256& key, ByteView item_key, ByteView value) {
+  HF_TRY(const Bytes plaintext, unseal_answer(key, kBatchLocker, item_key, value));
+  const auto count = decode_count(plaintext);
+  if (!count) return malformed(item_key);
+  return count;
 }
 
 }  // namespace
@@ -100,14 +109,27 @@ Result<std::uint64_t> Vault::Impl::erasures_so_far() const {
 Result<std::optional<std::uint64_t>> Vault::Impl::kept_count(ByteView item_key) const {
   HF_TRY(const auto value, store.get(Shelf::records, kBatchLocker, item_key));
   if (!value) return std::optional<std::uint64_t>();
-  HF_TRY(const Bytes plaintext, unseal_answer(batch_key, kBatchLocker, item_key, *value));
-  const auto count = decode_count(plaintext);
-  if (!count) return malformed(item_key);
-  return count;
+  return unseal_count(batch_key, item_key, *value);
 }
 
 Result<std::optional<std::uint64_t>> Vault::last_erasure(const LockerId& locker) const {
   return impl_->kept_count(erased_item(impl_->batch_key, locker));
+}
+
+Result<std::vector<std::optional<std::uint64_t>>> Vault::last_erasures(std::span<const LockerId> lockers) const {
+  std::vector<Bytes> keys;
+  keys.reserve(lockers.size());
+  for (const LockerId& locker : lockers) keys.push_back(erased_item(impl_->batch_key, locker));
+  const storage::LockerRead read{kBatchLocker, keys};
+  auto found = impl_->store.fetch(Shelf::records, {&read, 1});
+  HF_TRY(const storage::LockerContent content, std::move(found.front()));
+  std::vector<std::optional<std::uint64_t>> out(keys.size());
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    const auto item = std::ranges::lower_bound(content.items, keys[i], {}, &storage::Item::key);
+    if (item == content.items.end() || item->key != keys[i]) continue;
+    HF_TRY(out[i], unseal_count(impl_->batch_key, item->key, item->value));
+  }
+  return out;
 }
 
 Result<std::uint64_t> Vault::begin_batch(std::string_view key) {
@@ -144,19 +166,20 @@ Result<void> Vault::Impl::keep_erased(std::span<const LockerId> lockers, std::ui
   HF_CHECK(raise_version_floor(lockers));
   storage::LockerChange change{Shelf::records, kBatchLocker, storage::kAnyVersion, {}, {}};
   change.puts.push_back({Bytes(kErasuresItem), encode_count(number)});
-  for (const LockerId& erased : lockers) {
-    add_erased(change, erased, number);
-    Result<void> outcome;
-    HF_CHECK(store.scan(Shelf::records, erased, "i", {}, [&](ByteView item_key, ByteView value) {
-      const auto created = read_answer_created(erased, item_key, value);
-      if (!created) return outcome = tl::unexpected<Error>(created.error()), false;
-      Bytes item = erased_item(batch_key, erased, item_key);
+  std::vector<storage::LockerRead> reads;
+  reads.reserve(lockers.size());
+  for (const LockerId& erased : lockers) reads.push_back({erased, std::nullopt, "i"});
+  auto answers = store.fetch(Shelf::records, reads);
+  for (std::size_t i = 0; i < lockers.size(); ++i) {
+    add_erased(change, lockers[i], number);
+    HF_TRY(const storage::LockerContent content, std::move(answers[i]));
+    for (const auto& [item_key, value] : content.items) {
+      HF_TRY(const UnixMillis created, read_answer_created(lockers[i], item_key, value));
+      Bytes item = erased_item(batch_key, lockers[i], item_key);
       // Sealed with the old time, so that it goes when it would have gone.
-      Bytes sealed = seal_answer(batch_key, kBatchLocker, item, *created, {});
+      Bytes sealed = seal_answer(batch_key, kBatchLocker, item, created, {});
       change.puts.push_back({std::move(item), std::move(sealed)});
-      return true;
-    }));
-    HF_CHECK(std::move(outcome));
+    }
   }
   HF_CHECK(store.apply({&change, 1}).front());
   return {};

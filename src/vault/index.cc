@@ -58,6 +58,7 @@ Result<void> Vault::Impl::note_lookups(Draft& draft, CollectionId collection, By
     changes.push_back({each.get(), now.empty() ? "" : each->lookup.plain(now), true, !was.empty(), Bytes(now)});
     const LookupChange& change = changes.back();
     if (!each->lookup.unique || !finds_somebody(change.plain)) continue;
+    if (std::ranges::count(draft.unindexed_, std::pair(change.each, change.plain)) > 0) continue;
     // Once more when it is written: then nobody comes between.
     HF_TRY(const bool others, is_taken({each.get(), change.plain, now}, draft.subject().locker()));
     if (others) return taken(each->lookup);
@@ -87,9 +88,15 @@ void Vault::Impl::index_before(std::span<const Draft> drafts, std::span<const st
   const auto is_unique = [](const LookupChange& change) {
     return change.fresh && finds_somebody(change.plain) && change.each->lookup.unique;
   };
+  std::vector<PlainWanted> claims;
   for (const std::size_t i : which) {
-    if (!unique && std::ranges::any_of(drafts[i].found_by_, is_unique)) unique.lock();
+    for (const LookupChange& each : drafts[i].found_by_) {
+      if (is_unique(each)) claims.push_back({each.each, each.plain, each.value});
+    }
   }
+  if (!claims.empty()) unique.lock();
+  const std::vector<bool> unindexed = are_unindexed(claims);
+  std::size_t claim = 0;
   LockerChange change = index_change();
   std::vector<std::size_t> waiting;
   std::set<Bytes> taking;  // by these drafts
@@ -98,7 +105,8 @@ void Vault::Impl::index_before(std::span<const Draft> drafts, std::span<const st
     const LockerId& locker = draft.subject().locker();
     for (const LookupChange& each : draft.found_by_) {
       if (!is_unique(each)) continue;
-      const auto others = is_taken({each.each, each.plain, each.value}, locker);
+      const auto others = unindexed[claim] ? Result<bool>(false) : is_taken(claims[claim], locker);
+      ++claim;
       if (!others) {
         out[i] = tl::unexpected<Error>(others.error());
       } else if (*others) {
@@ -123,8 +131,17 @@ void Vault::Impl::index_before(std::span<const Draft> drafts, std::span<const st
 
 void Vault::Impl::index_after(std::span<const CommittedLookups> committed) {
   LockerChange change = index_change();
+  std::vector<const CommittedLookups*> replacing;
+  std::vector<LockerId> lockers;
   for (const CommittedLookups& each : committed) {
     if (std::ranges::none_of(each.changes, &LookupChange::replaces)) continue;
+    replacing.push_back(&each);
+    lockers.push_back(each.locker);
+  }
+  const auto owned = owned_entries(lockers);
+  for (std::size_t i = 0; i < owned.size(); ++i) {
+    if (!owned[i]) continue;  // surplus entries do no harm
+    const CommittedLookups& each = *replacing[i];
     std::vector<Bytes> kept;  // prefixes of what is to stay, and of what is to go
     std::vector<Bytes> touched;
     for (const LookupChange& now : each.changes) {
@@ -134,36 +151,27 @@ void Vault::Impl::index_after(std::span<const CommittedLookups> committed) {
     const auto starts = [](const Bytes& item, const std::vector<Bytes>& prefixes) {
       return std::ranges::any_of(prefixes, [&](const Bytes& prefix) { return item.starts_with(prefix); });
     };
-    // An error leaves entries too many.
-    static_cast<void>(store.scan(Shelf::records, kIndexLocker, owner_prefix(index_key, each.locker), {},
-                                 [&](ByteView item_key, ByteView value) {
-                                   const auto forward = opened(index_key, item_key, value);
-                                   if (!forward || forward->size() != kForwardBytes) return true;
-                                   const auto version = ByteReader(ByteView(*forward).substr(kForwardBytes - 8)).u64();
-                                   if (version > each.version || !starts(*forward, touched) || starts(*forward, kept)) {
-                                     return true;
-                                   }
-                                   change.deletes.emplace_back(item_key);
-                                   change.deletes.push_back(*forward);
-                                   return true;
-                                 }));
+    for (const auto& [item_key, value] : owned[i]->items) {
+      const auto forward = opened(index_key, item_key, value);
+      if (!forward || forward->size() != kForwardBytes) continue;
+      const auto version = ByteReader(ByteView(*forward).substr(kForwardBytes - 8)).u64();
+      if (version > each.version || !starts(*forward, touched) || starts(*forward, kept)) continue;
+      change.deletes.push_back(item_key);
+      change.deletes.push_back(*forward);
+    }
   }
   static_cast<void>(write_entries(store, std::move(change)));
 }
 
 Result<void> Vault::Impl::unindex(std::span<const LockerId> lockers) {
   LockerChange change = index_change();
-  for (const LockerId& locker : lockers) {
-    Result<void> outcome;
-    HF_CHECK(store.scan(Shelf::records, kIndexLocker, owner_prefix(index_key, locker), {},
-                        [&](ByteView item_key, ByteView value) {
-                          auto forward = opened(index_key, item_key, value);
-                          if (!forward) return outcome = tl::unexpected<Error>(forward.error()), false;
-                          change.deletes.emplace_back(item_key);
-                          change.deletes.push_back(*std::move(forward));
-                          return true;
-                        }));
-    HF_CHECK(std::move(outcome));
+  for (auto& owned : owned_entries(lockers)) {
+    HF_TRY(const storage::LockerContent content, std::move(owned));
+    for (const auto& [item_key, value] : content.items) {
+      HF_TRY(Bytes forward, opened(index_key, item_key, value));
+      change.deletes.push_back(item_key);
+      change.deletes.push_back(std::move(forward));
+    }
   }
   return write_entries(store, std::move(change));
 }
@@ -261,16 +269,19 @@ Result<bool> Vault::is_shared(const Wanted& wanted, const LockerId& holder) cons
 }
 
 Result<Found> Vault::find(std::span<const Wanted> wanted) const {
-  const auto now = impl_->lookups.load();
+  return impl_->find(impl_->lookups.load().get(), wanted);
+}
+
+Result<Found> Vault::Impl::find(const Lookups* now, std::span<const Wanted> wanted) const {
   std::vector<PlainWanted> plain;
   std::optional<std::vector<LockerId>> fewest;
   const auto none = [] { return fail(Code::not_found, "vault.find.none", "", "nobody is found by this"); };
   for (const Wanted& each : wanted) {
-    HF_TRY(plain.emplace_back(), normalised(now.get(), each));
+    HF_TRY(plain.emplace_back(), normalised(now, each));
     if (!finds_somebody(plain.back().plain)) return none();
   }
   for (const PlainWanted& each : plain) {
-    HF_TRY(auto lockers, impl_->indexed(each));
+    HF_TRY(auto lockers, indexed(each));
     if (!fewest || lockers.size() < fewest->size()) fewest = std::move(lockers);
   }
   const auto several = [] {
@@ -282,7 +293,7 @@ Result<Found> Vault::find(std::span<const Wanted> wanted) const {
   std::optional<Impl::Match> best;
   bool tied = false;
   for (const LockerId& locker : *fewest) {
-    HF_TRY(auto match, impl_->match(locker, plain));
+    HF_TRY(auto match, this->match(locker, plain));
     if (!match || (best && match->closeness < best->closeness)) continue;
     tied = best && match->closeness == best->closeness;
     best = std::move(match);

@@ -64,6 +64,13 @@ void resume_from(const std::map<Bytes, Bytes>& saved, Lookups::Each& each) {
   each.complete = state.front() == 'c';
 }
 
+Result<std::map<Bytes, Bytes>> saved_states(const storage::Store& store) {
+  std::map<Bytes, Bytes> out;
+  HF_CHECK(store.scan(Shelf::records, kIndexLocker, "m", {},
+                      [&out](ByteView item, ByteView value) { return out.emplace(item, value).second; }));
+  return out;
+}
+
 /// One pass serves all lookups that are not complete.
 Bytes run_of(const Lookups& lookups) {
   std::vector<Bytes> runs;
@@ -117,9 +124,7 @@ Result<void> Vault::find_by(std::vector<Lookup> lookups) {
     const std::lock_guard lock(impl_->lookups_mutex);
     const auto before = impl_->lookups.load();
     if (before ? same_lookups(*before, wanted) : wanted.empty() && impl_->index_tidy) return {};
-    std::map<Bytes, Bytes> saved;
-    HF_CHECK(impl_->store.scan(Shelf::records, kIndexLocker, "m", {},
-                               [&](ByteView item, ByteView value) { return saved.emplace(item, value).second; }));
+    HF_TRY(auto saved, saved_states(impl_->store));
     // What is not kept up from now on is whole no more. That is on disk before anything is written without it.
     LockerChange change = index_change();
     auto next = std::make_shared<Lookups>();
@@ -143,6 +148,25 @@ Result<void> Vault::find_by(std::vector<Lookup> lookups) {
   const auto completed = complete_index([until] { return std::chrono::steady_clock::now() > until; });
   // A record that cannot be migrated must not keep the server from starting: maintain_index retries and reports it.
   return completed || completed.error().code == Code::corrupt ? Result<void>() : completed;
+}
+
+/// Only complete lookups are used. During a migration, the writer may drop the earlier entries at any moment.
+Result<Found> Vault::find_read_only(std::uint64_t edition, const std::function<std::vector<Lookup>()>& lookups,
+                                    std::span<const Wanted> wanted) const {
+  std::shared_ptr<const Lookups> now = impl_->lookups.load();
+  if (!now || now->edition != edition || !now->complete()) {
+    HF_TRY(const auto saved, saved_states(impl_->store));
+    auto next = std::make_shared<Lookups>();
+    next->edition = edition;
+    for (Lookup& lookup : lookups()) {
+      auto each = identified(impl_->index_key, std::move(lookup));
+      resume_from(saved, *each);
+      each->covered = false;
+      next->all.push_back(std::move(each));
+    }
+    impl_->lookups = now = std::move(next);
+  }
+  return impl_->find(now.get(), wanted);
 }
 
 bool Vault::index_complete() const {

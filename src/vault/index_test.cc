@@ -102,6 +102,52 @@ TEST_F(IndexTest, UniqueIsRefusedUntilItIsFree) {
   EXPECT_TRUE(deposit("eve", record_of({{kEmail, "ada@example.com"}})));
 }
 
+TEST_F(IndexTest, DraftsBegunTogetherKeepUniqueValuesUnique) {
+  find_by({by(kEmail, true)});
+  ASSERT_TRUE(deposit("ada", record_of({{kEmail, "ada"}})));
+  const std::vector<std::string_view> ids{"ada", "", "bob", "eve", "kim"}, values{"ada", "none", "ADA", "late", "free"};
+  std::vector<Bytes> encoded(ids.size());
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    ASSERT_TRUE(encode_record(record_of({{kEmail, Bytes(values[i])}}), encoded[i]));
+  }
+  const std::vector<ByteView> records(encoded.begin(), encoded.end());
+  auto drafts = vault->begin(vault->open_or_create(ids), {kProfile, false}, records);
+  ASSERT_EQ(drafts.size(), ids.size());
+  EXPECT_EQ(vault->read(*drafts[0], kKept)->record, record_of({{kEmail, "ada"}}));
+  EXPECT_EQ(vault->put_encoded(*drafts[0], kKept, records[0])->kind, PutOutcome::Kind::unchanged);
+  EXPECT_EQ(drafts[1].error().slug, "vault.subject.id");
+  EXPECT_TRUE(is_taken(vault->put_encoded(*drafts[2], kKept, records[2]).error()));
+  ASSERT_TRUE(deposit("first", record_of({{kEmail, "late"}})));
+  std::vector<Draft> ready;
+  for (const std::size_t i : {3u, 4u}) {
+    ASSERT_TRUE(vault->put_encoded(*drafts[i], kKept, records[i]));
+    ready.push_back(std::move(*drafts[i]));
+  }
+  const auto results = vault->commit(std::move(ready));
+  EXPECT_TRUE(is_taken(results[0].error())) << "the value was free when the draft began";
+  EXPECT_TRUE(results[1]);
+  EXPECT_EQ(who(kEmail, "late"), "first");
+  EXPECT_EQ(who(kEmail, "free"), "kim");
+}
+
+TEST_F(IndexTest, AServerThatOnlyReadsUsesCompleteLookupsOfItsEdition) {
+  ASSERT_TRUE(deposit("ada", record_of({{kEmail, "ada"}})));
+  const auto follower = Vault::create(*store, *roots, clock).value();
+  const auto found_by = [&](std::uint64_t edition, const std::string& how) {
+    const Wanted wanted{kProfile, kEmail, "ADA"};
+    const auto found =
+        follower->find_read_only(edition, [&] { return std::vector{by(kEmail, false, how)}; }, {&wanted, 1});
+    return found ? found->subject.locker() == vault->locker_of("ada") ? "ada" : "" : std::string(found.error().slug);
+  };
+  EXPECT_EQ(found_by(1, "lower"), "vault.find.incomplete");
+  EXPECT_TRUE(items(kIndex).empty()) << "it writes nothing";
+  find_by({by(kEmail)});
+  EXPECT_EQ(found_by(1, "lower"), "ada");
+  EXPECT_EQ(found_by(2, "other"), "vault.find.incomplete");
+  find_by({by(kEmail, false, "other")});
+  EXPECT_EQ(found_by(2, "other"), "ada");
+}
+
 TEST_F(IndexTest, OfManyWhoTakeTheSameAtOnceOneGetsIt) {
   find_by({by(kEmail, true)});
   std::atomic<int> got = 0;

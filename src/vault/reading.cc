@@ -79,16 +79,27 @@ Result<void> Vault::Impl::chunks(const Subject& subject, const Draft* draft, Col
   return {};
 }
 
-Result<StoredRecord> Vault::read(const Subject& subject, const Retention& retention) const {
+Result<StoredRecord> Vault::Impl::kept_record(const Subject& subject, const Retention& retention, ByteView item_key,
+                                              const std::optional<Bytes>& value) const {
   const auto unknown = [] {
     return fail(Code::not_found, "vault.record.unknown", "", "nothing is held on this subject in this collection");
   };
+  if (!value) return unknown();
+  HF_TRY(StoredRecord stored, stored_record(subject, item_key, *value));
+  if (stored.deposited <= expired_until(retention.keep)) return unknown();
+  return stored;
+}
+
+Result<StoredRecord> Vault::read(const Subject& subject, const Retention& retention) const {
   const Bytes item_key = record_item(retention.collection);
   HF_TRY(const auto value, impl_->store.get(Shelf::records, subject.locker(), item_key));
-  if (!value) return unknown();
-  HF_TRY(StoredRecord stored, impl_->stored_record(subject, item_key, *value));
-  if (stored.deposited <= impl_->expired_until(retention.keep)) return unknown();
-  return stored;
+  return impl_->kept_record(subject, retention, item_key, value);
+}
+
+Result<StoredRecord> Vault::read(const Draft& draft, const Retention& retention) const {
+  const Bytes item_key = record_item(retention.collection);
+  HF_TRY(const auto value, impl_->load_stored(draft, item_key));
+  return impl_->kept_record(draft.subject(), retention, item_key, value);
 }
 
 Result<void> Vault::read_rows(const Subject& subject, const Retention& retention, const RowVisitor& visit) const {
@@ -135,7 +146,7 @@ Result<std::optional<Bytes>> Vault::Impl::load(const Draft& draft, ByteView item
   for (const storage::Item& item : draft.change_.puts) {
     if (item.key == item_key) return std::optional(item.value);
   }
-  return store.get(Shelf::records, draft.subject().locker(), item_key);
+  return load_stored(draft, item_key);
 }
 
 }  // namespace holdfast::vault

@@ -168,6 +168,14 @@ class Draft {
   storage::LockerChange change_;
   std::shared_ptr<const Lookups> lookups_;  ///< as they were when it was begun
   std::vector<LookupChange> found_by_;
+  std::vector<std::pair<Bytes, std::optional<Bytes>>> fetched_;          ///< items that were read with the version
+  std::vector<std::pair<const Lookups::Each*, std::string>> unindexed_;  ///< values that nobody had at that time
+};
+
+/// What drafts are about to change, so that the items that they need are read together.
+struct Target {
+  CollectionId collection = 0;
+  bool has_rows = false;
 };
 
 /// Somebody who was found by what is held of them.
@@ -278,6 +286,12 @@ class Vault {
 
   // ---- writing: begin, then any of put, append and remember, then commit
   Result<Draft> begin(Subject subject) const;
+  /// One result per subject, with all reads in flight together; an error is passed through. `records` is empty, or has
+  /// the encoded record that each subject is expected to get, whose unique values are then looked up too.
+  std::vector<Result<Draft>> begin(std::vector<Result<Subject>> subjects, const Target&,
+                                   std::span<const ByteView> records = {}) const;
+  /// As `read`, from the draft's own reads where possible. It does not see the draft's changes.
+  Result<StoredRecord> read(const Draft&, const Retention&) const;
   /// Errors: conflict "vault.record.version" (not what was expected), "vault.find.taken" (another subject has a value
   /// that is to be unique; also of commit); as encode_record. The draft is then as before.
   Result<PutOutcome> put(Draft&, const Retention&, const Record&, Expect = Expect::anything()) const;
@@ -320,6 +334,10 @@ class Vault {
   /// The one subject who has all of `wanted`, now and within its keep. Errors: not_found "vault.find.none"; conflict
   /// "vault.find.several"; unavailable "vault.find.incomplete".
   Result<Found> find(std::span<const Wanted> wanted) const;
+  /// The same on a server that does not write the store. `lookups` is called when `edition`, which names the set of
+  /// lookups, has changed. unavailable "vault.find.incomplete" until the writer has completed the index for them.
+  Result<Found> find_read_only(std::uint64_t edition, const std::function<std::vector<Lookup>()>& lookups,
+                               std::span<const Wanted> wanted) const;
   /// Does another subject than `holder` have a value that matches this one? unavailable "vault.find.incomplete".
   Result<bool> is_shared(const Wanted& wanted, const LockerId& holder) const;
 
@@ -370,6 +388,8 @@ class Vault {
   /// What erasures() was right after the last erasure of whoever had this locker; nothing when there was none, or one
   /// that is longer ago than an idempotency key is remembered.
   Result<std::optional<std::uint64_t>> last_erasure(const LockerId& locker) const;
+  /// The same for many, in order, with one read.
+  Result<std::vector<std::optional<std::uint64_t>>> last_erasures(std::span<const LockerId> lockers) const;
 
   // ---- after a restore: restore.cc
   /// Records that the store was rolled back. Later record versions exceed all that the lost history can have issued.

@@ -89,9 +89,14 @@ struct Vault::Impl {
     return judged(subject, unseal_chunk(subject.key_, subject.locker(), item_key, value));
   }
   Result<StoredRecord> stored_record(const Subject& subject, ByteView item_key, ByteView value) const;
+  /// not_found "vault.record.unknown" if `value` is absent or past its keep.
+  Result<StoredRecord> kept_record(const Subject& subject, const Retention& retention, ByteView item_key,
+                                   const std::optional<Bytes>& value) const;
 
   /// As the draft would leave it.
   Result<std::optional<Bytes>> load(const Draft& draft, ByteView item_key) const;
+  /// As the draft found it.
+  Result<std::optional<Bytes>> load_stored(const Draft& draft, ByteView item_key) const;
   static void put(Draft& draft, Bytes item_key, Bytes value);
   Result<std::optional<Remembered>> recall(const Key256& key, const LockerId& locker, std::string_view name) const;
   Result<std::uint64_t> erasures_so_far() const;
@@ -160,6 +165,15 @@ struct Vault::Impl {
                                      bool any_value = false) const;
   Result<std::vector<LockerId>> indexed(const PlainWanted& wanted) const;
   Result<bool> is_taken(const PlainWanted& wanted, const LockerId& by) const;
+  Result<Found> find(const Lookups* now, std::span<const Wanted> wanted) const;
+  // ---- index_batch.cc
+  /// True where the index has no entry for the value. False only means that `is_taken` must decide.
+  std::vector<bool> are_unindexed(std::span<const PlainWanted> wanted) const;
+  /// Saves new subjects' drafts the index read in `note_lookups`. The commit checks their values again.
+  void note_unindexed(std::span<Result<Draft>> drafts, CollectionId collection,
+                      std::span<const ByteView> records) const;
+  /// The 'b' items of each subject.
+  std::vector<Result<storage::LockerContent>> owned_entries(std::span<const LockerId> lockers) const;
   // ---- index_maintenance.cc
   /// Migrates to `now` and drops the entries that it does not need. Returns early when `stop` or other lookups say so.
   Result<void> migrate_index(const std::shared_ptr<const Lookups>& now, const std::function<bool()>& stop);

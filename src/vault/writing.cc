@@ -73,6 +73,7 @@ tl::unexpected<Error> wrong_version() {
 std::size_t Draft::size_bytes() const {
   std::size_t out = 0;
   for (const storage::Item& item : change_.puts) out += item.key.size() + item.value.size();
+  for (const auto& [key, value] : fetched_) out += value ? value->size() : 0;
   return out;
 }
 
@@ -84,6 +85,47 @@ Result<Draft> Vault::begin(Subject subject) const {
   draft.change_.expected = version;
   draft.lookups_ = impl_->lookups;
   return draft;
+}
+
+std::vector<Result<Draft>> Vault::begin(std::vector<Result<Subject>> subjects, const Target& target,
+                                        std::span<const ByteView> records) const {
+  HF_ASSERT(records.empty() || records.size() == subjects.size());
+  const std::vector<Bytes> keys{target.has_rows ? chunk_item(target.collection, kTail) : record_item(target.collection),
+                                name_item(target.collection)};
+  std::vector<storage::LockerRead> reads;
+  reads.reserve(subjects.size());
+  for (const Result<Subject>& subject : subjects) {
+    if (subject) reads.push_back({subject->locker(), keys});
+  }
+  auto contents = impl_->store.fetch(Shelf::records, reads);
+  auto next = contents.begin();
+  const auto lookups = impl_->lookups.load();
+  const auto draft_for = [&](Result<Subject>& opened) -> Result<Draft> {
+    HF_TRY(Subject subject, std::move(opened));
+    HF_TRY(storage::LockerContent content, std::move(*next++));
+    Draft draft(std::move(subject));
+    draft.change_.locker = draft.subject_.locker();
+    draft.change_.expected = content.version;
+    draft.lookups_ = lookups;
+    for (const Bytes& key : keys) {
+      const auto item = std::ranges::find(content.items, key, &storage::Item::key);
+      draft.fetched_.emplace_back(key,
+                                  item == content.items.end() ? std::nullopt : std::optional(std::move(item->value)));
+    }
+    return draft;
+  };
+  std::vector<Result<Draft>> out;
+  out.reserve(subjects.size());
+  for (Result<Subject>& subject : subjects) out.push_back(draft_for(subject));
+  impl_->note_unindexed(out, target.collection, records);
+  return out;
+}
+
+Result<std::optional<Bytes>> Vault::Impl::load_stored(const Draft& draft, ByteView item_key) const {
+  for (const auto& [key, value] : draft.fetched_) {
+    if (key == item_key) return value;
+  }
+  return store.get(Shelf::records, draft.subject().locker(), item_key);
 }
 
 void Vault::Impl::put(Draft& draft, Bytes item_key, Bytes value) {

@@ -165,7 +165,10 @@ Task<Deposit> deposit(Trustee::Impl& self, DepositRequest request, Change change
     std::optional<vault::Draft> draft;
     const auto make_draft = [&]() -> Result<Deposit> {
       // The draft comes first: if a twin of this request commits behind the look for its answer, it is overtaken.
-      HF_TRY(vault::Draft begun, self.vault->begin(std::move(*subject)));
+      std::vector<Result<vault::Subject>> one;
+      one.push_back(std::move(subject));
+      auto drafts = self.vault->begin(std::move(one), {request.collection.tag, request.collection.append_only()});
+      HF_TRY(vault::Draft begun, std::move(drafts.front()));
       if (!key.empty()) {
         HF_TRY(const auto known, self.vault->recall(begun.subject(), key));
         if (known && known->request == digest) return decode_answer(known->answer);
@@ -189,7 +192,10 @@ Task<Deposit> deposit(Trustee::Impl& self, DepositRequest request, Change change
     if (!key.empty()) HF_CO_CHECK(self.vault->remember(*draft, key, {digest, encode_answer(out)}));
     const auto committed = co_await commit(self, *std::move(draft));
     if (committed) {
-      if (out.outcome != Deposit::Outcome::unchanged) self.note_deposit(request.collection, request.subject);
+      if (out.outcome != Deposit::Outcome::unchanged && self.changes.followed(request.collection.tag)) {
+        const auto note = [&] { return self.note_deposit(request.collection, request.subject), true; };
+        co_await self.readers.run(note);  // it opens the subject, whose key may have left the cache
+      }
       co_return out;
     }
     // Another writer was quicker, or the subject was erased meanwhile and comes back as somebody new.
@@ -228,7 +234,7 @@ Result<Writing> with_matching_tag(const vault::Vault& vault, const vault::Draft&
                                   const agreement::Collection& collection, const Writing& listed) {
   Writing out{listed.expect, listed.seen, listed.merge};
   if (listed.alternatives.empty()) return out;
-  const auto held = vault.read(draft.subject(), retention_of(collection));
+  const auto held = vault.read(draft, retention_of(collection));
   if (!held && !vault::is_without_record(held.error())) return tl::unexpected<Error>(held.error());
   for (const KnownVersion& each : listed.alternatives) {
     if (!held || each.version != held->version || (out.expect.version == held->version && !out.seen)) continue;

@@ -23,6 +23,9 @@ namespace {
 /// Subjects whose rows go under one entry and one sync.
 constexpr std::size_t kDepositSubjects = 2048;
 
+/// Subjects whose held records are read together. They are in memory at once, so this is less than a part.
+constexpr std::size_t kReadTogether = 256;
+
 /// Of drafts that wait to be written.
 constexpr std::size_t kPartBytes = 32u << 20;
 
@@ -239,26 +242,44 @@ class ImportStream final : public Import {
     return {};
   }
 
-  /// What came for a subject before its erasure does not bring it back, nor does what a retry repeats.
+  /// What came for a subject before its erasure does not bring it back, nor does what a retry repeats. One result each.
+  std::vector<Result<void>> require_not_erased(std::span<const Group> groups) const {
+    std::vector<Result<void>> out(groups.size());
+    if (self_.vault->erasures() == begun_) return out;
+    std::vector<LockerId> lockers;
+    lockers.reserve(groups.size());
+    for (const Group& group : groups) lockers.push_back(group.locker);
+    const auto erased = self_.vault->last_erasures(lockers);
+    for (std::size_t i = 0; i < groups.size(); ++i) {
+      if (!erased) {
+        out[i] = tl::unexpected<Error>(erased.error());
+      } else if ((*erased)[i].value_or(0) > begun_) {
+        out[i] = fail(Code::conflict, "subject.erased", "subject",
+                      "this subject was erased since this import began, and it does not bring them back; to deposit "
+                      "anew, begin another one");
+      }
+    }
+    return out;
+  }
+
   Result<void> require_not_erased(const LockerId& locker) const {
-    if (self_.vault->erasures() == begun_) return {};
-    HF_TRY(const auto erased, self_.vault->last_erasure(locker));
-    if (!erased || *erased <= begun_) return {};
-    return fail(
-        Code::conflict, "subject.erased", "subject",
-        "this subject was erased since this import began, and it does not bring them back; to deposit anew, begin "
-        "another one");
+    const Group alone{{}, locker, {}};
+    return std::move(require_not_erased({&alone, 1}).front());
   }
 
   /// Before they are opened, which would make them.
   Result<void> leave_out_erased(std::vector<Group>& groups) {
-    Result<void> outcome;
-    std::erase_if(groups, [&](const Group& group) {
-      const auto stays = require_not_erased(group.locker);
-      if (!stays && outcome) outcome = reject(group, stays.error());
-      return !stays;
-    });
-    return outcome;
+    std::vector<Group> kept;
+    for (std::size_t at = 0; at < groups.size(); at += kDepositSubjects) {
+      const auto some = std::span(groups).subspan(at, std::min(kDepositSubjects, groups.size() - at));
+      const auto stays = require_not_erased(some);
+      for (std::size_t i = 0; i < some.size(); ++i) {
+        if (stays[i]) kept.push_back(some[i]);
+        if (!stays[i]) HF_CHECK(reject(some[i], stays[i].error()));
+      }
+    }
+    groups = std::move(kept);
+    return {};
   }
 
   /// Before they are opened, too. Who is erased from then on is left out as erased since the import began.
@@ -371,8 +392,13 @@ class ImportStream final : public Import {
     auto subjects = self_.vault->open_or_create(ids);
     Part part;
     std::size_t begin = 0;
+    std::vector<Result<vault::Draft>> drafts;
     for (std::size_t i = 0; i < groups.size(); ++i) {
-      if (const auto done = draw_up(groups[i], std::move(subjects[i]), part); !done) {
+      if (i % kReadTogether == 0) {
+        const std::size_t count = std::min(kReadTogether, groups.size() - i);
+        drafts = begin_drafts(groups.subspan(i, count), std::span(subjects).subspan(i, count));
+      }
+      if (const auto done = draw_up(groups[i], std::move(drafts[i % kReadTogether]), part); !done) {
         HF_CHECK(reject(groups[i], done.error()));
       }
       if (part.bytes < kPartBytes) continue;
@@ -383,10 +409,22 @@ class ImportStream final : public Import {
     return commit(groups.subspan(begin), std::move(part));
   }
 
-  Result<void> draw_up(const Group& group, Result<vault::Subject> opened, Part& part) {
-    HF_TRY(vault::Subject subject, std::move(opened));
-    HF_CHECK(require_not_erased(group.locker));  // again, as it may be over just now
-    HF_TRY(vault::Draft draft, self_.vault->begin(std::move(subject)));
+  std::vector<Result<vault::Draft>> begin_drafts(std::span<const Group> groups,
+                                                 std::span<Result<vault::Subject>> opened) const {
+    const auto stays = require_not_erased(groups);  // again, as an erasure may have ended just now
+    std::vector<Result<vault::Subject>> subjects;
+    std::vector<ByteView> records;
+    subjects.reserve(groups.size());
+    for (std::size_t i = 0; i < groups.size(); ++i) {
+      if (opened[i] && !stays[i]) opened[i] = tl::unexpected<Error>(stays[i].error());
+      subjects.push_back(std::move(opened[i]));
+      if (!claims_.empty()) records.push_back(parts_of(groups[i].rows.front()).record);
+    }
+    return self_.vault->begin(std::move(subjects), {collection_.tag, collection_.append_only()}, records);
+  }
+
+  Result<void> draw_up(const Group& group, Result<vault::Draft> begun, Part& part) {
+    HF_TRY(vault::Draft draft, std::move(begun));
     HF_TRY(Filled filled, fill(draft, group));
     part.compared = true;
     if (draft.empty()) {
