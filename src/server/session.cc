@@ -7,6 +7,7 @@
 #include "server/http/request.h"
 #include "server/routes/gateway_access.h"
 #include "server/routes/guards.h"
+#include "server/routes/store_read.h"
 #include "trustee/trustee.h"
 
 namespace holdfast::server {
@@ -275,6 +276,7 @@ Task<std::size_t> Session::read_body(char* out, std::size_t size, Wanted wanted)
     ending_ = true;
     co_return fail(Code::invalid, "request.malformed", "", "fields behind a body in chunks are not taken");
   }
+  if (core_.shared().leader) kept_body_.append(out, size - target.size);
   co_return size - target.size;
 }
 
@@ -314,7 +316,10 @@ Async<bool> Session::serve_one() {
   const std::string_view target(request.target().data(), request.target().size());
   Match match = shared.entrances[static_cast<std::size_t>(door_)].match(method, path_of(target));
   const boost::beast::string_view traceparent = request["traceparent"];
-  if (door_ == Door::console) signed_in_ = session_of(shared.service, request);
+  if (door_ == Door::console) {
+    const auto read = [&] { return session_of(shared.service, request); };  // opens a signed-in subject
+    signed_in_ = co_await read_store(shared.service, read);
+  }
   Exchange exchange(*this, request, caller(), std::move(match), shared.config.bounds.body_bytes,
                     {traceparent.data(), traceparent.size()}, door_, signed_in_ ? &*signed_in_ : nullptr);
   co_return co_await handle(exchange, head);

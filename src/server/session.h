@@ -105,6 +105,7 @@ class Session final
   Door door_;
   std::unique_ptr<Upstream> upstream_;  ///< at a follower, from the first request that is forwarded
   Clock::time_point upstream_used_;
+  std::string kept_body_;         ///< at a follower: what its handler has read of a request that may yet be forwarded
   bool forwards_stream_ = false;  ///< one that has no end of its own
   Peer peer_{trustee::Caller{}, 0};
   std::optional<Grant> signed_in_;  ///< of this request

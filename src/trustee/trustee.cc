@@ -330,6 +330,7 @@ void Trustee::Impl::refuse(const Caller& caller, const char* operation, const st
                                operation, known ? flow : std::string(), error);
 }
 
+StoreReaders& Trustee::readers() { return impl_->readers; }
 evidence::Log& Trustee::log() { return impl_->log(); }
 bool Trustee::has_agreement() const { return impl_->state->active() != nullptr; }
 

@@ -28,6 +28,7 @@ class Modules;
 class Reads;
 class Replication;
 class Rights;
+class StoreReaders;
 class Upkeep;
 class Workloads;
 class Writes;
@@ -85,6 +86,7 @@ class Trustee {
   Workloads& workloads();               ///< workloads/workloads.h
   Evidence& evidence();                 ///< read/evidence.h
   Replication& replication();           ///< replication.h
+  StoreReaders& readers();              ///< read/store_readers.h
 
   // ---- checks of connections
   /// Another number whenever an order may have stopped something: then whoever is still writing to a caller looks

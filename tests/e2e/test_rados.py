@@ -207,6 +207,56 @@ def test_a_follower_does_the_work_and_what_the_leader_acknowledged_holds_there_a
     assert (checked["findings"], checked["entries"]["run.failed"]) == ([], 1)
 
 
+def test_a_follower_serves_lookups_and_forwards_misses(servers):
+    leader, follower, _ = servers.settle()
+    flow = "flows:\n  login: {to: app-us, use: essential.service, gives: {profile: {zip: clear}}, finds: profile.email}\n"
+    index = "    find-by: {email: {as: email, unique: true}}\n  views:\n    from:"
+    leader.adopt(2, edit=lambda text: text.replace("flows:\n", flow).replace("  views:\n    from:", index))
+    app = follower.client("app-us")
+    assert leader.deposit(app, "una", email="una@example.org", zip="94105").status == 201
+
+    def find(email):
+        return app.call("POST", "/v1/flows/login/find", json.dumps({"profile.email": email}), {"Content-Type": "application/json"}, retry=False)
+
+    def log_size():
+        return int(app.call("GET", "/log/checkpoint").body.splitlines()[1])
+
+    leader.wait_for(lambda: find("una@example.org").status == 200 and handed_in(follower) > 0)
+    served, size = handed_in(follower), log_size()
+    hit = find("una@EXAMPLE.org")
+    assert (hit.status, hit.json()["subject"]) == (200, "una")
+    assert find("nobody@example.org").code == "vault.find.none"
+    assert (handed_in(follower), log_size()) == (served + 1, size + 2), "one entry each, and the leader records the miss"
+    assert leader.deposit(app, "una", email="new@example.org").status == 200
+    assert [find(email).status for email in ("una@example.org", "new@example.org")] == [404, 200]
+    leader.cli("erase", "una", "--yes")
+    assert find("new@example.org").code == "vault.find.none"
+    assert leader.verify().returncode == 0
+
+
+def test_no_request_for_stored_data_blocks_an_event_loop(tmp_path, ceph):
+    holdfast = use(Holdfast(tmp_path), ceph, "loops")
+    with open(holdfast.dir / "holdfast.yaml", "a") as config:
+        config.write("threads: 1\n")
+    holdfast.start()
+    assert holdfast.deposit(holdfast.client("app-us"), "una").status == 201
+    as_written = {"Holdfast-Subject-Ids": "as-written"}
+    requests = [("/log/checkpoint", {}), ("/v1/agreement", {}), ("/v1/flows/account/subjects/una", as_written),
+                ("/v1/subjects/una/export", as_written), ("/v1/jobs", {})]
+    clients = [holdfast.client("app-us") for _ in requests]
+    other = holdfast.client("app-us")
+    with ThreadPoolExecutor(len(requests)) as pool:
+        ceph.signal_osds(signal.SIGSTOP)
+        try:
+            waiting = [pool.submit(client.call, "GET", path, None, fields) for client, (path, fields) in zip(clients, requests)]
+            assert [other.call("GET", "/healthz").status for _ in range(300)] == [200] * 300
+            assert not waiting[1].done(), "the loop answered while this request waited for the OSD"
+        finally:
+            ceph.signal_osds(signal.SIGCONT)
+        assert [each.result().status for each in waiting[:4]] == [200] * 4
+    holdfast.stop()
+
+
 def test_a_followers_entries_are_split_and_only_an_auditor_gets_all_private_parts(servers):
     del servers[2]
     leader, follower = servers.settle()

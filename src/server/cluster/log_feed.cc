@@ -5,6 +5,7 @@
 
 #include "server/cluster/peers.h"
 #include "trustee/cluster.h"
+#include "trustee/read/store_readers.h"
 #include "trustee/replication.h"
 
 namespace holdfast::server {
@@ -103,10 +104,18 @@ class LogFeed {
       put_u64(frame, static_cast<std::uint64_t>(trustee_.replication().now()));
       put_u64(frame, size);
       put_varint(frame, end - sent_);
-      const auto read = trustee_.log().entries(sent_, end, [&frame](std::uint64_t, ByteView entry) -> Result<bool> {
-        put_sized(frame, entry);
-        return true;
-      });
+      const auto fill = [&] {
+        return trustee_.log().entries(sent_, end, [&frame](std::uint64_t, ByteView entry) -> Result<bool> {
+          put_sized(frame, entry);
+          return true;
+        });
+      };
+      Result<void> read;
+      if (sent_ < size - size % evidence::kTileWidth) {  // a full bundle may be only in the store
+        read = co_await trustee_.readers().run(fill);
+      } else {
+        read = fill();
+      }
       if (!read) co_return false;
       sent_ = end;
       if (sent_ == size) frame += answers;

@@ -27,6 +27,11 @@ std::string header_text(const http::request_header<>& header) {
   return out + "\r\n";
 }
 
+bool needs_tunnel(const http::request_parser<http::buffer_body>& parser) {
+  return parser.chunked() || parser.content_length().value_or(0) > kForwardedBodyMax ||
+         expects_continue(parser.get()) || is_old(parser.get());
+}
+
 /// Finds where an answer ends whose bytes are passed on as they are.
 class AnswerBounds {
  public:
@@ -78,13 +83,17 @@ Async<bool> Session::meet_follower() {
 Async<std::optional<Result<void>>> Session::call_as_follower(Exchange& exchange) {
   const Match& match = exchange.match();
   const bool is_found = match.outcome == Match::Outcome::found;
-  if (!is_found || !core_.shared().operations[match.route].on_followers || !parser_->is_done()) co_return std::nullopt;
+  kept_body_.clear();
+  if (!is_found || !core_.shared().operations[match.route].on_followers) co_return std::nullopt;
+  if (!parser_->is_done() && needs_tunnel(*parser_)) co_return std::nullopt;
   Result<void> outcome = co_await call(exchange);
   if (!outcome && trustee::is_link_lost(outcome.error())) ending_ = true;
   const bool is_final = outcome || is_contained_run(outcome.error()) || trustee::may_be_recorded(outcome.error());
   // An entry names no certificate, so the leader could not hold it against revocations. By now they are known here.
-  if (is_final && check_peer()) co_return std::make_optional(std::move(outcome));
-  co_return std::nullopt;
+  const bool lacks_body = !outcome && timed_out_;  // the kept body is incomplete and cannot be forwarded
+  if (!lacks_body && !(is_final && check_peer())) co_return std::nullopt;
+  kept_body_ = std::string();
+  co_return std::make_optional(std::move(outcome));
 }
 
 Async<bool> Session::reach_leader() {
@@ -100,13 +109,16 @@ Async<bool> Session::reach_leader() {
 Async<bool> Session::forward(const Exchange& exchange, bool head) {
   auto& request = parser_->get();
   const std::uint64_t length = parser_->content_length().value_or(0);
-  const bool tunnels = parser_->chunked() || length > kForwardedBodyMax || expects_continue(request) || is_old(request);
+  const bool tunnels = needs_tunnel(*parser_);
   if (tunnels || ending_) request.keep_alive(false);
   std::string bytes = header_text(request);
-  if (!tunnels && length > 0) {
+  const std::size_t unread = length - kept_body_.size();
+  bytes += std::exchange(kept_body_, {});
+  if (!tunnels && unread > 0) {
     const std::size_t start = bytes.size();
-    bytes.resize(start + length);
-    const auto read = co_await read_body(bytes.data() + start, length, Wanted::all);
+    bytes.resize(start + unread);
+    const auto read = co_await read_body(bytes.data() + start, unread, Wanted::all);
+    kept_body_ = std::string();
     if (!read) {
       co_await refuse(read.error());
       co_return false;

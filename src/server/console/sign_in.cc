@@ -15,6 +15,7 @@
 #include "server/http/problem.h"
 #include "server/http/tls.h"
 #include "server/routes/routes.h"
+#include "server/routes/store_read.h"
 #include "trustee/loops/await.h"
 #include "trustee/rights/console_sessions.h"
 
@@ -209,7 +210,9 @@ Task<void> enter(Service& service, Exchange& exchange) {
   HF_CO_TRY(const std::string body, co_await exchange.body(kBodyBytesMax));
   HF_CO_TRY(const std::string link, read_member(body, "link"));
   auto way = access->links.take(link, Grant::Clock::now());
-  if (!way || !service.trustee.console_sessions().still_stands(way->caller, way->sign_in)) {
+  const auto stands = [&] { return way && service.trustee.console_sessions().still_stands(way->caller, way->sign_in); };
+  const bool is_valid = co_await read_store(service, stands);
+  if (!way || !is_valid) {
     co_return fail(Code::not_found, "console.link", "",
                    "this link was used before, has ended or was never made; ask for a new one where you got it");
   }
@@ -375,7 +378,7 @@ Task<void> link_for_caller(Service& service, Exchange& exchange) {
 Task<void> link_for_subject(Service& service, Exchange& exchange) {
   HF_CO_TRY(ConsoleAccess* const access, access_of(service));
   HF_CO_CHECK(co_await require_no_wish(exchange));
-  HF_CO_TRY(std::string subject, subject_of(service, exchange, exchange.parameter(0)));
+  HF_CO_TRY(std::string subject, co_await subject_of(service, exchange, exchange.parameter(0)));
   Caller guest{Caller::Kind::subject, std::move(subject)};
   HF_CO_TRY(trustee::SignIn sign_in, co_await service.trustee.console_sessions().invite(exchange.caller(), guest));
   co_return answer_link(*access, exchange, std::move(guest), std::move(sign_in));

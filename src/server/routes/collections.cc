@@ -6,6 +6,7 @@
 #include "server/http/query.h"
 #include "server/routes/guards.h"
 #include "server/routes/routes.h"
+#include "server/routes/store_read.h"
 #include "trustee/governance/unfit.h"
 #include "trustee/read/reads.h"
 #include "trustee/write/writes.h"
@@ -195,9 +196,11 @@ Result<bool> ids_as_written(const Exchange& exchange) {
   return fail(Code::invalid, "request.ids", std::string(kField), "expected as-written, or no such field");
 }
 
-Result<std::string> subject_of(const Service& service, const Exchange& exchange, const std::string& id) {
-  HF_TRY(const bool as_written, ids_as_written(exchange));
-  return as_written ? service.trustee.writes().find_spelling(id) : id;
+Task<std::string> subject_of(const Service& service, const Exchange& exchange, const std::string& id) {
+  HF_CO_TRY(const bool as_written, ids_as_written(exchange));
+  if (!as_written) co_return id;
+  const auto read = [&] { return service.trustee.writes().find_spelling(id); };
+  co_return co_await read_store(service, read);
 }
 
 std::vector<Operation> collection_routes() {

@@ -5,6 +5,7 @@
 #include "evidence/formats/private_bundle.h"
 #include "server/http/coding.h"
 #include "server/routes/routes.h"
+#include "server/routes/store_read.h"
 #include "trustee/jobs/modules.h"
 
 namespace holdfast::server {
@@ -35,7 +36,8 @@ Bytes coded(Bytes bundle, Exchange& exchange) {
 Task<void> tile(Service& service, Exchange& exchange) {
   const auto id = evidence::TileId::parse("tile/" + exchange.parameter(0));
   if (!id) co_return fail(Code::not_found, "evidence.tile.path", "", "no tile has this path");
-  HF_CO_TRY(Bytes bytes, service.trustee.log().tile(*id));
+  const auto read = [&] { return service.trustee.log().tile(*id); };
+  HF_CO_TRY(Bytes bytes, co_await read_store(service, read));
   exchange.set_field("Cache-Control", kImmutable);
   if (id->entries) bytes = coded(std::move(bytes), exchange);
   share(exchange);
@@ -52,7 +54,8 @@ Task<void> private_bundle(Service& service, Exchange& exchange) {
 }
 
 Task<void> agreement(Service& service, Exchange& exchange) {
-  HF_CO_TRY(std::string note, service.trustee.evidence().agreement_note(exchange.parameter(0)));
+  const auto read = [&] { return service.trustee.evidence().agreement_note(exchange.parameter(0)); };
+  HF_CO_TRY(std::string note, co_await read_store(service, read));
   exchange.set_field("Cache-Control", kImmutable);
   share(exchange);
   exchange.answer(200, kText, std::move(note));
@@ -60,7 +63,8 @@ Task<void> agreement(Service& service, Exchange& exchange) {
 }
 
 Task<void> statement(Service& service, Exchange& exchange) {
-  HF_CO_TRY(std::string envelope, service.trustee.modules().module_statement(exchange.parameter(0)));
+  const auto read = [&] { return service.trustee.modules().module_statement(exchange.parameter(0)); };
+  HF_CO_TRY(std::string envelope, co_await read_store(service, read));
   exchange.set_field("Cache-Control", kImmutable);
   share(exchange);
   exchange.answer(200, kJson, std::move(envelope));

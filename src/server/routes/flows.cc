@@ -31,7 +31,7 @@ std::chrono::microseconds since(steady_clock::time_point start) {
 Task<void> release(Service& service, Exchange& exchange, std::optional<trustee::RecordsWanted> wanted) {
   const auto start = steady_clock::now();
   const std::string& flow = exchange.parameter(0);
-  HF_CO_TRY(std::string subject, subject_of(service, exchange, exchange.parameter(1)));
+  HF_CO_TRY(std::string subject, co_await subject_of(service, exchange, exchange.parameter(1)));
   HF_CO_TRY(const auto ticket, ticket_of(exchange));
   auto disclosed =
       co_await service.trustee.reads().disclose(exchange.caller(), flow, std::move(subject), std::move(wanted), ticket);
@@ -120,7 +120,9 @@ const Error* common_refusal(const std::vector<trustee::BatchItem>& items) {
 Task<void> answer_lines(Service& service, Exchange& exchange, std::vector<BatchRequest> requests) {
   std::vector<std::string> subjects;
   for (const BatchRequest& request : requests) {
-    if (request.subject) subjects.push_back(subject_of(service, exchange, *request.subject).value_or(*request.subject));
+    if (!request.subject) continue;
+    const Result<std::string> subject = co_await subject_of(service, exchange, *request.subject);
+    subjects.push_back(subject.value_or(*request.subject));
   }
   std::vector<trustee::BatchItem> items;
   if (!subjects.empty()) {
@@ -171,10 +173,11 @@ std::vector<Operation> flow_routes() {
                                  Discloses::by(Via::fields, Via::module_output, Via::flow_errors),
                                  Audience::certificate,
                                  batch}),
-      with_guards(Guards::none, {{"POST", "/v1/flows/{flow}/find"},
-                                 Discloses::by(Via::lookup, Via::fields, Via::subject_ids, Via::flow_errors),
-                                 Audience::certificate,
-                                 find}),
+      {.route = {"POST", "/v1/flows/{flow}/find"},
+       .discloses = Discloses::by(Via::lookup, Via::fields, Via::subject_ids, Via::flow_errors),
+       .handler = find,
+       .on_followers = true,
+       .guards = Guards::none},
       {{"GET", "/v1/flows/{flow}/aggregate"}, Discloses::by(Via::aggregate), Audience::certificate, aggregate},
   };
 }

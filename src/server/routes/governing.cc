@@ -7,6 +7,7 @@
 #include "server/http/problem.h"
 #include "server/http/tls.h"
 #include "server/routes/routes.h"
+#include "server/routes/store_read.h"
 #include "trustee/governance/governance.h"
 #include "trustee/read/evidence.h"
 #include "trustee/upkeep/upkeep.h"
@@ -15,7 +16,8 @@ namespace holdfast::server {
 namespace {
 
 Task<void> show_agreement(Service& service, Exchange& exchange) {
-  HF_CO_TRY(std::string note, service.trustee.evidence().agreement_note());
+  const auto read = [&] { return service.trustee.evidence().agreement_note(); };
+  HF_CO_TRY(std::string note, co_await read_store(service, read));
   exchange.answer(200, kText, std::move(note));
   co_return Result<void>{};
 }
@@ -121,7 +123,8 @@ Task<void> receipt(Service& service, Exchange& exchange) {
 
 Task<void> entry(Service& service, Exchange& exchange) {
   HF_CO_TRY(const std::uint64_t index, index_of(exchange));
-  HF_CO_TRY(Bytes bytes, service.trustee.log().entry(index));
+  const auto read = [&] { return service.trustee.log().entry(index); };
+  HF_CO_TRY(Bytes bytes, co_await read_store(service, read));
   exchange.answer(200, kJson, std::move(bytes));
   co_return Result<void>{};
 }

@@ -76,7 +76,7 @@ Task<void> replay(Exchange& exchange, StoredResponse stored) {
 /// Only successes are stored: a request that failed changed nothing, so its retry runs again.
 Task<void> call_once(Service& service, const Operation& operation, Exchange& exchange, trustee::RequestKey request) {
   if (operation.route.path.starts_with("/v1/subjects/{subject}")) {
-    HF_CO_TRY(request.subject, subject_of(service, exchange, exchange.parameter(0)));
+    HF_CO_TRY(request.subject, co_await subject_of(service, exchange, exchange.parameter(0)));
   }
   HF_CO_TRY(const trustee::RequestClaim claim, co_await service.trustee.writes().claim_request(request));
   if (claim.response) {

@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "server/routes/routes.h"
+#include "server/routes/store_read.h"
 #include "trustee/jobs/modules.h"
 
 namespace holdfast::server {
@@ -31,7 +32,8 @@ Task<void> start(Service& service, Exchange& exchange) {
   HF_CO_TRY(const std::uint64_t receipt,
             co_await service.trustee.modules().start_job(exchange.caller(), std::move(flow)));
   // After a restore, a job's number differs from its receipt.
-  HF_CO_TRY(const std::string started, service.trustee.modules().job(exchange.caller(), receipt));
+  const auto read = [&] { return service.trustee.modules().job(exchange.caller(), receipt); };
+  HF_CO_TRY(const std::string started, co_await read_store(service, read));
   const auto job = boost::json::parse(started).at("job").to_number<std::uint64_t>();
   exchange.set_field("Holdfast-Receipt", std::to_string(receipt));
   exchange.set_field("Location", fmt::format("/v1/jobs/{}", job));
@@ -40,7 +42,8 @@ Task<void> start(Service& service, Exchange& exchange) {
 }
 
 Task<void> list_jobs(Service& service, Exchange& exchange) {
-  HF_CO_TRY(std::string body, service.trustee.modules().jobs(exchange.caller()));
+  const auto read = [&] { return service.trustee.modules().jobs(exchange.caller()); };
+  HF_CO_TRY(std::string body, co_await read_store(service, read));
   exchange.set_field("Cache-Control", "no-store");
   exchange.answer(200, kJson, std::move(body));
   co_return Result<void>{};
@@ -48,7 +51,8 @@ Task<void> list_jobs(Service& service, Exchange& exchange) {
 
 Task<void> show_job(Service& service, Exchange& exchange) {
   HF_CO_TRY(const std::uint64_t id, id_of(exchange));
-  HF_CO_TRY(std::string body, service.trustee.modules().job(exchange.caller(), id));
+  const auto read = [&] { return service.trustee.modules().job(exchange.caller(), id); };
+  HF_CO_TRY(std::string body, co_await read_store(service, read));
   exchange.set_field("Cache-Control", "no-store");
   exchange.answer(200, kJson, std::move(body));
   co_return Result<void>{};

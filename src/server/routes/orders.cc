@@ -8,6 +8,7 @@
 
 #include "server/http/problem.h"
 #include "server/routes/routes.h"
+#include "server/routes/store_read.h"
 #include "trustee/governance/governance.h"
 
 namespace holdfast::server {
@@ -64,7 +65,8 @@ Task<void> list(Service& service, Exchange& exchange) {
 }
 
 Task<void> show(Service& service, Exchange& exchange) {
-  HF_CO_TRY(std::string note, service.trustee.governance().order_note(exchange.parameter(0)));
+  const auto read = [&] { return service.trustee.governance().order_note(exchange.parameter(0)); };
+  HF_CO_TRY(std::string note, co_await read_store(service, read));
   exchange.set_field("Cache-Control", "public, max-age=31536000, immutable");
   exchange.set_field("Access-Control-Allow-Origin", "*");  // as of all evidence: pages from anywhere may read it
   exchange.answer(200, kText, std::move(note));

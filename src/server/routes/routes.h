@@ -63,7 +63,7 @@ inline Operation with_guards(Guards guards, Operation operation) {
 /// invalid "request.ids".
 Result<bool> ids_as_written(const Exchange& exchange);
 /// The subject that `id`, of this request's path or body, names. Errors: as ids_as_written; those of find_spelling.
-Result<std::string> subject_of(const Service& service, const Exchange& exchange, const std::string& id);
+Task<std::string> subject_of(const Service& service, const Exchange& exchange, const std::string& id);
 
 /// The ticket that a request names, by which a flow gives. invalid "request.index".
 Result<std::optional<std::uint64_t>> ticket_of(const Exchange& exchange);

@@ -8,6 +8,7 @@
 #include "server/routes/batch.h"
 #include "server/routes/guards.h"
 #include "server/routes/routes.h"
+#include "server/routes/store_read.h"
 #include "server/routes/written_erasure.h"
 #include "trustee/errors.h"
 #include "trustee/rights/console_sessions.h"
@@ -25,17 +26,20 @@ constexpr std::size_t kObjectionsTogether = 2048;
 
 /// Whom the request is about: one subject, or a person whom programs deposited under several spellings of the id that
 /// somebody typed. A subject speaks for itself alone: another spelling may be another user of the app.
-Result<std::vector<std::string>> subjects_of(const Service& service, const Exchange& exchange) {
-  HF_TRY(const bool as_written, ids_as_written(exchange));
-  if (!as_written) return std::vector{exchange.parameter(0)};
-  HF_TRY(std::vector<std::string> held, service.trustee.writes().find_spellings(exchange.parameter(0)));
+Task<std::vector<std::string>> subjects_of(const Service& service, const Exchange& exchange) {
+  HF_CO_TRY(const bool as_written, ids_as_written(exchange));
+  if (!as_written) co_return std::vector<std::string>(1, exchange.parameter(0));
+  const auto read = [&] { return service.trustee.writes().find_spellings(exchange.parameter(0)); };
+  HF_CO_TRY(std::vector<std::string> held, co_await read_store(service, read));
   if (const trustee::Caller& caller = exchange.caller(); caller.kind == trustee::Caller::Kind::subject) {
-    for (const std::string& preferred : {exchange.parameter(0), caller.name}) {
-      if (std::ranges::count(held, preferred) > 0) return std::vector{preferred};
+    if (std::ranges::count(held, exchange.parameter(0)) > 0) {
+      held.front() = exchange.parameter(0);
+    } else if (std::ranges::count(held, caller.name) > 0) {
+      held.front() = caller.name;
     }
     held.resize(1);
   }
-  return held;
+  co_return held;
 }
 
 /// Unlike the trustee's own check, this records no refusal.
@@ -71,7 +75,7 @@ void name_unreached_workloads(const Service& service, Exchange& exchange) {
 }
 
 Task<void> export_subject(Service& service, Exchange& exchange) {
-  HF_CO_TRY(std::vector<std::string> held, subjects_of(service, exchange));
+  HF_CO_TRY(std::vector<std::string> held, co_await subjects_of(service, exchange));
   HF_CO_TRY(trustee::Disclosure disclosed,
             co_await service.trustee.rights().export_subject(exchange.caller(), std::move(held.front())));
   if (held.size() > 1) exchange.set_field("Holdfast-Other-Spellings", std::to_string(held.size() - 1));
@@ -88,7 +92,7 @@ void answer_receipt(Exchange& exchange, std::uint64_t receipt) {
 }
 
 Task<void> restrict(Service& service, Exchange& exchange) {
-  HF_CO_TRY(const std::vector<std::string> held, subjects_of(service, exchange));
+  HF_CO_TRY(const std::vector<std::string> held, co_await subjects_of(service, exchange));
   std::uint64_t receipt = 0;
   for (const std::string& subject : held) {
     HF_CO_TRY(receipt, co_await service.trustee.rights().restrict(exchange.caller(), subject));
@@ -98,7 +102,7 @@ Task<void> restrict(Service& service, Exchange& exchange) {
 }
 
 Task<void> unrestrict(Service& service, Exchange& exchange) {
-  HF_CO_TRY(const std::vector<std::string> held, subjects_of(service, exchange));
+  HF_CO_TRY(const std::vector<std::string> held, co_await subjects_of(service, exchange));
   std::uint64_t receipt = 0;
   for (const std::string& subject : held) {
     HF_CO_TRY(receipt, co_await service.trustee.rights().unrestrict(exchange.caller(), subject));
@@ -108,7 +112,7 @@ Task<void> unrestrict(Service& service, Exchange& exchange) {
 }
 
 Task<void> choices(Service& service, Exchange& exchange) {
-  HF_CO_TRY(std::vector<std::string> held, subjects_of(service, exchange));
+  HF_CO_TRY(std::vector<std::string> held, co_await subjects_of(service, exchange));
   HF_CO_TRY(std::string chosen, co_await service.trustee.rights().choices(exchange.caller(), std::move(held.front())));
   exchange.set_field("Cache-Control", "no-store");
   exchange.answer(200, kJson, std::move(chosen));
@@ -117,7 +121,7 @@ Task<void> choices(Service& service, Exchange& exchange) {
 
 Task<void> choose(Service& service, Exchange& exchange) {
   HF_CO_CHECK(exchange.require_media(kJson));
-  HF_CO_TRY(const std::vector<std::string> held, subjects_of(service, exchange));
+  HF_CO_TRY(const std::vector<std::string> held, co_await subjects_of(service, exchange));
   HF_CO_TRY(const std::string choice, co_await exchange.body(kChoiceBytesMax));
   std::uint64_t receipt = 0;
   for (const std::string& subject : held) {
@@ -138,7 +142,7 @@ bool has_choice_to_withdraw(const std::string& choices, const std::string& use) 
 }
 
 Task<void> withdraw_choice(Service& service, Exchange& exchange) {
-  HF_CO_TRY(const std::vector<std::string> held, subjects_of(service, exchange));
+  HF_CO_TRY(const std::vector<std::string> held, co_await subjects_of(service, exchange));
   const trustee::Caller& caller = exchange.caller();
   std::uint64_t receipt = 0;
   bool has_withdrawn = false;
@@ -192,7 +196,7 @@ bool needs_all_spellings(const Service& service, const Exchange& exchange) {
 }
 
 Task<void> erase(Service& service, Exchange& exchange) {
-  HF_CO_TRY(const std::vector<std::string> held, subjects_of(service, exchange));
+  HF_CO_TRY(const std::vector<std::string> held, co_await subjects_of(service, exchange));
   HF_CO_TRY(const auto request, request_key(exchange, "erase"));
   std::vector<Result<trustee::Erasure>> results;
   if (request && needs_all_spellings(service, exchange)) {
@@ -292,7 +296,8 @@ Task<void> send_lines(Service& service, Exchange& exchange, const std::vector<Ba
 
 Task<void> erase_lines(Service& service, Exchange& exchange, std::vector<BatchRequest> requests) {
   HF_CO_TRY(const auto request, request_key(exchange, "erasures"));
-  BatchSubjects subjects(service, exchange, requests);
+  const auto read = [&] { return BatchSubjects(service, exchange, requests); };
+  BatchSubjects subjects = co_await read_store(service, read);
   std::vector<Result<trustee::Erasure>> results;
   if (request && needs_all_spellings(service, exchange)) {
     std::vector<WrittenId> written = subjects.take_spellings(requests);
@@ -309,7 +314,8 @@ Task<void> erase_lines(Service& service, Exchange& exchange, std::vector<BatchRe
 
 Task<void> object_lines(Service& service, Exchange& exchange, std::vector<BatchRequest> requests) {
   HF_CO_TRY(const auto request, request_key(exchange, "objections"));
-  const BatchSubjects subjects(service, exchange, requests);
+  const auto read = [&] { return BatchSubjects(service, exchange, requests); };
+  const BatchSubjects subjects = co_await read_store(service, read);
   const trustee::Whom whom = whom_of(exchange);
   HF_CO_TRY(const auto results, co_await service.trustee.rights().object_batch(exchange.caller(), subjects.ids,
                                                                                exchange.parameter(0), whom, request));

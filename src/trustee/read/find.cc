@@ -117,6 +117,16 @@ Result<Lookup> judge(const Trustee::Impl& self, const Caller& caller, const std:
   return out;
 }
 
+std::vector<vault::Lookup> lookups_of(const Plan& plan) {
+  std::vector<vault::Lookup> out;
+  for (const agreement::Collection& collection : plan.collections) {
+    for (const agreement::Field& field : collection.fields) {
+      if (field.find_by) out.push_back(lookup_of(collection, field));
+    }
+  }
+  return out;
+}
+
 /// Who was found, and what would leave.
 struct Hit {
   Prepared prepared;
@@ -131,7 +141,9 @@ Result<Hit> look(const Trustee::Impl& self, const Caller& caller, const Lookup& 
     const agreement::Collection& collection = plan.collections[each.finds.collection];
     wanted.push_back({collection.tag, collection.fields[each.finds.field].tag, each.value});
   }
-  HF_TRY(vault::Found found, self.vault->find(wanted));
+  const auto lookups = [&plan] { return lookups_of(plan); };
+  HF_TRY(vault::Found found,
+         self.role.is_leader() ? self.vault->find(wanted) : self.vault->find_read_only(plan.version, lookups, wanted));
   there = true;
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     const auto keep = plan.collections[lookup.wanted[i].finds.collection].keep;
@@ -181,6 +193,8 @@ Task<Found> Reads::find(Caller caller, std::string flow, std::string wanted, std
     } else {
       why = std::move(hit).error();
     }
+    // A follower's state may be a moment old, so only the leader records a miss. The session forwards the request.
+    if (!impl_->role.is_leader()) co_return tl::unexpected<Error>(*std::move(why));
     if (is_overtaken(*why) && tries < kTriesMax) continue;
     // A fault, or an index that is not whole yet, says nothing of who is there.
     const bool tells = there || why->code == Code::not_found || vault::is_found_twice(*why);
@@ -209,13 +223,7 @@ void Trustee::Impl::note_taken(const std::string& party, const Error& error) {
 Result<void> Trustee::Impl::refresh_lookups() {
   const auto now = state->active();
   if (!now) return {};
-  std::vector<vault::Lookup> lookups;
-  for (const agreement::Collection& collection : now->plan->collections) {
-    for (const agreement::Field& field : collection.fields) {
-      if (field.find_by) lookups.push_back(lookup_of(collection, field));
-    }
-  }
-  HF_CHECK(vault->find_by(std::move(lookups)));
+  HF_CHECK(vault->find_by(lookups_of(*now->plan)));
   boost::asio::post(long_jobs, [this] {
     give_way();
     vault->maintain_index([this] { return stopping.load(); });  // the next sweep resumes what fails here

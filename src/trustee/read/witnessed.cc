@@ -38,7 +38,8 @@ Task<void> Trustee::Impl::seen(std::shared_ptr<const Active> active, std::uint64
 Task<std::string> Evidence::checkpoint() {
   const std::uint64_t size = impl_->log().size();
   const auto& witnesses = impl_->role.leader().witnesses;
-  if (!witnesses || size == 0) co_return impl_->log().checkpoint();
+  const auto sign = [this] { return impl_->log().checkpoint(); };  // stores a new checkpoint
+  if (!witnesses || size == 0) co_return co_await impl_->readers.run(sign);
   const auto active = impl_->state->active();
   Seeing seeing;
   seeing.index = size - 1;
@@ -46,16 +47,18 @@ Task<std::string> Evidence::checkpoint() {
   co_await SeeingTurns::pass(*witnesses, seeing);
   // With too few witnesses there it says so itself, by what stands beneath it.
   if (auto cosigned = witnesses->checkpoint(size)) co_return *std::move(cosigned);
-  co_return impl_->log().checkpoint();
+  co_return co_await impl_->readers.run(sign);
 }
 
 Task<evidence::TlogProof> Evidence::proof(std::uint64_t index) {
   const evidence::Log& log = impl_->log();
-  if (!impl_->role.leader().witnesses || index >= log.size()) co_return impl_->log().proof(index);
+  const auto read_proof = [&] { return impl_->log().proof(index); };
+  if (!impl_->role.leader().witnesses || index >= log.size()) co_return co_await impl_->readers.run(read_proof);
   HF_CO_TRY(std::string note, co_await checkpoint());
   HF_CO_TRY(const evidence::Checkpoint tree, evidence::open_checkpoint(note, log.key()));
   evidence::TlogProof out{.index = index, .hashes = {}, .checkpoint = std::move(note), .extra = {}};
-  HF_CO_TRY(out.hashes, log.inclusion(index, tree.size));
+  const auto read_hashes = [&] { return log.inclusion(index, tree.size); };
+  HF_CO_TRY(out.hashes, co_await impl_->readers.run(read_hashes));
   co_return out;
 }
 
