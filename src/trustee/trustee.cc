@@ -7,6 +7,7 @@
 #include "base/random_buffer.h"
 #include "storage/shared.h"
 #include "trustee/governance/governance.h"
+#include "trustee/handover.h"
 #include "trustee/impl.h"
 #include "trustee/jobs/modules.h"
 #include "trustee/read/evidence.h"
@@ -102,7 +103,10 @@ Trustee::~Trustee() {
     leader->refusals->finish();  // puts what it counted on record, so before the log closes
     leader->commits.reset();
     leader->witnesses.reset();
+    leader->subject_index.reset();
     leader->log.reset();
+  } else {
+    impl_->options.handover->keep(*impl_->state, impl_->role.follower().followed);
   }
 }
 
@@ -112,8 +116,11 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
   LeaderRole& leader = impl->role.leader();
   HF_CHECK(check_whole(store));
   HF_CHECK(impl->open_vault());
-  HF_TRY(leader.log, evidence::Log::open(store, std::move(log_key), impl->clock, *impl->state));
+  const auto& handover = impl->options.handover;
+  HF_TRY(leader.log, evidence::Log::open(store, std::move(log_key), impl->clock, *impl->state, {},
+                                         handover ? handover->offer_to(*impl->state) : std::nullopt));
   HF_CHECK(bind_history(store, *impl->vault, *leader.log));
+  leader.subject_index = std::make_unique<evidence::subjects::Index>(store, *leader.log);
   if (impl->options.witnesses) leader.witnesses = impl->options.witnesses(*leader.log);
   leader.commits = std::make_unique<CommitQueue>(*impl->vault);
   leader.refusals = std::make_unique<Refusals>([raw = impl.get()](const Refusal& refusal, std::uint64_t count) {
@@ -137,6 +144,7 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
   leader.job_runner = std::make_unique<JobRunner>(*impl);
   leader.key_upkeep.start();
   leader.sweeper.start();
+  leader.subject_index->start();
   return std::unique_ptr<Trustee>(new Trustee(std::move(impl)));
 }
 
