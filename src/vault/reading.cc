@@ -20,6 +20,23 @@ Result<bool> visit_rows(const LockerId& locker, const Chunk& chunk, UnixMillis e
   return rows_malformed(locker, chunk);
 }
 
+/// A scan of a very large locker is no snapshot on every engine, so a gap counts as damage only if it is seen again.
+tl::unexpected<Error> confirm_gap(const storage::Store& store, const LockerId& locker, ByteView prefix,
+                                  ByteView gap_at) {
+  std::optional<std::uint32_t> before;
+  bool is_whole = true;
+  const auto scanned = store.scan(Shelf::records, locker, prefix, {}, [&](ByteView item_key, ByteView value) {
+    const auto header = read_chunk_header(locker, item_key, value);
+    is_whole = header && (!before || header->number == *before + 1);
+    if (is_whole) before = header->number;
+    return is_whole;
+  });
+  if (!scanned) return tl::unexpected<Error>(scanned.error());
+  if (!is_whole) return chunks_missing(locker, gap_at);
+  return fail(Code::unavailable, "vault.rows.changed", "",
+              "this subject's rows changed while they were read; try again", 1);
+}
+
 }  // namespace
 
 tl::unexpected<Error> chunks_missing(const LockerId& locker, ByteView item_key) {
@@ -49,12 +66,14 @@ Result<void> Vault::Impl::chunks(const Subject& subject, const Draft* draft, Col
                                  const std::function<Result<bool>(const Chunk&)>& visit) const {
   Result<bool> more = true;
   std::optional<std::uint32_t> before;
+  Bytes gap_at;
   const auto take = [&](ByteView item_key, ByteView value) {
     auto chunk = open_chunk(subject, item_key, value);
     if (!chunk) {
       more = tl::unexpected(std::move(chunk).error());
     } else if (before && chunk->header().number != *before + 1) {
-      more = chunks_missing(subject.locker(), item_key);
+      gap_at = item_key;
+      more = false;
     } else {
       before = chunk->header().number;
       more = visit(*chunk);
@@ -74,7 +93,9 @@ Result<void> Vault::Impl::chunks(const Subject& subject, const Draft* draft, Col
   HF_CHECK(store.scan(Shelf::records, subject.locker(), prefix, {}, [&](ByteView item_key, ByteView value) {
     return (!drafted.empty() && item_key == tail) || take(item_key, value);
   }));
+  if (!gap_at.empty()) return confirm_gap(store, subject.locker(), prefix, gap_at);
   for (std::size_t i = 0; i < drafted.size() && more && *more; ++i) take(drafted[i]->key, drafted[i]->value);
+  if (!gap_at.empty()) return chunks_missing(subject.locker(), gap_at);
   if (!more) return tl::unexpected(std::move(more).error());
   return {};
 }

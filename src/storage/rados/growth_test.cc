@@ -60,14 +60,14 @@ class RadosGrowth : public testing::Test {
     write.start(*raw_, object);
     ASSERT_EQ(write.wait(), 0);
   }
-  std::vector<Part> parts_of(const std::string& object) const {
+  std::vector<MapPart> parts_of(const std::string& object) const {
     return read_parts(*raw_, raw_attribute(object, kToken), {}, kPageMax).value();
   }
   /// Checks that the map has parts, and that each of its objects is small.
   void expect_split(const std::string& object) const {
     EXPECT_LE(raw_items(object).size(), 5 * kWeightMax) << object;
     EXPECT_GT(parts_of(object).size(), 2u) << object;
-    for (const Part& part : parts_of(object)) EXPECT_LE(raw_items(part.object).size(), 2 * kWeightMax) << object;
+    for (const MapPart& part : parts_of(object)) EXPECT_LE(raw_items(part.object).size(), 2 * kWeightMax) << object;
   }
   void fill(Shelf shelf, std::uint64_t count) const {
     std::vector<LockerChange> changes;
@@ -156,9 +156,9 @@ TEST_F(RadosGrowth, scrub_and_removal_reach_the_parts) {
   change = {Shelf::records, id(0), kAnyVersion, {}, {"150"}};
   ASSERT_TRUE(store_->apply({&change, 1})[0]);
   ASSERT_TRUE(store_->scrub(Shelf::records, id(0)));
-  const std::vector<Part> parts = parts_of(locker_);
+  const std::vector<MapPart> parts = parts_of(locker_);
   std::size_t stored = raw_items(locker_).size();
-  for (const Part& part : parts) stored += raw_items(part.object).size();
+  for (const MapPart& part : parts) stored += raw_items(part.object).size();
   EXPECT_EQ(stored, 199u);
 
   raw_write(Write().remove(), parts.front().object);
@@ -167,7 +167,7 @@ TEST_F(RadosGrowth, scrub_and_removal_reach_the_parts) {
   fill(Shelf::records, 1);
   expect_same(*store_, {{"k", "0"}}, "", "");
   ASSERT_TRUE(eventually([this] { return raw_items("parts").empty(); }));
-  for (const Part& part : parts) EXPECT_EQ(raw_attribute(part.object, kToken), "no object");
+  for (const MapPart& part : parts) EXPECT_EQ(raw_attribute(part.object, kToken), "no object");
 }
 
 TEST_F(RadosGrowth, listings_and_folders_are_split) {

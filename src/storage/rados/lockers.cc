@@ -477,13 +477,14 @@ void RadosLockers::send(Work& work) const {
 
 void RadosLockers::take_answer(Work& work) {
   const int result = work.write.wait();
+  // Whatever the result, because a removal whose response was lost may have applied.
+  if (!work.steps[work.next].first && work.seen && !work.seen->token.empty()) splitter_.note_removal();
   if (result == 0) {
     auto seen = parse(work.text);
     if (seen && work.goal.exists) seen->secret = work.seen->secret, seen->token = work.seen->token;
     const LockerChange* const change = work.steps[work.next].first;
     // The keys shelf has only small lockers, and `starts_over` would not clear their parts.
     if (change && !secrets_) splitter_.note(object_of(work.id), weight_of(change->puts) + change->deletes.size());
-    if (!change && !work.seen->token.empty()) splitter_.note_removal();
     remember(work.id, seen);
     work.seen = std::move(seen);
     work.is_fresh = true;

@@ -27,7 +27,7 @@ struct Maps::PartRead {
   const Query* query = nullptr;
   Result<Page>* page = nullptr;
   Bytes position;
-  Part part = {};
+  MapPart part = {};
   std::optional<Read> read = {};
 };
 
@@ -106,7 +106,7 @@ Result<void> Maps::start(PartRead& read) const {
     Read main;
     main.attributes().start(cluster_, read.query->object);
     if (const int result = main.wait(); result < 0) return cluster_.error(result, read.query->object);
-    if (main.attribute(kToken) == page->token) return part_missing(read.query->object);
+    if (main.attribute(kToken) == page->token) return map_part_missing(read.query->object);
     *page = {};
     return {};
   }
@@ -143,17 +143,17 @@ Result<bool> Maps::finish(PartRead& read) const {
   return true;
 }
 
-Result<std::optional<Part>> Maps::part_of(const std::string& token, const Bytes& key, bool may_be_cached) const {
+Result<std::optional<MapPart>> Maps::part_of(const std::string& token, const Bytes& key, bool may_be_cached) const {
   if (may_be_cached) {
     const std::lock_guard lock(parts_mutex_);
     const auto at = parts_.upper_bound(token + directory_position(key));
     if (at != parts_.end() && at->first.starts_with(token) && at->second.holds(key)) return std::optional(at->second);
   }
-  HF_TRY(const std::vector<Part> parts, read_parts(cluster_, token, key, kPartsPerDirectoryRead));
-  if (parts.empty()) return std::optional<Part>();
+  HF_TRY(const std::vector<MapPart> parts, read_parts(cluster_, token, key, kPartsPerDirectoryRead));
+  if (parts.empty()) return std::optional<MapPart>();
   const std::lock_guard lock(parts_mutex_);
   if (parts_.size() >= kCachedPartsMax) parts_.clear();
-  for (const Part& part : parts) parts_.insert_or_assign(token + part.entry().key, part);
+  for (const MapPart& part : parts) parts_.insert_or_assign(token + part.entry().key, part);
   return std::optional(parts.front());
 }
 

@@ -51,13 +51,13 @@ class Maps {
   Result<void> start(PartRead& read) const;
   Result<bool> finish(PartRead& read) const;
   /// Nothing: the directory is gone.
-  Result<std::optional<Part>> part_of(const std::string& token, const Bytes& key, bool may_be_cached) const;
+  Result<std::optional<MapPart>> part_of(const std::string& token, const Bytes& key, bool may_be_cached) const;
 
   Cluster& cluster_;
   Splitter& splitter_;
   mutable std::mutex parts_mutex_;
   /// By token and directory key. A part's range never changes, so an entry is valid while its object exists.
-  mutable std::map<Bytes, Part> parts_;
+  mutable std::map<Bytes, MapPart> parts_;
 };
 
 }  // namespace holdfast::storage

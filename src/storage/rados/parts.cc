@@ -4,7 +4,7 @@
 
 namespace holdfast::storage {
 
-Item Part::entry() const {
+Item MapPart::entry() const {
   Item out{end.empty() ? Bytes("z") : directory_position(end), {}};
   put_u64(out.value, weight);
   put_sized(out.value, object);
@@ -16,29 +16,29 @@ std::string directory_object(const std::string& token) { return "parts/" + token
 
 Bytes directory_position(ByteView key) { return "k" + Bytes(key); }
 
-tl::unexpected<Error> part_missing(const std::string& object) {
+tl::unexpected<Error> map_part_missing(const std::string& object) {
   return fail(Code::corrupt, "storage.corrupt", object,
               "a part of this object is missing or malformed; restore the pool from a backup");
 }
 
-Result<std::vector<Part>> read_parts(Cluster& cluster, const std::string& token, ByteView key, std::uint64_t count) {
+Result<std::vector<MapPart>> read_parts(Cluster& cluster, const std::string& token, ByteView key, std::uint64_t count) {
   const std::string directory = directory_object(token);
   Read read;
   read.page(directory_position(key), {}, count).start(cluster, directory);
   const int result = read.wait();
-  if (result == -ENOENT) return std::vector<Part>();
+  if (result == -ENOENT) return std::vector<MapPart>();
   if (result < 0) return cluster.error(result, directory);
-  std::vector<Part> out;
+  std::vector<MapPart> out;
   for (const Item& item : read.take_items()) {
     ByteReader in(item.value);
-    Part& part = out.emplace_back();
+    MapPart& part = out.emplace_back();
     part.end = item.key.substr(1);
     part.weight = in.u64();
     part.object = in.sized();
     part.begin = in.sized();
-    if (!in.done()) return part_missing(directory);
+    if (!in.done()) return map_part_missing(directory);
   }
-  if (!out.empty() && !out.front().holds(key)) return part_missing(directory);
+  if (!out.empty() && !out.front().holds(key)) return map_part_missing(directory);
   return out;
 }
 

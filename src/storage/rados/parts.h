@@ -16,7 +16,7 @@ inline constexpr char kToken[] = "parts";
 inline constexpr std::uint64_t kPageMax = 1024;
 
 /// One object with the keys from `begin` up to, but not including, `end`.
-struct Part {
+struct MapPart {
   Bytes begin, end;  ///< an empty `end` is no bound; any other is the part's last possible key and the byte 1
   std::string object;
   std::uint64_t weight = 0;  ///< an estimate: it also counts items that were overwritten or deleted
@@ -30,9 +30,9 @@ std::string directory_object(const std::string& token);
 /// Directory keys are ordered like the parts. The first one after this belongs to the part that holds `key`.
 Bytes directory_position(ByteView key);
 /// Up to `count` consecutive parts, from the one that holds `key`. Empty if there is no directory.
-Result<std::vector<Part>> read_parts(Cluster& cluster, const std::string& token, ByteView key, std::uint64_t count);
+Result<std::vector<MapPart>> read_parts(Cluster& cluster, const std::string& token, ByteView key, std::uint64_t count);
 /// corrupt "storage.corrupt".
-tl::unexpected<Error> part_missing(const std::string& object);
+tl::unexpected<Error> map_part_missing(const std::string& object);
 
 /// One measure for both of Ceph's limits, keys and bytes: an item weighs 1, and 1 more for each 4 KiB.
 std::uint64_t weight_of(std::span<const Item> items);

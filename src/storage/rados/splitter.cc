@@ -53,6 +53,15 @@ void Splitter::note(const std::string& object, std::uint64_t weight) {
   }
 }
 
+/// Only half counts, so that delayed writers add less than is moved.
+void Splitter::note_moved(const std::string& object, std::uint64_t weight) {
+  const std::lock_guard lock(mutex_);
+  const auto queued = backlog_.find(object);
+  if (queued == backlog_.end() || queued->second <= weight_max_) return;
+  queued->second = std::max(weight_max_ / 2, queued->second - std::min(queued->second, weight / 2));
+  changed_.notify_all();
+}
+
 void Splitter::note_removal() {
   const std::lock_guard lock(mutex_);
   must_collect_ = true;
@@ -149,32 +158,19 @@ Result<std::uint64_t> Splitter::weigh(const std::string& object, std::uint64_t e
 // ---- Moving items into parts
 
 Result<void> Splitter::examine(const std::string& object, const std::stop_token& stop) {
-  HF_TRY(const std::uint64_t weight, weigh(object, weight_max_));
+  HF_TRY(std::uint64_t weight, weigh(object, weight_max_));
   if (weight <= weight_max_) return {};
-  const std::lock_guard lock(work_mutex_);
-  HF_TRY(std::string token, attribute(object, kToken));
-  if (token.empty()) {
-    auto added = add_directory(object);
-    if (!added) note_removal();
-    HF_TRY(token, std::move(added));
-  }
-  HF_CHECK(delete_unused(token));
+  HF_TRY(const std::string token, token_for(object));
   // Some items stay. An OSD's scan steps over dropped keys until it meets a live one, which is slow in an emptied omap.
-  for (std::uint64_t kept = weight; kept > weight_max_ && !stop.stop_requested();) {
-    kept = 0;
+  while (weight > weight_max_ && !stop.stop_requested()) {
+    weight = 0;
     std::uint64_t seen = 0;
-    HF_CHECK(for_each_page(object, [&](std::vector<Item>& page) -> Result<bool> {
-      std::vector<Item> leaving;
-      for (Item& item : page) {
-        if (++seen % kKeptOneIn == 0 && item.value != token) {
-          kept += weight_of({&item, 1});
-        } else {
-          leaving.push_back(std::move(item));
-        }
-      }
-      HF_CHECK(move(object, token, std::move(leaving)));
-      return !stop.stop_requested();
-    }));
+    const auto stays = [&](const Item& item) {
+      if (++seen % kKeptOneIn != 0 || item.value == token) return false;
+      weight += weight_of({&item, 1});
+      return true;
+    };
+    HF_CHECK(move_all(object, token, stays, stop));
   }
   return {};
 }
@@ -182,19 +178,46 @@ Result<void> Splitter::examine(const std::string& object, const std::stop_token&
 Result<void> Splitter::purge(const std::string& object) {
   HF_TRY(const std::string token, attribute(object, kToken));
   if (token.empty()) return {};
+  return move_all(object, token, [&token](const Item& item) { return item.value != token; }, {});
+}
+
+Result<std::string> Splitter::token_for(const std::string& object) {
   const std::lock_guard lock(work_mutex_);
-  HF_CHECK(delete_unused(token));
+  HF_TRY(std::string token, attribute(object, kToken));
+  if (!token.empty()) return token;
+  auto added = add_directory(object);
+  if (!added) note_removal();
+  return added;
+}
+
+/// The lock is taken for each page, so that a long pass delays no other. It must cover the page's read: otherwise an
+/// outdated item could be copied over one that another pass has moved since.
+Result<void> Splitter::move_all(const std::string& object, const std::string& token,
+                                const std::function<bool(const Item&)>& stays, const std::stop_token& stop) {
+  std::unique_lock lock(work_mutex_);
   return for_each_page(object, [&](std::vector<Item>& page) -> Result<bool> {
-    std::erase_if(page, [&token](const Item& item) { return item.value != token; });
-    HF_CHECK(move(object, token, std::move(page)));
-    return true;
+    std::vector<Item> leaving;
+    for (Item& item : page) {
+      if (!stays(item)) leaving.push_back(std::move(item));
+    }
+    if (!leaving.empty()) {
+      HF_TRY(const std::string present, attribute(object, kToken));
+      if (present != token) return false;  // the map was removed
+      const std::uint64_t weight = weight_of(leaving);
+      HF_CHECK(delete_unused(token));
+      HF_CHECK(move(object, token, std::move(leaving)));
+      note_moved(object, weight);
+    }
+    lock.unlock();
+    lock.lock();
+    return !stop.stop_requested();
   });
 }
 
 /// Each object is recorded before it is created, and the main object refers to them last.
 Result<std::string> Splitter::add_directory(const std::string& object) {
   std::string token = to_hex(random_bytes(kTokenBytes));
-  const Part whole{{}, {}, new_part_object(token), 0};
+  const MapPart whole{{}, {}, new_part_object(token), 0};
   const Item entry = whole.entry();
   HF_CHECK(send(Write().put(token, object), kRegistry));
   HF_CHECK(send(Write().put(entry.key, entry.value), directory_object(token)));
@@ -244,11 +267,11 @@ Result<void> Splitter::move(const std::string& object, const std::string& token,
 
 Result<void> Splitter::copy_to_parts(const std::string& token, std::span<const Item> items) {
   while (!items.empty()) {
-    HF_TRY(std::vector<Part> parts, read_parts(cluster_, token, items.front().key, kPageMax));
-    if (parts.empty()) return part_missing(directory_object(token));
+    HF_TRY(std::vector<MapPart> parts, read_parts(cluster_, token, items.front().key, kPageMax));
+    if (parts.empty()) return map_part_missing(directory_object(token));
     std::vector<Item> entries;
     std::map<std::string, Write> writes;
-    for (Part& part : parts) {
+    for (MapPart& part : parts) {
       std::vector<Item> puts;
       std::vector<Bytes> deletes;
       for (; !items.empty() && part.holds(items.front().key); items = items.subspan(1)) {
@@ -262,9 +285,9 @@ Result<void> Splitter::copy_to_parts(const std::string& token, std::span<const I
     HF_CHECK(send(Write().put(entries), directory_object(token)));
     for (auto& [object, write] : writes) {
       const int result = write.wait();
-      if (result < 0) return result == -ENOENT ? part_missing(object) : cluster_.error(result, object);
+      if (result < 0) return result == -ENOENT ? map_part_missing(object) : cluster_.error(result, object);
     }
-    for (const Part& part : parts) {
+    for (const MapPart& part : parts) {
       if (part.weight > 2 * weight_max_) HF_CHECK(split(token, part));
     }
   }
@@ -272,14 +295,14 @@ Result<void> Splitter::copy_to_parts(const std::string& token, std::span<const I
 }
 
 /// Copies the part into two new objects, and replaces it in the directory with one write.
-Result<void> Splitter::split(const std::string& token, Part part) {
+Result<void> Splitter::split(const std::string& token, MapPart part) {
   const std::string directory = directory_object(token);
   HF_TRY(part.weight, weigh(part.object, ~std::uint64_t{0}));
   if (part.weight <= weight_max_ + weight_max_ / 2) {
     const Item corrected = part.entry();
     return send(Write().put(corrected.key, corrected.value), directory);
   }
-  Part low{part.begin, {}, new_part_object(token), 0}, high{{}, part.end, new_part_object(token), 0};
+  MapPart low{part.begin, {}, new_part_object(token), 0}, high{{}, part.end, new_part_object(token), 0};
   HF_CHECK(send(Write().set(kUnused, low.object + " " + high.object + " "), directory));
   HF_CHECK(send(Write().create(), low.object));
   HF_CHECK(send(Write().create(), high.object));
@@ -296,11 +319,14 @@ Result<void> Splitter::split(const std::string& token, Part part) {
     return true;
   }));
   // If the last item outweighs all others, both halves could have the same end.
-  if (high.weight > 0) {
-    const std::array entries{low.entry(), high.entry()};
-    HF_CHECK(send(Write().put(entries).set(kUnused, part.object + " "), directory));
+  if (high.weight == 0) return delete_unused(token);
+  const std::array entries{low.entry(), high.entry()};
+  HF_CHECK(send(Write().put(entries).set(kUnused, part.object + " "), directory));
+  HF_CHECK(delete_unused(token));
+  for (const MapPart& half : {low, high}) {
+    if (half.weight > 2 * weight_max_) HF_CHECK(split(token, half));
   }
-  return delete_unused(token);
+  return {};
 }
 
 // ---- Removed maps
@@ -317,8 +343,8 @@ Result<void> Splitter::collect() {
       const std::string directory = directory_object(token);
       HF_CHECK(delete_unused(token));
       for (std::optional<Bytes> from = Bytes(); from;) {
-        HF_TRY(const std::vector<Part> parts, read_parts(cluster_, token, *from, kPageMax));
-        for (const Part& part : parts) HF_CHECK(delete_object(part.object));
+        HF_TRY(const std::vector<MapPart> parts, read_parts(cluster_, token, *from, kPageMax));
+        for (const MapPart& part : parts) HF_CHECK(delete_object(part.object));
         from = parts.empty() || parts.back().end.empty() ? std::nullopt : std::optional(parts.back().end);
       }
       HF_CHECK(delete_object(directory));

@@ -11,6 +11,7 @@
 #include <string>
 #include <thread>
 
+#include "storage/rados/fair_mutex.h"
 #include "storage/rados/parts.h"
 
 namespace holdfast::storage {
@@ -48,18 +49,23 @@ class Splitter {
   Result<void> for_each_page(const std::string& object, const PageVisitor& visit);
   /// Stops counting above `enough`.
   Result<std::uint64_t> weigh(const std::string& object, std::uint64_t enough);
+  void note_moved(const std::string& object, std::uint64_t weight);
+  /// Gives the object a directory if it has none.
+  Result<std::string> token_for(const std::string& object);
+  Result<void> move_all(const std::string& object, const std::string& token,
+                        const std::function<bool(const Item&)>& stays, const std::stop_token& stop);
   Result<std::string> add_directory(const std::string& object);
   Result<void> delete_unused(const std::string& token);
   Result<void> move(const std::string& object, const std::string& token, std::vector<Item> items);
   Result<void> copy_to_parts(const std::string& token, std::span<const Item> items);
-  Result<void> split(const std::string& token, Part part);
+  Result<void> split(const std::string& token, MapPart part);
   /// Deletes the parts of maps that were removed.
   Result<void> collect();
 
   Cluster& cluster_;
   const std::uint64_t weight_max_;
   std::atomic<std::uint64_t> failures_ = 0;
-  std::mutex work_mutex_;     ///< held while parts or directories change
+  FairMutex work_mutex_;      ///< held while parts or directories change
   mutable std::mutex mutex_;  ///< guards the members below
   std::condition_variable_any changed_;
   std::deque<std::string> queue_;
