@@ -9,6 +9,10 @@ add_executable(holdfast_append append.cc)
 target_link_libraries(holdfast_append PRIVATE evidence storage_rocksdb storage evidence_formats base Boost::json CLI11::CLI11)
 set_target_properties(holdfast_append PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
+add_executable(holdfast_ledger ledger.cc)
+target_link_libraries(holdfast_ledger PRIVATE ledger agreement evidence storage_rocksdb storage evidence_formats base Boost::json CLI11::CLI11)
+set_target_properties(holdfast_ledger PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+
 add_executable(holdfast_timing timing.cc)
 target_link_libraries(holdfast_timing PRIVATE vault base CLI11::CLI11 fmt::fmt)
 set_target_properties(holdfast_timing PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

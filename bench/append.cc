@@ -34,8 +34,10 @@ class NoFollower final : public evidence::Follower {
  public:
   Result<void> admit(const evidence::Entry&) const override { return {}; }
   Result<void> follow(std::uint64_t, const evidence::Entry&) override { return {}; }
-  Bytes snapshot() const override { return {}; }
-  Result<void> restore(ByteView) override { return {}; }
+  evidence::FrozenState snapshot() const override {
+    return [](const evidence::PieceSink&) {};
+  }
+  Result<void> restore(const evidence::PieceSource&) override { return {}; }
 };
 
 evidence::Entry release(std::uint64_t number) {

@@ -17,7 +17,7 @@ from table import Table  # noqa: E402
 
 GROUPS = ("read", "client", "lone", "disk", "auditors", "deposit", "app", "importing", "append", "analysis", "decision", "bulk",
           "upheaval", "witnessed", "erasures", "upkeep", "suspension", "batch", "memory", "start", "verify", "report", "sealed", "growth", "cluster",
-          "workload", "workload_site")
+          "consents", "workload", "workload_site")
 BIG_VIEWS, BIG_ENTRIES, BIG_SUBJECTS = 2_000_000, 2_000_000, 10_000
 
 

@@ -20,16 +20,16 @@ Error closed(std::string_view slug, std::string what) { return {Code::unavailabl
 }  // namespace
 
 Committer::Committer(storage::Store& store, const Clock& clock, Follower& follower, Tail& tail, Sealer& sealer,
-                     const LogOptions& options, Start start)
+                     Snapshotter& snapshotter, const LogOptions& options, Start start)
     : store_(store),
       clock_(clock),
       follower_(follower),
       tail_(tail),
       sealer_(sealer),
+      snapshotter_(snapshotter),
       options_(options),
       lease_(start.lease),
       last_at_(start.last_at),
-      snapshot_size_(start.snapshot_size),
       next_(tail.size()),
       unfinished_(tail.unfinished()),
       renew_at_(std::chrono::steady_clock::now() + options.lease_ttl / 3),
@@ -100,13 +100,12 @@ void Committer::run() {
       Batch& batch = batches_[turn++ % batches_.size()];
       stage(taken, batch);
       left -= batch.count;
+      const bool snapshot_due = snapshotter_.is_due(next_);
       bool behind = false;
       {
         std::unique_lock lock(mutex_);
         // The follower must not be ahead of the disk when its state is stored.
-        const auto more_waits = [&] {
-          return left + queued_entries_ >= options_.second_thread_from && !snapshot_due();
-        };
+        const auto more_waits = [&] { return left + queued_entries_ >= options_.second_thread_from && !snapshot_due; };
         caught_up_.wait(lock, [&] { return behind_.empty() || (behind_.size() < kBehindMax && more_waits()); });
         behind = more_waits();
         if (behind) behind_.push_back(&batch);
@@ -115,7 +114,7 @@ void Committer::run() {
         wake_behind_.notify_one();
       } else {
         write(batch);
-        snapshot_when_due();
+        if (snapshot_due && !failure()) snapshotter_.begin(tail_.size(), follower_.snapshot());
       }
       renew_when_due();
     }
@@ -181,12 +180,6 @@ Result<Appended> Committer::stage(Entry& entry, UnixMillis now, Batch& batch) {
   last_at_ = entry.at;
   if (const auto followed = follower_.follow(next_, entry); !followed) fail_for_good(followed.error());
   return Appended{next_++, entry.at};
-}
-
-void Committer::snapshot_when_due() {
-  if (!snapshot_due() || failure() || !sealer_.idle()) return;
-  snapshot_size_ = tail_.size();
-  sealer_.write_snapshot(snapshot_size_, follower_.snapshot());
 }
 
 // ---- Either thread, one at a time.

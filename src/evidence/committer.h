@@ -13,6 +13,7 @@
 #include "base/result.h"
 #include "evidence/log.h"
 #include "evidence/sealer.h"
+#include "evidence/snapshotter.h"
 #include "evidence/tail.h"
 #include "storage/store.h"
 
@@ -24,12 +25,11 @@ namespace holdfast::evidence {
 class Committer {
  public:
   struct Start {
-    std::uint64_t lease = 0;          ///< fencing token
-    UnixMillis last_at = 0;           ///< time of the newest entry
-    std::uint64_t snapshot_size = 0;  ///< entries in the newest snapshot
+    std::uint64_t lease = 0;  ///< fencing token
+    UnixMillis last_at = 0;   ///< time of the newest entry
   };
   Committer(storage::Store& store, const Clock& clock, Follower& follower, Tail& tail, Sealer& sealer,
-            const LogOptions& options, Start start);
+            Snapshotter& snapshotter, const LogOptions& options, Start start);
   /// Commits what waits, and ends the threads.
   ~Committer();
 
@@ -37,7 +37,6 @@ class Committer {
   void append(Append* chain, Returns& back);
   /// The same as destroying it; answers whether every entry that was staged is durable.
   bool finish();
-  std::uint64_t snapshot_size() const { return snapshot_size_; }  ///< after finish()
   std::size_t waiting() const {
     const std::lock_guard lock(mutex_);
     return waiting_entries_;
@@ -62,8 +61,6 @@ class Committer {
   void renew_when_due();
   void stage(Queue& taken, Batch& batch);
   Result<Appended> stage(Entry& entry, UnixMillis now, Batch& batch);
-  bool snapshot_due() const { return next_ - snapshot_size_ >= options_.snapshot_every_entries; }
-  void snapshot_when_due();
 
   void run_behind();
   void write(const Batch& batch);
@@ -77,6 +74,7 @@ class Committer {
   Follower& follower_;
   Tail& tail_;
   Sealer& sealer_;
+  Snapshotter& snapshotter_;
   const LogOptions options_;
   const std::uint64_t lease_;
 
@@ -92,7 +90,6 @@ class Committer {
   // The first thread's own.
   std::array<Batch, kBehindMax + 1> batches_;  ///< one is staged while the others may wait to be written
   UnixMillis last_at_;
-  std::uint64_t snapshot_size_;
   std::uint64_t next_;            ///< index of the next entry staged
   std::vector<Hash> unfinished_;  ///< leaf hashes since the last full tile
   std::chrono::steady_clock::time_point renew_at_;

@@ -8,6 +8,7 @@
 #include "evidence/names.h"
 #include "evidence/recovery.h"
 #include "evidence/sealer.h"
+#include "evidence/snapshotter.h"
 #include "evidence/tail.h"
 #include "evidence/tiles.h"
 
@@ -44,23 +45,23 @@ class TiledLog final : public Log {
         tiles_(store, *tail_),
         checkpoints_(store, std::move(key), *tail_, tiles_) {}
 
-  Result<void> start(storage::Store& store, const Clock& clock, const LogOptions& options) {
+  Result<void> start(storage::Store& store, const Clock& clock, const LogOptions& options,
+                     std::optional<HeadStart> head_start) {
     HF_CHECK(checkpoints_.recover());
-    HF_TRY(const Replayed replayed, replay(store, tiles_, tail_->size(), follower_));
-    sealer_ = std::make_unique<Sealer>(store, *tail_, tiles_);
-    committer_ = std::make_unique<Committer>(
-        store, clock, follower_, *tail_, *sealer_, options,
-        Committer::Start{
-            .lease = lease_.token(), .last_at = replayed.last_at, .snapshot_size = replayed.snapshot_size});
+    HF_TRY(const Replayed replayed, replay(store, tiles_, tail_->size(), follower_, std::move(head_start)));
+    sealer_ = std::make_unique<Sealer>(store, *tail_);
+    snapshotter_ = std::make_unique<Snapshotter>(store, tiles_, options, replayed.snapshot);
+    committer_ = std::make_unique<Committer>(store, clock, follower_, *tail_, *sealer_, *snapshotter_, options,
+                                             Committer::Start{.lease = lease_.token(), .last_at = replayed.last_at});
     return {};
   }
 
   ~TiledLog() override {
     if (!committer_) return;
     if (!committer_->finish()) return;
-    if (committer_->snapshot_size() != tail_->size()) sealer_->write_snapshot(tail_->size(), follower_.snapshot());
     // Whatever cannot be sealed or snapshot now is in the journal, and done after the next start.
     static_cast<void>(sealer_->finish().has_value());
+    static_cast<void>(snapshotter_->finish(tail_->size(), follower_).has_value());
   }
 
   void append(Append* chain, Returns& back) override { committer_->append(chain, back); }
@@ -148,6 +149,7 @@ class TiledLog final : public Log {
   Tiles tiles_;
   Checkpoints checkpoints_;
   std::unique_ptr<Sealer> sealer_;
+  std::unique_ptr<Snapshotter> snapshotter_;
   std::unique_ptr<Committer> committer_;
 };
 
@@ -196,13 +198,13 @@ class Several final : public Returns {
 }  // namespace
 
 Result<std::unique_ptr<Log>> Log::open(storage::Store& store, SigningKey key, const Clock& clock, Follower& follower,
-                                       LogOptions options) {
+                                       LogOptions options, std::optional<HeadStart> head_start) {
   if (options.owner.empty()) options.owner = key.verifier().name();
   HF_TRY(const std::uint64_t token, store.acquire(kJournal, options.owner, options.lease_ttl));
   Lease lease(store, token);
   HF_TRY(std::unique_ptr<Tail> tail, load_tail(store));
   auto log = std::make_unique<TiledLog>(store, std::move(key), follower, std::move(lease), std::move(tail));
-  HF_CHECK(log->start(store, clock, options));
+  HF_CHECK(log->start(store, clock, options, std::move(head_start)));
   return log;
 }
 
@@ -214,7 +216,8 @@ Result<std::uint64_t> Log::examine(const storage::Store& store, const VerifierKe
   return tail->size();
 }
 
-Result<std::uint64_t> Log::read_prefix(const storage::Store& store, Follower& follower) {
+Result<std::uint64_t> Log::read_prefix(const storage::Store& store, Follower& follower,
+                                       std::optional<HeadStart> head_start) {
   // The writer may trim the journal between two of its pages, which looks like a gap.
   constexpr int kTries = 8;
   auto loaded = load_growing_tail(store);
@@ -222,7 +225,7 @@ Result<std::uint64_t> Log::read_prefix(const storage::Store& store, Follower& fo
     loaded = load_growing_tail(store);
   }
   HF_TRY(const std::unique_ptr<Tail> tail, std::move(loaded));
-  HF_CHECK(replay(store, Tiles(store, *tail), tail->size(), follower));
+  HF_CHECK(replay(store, Tiles(store, *tail), tail->size(), follower, std::move(head_start)));
   return tail->size();
 }
 

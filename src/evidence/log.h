@@ -13,6 +13,7 @@
 #include "base/result.h"
 #include "evidence/formats/checkpoint.h"
 #include "evidence/formats/entry.h"
+#include "evidence/formats/pieces.h"
 #include "evidence/formats/tile.h"
 #include "storage/store.h"
 
@@ -54,10 +55,19 @@ class Follower {
   virtual Result<void> follow(std::uint64_t index, const Entry& entry) = 0;
   /// True if the next entry keeps its private members out of its leaf.
   virtual bool splits_entries() const { return false; }
-  /// For quick starts: the state after all entries followed so far, and back. A restore that fails leaves the
-  /// follower as it was; the log then tries an older snapshot, and at last replays from the first entry.
-  virtual Bytes snapshot() const = 0;
-  virtual Result<void> restore(ByteView snapshot) = 0;
+  /// The state after all entries followed so far. Commits wait for this call, so the encoding belongs in its result.
+  virtual FrozenState snapshot() const = 0;
+  /// Must fail if `pieces` does, and then leave the follower as it was. The log tries an older snapshot next, and at
+  /// last replays from the first entry.
+  virtual Result<void> restore(const PieceSource& pieces) = 0;
+};
+
+/// A state that is already in memory, offered in place of a snapshot. The log accepts it if its entry number `size - 1`
+/// has the time `last_at`, and no snapshot is far ahead of it.
+struct HeadStart {
+  std::uint64_t size = 0;  ///< entries of this log that the state includes
+  UnixMillis last_at = 0;
+  std::function<void()> accept;  ///< makes it the follower's state
 };
 
 /// Was there no room for an entry just now?
@@ -66,8 +76,8 @@ inline bool is_busy(const Error& error) { return error.slug == "evidence.log.bus
 inline bool is_closed_for_good(const Error& error) { return error.slug == "evidence.log.failed"; }
 
 struct LogOptions {
-  std::uint64_t snapshot_every_entries = 65536;
-  std::size_t queue_entries_max = 65536;  ///< more waiting than that: unavailable, so that callers push back
+  std::uint64_t snapshot_every_entries = 65536;  ///< at least; a large state gets longer intervals
+  std::size_t queue_entries_max = 65536;         ///< more waiting than that: unavailable, so that callers push back
   /// If at least as many wait, staging them is worth the wake-up of a second thread that syncs meanwhile.
   std::size_t second_thread_from = 1024;
   std::chrono::milliseconds lease_ttl{15000};
@@ -86,13 +96,15 @@ class Log {
   /// Takes the lease, recovers (journal, tiles, newest snapshot into `follower`), proves the tree consistent with the
   /// last checkpoint signed; refuses to start otherwise ("evidence.rollback"). Borrows all but `key`.
   static Result<std::unique_ptr<Log>> open(storage::Store& store, SigningKey key, const Clock& clock,
-                                           Follower& follower, LogOptions options = {});
+                                           Follower& follower, LogOptions options = {},
+                                           std::optional<HeadStart> head_start = {});
   /// Would open() find the log whole, and the one that its newest checkpoint is signed over by `key`? Changes nothing
   /// but `follower`. Answers its number of entries. Errors: as open.
   static Result<std::uint64_t> examine(const storage::Store& store, const VerifierKey& key, Follower& follower);
   /// Has `follower` see a log that another server is writing, up to some recent entry. Answers how many it saw.
-  static Result<std::uint64_t> read_prefix(const storage::Store& store, Follower& follower);
-  /// Stops taking entries, commits what waits, writes a snapshot, releases the lease.
+  static Result<std::uint64_t> read_prefix(const storage::Store& store, Follower& follower,
+                                           std::optional<HeadStart> head_start = {});
+  /// Stops taking entries, commits what waits, writes a snapshot if that is quick or due, releases the lease.
   virtual ~Log() = default;
 
   /// Queues a chain of entries (their `at` is set here, never before the entry ahead), and gives each back once it is

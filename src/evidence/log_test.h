@@ -33,14 +33,15 @@ class Witness final : public Follower {
     ++spent_[entry.party];
     return {};
   }
-  Bytes snapshot() const override {
+  FrozenState snapshot() const override {
     Bytes out;
     put_varint(out, count_);
     for (const auto& [party, spent] : spent_) put_sized(out, party), put_varint(out, spent);
-    return out;
+    return [out](const PieceSink& sink) { sink(out); };
   }
-  Result<void> restore(ByteView snapshot) override {
+  Result<void> restore(const PieceSource& pieces) override {
     if (refuse_restore) return fail(Code::corrupt, "test.restore", "", "x");
+    HF_TRY(const ByteView snapshot, pieces());
     ByteReader in(snapshot);
     count_ = in.varint();
     while (in.ok() && in.left() > 0) {

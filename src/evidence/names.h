@@ -12,6 +12,7 @@ namespace holdfast::evidence {
 inline constexpr std::string_view kJournal = "log";  ///< the journal, and the lease that guards it
 inline constexpr std::string_view kCheckpointPrefix = "checkpoint/";
 inline constexpr std::string_view kSnapshotPrefix = "snapshot/";
+inline constexpr std::string_view kSnapshotChunkPrefix = "snapshot-chunk/";
 
 /// `prefix` and the size in twenty digits, so that names sort as their numbers do.
 inline std::string name_by_size(std::string_view prefix, std::uint64_t size) {

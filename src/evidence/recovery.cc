@@ -1,7 +1,7 @@
 #include "evidence/recovery.h"
 
 #include "evidence/names.h"
-#include "evidence/snapshots.h"
+#include "evidence/snapshotter.h"
 
 namespace holdfast::evidence {
 namespace {
@@ -69,6 +69,37 @@ Result<std::unique_ptr<Tail>> read_journal(const storage::Store& store, std::uin
   return tail;
 }
 
+Result<Entry> decode_entry(std::uint64_t index, ByteView raw) {
+  auto entry = Entry::decode(raw);
+  if (!entry) entry.error().where = "entry " + std::to_string(index);
+  return entry;
+}
+
+Result<UnixMillis> time_of(const Tiles& tiles, std::uint64_t index) {
+  HF_TRY(const Bytes raw, tiles.entry(index));
+  HF_TRY(const Entry entry, decode_entry(index, raw));
+  return entry.at;
+}
+
+/// Gives `follower` its state without reading entries, as far as possible. Returns how many entries that state
+/// includes.
+Result<std::uint64_t> skip_ahead(const storage::Store& store, const Tiles& tiles, std::uint64_t size,
+                                 Follower& follower, std::optional<HeadStart> head_start, StoredSnapshot& snapshot) {
+  if (head_start && head_start->size > 0 && head_start->size <= size) {
+    HF_TRY(const UnixMillis last_at, time_of(tiles, head_start->size - 1));
+    HF_TRY(snapshot, find_snapshot(store, tiles, size, [](const SnapshotManifest&) { return true; }));
+    if (last_at == head_start->last_at && snapshot.size <= head_start->size + snapshot_interval({}, snapshot)) {
+      head_start->accept();
+      return head_start->size;
+    }
+  }
+  head_start.reset();  // frees its state before another is built
+  HF_TRY(snapshot, find_snapshot(store, tiles, size, [&](const SnapshotManifest& manifest) {
+           return restore_snapshot(store, manifest, follower).has_value();
+         }));
+  return snapshot.size;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Tail>> load_growing_tail(const storage::Store& store) {
@@ -93,26 +124,17 @@ Result<std::unique_ptr<Tail>> load_tail(const storage::Store& store) {
   return tail;
 }
 
-Result<Replayed> replay(const storage::Store& store, const Tiles& tiles, std::uint64_t size, Follower& follower) {
+Result<Replayed> replay(const storage::Store& store, const Tiles& tiles, std::uint64_t size, Follower& follower,
+                        std::optional<HeadStart> head_start) {
   Replayed out;
-  HF_TRY(out.snapshot_size, restore_snapshot(store, tiles, size, follower));
-  const auto decode = [](std::uint64_t index, ByteView raw) -> Result<Entry> {
-    auto entry = Entry::decode(raw);
-    if (!entry) {
-      entry.error().where = "entry " + std::to_string(index);
-      return tl::unexpected<Error>(std::move(entry).error());
-    }
-    return entry;
-  };
-  HF_CHECK(tiles.visit(out.snapshot_size, size, [&](std::uint64_t index, ByteView raw) -> Result<bool> {
-    HF_TRY(const Entry entry, decode(index, raw));
+  HF_TRY(const std::uint64_t from, skip_ahead(store, tiles, size, follower, std::move(head_start), out.snapshot));
+  HF_CHECK(tiles.visit(from, size, [&](std::uint64_t index, ByteView raw) -> Result<bool> {
+    HF_TRY(const Entry entry, decode_entry(index, raw));
     HF_CHECK(follower.follow(index, entry));
     return true;
   }));
   if (size > 0) {
-    HF_TRY(const Bytes raw, tiles.entry(size - 1));
-    HF_TRY(const Entry newest, decode(size - 1, raw));
-    out.last_at = newest.at;
+    HF_TRY(out.last_at, time_of(tiles, size - 1));
   }
   return out;
 }

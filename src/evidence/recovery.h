@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/result.h"
 #include "evidence/log.h"
+#include "evidence/snapshots.h"
 #include "evidence/tail.h"
 #include "evidence/tiles.h"
 #include "storage/store.h"
@@ -18,10 +19,11 @@ Result<std::unique_ptr<Tail>> load_tail(const storage::Store& store);
 Result<std::unique_ptr<Tail>> load_growing_tail(const storage::Store& store);
 
 struct Replayed {
-  UnixMillis last_at = 0;           ///< time of the newest entry
-  std::uint64_t snapshot_size = 0;  ///< entries that came from a snapshot
+  UnixMillis last_at = 0;  ///< time of the newest entry
+  StoredSnapshot snapshot;
 };
-/// Brings `follower` to the end of the log: the newest good snapshot, then the entries after it.
-Result<Replayed> replay(const storage::Store& store, const Tiles& tiles, std::uint64_t size, Follower& follower);
+/// Brings `follower` to the end of the log: `head_start` or the newest good snapshot, then the entries after it.
+Result<Replayed> replay(const storage::Store& store, const Tiles& tiles, std::uint64_t size, Follower& follower,
+                        std::optional<HeadStart> head_start = {});
 
 }  // namespace holdfast::evidence

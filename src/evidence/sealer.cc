@@ -5,7 +5,6 @@
 #include "base/priority.h"
 #include "evidence/compress.h"
 #include "evidence/names.h"
-#include "evidence/snapshots.h"
 
 namespace holdfast::evidence {
 namespace {
@@ -16,8 +15,7 @@ constexpr std::uint64_t kTailEntriesMax = 256 * kTileWidth;  ///< more unsealed 
 
 }  // namespace
 
-Sealer::Sealer(storage::Store& store, Tail& tail, const Tiles& tiles)
-    : store_(store), tail_(tail), tiles_(tiles), thread_([this] { run(); }) {}
+Sealer::Sealer(storage::Store& store, Tail& tail) : store_(store), tail_(tail), thread_([this] { run(); }) {}
 
 Sealer::~Sealer() {
   {
@@ -47,23 +45,12 @@ Result<void> Sealer::wait_for_room() {
   return outcome_;
 }
 
-bool Sealer::idle() const {
-  const std::lock_guard lock(mutex_);
-  return !snapshot_;
-}
-
-void Sealer::write_snapshot(std::uint64_t size, Bytes state) {
-  const std::lock_guard lock(mutex_);
-  snapshot_ = Snapshot{size, std::move(state)};
-  wake_.notify_one();
-}
-
 void Sealer::run() {
   take_short_turns();
   std::unique_lock lock(mutex_);
   for (;;) {
     wake_.wait_for(lock, std::chrono::seconds(1),
-                   [this] { return stopping_ || snapshot_ || tail_.size() - tail_.sealed() >= kGroupEntries; });
+                   [this] { return stopping_ || tail_.size() - tail_.sealed() >= kGroupEntries; });
     if (stopping_) return;
     if (tail_.size() - tail_.sealed() >= kGroupEntries) {
       working_ = true;
@@ -77,14 +64,6 @@ void Sealer::run() {
       progress_.notify_all();
       // A store that refuses is asked again in a while, or when a commit needs the room.
       if (failed) wake_.wait_for(lock, std::chrono::seconds(1));
-    }
-    if (snapshot_ && !stopping_) {
-      const Snapshot taken = *snapshot_;
-      lock.unlock();
-      // A snapshot only makes the next start quicker; one that cannot be written is not missed.
-      static_cast<void>(evidence::write_snapshot(store_, tiles_, taken.size, taken.state).has_value());
-      lock.lock();
-      if (snapshot_ && snapshot_->size == taken.size) snapshot_.reset();
     }
   }
 }
@@ -134,8 +113,7 @@ Result<void> Sealer::finish() {
   wake_.notify_all();
   if (thread_.joinable()) thread_.join();
   while (tail_.sealed() < complete()) HF_CHECK(seal(std::min(tail_.sealed() + kGroupEntriesMax, complete())));
-  if (!snapshot_) return {};
-  return evidence::write_snapshot(store_, tiles_, snapshot_->size, snapshot_->state);
+  return {};
 }
 
 }  // namespace holdfast::evidence

@@ -1,71 +1,144 @@
 #include "evidence/snapshots.h"
 
+#include <algorithm>
+
 #include "base/hash.h"
+#include "base/priority.h"
 #include "evidence/names.h"
 
 namespace holdfast::evidence {
 namespace {
 
-// u32 format || u64 size || root of the tree of that size || sized state || SHA-256 of all before
-constexpr std::uint32_t kFormat = 1;
-constexpr std::size_t kKept = 2;
-constexpr std::size_t kPage = 256;
+/// Above the ledger's usual piece. A longer piece is split, so the size of a blob does not limit it.
+constexpr std::size_t kChunkBytesMax = 2u << 20;
 
-struct Snapshot {
-  std::uint64_t size = 0;
-  Hash root;
-  ByteView state;
-};
+Result<std::vector<std::string>> list_all(const storage::Store& store, std::string_view prefix) {
+  constexpr std::size_t kPage = 1024;
+  std::vector<std::string> out;
+  for (;;) {
+    HF_TRY(const auto page, store.list_blobs(prefix, out.empty() ? "" : out.back(), kPage));
+    out.insert(out.end(), page.begin(), page.end());
+    if (page.size() < kPage) return out;
+  }
+}
 
-/// Views into `raw`; nothing when it is damaged or of another version.
-std::optional<Snapshot> decode(ByteView raw) {
-  if (raw.size() < Hash::kSize) return std::nullopt;
-  const ByteView content = raw.substr(0, raw.size() - Hash::kSize);
-  if (sha256(content).view() != raw.substr(content.size())) return std::nullopt;
-  ByteReader in(content);
-  const bool known = in.u32() == kFormat;
-  Snapshot out;
-  out.size = in.u64();
-  const auto root = Hash::from(in.take(Hash::kSize));
-  out.state = in.sized();
-  if (!known || !root || !in.done()) return std::nullopt;
-  out.root = *root;
-  return out;
+/// Nothing if it is missing or damaged. An error if the store cannot tell now.
+Result<std::optional<SnapshotManifest>> read_manifest(const storage::Store& store, const std::string& name) {
+  const auto raw = store.get_blob(name);
+  if (!raw && raw.error().code != Code::corrupt) return tl::unexpected<Error>(raw.error());
+  if (!raw) return std::optional<SnapshotManifest>();
+  const std::optional<Bytes>& bytes = *raw;
+  return bytes ? SnapshotManifest::decode(*bytes) : std::nullopt;
+}
+
+StoredSnapshot summary_of(const SnapshotManifest& manifest) {
+  return {.size = manifest.size, .state_bytes = manifest.state_bytes(), .side = manifest.side};
 }
 
 }  // namespace
 
-Result<void> write_snapshot(storage::Store& store, const Tiles& tiles, std::uint64_t size, ByteView state) {
-  HF_TRY(const Hash root, root_of(size, tiles.hashes(size)));
-  storage::Blob blob{name_by_size(kSnapshotPrefix, size), {}};
-  put_u32(blob.bytes, kFormat);
-  put_u64(blob.bytes, size);
-  blob.bytes += root.view();
-  put_sized(blob.bytes, state);
-  blob.bytes += sha256(blob.bytes).view();
-  // One of this size that is there already was found wanting, or was made by another version.
-  HF_CHECK(store.delete_blobs({&blob.name, 1}));
-  HF_CHECK(store.put_blobs({&blob, 1}));
-  HF_TRY(std::vector<std::string> names, store.list_blobs(kSnapshotPrefix, "", kPage));
-  if (names.size() <= kKept) return {};
-  names.resize(names.size() - kKept);
-  return store.delete_blobs(names);
+Result<StoredSnapshot> find_snapshot(const storage::Store& store, const Tiles& tiles, std::uint64_t size,
+                                     const std::function<bool(const SnapshotManifest&)>& accept) {
+  HF_TRY(const auto names, list_all(store, kSnapshotPrefix));
+  for (auto name = names.rbegin(); name != names.rend(); ++name) {
+    // The log holds everything that a snapshot does, so any fault only means trying the next one.
+    const auto manifest = read_manifest(store, *name).value_or(std::nullopt);
+    if (!manifest || manifest->size > size) continue;
+    const auto root = root_of(manifest->size, tiles.hashes(manifest->size));
+    if (root && *root == manifest->root && accept(*manifest)) return summary_of(*manifest);
+  }
+  return StoredSnapshot{};
 }
 
-Result<std::uint64_t> restore_snapshot(const storage::Store& store, const Tiles& tiles, std::uint64_t size,
-                                       Follower& follower) {
-  HF_TRY(const std::vector<std::string> names, store.list_blobs(kSnapshotPrefix, "", kPage));
-  for (auto name = names.rbegin(); name != names.rend(); ++name) {
-    // Whatever is wrong with a snapshot, the log itself holds all that it says: try the next, at last none.
-    const auto raw = store.get_blob(*name);
-    if (!raw || !*raw) continue;
-    const auto snapshot = decode(**raw);
-    if (!snapshot || snapshot->size > size) continue;
-    const auto root = root_of(snapshot->size, tiles.hashes(snapshot->size));
-    if (!root || *root != snapshot->root) continue;
-    if (follower.restore(snapshot->state)) return snapshot->size;
+Result<void> restore_snapshot(const storage::Store& store, const SnapshotManifest& manifest, Follower& follower) {
+  std::size_t next = 0;
+  Bytes piece;
+  return follower.restore([&]() -> Result<ByteView> {
+    piece.clear();
+    while (next < manifest.chunks.size()) {
+      const SnapshotManifest::Chunk& chunk = manifest.chunks[next++];
+      const std::string name = manifest.chunk_name(chunk.hash);
+      HF_TRY(const auto stored, store.get_blob(name));
+      if (!stored || sha256(*stored) != chunk.hash) {
+        return fail(Code::corrupt, "evidence.snapshot.chunk", name,
+                    "A chunk of the snapshot is missing or damaged. An older snapshot or the log is used instead.");
+      }
+      piece += *stored;
+      if (chunk.ends_piece) return ByteView(piece);
+    }
+    if (next++ == manifest.chunks.size()) piece += manifest.last_chunk;
+    return ByteView(piece);
+  });
+}
+
+Result<void> SnapshotStore::write(std::uint64_t size, const FrozenState& state) {
+  auto written = write_and_replace(size, state);
+  // Also after a failure, because the chunks of half a snapshot may be what fills the disk.
+  auto deleted = delete_orphans();
+  return written ? std::move(deleted) : std::move(written);
+}
+
+Result<void> SnapshotStore::write_and_replace(std::uint64_t size, const FrozenState& state) {
+  SnapshotManifest manifest;
+  manifest.size = size;
+  manifest.side = newest_.side == 0 ? 1 : 0;
+  HF_TRY(manifest.root, root_of(size, tiles_.hashes(size)));
+  HF_CHECK(write_chunks(state, manifest));
+  const storage::Blob blob{name_by_size(kSnapshotPrefix, size), manifest.encode()};
+  HF_CHECK(put_replacing(blob));
+  const StoredSnapshot previous = std::exchange(newest_, summary_of(manifest));
+  HF_TRY(std::vector<std::string> outdated, list_all(store_, kSnapshotPrefix));
+  std::erase(outdated, blob.name);
+  std::erase(outdated, name_by_size(kSnapshotPrefix, previous.size));
+  return outdated.empty() ? Result<void>() : store_.delete_blobs(outdated);
+}
+
+Result<void> SnapshotStore::write_chunks(const FrozenState& state, SnapshotManifest& manifest) {
+  Result<void> outcome;
+  bool ends_piece = true;
+  // Each chunk waits in the manifest until it is known not to be the last.
+  const auto store_waiting_chunk = [&]() -> Result<void> {
+    const Hash hash = sha256(manifest.last_chunk);
+    manifest.chunks.push_back({hash, static_cast<std::uint32_t>(manifest.last_chunk.size()), ends_piece});
+    std::string name = manifest.chunk_name(hash);
+    if (intact_.contains(name)) return {};
+    HF_CHECK(put_replacing({name, manifest.last_chunk}));
+    intact_.insert(std::move(name));
+    return {};
+  };
+  state([&](ByteView piece) {
+    while (outcome && !piece.empty()) {
+      if (!manifest.last_chunk.empty()) outcome = store_waiting_chunk();
+      manifest.last_chunk = piece.substr(0, kChunkBytesMax);
+      piece.remove_prefix(manifest.last_chunk.size());
+      ends_piece = piece.empty();
+      yield_now_and_then();
+    }
+  });
+  return outcome;
+}
+
+/// A blob that is already there with other bytes is damaged, or belongs to a snapshot that was rejected.
+Result<void> SnapshotStore::put_replacing(const storage::Blob& blob) {
+  auto put = store_.put_blobs({&blob, 1});
+  if (put || (put.error().code != Code::conflict && put.error().code != Code::corrupt)) return put;
+  HF_CHECK(store_.delete_blobs({&blob.name, 1}));
+  return store_.put_blobs({&blob, 1});
+}
+
+Result<void> SnapshotStore::delete_orphans() {
+  HF_TRY(std::vector<std::string> orphans, list_all(store_, kSnapshotChunkPrefix));
+  if (orphans.empty()) return {};
+  HF_TRY(const auto manifests, list_all(store_, kSnapshotPrefix));
+  std::set<std::string> listed;
+  for (const std::string& name : manifests) {
+    HF_TRY(const auto manifest, read_manifest(store_, name));
+    if (!manifest) continue;
+    for (const SnapshotManifest::Chunk& chunk : manifest->chunks) listed.insert(manifest->chunk_name(chunk.hash));
   }
-  return std::uint64_t{0};
+  std::erase_if(orphans, [&listed](const std::string& name) { return listed.contains(name); });
+  for (const std::string& name : orphans) intact_.erase(name);
+  return orphans.empty() ? Result<void>() : store_.delete_blobs(orphans);
 }
 
 }  // namespace holdfast::evidence

@@ -129,13 +129,21 @@ const Spending* Ledger::State::predecessor(const agreement::Limit& limit) const 
 }
 
 void Ledger::State::put_in_force(agreement::PlanPtr next, UnixMillis at) {
+  std::vector<const Spending*> predecessors;
+  predecessors.reserve(next->limits.size());
+  for (const agreement::Limit& limit : next->limits) predecessors.push_back(predecessor(limit));
   std::vector<Spending> kept;
   kept.reserve(next->limits.size());
   for (const agreement::Limit& limit : next->limits) {
+    const Spending* const before = std::exchange(predecessors[kept.size()], nullptr);
     kept.emplace_back(limit);
-    const Spending* before = predecessor(limit);
     if (!before) continue;
-    kept.back() = *before;
+    // The last limit to continue it takes it, because a copy costs time in proportion to its subjects.
+    if (std::ranges::count(predecessors, before) == 0) {
+      kept.back() = std::move(spendings[static_cast<std::size_t>(before - spendings.data())]);
+    } else {
+      kept.back() = *before;
+    }
     kept.back().follow(limit, at);
   }
   tally_of_flow.assign(next->flows.size(), kNoTally);

@@ -23,19 +23,19 @@ void Choices::set(const Pseudonym& subject, const std::string& use, Choice choic
   const std::uint32_t person = people_.add(subject);
   if (choice == Choice::objected) {
     for (auto& [other, chosen] : uses_) {
-      if (agreement::covers(use, other) && at(chosen, person) != Choice::none) chosen[person] = Choice::none;
+      if (agreement::covers(use, other) && at(chosen, person) != Choice::none) chosen.set(person, Choice::none);
     }
   }
   ByPerson& chosen = uses_[use];
   chosen.reach(person + std::size_t{1});
-  chosen[person] = choice;
+  chosen.set(person, choice);
 }
 
 void Choices::forget(const Pseudonym& subject) {
   const std::uint32_t person = people_.find(subject);
   if (person == Numbers::kNone) return;
   for (auto& [use, chosen] : uses_) {
-    if (at(chosen, person) != Choice::none) chosen[person] = Choice::none;
+    if (at(chosen, person) != Choice::none) chosen.set(person, Choice::none);
   }
 }
 
@@ -61,32 +61,28 @@ std::map<std::string, Choice> Choices::of(const Pseudonym& subject) const {
   return out;
 }
 
-void Choices::encode(Bytes& out) const {
-  put_varint(out, people_.size());
-  for (std::uint32_t person = 0; person < people_.size(); ++person) out += people_[person].view();
-  put_varint(out, uses_.size());
+void Choices::encode(SnapshotWriter& out) const {
+  people_.encode(out);
+  put_varint(out.bytes(), uses_.size());
   for (const auto& [use, chosen] : uses_) {
-    put_sized(out, use);
-    put_varint(out, chosen.size());
-    chosen.each([&](std::size_t, Choice choice) { out.push_back(static_cast<char>(choice)); });
+    put_sized(out.bytes(), use);
+    out.add_list(chosen.size(), [frozen = chosen](PieceWriter& items) {
+      frozen.each([&items](std::size_t, Choice choice) { items.next_item().push_back(static_cast<char>(choice)); });
+    });
   }
 }
 
-void Choices::decode(ByteReader& in) {
-  const std::uint64_t people = in.varint();
-  if (people > in.left() / Pseudonym::kSize) return in.fail();
-  for (std::uint64_t person = 0; person < people; ++person) {
-    const auto each = Pseudonym::from(in.take(Pseudonym::kSize));
-    if (!each || people_.add(*each) != person) return in.fail();
-  }
+void Choices::decode(SnapshotReader& in) {
+  people_.decode(in);
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
     const auto [place, is_new] = uses_.try_emplace(std::string(in.sized()));
-    const std::uint64_t count = in.varint();
-    if (!is_new || count > people) return in.fail();
-    for (const char choice : in.take(count)) {
-      if (static_cast<std::uint8_t>(choice) > static_cast<std::uint8_t>(Choice::consented)) return in.fail();
-      place->second.push_back(static_cast<Choice>(choice));
-    }
+    if (!is_new) return in.fail();
+    ByPerson& chosen = place->second;
+    in.read_list([&] {
+      const std::uint8_t choice = in.u8();
+      if (choice > static_cast<std::uint8_t>(Choice::consented) || chosen.size() == people_.size()) return in.fail();
+      chosen.push_back(static_cast<Choice>(choice));
+    });
   }
   if (uses_.empty()) in.fail();  // then there are none, and the snapshot has no place for them
 }

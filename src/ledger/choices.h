@@ -24,8 +24,8 @@ class Choices {
   Choice in_force(const Pseudonym& subject, std::string_view use) const;
   std::map<std::string, Choice> of(const Pseudonym& subject) const;
 
-  void encode(Bytes& out) const;
-  void decode(ByteReader& in);  ///< into an empty one; fails `in` for anything else than what encode() wrote
+  void encode(SnapshotWriter& out) const;
+  void decode(SnapshotReader& in);  ///< into an empty one; fails `in` for anything else than what encode() wrote
 
  private:
   using ByPerson = Chunked<Choice>;

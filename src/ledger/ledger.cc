@@ -40,7 +40,9 @@ std::uint32_t stated_revision(const Event& event) {
 
 /// What an entry does to sets of subjects; the other kinds change nothing here.
 struct SubjectEffects {
-  PseudonymSet &restricted, &erasing, &erased;
+  PseudonymSet& restricted;
+  std::set<Pseudonym>& erasing;
+  Numbers& erased;
   Choices& choices;
 
   void operator()(const SubjectRestricted& event) const { restricted.insert(event.subject); }
@@ -52,7 +54,7 @@ struct SubjectEffects {
     erasing.erase(event.subject);
     restricted.erase(event.subject);
     choices.forget(event.subject);
-    erased.insert(event.subject);
+    erased.add(event.subject);
   }
   void operator()(const auto&) const {}
 };
@@ -189,7 +191,7 @@ bool Ledger::restricted(const Pseudonym& subject) const { return state_->restric
 bool Ledger::erasing(const Pseudonym& subject) const { return state_->erasing.contains(subject); }
 bool Ledger::erased(const Pseudonym& subject) const { return state_->erased.contains(subject); }
 const Notices& Ledger::notices() const { return state_->notices; }
-bool Ledger::any_erased() const { return !state_->erased.empty(); }
+bool Ledger::any_erased() const { return state_->erased.size() > 0; }
 
 const std::map<Hash, Ledger::SubmittedModule>& Ledger::submitted_modules() const { return state_->submitted; }
 const std::map<std::string, Ledger::ReleasedModule, std::less<>>& Ledger::module_releases() const {
@@ -199,11 +201,7 @@ const Ledger::ReleasedModule* Ledger::released_module(std::string_view module) c
   return state_->released_module(module);
 }
 
-std::vector<Pseudonym> Ledger::erasures_unfinished() const {
-  std::vector<Pseudonym> out(state_->erasing.begin(), state_->erasing.end());
-  std::sort(out.begin(), out.end());
-  return out;
-}
+std::vector<Pseudonym> Ledger::erasures_unfinished() const { return {state_->erasing.begin(), state_->erasing.end()}; }
 
 namespace {
 

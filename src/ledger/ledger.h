@@ -9,6 +9,7 @@
 
 #include "agreement/plan.h"
 #include "evidence/formats/entry.h"
+#include "evidence/formats/pieces.h"
 #include "ledger/notices.h"
 #include "ledger/order.h"
 
@@ -262,13 +263,17 @@ class Ledger {
   Result<void> may_send(const agreement::Workload& workload, std::optional<agreement::PartyIndex> to,
                         UnixMillis now) const;
 
-  /// The whole state but the documents: equal states have equal snapshots.
+  /// The whole state but the documents. It shares the lists of subjects with the ledger, so it is quick at any size.
+  evidence::FrozenState freeze() const;
+  /// The same in one buffer. Equal logs give equal snapshots.
   Bytes snapshot() const;
   /// corrupt ("ledger.snapshot.corrupt") for anything else than a snapshot; fetches the agreement in force.
   static Result<Ledger> restore(ByteView snapshot, DocumentReader documents, std::vector<VerifierKey> first_keys = {});
+  static Result<Ledger> restore(const evidence::PieceSource& pieces, DocumentReader documents);
 
  private:
   struct State;
+  static Result<Ledger> decode(SnapshotReader& in, DocumentReader documents, std::vector<VerifierKey> first_keys);
   friend class Rules;
   friend class WorkloadRules;
   std::unique_ptr<State> state_;

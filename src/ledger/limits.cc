@@ -101,6 +101,12 @@ void Ledger::State::tidy(Seen& seen, bool counts_devices) {
     const bool by_device = plan->limits[i].counts == agreement::Limit::Counts::devices;
     if (spendings[i].rolling() && by_device == counts_devices) all.push_back(spendings[i].rolling());
   }
+  // Renumbering takes time in proportion to all subjects, so it is left out unless it could free a quarter of them.
+  const std::uint64_t numbered = seen.numbers.size();
+  if (std::ranges::any_of(all, [&](const RollingCount* each) { return each->count(newest_at) * 4 > numbered * 3; })) {
+    seen.kept = seen.numbers.size();
+    return;
+  }
   std::vector<bool> counted(seen.numbers.size(), false);
   for (const RollingCount* each : all) {
     each->each_counted([&](std::uint32_t n, std::uint32_t) { counted[n] = true; });

@@ -16,86 +16,69 @@ void Notices::on_release(const std::string& party, std::chrono::seconds within, 
 
 void Notices::on_erasure(std::uint64_t index, const Pseudonym& subject, UnixMillis at) {
   for (auto& [party, recipient] : recipients_) {
-    const auto shortest = std::ranges::find_if(
-        recipient.received, [&subject](const auto& each) { return each.second.find(subject) != Numbers::kNone; });
+    const auto shortest = std::ranges::find_if(recipient.received,
+                                               [&subject](const auto& each) { return each.second.contains(subject); });
     if (shortest == recipient.received.end()) continue;
     recipient.waiting.push_back({index, subject, at, at + static_cast<UnixMillis>(shortest->first) * 1000});
   }
 }
 
-const std::deque<Notice>& Notices::waiting(std::string_view party) const {
-  static const std::deque<Notice> none;
+const NoticeQueue& Notices::waiting(std::string_view party) const {
+  static const NoticeQueue none;
   const auto found = recipients_.find(party);
   return found == recipients_.end() ? none : found->second.waiting;
 }
 
 std::uint64_t Notices::count(std::string_view party, std::uint64_t through) const {
-  const auto& all = waiting(party);
-  return static_cast<std::uint64_t>(std::ranges::upper_bound(all, through, {}, &Notice::entry) - all.begin());
+  return waiting(party).count_through(through);
 }
 
 Result<void> Notices::may_acknowledge(std::string_view party, const evidence::NoticesAcknowledged& said) const {
-  const std::uint64_t meant = count(party, said.through);
-  if (meant == 0 || waiting(party)[meant - 1].entry != said.through) {
+  if (!waiting(party).contains(said.through)) {
     return fail(Code::not_found, "notice.unknown", std::to_string(said.through),
                 "no notice of this number waits for this party; 'holdfast notices list' has those that do");
   }
-  if (meant == said.notices) return {};
+  if (count(party, said.through) == said.notices) return {};
   return fail(Code::conflict, "notice.count", std::to_string(said.through),
               "another number of notices waits up to this one than the entry says");
 }
 
 void Notices::acknowledge(std::string_view party, std::uint64_t through) {
   const auto found = recipients_.find(party);
-  if (found == recipients_.end()) return;
-  auto& all = found->second.waiting;
-  while (!all.empty() && all.front().entry <= through) all.pop_front();
+  if (found != recipients_.end()) found->second.waiting.pop_through(through);
 }
 
 std::vector<NoticeBacklog> Notices::backlogs(UnixMillis now) const {
   std::vector<NoticeBacklog> out;
   for (const auto& [party, recipient] : recipients_) {
-    if (recipient.waiting.empty()) continue;
-    NoticeBacklog backlog{party, recipient.waiting.size(), 0, recipient.waiting.front().due};
-    for (const Notice& notice : recipient.waiting) {
-      backlog.overdue += notice.due <= now ? 1 : 0;
-      backlog.due = std::min(backlog.due, notice.due);
-    }
-    out.push_back(std::move(backlog));
+    const NoticeQueue& queue = recipient.waiting;
+    if (!queue.empty()) out.push_back({party, queue.size(), queue.count_overdue(now), queue.earliest_due()});
   }
   return out;
 }
 
-std::vector<Pseudonym> Notices::received() const {
-  std::vector<Pseudonym> out;
+void Notices::visit_received(const std::function<void(const Pseudonym&)>& visit) const {
   for (const auto& [party, recipient] : recipients_) {
     for (const auto& [within, subjects] : recipient.received) {
-      for (std::uint32_t number = 0; number < subjects.size(); ++number) out.push_back(subjects[number]);
+      for (std::uint32_t number = 0; number < subjects.size(); ++number) visit(subjects[number]);
     }
   }
-  return out;
 }
 
-void Notices::encode(Bytes& out) const {
-  put_varint(out, recipients_.size());
+void Notices::encode(SnapshotWriter& out) const {
+  put_varint(out.bytes(), recipients_.size());
   for (const auto& [party, recipient] : recipients_) {
-    put_sized(out, party);
-    put_varint(out, recipient.received.size());
+    put_sized(out.bytes(), party);
+    put_varint(out.bytes(), recipient.received.size());
     for (const auto& [within, subjects] : recipient.received) {
-      put_varint(out, within);
+      put_varint(out.bytes(), within);
       subjects.encode(out);
     }
-    put_varint(out, recipient.waiting.size());
-    for (const Notice& notice : recipient.waiting) {
-      put_varint(out, notice.entry);
-      out += notice.subject.view();
-      put_u64(out, static_cast<std::uint64_t>(notice.erased));
-      put_u64(out, static_cast<std::uint64_t>(notice.due));
-    }
+    recipient.waiting.encode(out);
   }
 }
 
-void Notices::decode(ByteReader& in) {
+void Notices::decode(SnapshotReader& in) {
   for (std::uint64_t parties = in.varint(); parties > 0 && in.ok(); --parties) {
     const std::string party(in.sized());
     if (!recipients_.empty() && party <= recipients_.rbegin()->first) return in.fail();
@@ -105,15 +88,7 @@ void Notices::decode(ByteReader& in) {
       if (within > kWithinSecondsMax || (!received.empty() && within <= received.rbegin()->first)) return in.fail();
       received[within].decode(in);
     }
-    for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
-      Notice notice;
-      notice.entry = in.varint();
-      notice.subject = Pseudonym::from(in.take(Pseudonym::kSize)).value_or(Pseudonym{});
-      notice.erased = static_cast<UnixMillis>(in.u64());
-      notice.due = static_cast<UnixMillis>(in.u64());
-      if (!queue.empty() && notice.entry <= queue.back().entry) return in.fail();
-      queue.push_back(notice);
-    }
+    queue.decode(in);
   }
 }
 

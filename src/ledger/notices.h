@@ -2,7 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
-#include <deque>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -11,16 +11,10 @@
 #include "base/clock.h"
 #include "base/result.h"
 #include "evidence/formats/entry.h"
+#include "ledger/notice_queue.h"
 #include "ledger/numbers.h"
 
 namespace holdfast::ledger {
-
-/// Tells a recipient that somebody whom it received was erased (GDPR 19).
-struct Notice {
-  std::uint64_t entry = 0;  ///< the index of the erasure.done
-  Pseudonym subject;
-  UnixMillis erased = 0, due = 0;
-};
 
 /// What a recipient has not acknowledged.
 struct NoticeBacklog {
@@ -40,24 +34,24 @@ class Notices {
   void acknowledge(std::string_view party, std::uint64_t through);
 
   /// Oldest first.
-  const std::deque<Notice>& waiting(std::string_view party) const;
+  const NoticeQueue& waiting(std::string_view party) const;
   /// How many wait up to and including the entry `through`.
   std::uint64_t count(std::string_view party, std::uint64_t through) const;
   /// Of each party for which any wait, by name.
   std::vector<NoticeBacklog> backlogs(UnixMillis now) const;
 
-  /// Everybody whose erasure would cause a notice; a subject appears once for each recipient and deadline.
-  std::vector<Pseudonym> received() const;
+  /// Visits everybody whose erasure would cause a notice; a subject appears once for each recipient and deadline.
+  void visit_received(const std::function<void(const Pseudonym&)>& visit) const;
 
   bool empty() const { return recipients_.empty(); }
-  void encode(Bytes& out) const;
-  void decode(ByteReader& in);  ///< into an empty one; fails `in` for anything else than what encode() wrote
+  void encode(SnapshotWriter& out) const;
+  void decode(SnapshotReader& in);  ///< into an empty one; fails `in` for anything else than what encode() wrote
 
  private:
   struct Recipient {
     /// By the seconds that were agreed at the release: a later agreement takes no duty away.
     std::map<std::uint64_t, Numbers> received;
-    std::deque<Notice> waiting;
+    NoticeQueue waiting;
   };
   std::map<std::string, Recipient, std::less<>> recipients_;
 };

@@ -1,47 +1,86 @@
 #include "ledger/numbers.h"
 
+#include <algorithm>
+
 #include "base/result.h"
 
 namespace holdfast::ledger {
+namespace {
 
-std::size_t Numbers::place_of(const Pseudonym& subject) const {
-  const std::size_t mask = table_.size() - 1, hash = FixedHasher()(subject);
-  const std::uint32_t mark = mark_of(hash);
-  const auto is_it = [&](std::size_t place) {
-    return (table_[place] & ~mask) == mark && subjects_[number_at(place)] == subject;
-  };
-  std::size_t place = hash & mask;
-  while (table_[place] != kNone && !is_it(place)) place = (place + 1) & mask;
+/// From here on the next table is built. That is done before this one is 3/4 full.
+bool is_crowded(std::size_t count, std::size_t places) { return count * 16 >= places * 11; }
+
+std::uint32_t number_mask(std::size_t places) { return static_cast<std::uint32_t>(places - 1); }
+
+/// As much of the hash as fits above a number.
+std::uint32_t mark_of(const Pseudonym& subject, std::size_t places) {
+  return static_cast<std::uint32_t>(FixedHasher()(subject) >> 32) & ~number_mask(places);
+}
+
+}  // namespace
+
+std::size_t Numbers::place_of(const Table& table, const Pseudonym& subject) const {
+  const std::uint32_t mask = number_mask(table.size()), mark = mark_of(subject, table.size());
+  const auto is_it = [&](std::uint32_t held) { return (held & ~mask) == mark && subjects_[held & mask] == subject; };
+  std::size_t place = FixedHasher()(subject) & mask;
+  while (table[place] != kNone && !is_it(table[place])) place = (place + 1) & mask;
   return place;
 }
 
 std::uint32_t Numbers::find(const Pseudonym& subject) const {
   if (table_.empty()) return kNone;
-  const std::size_t place = place_of(subject);
-  return table_[place] == kNone ? kNone : number_at(place);
+  const std::uint32_t held = table_[place_of(table_, subject)];
+  return held == kNone ? kNone : held & number_mask(table_.size());
 }
 
 std::uint32_t Numbers::add(const Pseudonym& subject) {
-  if ((subjects_.size() + 1) * 4 > table_.size() * 3) make_table(table_.empty() ? 64 : table_.size() * 2);
-  const std::size_t place = place_of(subject);
-  if (table_[place] == kNone) {
-    HF_ASSERT(subjects_.size() < kMax);
-    table_[place] = mark_of(FixedHasher()(subject)) | size();
-    subjects_.push_back(subject);
-  }
-  return number_at(place);
+  if (table_.empty()) make_table();
+  std::uint32_t& held = table_[place_of(table_, subject)];
+  if (held != kNone) return held & number_mask(table_.size());
+  HF_ASSERT(subjects_.size() < kMax);
+  held = mark_of(subject, table_.size()) | size();
+  subjects_.push_back(subject);
+  if (is_crowded(size(), table_.size())) grow();
+  return size() - 1;
 }
 
-void Numbers::make_table(std::size_t places) {
-  table_ = {};  // given back before the larger one is taken
+bool Numbers::enter(Table& table, std::uint32_t from, std::uint32_t to) const {
+  constexpr std::uint32_t kPrefetchAhead = 16;
+  for (std::uint32_t number = from; number < to; ++number) {
+    if (number + kPrefetchAhead < size()) {
+      __builtin_prefetch(&table[FixedHasher()(subjects_[number + kPrefetchAhead]) & number_mask(table.size())], 1);
+    }
+    std::uint32_t& held = table[place_of(table, subjects_[number])];
+    if (held != kNone) return false;
+    held = mark_of(subjects_[number], table.size()) | number;
+  }
+  return true;
+}
+
+bool Numbers::make_table() {
+  std::size_t places = 64;
+  while (is_crowded(size(), places)) places *= 2;
+  next_table_ = Table();
+  next_entered_ = 0;
+  table_ = Table();  // freed before the new one is allocated
   table_.assign(places, kNone);
-  const std::size_t mask = places - 1;
-  subjects_.each([&](std::size_t number, const Pseudonym& subject) {
-    const std::size_t hash = FixedHasher()(subject);
-    std::size_t place = hash & mask;
-    while (table_[place] != kNone) place = (place + 1) & mask;
-    table_[place] = mark_of(hash) | static_cast<std::uint32_t>(number);
-  });
+  return enter(table_, 0, size());
+}
+
+void Numbers::grow() {
+  constexpr std::size_t kClearedPerStep = 1024;
+  constexpr std::uint32_t kEnteredPerStep = 16;
+  const std::size_t places = table_.size() * 2;
+  if (next_table_.size() < places) {
+    next_table_.reserve(places);
+    next_table_.resize(std::min(places, next_table_.size() + kClearedPerStep), kNone);
+    return;
+  }
+  const std::uint32_t to = std::min(size(), next_entered_ + kEnteredPerStep);
+  enter(next_table_, std::exchange(next_entered_, to), to);
+  if (to < size()) return;
+  table_ = std::exchange(next_table_, Table());
+  next_entered_ = 0;
 }
 
 std::vector<std::uint32_t> Numbers::keep(const std::vector<bool>& keep) {
@@ -53,24 +92,23 @@ std::vector<std::uint32_t> Numbers::keep(const std::vector<bool>& keep) {
     kept.push_back(subjects_[number]);
   }
   subjects_ = std::move(kept);
-  std::size_t places = 64;
-  while (subjects_.size() * 4 > places * 3) places *= 2;
-  make_table(places);
+  make_table();
   return moved;
 }
 
-void Numbers::encode(Bytes& out) const {
-  put_varint(out, size());
-  for (std::uint32_t number = 0; number < size(); ++number) out += subjects_[number].view();
+void Numbers::encode(SnapshotWriter& out) const {
+  out.add_list(size(), [subjects = subjects_](PieceWriter& items) {
+    subjects.each([&items](std::size_t, const Pseudonym& subject) { items.next_item() += subject.view(); });
+  });
 }
 
-void Numbers::decode(ByteReader& in) {
-  const std::uint64_t count = in.varint();
-  if (count > in.left() / Pseudonym::kSize) return in.fail();
-  for (std::uint64_t number = 0; number < count; ++number) {
-    const auto each = Pseudonym::from(in.take(Pseudonym::kSize));
-    if (!each || add(*each) != number) return in.fail();
-  }
+void Numbers::decode(SnapshotReader& in) {
+  in.read_list([&] {
+    const auto subject = Pseudonym::from(in.take(Pseudonym::kSize));
+    if (!subject || subjects_.size() == kMax) return in.fail();
+    subjects_.push_back(*subject);
+  });
+  if (size() > 0 && !make_table()) in.fail();
 }
 
 }  // namespace holdfast::ledger

@@ -91,7 +91,7 @@ std::vector<std::uint32_t> RollingCount::seconds_of(std::uint32_t page) const {
 }
 
 void RollingCount::put(std::uint32_t number, std::uint32_t second) {
-  last_[number] = second + 1;
+  last_.set(number, second + 1);
   const std::uint32_t page = page_of(second);
   ++pages_.held;
   ++pages_[page];
@@ -160,7 +160,7 @@ void RollingCount::change_length(UnixMillis length) {
   start(length);
   for (std::uint32_t number = 0; number < numbers; ++number) {
     if (last_[number] <= std::max(forgotten, cut_)) {
-      last_[number] = 0;
+      last_.set(number, 0);
     } else {
       put(number, last_[number] - 1);
     }
@@ -172,35 +172,39 @@ void RollingCount::renumber(const std::vector<std::uint32_t>& moved) {
   Chunked<std::uint32_t> last;
   each_counted([&](std::uint32_t number, std::uint32_t second) {
     last.reach(std::size_t{moved[number]} + 1);
-    last[moved[number]] = second + 1;
+    last.set(moved[number], second + 1);
   });
   last_ = std::move(last);
 }
 
-void RollingCount::encode(Bytes& out) const {
-  put_u32(out, now_);
-  settle();
-  put_varint(out, pages_.held);
-  std::uint32_t next = 0;
-  each_counted([&](std::uint32_t number, std::uint32_t second) {
-    put_varint(out, number - next);
-    put_varint(out, second - cut_);
-    next = number + 1;
+void RollingCount::encode(SnapshotWriter& out) const {
+  put_u32(out.bytes(), now_);
+  // Settling can take a pass over all subjects, so even the count is left to the copy.
+  out.add_list([frozen = *this](PieceWriter& items) {
+    frozen.settle();
+    items.begin_list(frozen.pages_.held);
+    std::uint32_t next = 0;
+    frozen.each_counted([&](std::uint32_t number, std::uint32_t second) {
+      Bytes& item = items.next_item();
+      put_varint(item, number - next);
+      put_varint(item, second - frozen.cut_);
+      next = number + 1;
+    });
   });
 }
 
-void RollingCount::decode(ByteReader& in, std::uint32_t numbers) {
+void RollingCount::decode(SnapshotReader& in, std::uint32_t numbers) {
   now_ = std::min<std::uint32_t>(in.u32(), static_cast<std::uint32_t>(kSecondMax));
   pages_.floor = cut_ = now_ > length_s_ ? now_ - length_s_ : 0;
   std::uint64_t next = 0;
-  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+  in.read_list([&] {
     const std::uint64_t skipped = in.varint(), past = in.varint();
     if (!in.ok() || skipped >= numbers - next || past > now_ - cut_) return in.fail();
     const auto number = static_cast<std::uint32_t>(next + skipped);
     last_.reach(std::size_t{number} + 1);
     put(number, cut_ + static_cast<std::uint32_t>(past));
     next = std::uint64_t{number} + 1;
-  }
+  });
 }
 
 std::size_t RollingCount::size_bytes() const {

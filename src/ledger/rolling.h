@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "ledger/chunked.h"
+#include "ledger/snapshot_io.h"
 
 namespace holdfast::ledger {
 
@@ -48,9 +49,9 @@ class RollingCount {
     });
   }
 
-  void encode(Bytes& out) const;
+  void encode(SnapshotWriter& out) const;
   /// Leaves the reader failed on nonsense. `numbers`: how many subjects have a number.
-  void decode(ByteReader& in, std::uint32_t numbers);
+  void decode(SnapshotReader& in, std::uint32_t numbers);
   std::size_t size_bytes() const;
 
  private:

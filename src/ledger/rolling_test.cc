@@ -69,6 +69,12 @@ struct Model {
   }
 };
 
+Bytes encoded(const Spending& spending) {
+  SnapshotWriter out;
+  spending.encode(out);
+  return join_pieces(std::move(out).finish());
+}
+
 /// One rolling limit's life beside the model's: time that creeps, jumps by pages and by whole windows, looks ahead of
 /// the newest entry, a window and an amount that change, snapshots and tidied numbers in between.
 void live_beside_a_model(const Shape& shape, std::mt19937_64& random) {
@@ -100,14 +106,12 @@ void live_beside_a_model(const Shape& shape, std::mt19937_64& random) {
       spending.rolling()->renumber(numbers.keep(keep));
     }
     if (below(100) == 0) {
-      Bytes bytes, twice;
-      spending.encode(bytes);
+      const Bytes bytes = encoded(spending);
       Spending again(limit);
-      ByteReader in(bytes);
+      SnapshotReader in(bytes);
       again.decode(in, numbers.size());
       ASSERT_TRUE(in.done());
-      again.encode(twice);
-      ASSERT_EQ(bytes, twice);
+      ASSERT_EQ(bytes, encoded(again));
       spending = std::move(again);
     }
     if (below(100) == 0) {
@@ -139,7 +143,7 @@ TEST(Rolling, NonsenseInASnapshotIsNoCount) {
     Bytes bytes;
     for (std::size_t left = random() % 40; left > 0; --left) bytes.push_back(static_cast<char>(random()));
     Spending spending(limit);
-    ByteReader in(bytes);
+    SnapshotReader in(bytes);
     spending.decode(in, 3);
     ASSERT_TRUE(!in.ok() || spending.spent(0) <= 3);
   }

@@ -31,15 +31,13 @@ tl::unexpected<Error> corrupt() {
               "the snapshot cannot be read; without it the log is followed from its beginning");
 }
 
-void put_set(Bytes& out, const PseudonymSet& set) {
-  std::vector<Pseudonym> sorted(set.begin(), set.end());
-  std::sort(sorted.begin(), sorted.end());
-  put_varint(out, sorted.size());
-  for (const Pseudonym& subject : sorted) out += subject.view();
+void put_erasing(Bytes& out, const std::set<Pseudonym>& subjects) {
+  put_varint(out, subjects.size());
+  for (const Pseudonym& subject : subjects) out += subject.view();
 }
 
-PseudonymSet take_set(ByteReader& in) {
-  PseudonymSet out;
+std::set<Pseudonym> take_erasing(ByteReader& in) {
+  std::set<Pseudonym> out;
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
     if (const auto subject = Pseudonym::from(in.take(Pseudonym::kSize))) out.insert(*subject);
   }
@@ -208,52 +206,79 @@ void take_aggregates(ByteReader& in, std::map<std::string, Ledger::Aggregated, s
 }
 
 template <class Seen>
-void put_seen(Bytes& out, const Seen& seen) {
-  put_varint(out, seen.kept);
+void put_seen(SnapshotWriter& out, const Seen& seen) {
+  put_varint(out.bytes(), seen.kept);
   seen.numbers.encode(out);
 }
 
 template <class Seen>
-void take_seen(ByteReader& in, Seen& seen) {
+void take_seen(SnapshotReader& in, Seen& seen) {
   seen.kept = static_cast<std::uint32_t>(in.varint());
   seen.numbers.decode(in);
 }
 
+/// A part without a list of subjects is encoded at once.
+template <class Part>
+void put_part(SnapshotWriter& out, const Part& part) {
+  if constexpr (requires { part.encode(out); }) {
+    part.encode(out);
+  } else {
+    part.encode(out.bytes());
+  }
+}
+
 }  // namespace
 
-Bytes Ledger::snapshot() const {
+Bytes Ledger::snapshot() const { return join_pieces(freeze()); }
+
+evidence::FrozenState Ledger::freeze() const {
   unsigned parts = 0;
   each_optional_part(*state_, [&parts](const auto& part, unsigned bit) { parts |= part.empty() ? 0 : bit; });
   if (state_->revision > 1 || state_->partial) parts |= kRevisionPart;
-  Bytes out(1, static_cast<char>(kVersion + parts));
+  SnapshotWriter writer;
+  Bytes& out = writer.bytes();
+  out.push_back(static_cast<char>(kVersion + parts));
   put_u64(out, static_cast<std::uint64_t>(state_->newest_at));
   put_varint(out, state_->adoptions.size());
   for (const Adoption& adoption : state_->adoptions) put_adoption(out, adoption);
-  for (const PseudonymSet* set : {&state_->restricted, &state_->erasing, &state_->erased}) put_set(out, *set);
+  state_->restricted.encode(writer);
+  put_erasing(out, state_->erasing);
+  state_->erased.encode(writer);
   put_varint(out, state_->tallies.size());
   for (const Tally& tally : state_->tallies) put_tally(out, tally);
   put_modules(out, state_->submitted, state_->module_releases);
   put_jobs(out, *state_);
   put_aggregates(out, state_->aggregates);
-  put_seen(out, state_->subjects);
-  put_seen(out, state_->devices);
-  each_optional_part(*state_, [&out](const auto& part, unsigned) {
-    if (!part.empty()) part.encode(out);
+  put_seen(writer, state_->subjects);
+  put_seen(writer, state_->devices);
+  each_optional_part(*state_, [&writer](const auto& part, unsigned) {
+    if (!part.empty()) put_part(writer, part);
   });
   if ((parts & kRevisionPart) != 0) put_varint(out, std::uint64_t{state_->revision} * 2 + (state_->partial ? 1 : 0));
-  for (const Spending& spending : state_->spendings) spending.encode(out);
-  return out;
+  for (const Spending& spending : state_->spendings) spending.encode(writer);
+  return std::move(writer).finish();
 }
 
 Result<Ledger> Ledger::restore(ByteView snapshot, DocumentReader documents, std::vector<VerifierKey> first_keys) {
-  ByteReader in(snapshot);
+  SnapshotReader in(snapshot);
+  return decode(in, std::move(documents), std::move(first_keys));
+}
+
+Result<Ledger> Ledger::restore(const evidence::PieceSource& pieces, DocumentReader documents) {
+  SnapshotReader in(pieces);
+  return decode(in, std::move(documents), {});
+}
+
+Result<Ledger> Ledger::decode(SnapshotReader& in, DocumentReader documents, std::vector<VerifierKey> first_keys) {
   const unsigned version = in.u8();
   if (version < kVersion || version > kVersion + kAllParts) return corrupt();
   Ledger out(std::move(documents), std::move(first_keys));
   State& state = *out.state_;
   state.newest_at = static_cast<UnixMillis>(in.u64());
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) state.adoptions.push_back(take_adoption(in));
-  for (PseudonymSet* set : {&state.restricted, &state.erasing, &state.erased}) *set = take_set(in);
+  state.restricted.decode(in);
+  state.erasing = take_erasing(in);
+  state.erased.decode(in);
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) state.tallies.push_back(take_tally(in));
   take_modules(in, state.submitted, state.module_releases);
   take_jobs(in, state);
@@ -281,7 +306,7 @@ Result<Ledger> Ledger::restore(ByteView snapshot, DocumentReader documents, std:
       state.spendings[i].decode(in, (by_device ? state.devices : state.subjects).numbers.size());
     }
   }
-  if (!in.done()) return corrupt();
+  if (!in.is_finished()) return corrupt();
   return out;
 }
 

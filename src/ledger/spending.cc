@@ -52,10 +52,10 @@ void Spending::spend(const Limit& limit, Counted who, std::uint64_t records, Uni
   if (!window_.holds(at)) {
     window_ = calendar_window(limit.window, at);
     records_ = 0;
-    subjects_.clear();
+    subjects_ = {};
   }
   if (counts_ == Limit::Counts::subjects) {
-    subjects_.insert(who.subject);
+    subjects_.add(who.subject);
   } else {
     const std::uint64_t room = std::numeric_limits<std::uint64_t>::max() - records_;
     records_ += std::min(records, room);
@@ -78,27 +78,21 @@ UnixMillis Spending::renews_at(const Limit& limit, UnixMillis at) const {
   return rolling_->falls_below(std::clamp<std::uint64_t>(counted, 1, limit.amount), at);
 }
 
-void Spending::encode(Bytes& out) const {
+void Spending::encode(SnapshotWriter& out) const {
   if (rolling_) return rolling_->encode(out);
-  put_u64(out, static_cast<std::uint64_t>(window_.start));
-  put_u64(out, static_cast<std::uint64_t>(window_.end));
-  put_varint(out, records_);
-  // Sorted, so that equal states have equal snapshots.
-  std::vector<Pseudonym> sorted(subjects_.begin(), subjects_.end());
-  std::sort(sorted.begin(), sorted.end());
-  put_varint(out, sorted.size());
-  for (const Pseudonym& subject : sorted) out += subject.view();
+  put_u64(out.bytes(), static_cast<std::uint64_t>(window_.start));
+  put_u64(out.bytes(), static_cast<std::uint64_t>(window_.end));
+  put_varint(out.bytes(), records_);
+  subjects_.encode(out);
 }
 
-void Spending::decode(ByteReader& in, std::uint32_t numbers) {
+void Spending::decode(SnapshotReader& in, std::uint32_t numbers) {
   if (rolling_) return rolling_->decode(in, numbers);
   window_.start = static_cast<UnixMillis>(in.u64());
   window_.end = static_cast<UnixMillis>(in.u64());
   if (!is_entry_time(window_.start) || !is_entry_time(window_.end)) return in.fail();
   records_ = in.varint();
-  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
-    if (const auto subject = Pseudonym::from(in.take(Pseudonym::kSize))) subjects_.insert(*subject);
-  }
+  subjects_.decode(in);
 }
 
 }  // namespace holdfast::ledger

@@ -2,7 +2,6 @@
 
 #include <optional>
 #include <span>
-#include <unordered_set>
 #include <vector>
 
 #include "agreement/plan.h"
@@ -43,15 +42,15 @@ class Spending {
   RollingCount* rolling() { return rolling_ ? &*rolling_ : nullptr; }
   const RollingCount* rolling() const { return rolling_ ? &*rolling_ : nullptr; }
 
-  void encode(Bytes& out) const;
+  void encode(SnapshotWriter& out) const;
   /// Leaves the reader failed on nonsense. `numbers`: how many subjects have a number.
-  void decode(ByteReader& in, std::uint32_t numbers);
+  void decode(SnapshotReader& in, std::uint32_t numbers);
 
  private:
   agreement::Limit::Counts counts_ = agreement::Limit::Counts::subjects;
-  Window window_;                                        // calendar
-  std::uint64_t records_ = 0;                            // calendar, counting records or misses
-  std::unordered_set<Pseudonym, FixedHasher> subjects_;  // calendar, counting subjects
+  Window window_;              // calendar
+  std::uint64_t records_ = 0;  // calendar, counting records or misses
+  Numbers subjects_;           // calendar, counting subjects
   std::optional<RollingCount> rolling_;
 };
 

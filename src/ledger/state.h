@@ -2,8 +2,8 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string_view>
-#include <unordered_set>
 #include <vector>
 
 #include "ledger/choices.h"
@@ -11,14 +11,13 @@
 #include "ledger/emergencies.h"
 #include "ledger/ledger.h"
 #include "ledger/orders.h"
+#include "ledger/pseudonym_set.h"
 #include "ledger/spending.h"
 #include "ledger/tickets.h"
 #include "ledger/workloads.h"
 #include "sealed/provenance/statement.h"
 
 namespace holdfast::ledger {
-
-using PseudonymSet = std::unordered_set<Pseudonym, FixedHasher>;
 
 /// What the ledger knows. Shared by its rules (rules.cc), its adoptions (adoption.cc) and its snapshots.
 struct Ledger::State {
@@ -44,7 +43,9 @@ struct Ledger::State {
   UnixMillis newest_at = 0;
   std::uint32_t revision = 1;
   bool partial = false;
-  PseudonymSet restricted, erasing, erased;
+  PseudonymSet restricted;
+  std::set<Pseudonym> erasing;  // few: those of the erasures under way
+  Numbers erased;
   Choices choices;
 
   Orders orders;

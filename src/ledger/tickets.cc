@@ -74,7 +74,7 @@ void Tickets::add(Ticket asked) {
   const std::uint64_t number = asked.number;
   const UnixMillis now = asked.asked_at;
   for (auto& each : all_) {
-    if (!each.second.ticket.stands(now)) each.second.subjects.clear();
+    if (!each.second.ticket.stands(now)) each.second.subjects = {};
   }
   all_.emplace(number, Held{std::move(asked), {}});
   for (auto each = all_.begin(); each != all_.end() && all_.size() > kTicketsKept;) {
@@ -96,7 +96,7 @@ void Tickets::take(const Ledger::Suspension& given) {
   } else {
     ticket.state = State::refused;
     ticket.until = given.since;
-    found->subjects.clear();
+    found->subjects = {};
   }
 }
 
@@ -106,7 +106,7 @@ void Tickets::end(std::uint64_t number, std::string_view by, UnixMillis at) {
   found->ticket.state = State::ended;
   found->ticket.ended_by = by;
   found->ticket.until = std::min(found->ticket.until, at);
-  found->subjects.clear();
+  found->subjects = {};
 }
 
 void Tickets::end_all(UnixMillis at) {
@@ -118,12 +118,14 @@ void Tickets::spend(std::uint64_t number, std::string_view flow, const Pseudonym
   if (!found || found->ticket.flow != flow) return;
   ++found->ticket.releases;
   // A forged log may have more of them: they are findings, and counted no further.
-  if (found->subjects.size() <= found->ticket.subjects_most && found->subjects.insert(subject).second) {
+  if (found->subjects.size() <= found->ticket.subjects_most && !found->subjects.contains(subject)) {
+    found->subjects.add(subject);
     ++found->ticket.subjects;
   }
 }
 
-void Tickets::encode(Bytes& out) const {
+void Tickets::encode(SnapshotWriter& writer) const {
+  Bytes& out = writer.bytes();
   put_varint(out, all_.size());
   for (const auto& [number, held] : all_) {
     const Ticket& each = held.ticket;
@@ -139,14 +141,11 @@ void Tickets::encode(Bytes& out) const {
     put_sized(out, each.ended_by);
     out.push_back(each.answer ? 1 : 0);
     if (each.answer) put_suspension(out, *each.answer);
-    std::vector<Pseudonym> sorted(held.subjects.begin(), held.subjects.end());
-    std::ranges::sort(sorted);
-    put_varint(out, sorted.size());
-    for (const Pseudonym& subject : sorted) out += subject.view();
+    held.subjects.encode(writer);
   }
 }
 
-void Tickets::decode(ByteReader& in) {
+void Tickets::decode(SnapshotReader& in) {
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
     Held held;
     Ticket& each = held.ticket;
@@ -165,9 +164,7 @@ void Tickets::decode(ByteReader& in) {
     const std::uint8_t answered = in.u8();
     if (answered > 1) return in.fail();
     if (answered == 1) each.answer = take_suspension(in);
-    for (std::uint64_t subjects = in.varint(); subjects > 0 && in.ok(); --subjects) {
-      if (const auto subject = Pseudonym::from(in.take(Pseudonym::kSize))) held.subjects.insert(*subject);
-    }
+    held.subjects.decode(in);
     const std::uint64_t number = each.number;
     if (!all_.emplace(number, std::move(held)).second) return in.fail();
   }

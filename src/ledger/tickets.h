@@ -2,9 +2,9 @@
 
 #include <map>
 #include <string_view>
-#include <unordered_set>
 
 #include "ledger/ledger.h"
+#include "ledger/numbers.h"
 
 namespace holdfast::ledger {
 
@@ -34,13 +34,14 @@ class Tickets {
   /// One more release by `flow`.
   void spend(std::uint64_t number, std::string_view flow, const Pseudonym& subject);
 
-  void encode(Bytes& out) const;
-  void decode(ByteReader& in);  ///< into an empty one; fails `in` for anything else than what encode() wrote of some
+  void encode(SnapshotWriter& out) const;
+  void decode(
+      SnapshotReader& in);  ///< into an empty one; fails `in` for anything else than what encode() wrote of some
 
  private:
   struct Held {
     Ticket ticket;
-    std::unordered_set<Pseudonym, FixedHasher> subjects;  ///< until it ends
+    Numbers subjects;  ///< until it ends
   };
   Held* held(std::uint64_t number);
 

@@ -6,6 +6,7 @@
 #include <boost/json.hpp>
 
 #include "storage/shared_json.h"
+#include "trustee/handover.h"
 #include "trustee/impl.h"
 #include "trustee/replication.h"
 
@@ -78,12 +79,16 @@ void Replication::add_module_log(const std::string& module, std::string_view lin
 // ---- At a follower
 
 Result<std::unique_ptr<Trustee>> Trustee::open_follower(storage::Store& store, vault::RootKeys& roots,
-                                                        LeaderLink& leader, std::optional<SealedOptions> sealed) {
+                                                        LeaderLink& leader, std::optional<SealedOptions> sealed,
+                                                        std::shared_ptr<LedgerHandover> handover) {
+  HF_ASSERT(handover != nullptr);
   TrusteeOptions options;
   options.sealed = std::move(sealed);
+  options.handover = std::move(handover);
   auto impl = std::make_unique<Impl>(store, roots, leader, std::move(options), &leader);
   HF_CHECK(impl->open_vault());
-  HF_TRY(impl->role.follower().followed, evidence::Log::read_prefix(store, *impl->state));
+  HF_TRY(impl->role.follower().followed,
+         evidence::Log::read_prefix(store, *impl->state, impl->options.handover->offer_to(*impl->state)));
   impl->open_modules();
   impl->refresh_modules();
   return std::unique_ptr<Trustee>(new Trustee(std::move(impl)));

@@ -46,18 +46,18 @@ ledger::DocumentReader documents_in(const storage::Store& store) {
 }
 
 State::State(storage::Store& store, disclosure::TokenKeys tokens)
-    : store_(store), tokens_(std::move(tokens)), ledger_(std::in_place, documents_in(store)) {}
+    : store_(store), tokens_(std::move(tokens)), ledger_(documents_in(store)) {}
 
 Result<void> State::admit(const evidence::Entry& entry) const {
   const std::lock_guard lock(mutex_);
-  return ledger_->admit(entry);
+  return ledger_.admit(entry);
 }
 
 Result<void> State::follow(std::uint64_t index, const evidence::Entry& entry) {
   {
     const std::lock_guard lock(mutex_);
-    ledger_->apply(index, entry);
-    if (const auto& unread = ledger_->unread()) return tl::unexpected<Error>(*unread);
+    ledger_.apply(index, entry);
+    if (const auto& unread = ledger_.unread()) return tl::unexpected<Error>(*unread);
     if (std::holds_alternative<evidence::AgreementAdopted>(entry.event)) activate();
   }
   // A new agreement can confine a party, and a release or a stop ends a workload's connections, as an order does.
@@ -71,23 +71,32 @@ Result<void> State::follow(std::uint64_t index, const evidence::Entry& entry) {
   return {};
 }
 
-Bytes State::snapshot() const {
+evidence::FrozenState State::snapshot() const {
   const std::lock_guard lock(mutex_);
-  return ledger_->snapshot();
+  return ledger_.freeze();
 }
 
-Result<void> State::restore(ByteView snapshot) {
-  HF_TRY(auto restored, ledger::Ledger::restore(snapshot, documents_in(store_)));
-  const std::lock_guard lock(mutex_);
-  ledger_.emplace(std::move(restored));
-  activate();
+Result<void> State::restore(const evidence::PieceSource& pieces) {
+  HF_TRY(auto restored, ledger::Ledger::restore(pieces, documents_in(store_)));
+  adopt(std::move(restored));
   return {};
 }
 
+void State::adopt(ledger::Ledger ledger) {
+  const std::lock_guard lock(mutex_);
+  ledger_ = std::move(ledger);
+  activate();
+}
+
+ledger::Ledger State::release() {
+  const std::lock_guard lock(mutex_);
+  return std::move(ledger_);
+}
+
 void State::activate() {
-  if (!ledger_->plan()) return;
-  has_auditors_ = !ledger_->plan()->auditors.empty();
-  auto made = Active::create(ledger_->plan(), tokens_);
+  if (!ledger_.plan()) return;
+  has_auditors_ = !ledger_.plan()->auditors.empty();
+  auto made = Active::create(ledger_.plan(), tokens_);
   // A checked agreement asks for no form that its types cannot take; without formers nothing is released.
   active_.store(made ? *made : nullptr, std::memory_order_release);
 }

@@ -43,8 +43,12 @@ class State final : public evidence::Follower {
   Result<void> admit(const evidence::Entry& entry) const override;
   Result<void> follow(std::uint64_t index, const evidence::Entry& entry) override;
   bool splits_entries() const override { return has_auditors_; }
-  Bytes snapshot() const override;
-  Result<void> restore(ByteView snapshot) override;
+  evidence::FrozenState snapshot() const override;
+  Result<void> restore(const evidence::PieceSource& pieces) override;
+  /// Replaces the ledger with one that reads its documents from the same store.
+  void adopt(ledger::Ledger ledger);
+  /// Moves the ledger out. Only destruction may follow.
+  ledger::Ledger release();
 
   /// Grows when an order may have stopped something, before whoever gave it is told.
   std::uint64_t orders_taken() const { return orders_taken_.load(std::memory_order_acquire); }
@@ -54,7 +58,7 @@ class State final : public evidence::Follower {
   template <class Look>
   auto ledger(Look look) const {
     const std::lock_guard lock(mutex_);
-    return look(static_cast<const ledger::Ledger&>(*ledger_));
+    return look(ledger_);
   }
 
  private:
@@ -64,7 +68,7 @@ class State final : public evidence::Follower {
   disclosure::TokenKeys tokens_;
   std::function<void()> modules_changed_ = [] {};
   mutable std::mutex mutex_;
-  std::optional<ledger::Ledger> ledger_;  ///< always there; optional, because a ledger moves but is not assigned
+  ledger::Ledger ledger_;
   std::atomic<std::shared_ptr<const Active>> active_;
   std::atomic<bool> has_auditors_ = false;
   std::atomic<std::uint64_t> orders_taken_ = 0;

@@ -7,6 +7,7 @@
 #include "base/random_buffer.h"
 #include "storage/shared.h"
 #include "trustee/governance/governance.h"
+#include "trustee/handover.h"
 #include "trustee/impl.h"
 #include "trustee/jobs/modules.h"
 #include "trustee/read/evidence.h"
@@ -101,6 +102,8 @@ Trustee::~Trustee() {
     leader->commits.reset();
     leader->witnesses.reset();
     leader->log.reset();
+  } else {
+    impl_->options.handover->keep(*impl_->state, impl_->role.follower().followed);
   }
 }
 
@@ -110,7 +113,9 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
   LeaderRole& leader = impl->role.leader();
   HF_CHECK(check_whole(store));
   HF_CHECK(impl->open_vault());
-  HF_TRY(leader.log, evidence::Log::open(store, std::move(log_key), impl->clock, *impl->state));
+  const auto& handover = impl->options.handover;
+  HF_TRY(leader.log, evidence::Log::open(store, std::move(log_key), impl->clock, *impl->state, {},
+                                         handover ? handover->offer_to(*impl->state) : std::nullopt));
   HF_CHECK(bind_history(store, *impl->vault, *leader.log));
   if (impl->options.witnesses) leader.witnesses = impl->options.witnesses(*leader.log);
   leader.commits = std::make_unique<CommitQueue>(*impl->vault);

@@ -24,6 +24,7 @@ class ConsoleSessions;
 class Evidence;
 class Governance;
 class LeaderLink;
+class LedgerHandover;
 class Modules;
 class Reads;
 class Replication;
@@ -54,6 +55,7 @@ struct TrusteeOptions {
   std::function<void(const ClockNotice&)> notice;
   /// Makes what has the log's checkpoints cosigned. None: flows that are `witnessed` give nothing.
   std::function<std::unique_ptr<evidence::Witnesses>(evidence::Log&)> witnesses;
+  std::shared_ptr<LedgerHandover> handover;  ///< handover.h; null outside a cluster
 };
 
 /// Opens and closes what a server works on, reports its status, and gives access to the operations. They are grouped in
@@ -71,7 +73,8 @@ class Trustee {
   /// of Replication. It records no refusal, because the leader decides those again. Borrows `store`, `roots` and
   /// `leader`.
   static Result<std::unique_ptr<Trustee>> open_follower(storage::Store& store, vault::RootKeys& roots,
-                                                        LeaderLink& leader, std::optional<SealedOptions> sealed);
+                                                        LeaderLink& leader, std::optional<SealedOptions> sealed,
+                                                        std::shared_ptr<LedgerHandover> handover);
   ~Trustee();
 
   // ---- operations; each object lives as long as the trustee

@@ -127,6 +127,27 @@ def test_any_server_answers_and_a_kill_costs_one_retry(servers):
     assert follower.stop() == other.stop() == 0 and not (follower.dir / "ready.json").exists()
 
 
+def test_a_failover_keeps_the_followers_ledger_instead_of_replaying_the_log(servers, ceph, tmp_path):
+    del servers[2]
+    leader, follower = servers.settle()
+    app = leader.client("app-us")
+    assert leader.deposit(app, "una").status == leader.deposit(app, "rita").status == 201
+    assert app.call("PUT", "/v1/subjects/rita/restriction").status == 200
+
+    def read_una(times):
+        assert app.call("POST", "/v1/flows/account/batch", '"una"\n' * times, {"Content-Type": "application/x-ndjson"}).status == 200
+
+    read_una(5000)  # enough entries to seal some bundles, and too few for a snapshot
+    leader.wait_for(lambda: "blob/tile/entries/015" in ceph.rados("-N", tmp_path.name, "ls"))
+    read_una(1000)  # an append trims the journal
+    follower.wait_for(lambda: listed(leader).get(follower.dir, {}).get("entries-behind") == 0)
+    ceph.rados("-N", tmp_path.name, "rm", "blob/tile/entries/001")  # a replay would fail here
+
+    read_after_kill(leader, follower, "/v1/flows/account/subjects/una")
+    assert disclose(follower.client("bytedance"), "support", "rita").code == "subject.restricted"
+    assert follower.deposit(follower.client("app-us"), "new").status == 201
+
+
 def test_a_follower_tells_systemd_that_it_is_ready_and_takes_over_during_reloads(tmp_path, ceph, manager, monkeypatch):  # noqa: F811
     both = Servers(use(Holdfast(tmp_path), ceph, tmp_path.name, TAKEOVER).start(), count=2)
     try:

@@ -18,10 +18,8 @@ bool is_own_entry(const Trustee::Impl& self, const Caller& caller, std::uint64_t
     return subject && entry.subject() != nullptr && *entry.subject() == subject->pseudonym();
   }
   if (entry.party == caller.name) return true;
-  return self.state->ledger([&](const ledger::Ledger& ledger) {
-    const auto& waiting = ledger.notices().waiting(caller.name);
-    return std::ranges::binary_search(waiting, index, {}, &ledger::Notice::entry);
-  });
+  return self.state->ledger(
+      [&](const ledger::Ledger& ledger) { return ledger.notices().waiting(caller.name).contains(index); });
 }
 
 tl::unexpected<Error> refuse_audit(Trustee::Impl& self, const Caller& caller) {

@@ -56,7 +56,7 @@ Task<std::string> Rights::notices(Caller caller) {
   std::vector<ledger::Notice> oldest;
   const std::size_t waiting = impl_->state->ledger([&](const ledger::Ledger& ledger) {
     const auto& all = ledger.notices().waiting(caller.name);
-    std::copy_n(all.begin(), std::min(all.size(), kNoticesAtOnce), std::back_inserter(oldest));
+    for (std::size_t i = 0; i < std::min(all.size(), kNoticesAtOnce); ++i) oldest.push_back(all[i]);
     return all.size();
   });
   HF_CO_TRY(const std::string note, co_await trustee_.evidence().checkpoint());

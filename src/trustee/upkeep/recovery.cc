@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <unordered_set>
 
 #include "base/hash.h"
 #include "trustee/impl.h"
@@ -65,14 +64,20 @@ Result<void> record_erasures(Trustee::Impl& self, std::span<const Pseudonym> era
 /// pseudonyms any more, so they are found by exclusion: released, not erased in the log, and without a key. Returns
 /// how many subjects' records were removed.
 Result<std::size_t> complete_lost_erasures(Trustee::Impl& self) {
-  std::unordered_set<Pseudonym, FixedHasher> missing;
+  ledger::Numbers released;
   self.state->ledger([&](const ledger::Ledger& ledger) {
-    for (const Pseudonym& who : ledger.notices().received()) {
-      if (!ledger.erased(who)) missing.insert(who);
-    }
+    ledger.notices().visit_received([&](const Pseudonym& who) {
+      if (!ledger.erased(who)) released.add(who);
+    });
   });
-  HF_TRY(const auto orphans, self.vault->find_orphans([&](const Pseudonym& who) { missing.erase(who); }));
-  const std::vector<Pseudonym> erased(missing.begin(), missing.end());
+  std::vector<bool> is_intact(released.size(), false);
+  HF_TRY(const auto orphans, self.vault->find_orphans([&](const Pseudonym& who) {
+    if (const std::uint32_t number = released.find(who); number != ledger::Numbers::kNone) is_intact[number] = true;
+  }));
+  std::vector<Pseudonym> erased;
+  for (std::uint32_t number = 0; number < released.size(); ++number) {
+    if (!is_intact[number]) erased.push_back(released[number]);
+  }
   for (std::size_t i = 0; i < erased.size(); i += kRecoveredTogether) {
     HF_CHECK(record_erasures(self, std::span(erased).subspan(i, std::min(kRecoveredTogether, erased.size() - i))));
   }

@@ -61,7 +61,13 @@ Result<void> Sweeper::sweep() {
   HF_CHECK(self_.role.leader().migrations.resume());
   std::optional<LockerId> after;
   std::optional<Error> failed;  // the first; what is behind goes all the same
+  auto watched_at = std::chrono::steady_clock::now();
   do {
+    // A pass over millions of subjects takes minutes, and the end of an emergency or ticket must not wait for it.
+    if (std::chrono::steady_clock::now() - watched_at >= kClockWatchedEvery) {
+      watch_time();
+      watched_at = std::chrono::steady_clock::now();
+    }
     HF_CHECK(self_.clock.known());
     HF_TRY(const auto now, self_.active());
     const auto known = self_.declared();
@@ -100,8 +106,7 @@ void Sweeper::run() {
   std::unique_lock lock(mutex_);
   for (auto due = steady_clock::now(); !self_.stopping;) {
     lock.unlock();
-    report_clock();
-    self_.role.leader().expiries.check();
+    watch_time();
     // What was kept for longer because of an absence ends as soon as somebody vouches for the clock.
     const TrustedClock::View time = self_.clock.look();
     if (std::exchange(behind, time.now - time.ended() > kLagMs) && !behind) due = steady_clock::now();
@@ -119,6 +124,11 @@ void Sweeper::run() {
   }
   lock.unlock();
   self_.keep_clock();
+}
+
+void Sweeper::watch_time() {
+  report_clock();
+  self_.role.leader().expiries.check();
 }
 
 void Sweeper::report_clock() {

@@ -31,6 +31,8 @@ class Sweeper {
   void run();
   /// One pass over all lockers. unavailable "clock.unknown": then nothing is removed.
   Result<void> sweep();
+  /// Reports the clock's state, and ends the emergencies and tickets that have expired.
+  void watch_time();
   /// Reports to TrusteeOptions::notice what has changed in Impl::clock_notices().
   void report_clock();
 

@@ -19,9 +19,9 @@ class Onlooker final : public evidence::Follower {
     return {};
   }
   const agreement::PlanPtr& plan() const { return ledger_.plan(); }
-  Bytes snapshot() const override { return ledger_.snapshot(); }
-  Result<void> restore(ByteView snapshot) override {
-    HF_TRY(ledger_, ledger::Ledger::restore(snapshot, documents_in(store_)));
+  evidence::FrozenState snapshot() const override { return ledger_.freeze(); }
+  Result<void> restore(const evidence::PieceSource& pieces) override {
+    HF_TRY(ledger_, ledger::Ledger::restore(pieces, documents_in(store_)));
     return {};
   }
 

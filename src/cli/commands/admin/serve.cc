@@ -31,6 +31,7 @@
 #include "server/http/tls.h"
 #include "server/server.h"
 #include "server/signals.h"
+#include "trustee/handover.h"
 #include "trustee/trustee.h"
 #include "vault/root_keys.h"
 #include "witness/rounds/rounds.h"
@@ -278,8 +279,10 @@ class Serving {
       return say_ready(relay.ports(), config_.console ? config_.console->url : "", true);
     };
     HF_TRY(const auto known_roots, vault::FileRootKeys::load(config_.root_keys));
+    trustee_options_.handover = std::make_shared<trustee::LedgerHandover>();
     const auto open = [&](trustee::LeaderLink& leader) {
-      return trustee::Trustee::open_follower(*store, *known_roots, leader, trustee_options_.sealed);
+      return trustee::Trustee::open_follower(*store, *known_roots, leader, trustee_options_.sealed,
+                                             trustee_options_.handover);
     };
     signals_.defer_stop();  // a server that is elected has to hand over, or the others wait for a failover
     HF_TRY(auto follower, server::Follower::create(config_, shared, relay, signals_, log_, open));
