@@ -3,7 +3,7 @@ add_custom_target(unit_tests)
 # tests/negative links a copy of each of these, with a bug in it, before the room: here too they are objects of their own.
 set_source_files_properties(disclosure/form.cc disclosure/inspect.cc disclosure/token.cc evidence/checkpoints.cc
   evidence/committer.cc ledger/choices.cc ledger/rules.cc ledger/spending.cc storage/journal/journal.cc trustee/read/disclose.cc vault/cipher.cc
-  vault/erasure.cc vault/reading.cc vault/sweep.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  vault/key_tree_shred.cc vault/reading.cc vault/sweep.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 set_source_files_properties(agreement/channels.cc ledger/disclosed.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # The kernel's header does not go with the C library's, a report's flow is not an agreement's, and Google's headers define
 # names of everybody's.
@@ -36,7 +36,7 @@ holdfast_room(written DIR disclosure/written USES disclosure agreement base LIBS
 holdfast_headers(sealed_ring DIR sealed/ring)
 # What sealed modules are made of and speak, without the engine that runs them.
 holdfast_room(sealed_formats DIR sealed/formats USES sealed_ring evidence_formats disclosure agreement base LIBS Boost::json fmt::fmt)
-holdfast_room(evidence USES evidence_formats storage base LIBS PkgConfig::zstd TESTS_USE storage_rocksdb)
+holdfast_room(evidence FOLDERS subjects USES evidence_formats storage base LIBS PkgConfig::zstd TESTS_USE storage_rocksdb)
 # Its workers live under limits that no sanitizer fits in.
 holdfast_room(sealed PLAIN USES sealed_ring base)
 # What the trustee does with modules before and between their runs, and with what they make.

@@ -7,6 +7,8 @@
 #include "server/http/request.h"
 #include "server/routes/gateway_access.h"
 #include "server/routes/guards.h"
+#include "server/routes/store_read.h"
+#include "server/routes/subject_limits.h"
 #include "trustee/trustee.h"
 
 namespace holdfast::server {
@@ -275,6 +277,7 @@ Task<std::size_t> Session::read_body(char* out, std::size_t size, Wanted wanted)
     ending_ = true;
     co_return fail(Code::invalid, "request.malformed", "", "fields behind a body in chunks are not taken");
   }
+  if (core_.shared().leader) kept_body_.append(out, size - target.size);
   co_return size - target.size;
 }
 
@@ -314,7 +317,10 @@ Async<bool> Session::serve_one() {
   const std::string_view target(request.target().data(), request.target().size());
   Match match = shared.entrances[static_cast<std::size_t>(door_)].match(method, path_of(target));
   const boost::beast::string_view traceparent = request["traceparent"];
-  if (door_ == Door::console) signed_in_ = session_of(shared.service, request);
+  if (door_ == Door::console) {
+    const auto read = [&] { return session_of(shared.service, request); };  // opens a signed-in subject
+    signed_in_ = co_await read_store(shared.service, read);
+  }
   Exchange exchange(*this, request, caller(), std::move(match), shared.config.bounds.body_bytes,
                     {traceparent.data(), traceparent.size()}, door_, signed_in_ ? &*signed_in_ : nullptr);
   co_return co_await handle(exchange, head);
@@ -368,6 +374,9 @@ Async<Result<void>> Session::call(Exchange& exchange) {
   Shared& shared = core_.shared();
   const Operation& operation = shared.operations[exchange.match().route];
   if (exchange.caller().is_gateway) HF_CO_CHECK(check_gateway_access(shared.service, operation, exchange, peer_));
+  if (exchange.caller().kind == trustee::Caller::Kind::subject) {
+    HF_CO_CHECK(limit_own_request(shared.service, operation, exchange.caller()));
+  }
   // The ledger checks a flow's suspension together with the flow's own. All other channels are checked here, before
   // any error can show whether a subject exists.
   if (!operation.route.path.starts_with("/v1/flows/")) {

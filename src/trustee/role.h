@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/result.h"
+#include "evidence/subjects/index.h"
 #include "trustee/cluster.h"
 #include "trustee/governance/expiry_watcher.h"
 #include "trustee/governance/migrations.h"
@@ -14,6 +15,7 @@
 #include "trustee/read/aggregate_tables.h"
 #include "trustee/refusals.h"
 #include "trustee/rights/erasure_queue.h"
+#include "trustee/upkeep/key_upkeep.h"
 #include "trustee/upkeep/sweeper.h"
 
 namespace holdfast::trustee {
@@ -26,6 +28,7 @@ struct LeaderRole {
 
   Followers followers;
   std::unique_ptr<evidence::Log> log;
+  std::unique_ptr<evidence::subjects::Index> subject_index;
   std::unique_ptr<evidence::Witnesses> witnesses;  ///< null if none is configured
   std::unique_ptr<CommitQueue> commits;
   std::unique_ptr<Refusals> refusals;
@@ -36,6 +39,7 @@ struct LeaderRole {
   /// Orders and acknowledgements of notices run here one at a time, and never wait behind other work.
   boost::asio::thread_pool giving_orders{1};
   ErasureQueue erasures;
+  KeyUpkeep key_upkeep;
   Sweeper sweeper;
 };
 

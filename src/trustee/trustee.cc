@@ -41,6 +41,7 @@ LeaderRole::LeaderRole(Trustee::Impl& self)
     : migrations(self),
       expiries(self),
       erasures([&self](std::span<const AskedErasure> asked) { return self.erase_together(asked); }),
+      key_upkeep(self),
       sweeper(self) {}
 
 Trustee::Impl::Impl(storage::Store& s, vault::RootKeys& r, const Clock& c, TrusteeOptions o, LeaderLink* leader)
@@ -87,6 +88,7 @@ Trustee::~Trustee() {
   impl_->stopping = true;
   if (leader) {
     leader->sweeper.join();
+    leader->key_upkeep.join();
     leader->job_runner.reset();
   }
   impl_->jobs.join();
@@ -101,6 +103,7 @@ Trustee::~Trustee() {
     leader->refusals->finish();  // puts what it counted on record, so before the log closes
     leader->commits.reset();
     leader->witnesses.reset();
+    leader->subject_index.reset();
     leader->log.reset();
   } else {
     impl_->options.handover->keep(*impl_->state, impl_->role.follower().followed);
@@ -117,6 +120,7 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
   HF_TRY(leader.log, evidence::Log::open(store, std::move(log_key), impl->clock, *impl->state, {},
                                          handover ? handover->offer_to(*impl->state) : std::nullopt));
   HF_CHECK(bind_history(store, *impl->vault, *leader.log));
+  leader.subject_index = std::make_unique<evidence::subjects::Index>(store, *leader.log);
   if (impl->options.witnesses) leader.witnesses = impl->options.witnesses(*leader.log);
   leader.commits = std::make_unique<CommitQueue>(*impl->vault);
   leader.refusals = std::make_unique<Refusals>([raw = impl.get()](const Refusal& refusal, std::uint64_t count) {
@@ -138,7 +142,9 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
   impl->open_modules();
   HF_CHECK(impl->start());
   leader.job_runner = std::make_unique<JobRunner>(*impl);
+  leader.key_upkeep.start();
   leader.sweeper.start();
+  leader.subject_index->start();
   return std::unique_ptr<Trustee>(new Trustee(std::move(impl)));
 }
 
@@ -170,7 +176,9 @@ Result<void> Trustee::Impl::start() {
   role.leader().expiries.check(went_back);
   refresh_modules();
   HF_CHECK(refresh_lookups());
-  HF_CHECK(finish_erasures());
+  HF_CHECK(record_begun_erasures());
+  // The recovery compares keys with records, so it needs the erasures finished. Otherwise KeyUpkeep finishes them.
+  if (restored) HF_CHECK(finish_erasures());
   return recover_from_restore(*this);
 }
 
@@ -335,6 +343,7 @@ void Trustee::Impl::refuse(const Caller& caller, const char* operation, const st
                                operation, known ? flow : std::string(), error);
 }
 
+StoreReaders& Trustee::readers() { return impl_->readers; }
 evidence::Log& Trustee::log() { return impl_->log(); }
 bool Trustee::has_agreement() const { return impl_->state->active() != nullptr; }
 

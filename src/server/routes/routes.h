@@ -12,6 +12,7 @@
 #include "server/http/exchange.h"
 #include "server/metrics.h"
 #include "server/routes/discloses.h"
+#include "server/routes/rate_limiter.h"
 
 namespace holdfast::server {
 
@@ -23,6 +24,7 @@ struct Service {
   const AccessLog& log;
   ConsoleAccess* console;  ///< null: nobody can sign in here
   const std::atomic<bool>& stopping;
+  RateLimiter subject_rates{};
 };
 
 /// Who may ask.
@@ -63,7 +65,7 @@ inline Operation with_guards(Guards guards, Operation operation) {
 /// invalid "request.ids".
 Result<bool> ids_as_written(const Exchange& exchange);
 /// The subject that `id`, of this request's path or body, names. Errors: as ids_as_written; those of find_spelling.
-Result<std::string> subject_of(const Service& service, const Exchange& exchange, const std::string& id);
+Task<std::string> subject_of(const Service& service, const Exchange& exchange, const std::string& id);
 
 /// The ticket that a request names, by which a flow gives. invalid "request.index".
 Result<std::optional<std::uint64_t>> ticket_of(const Exchange& exchange);
