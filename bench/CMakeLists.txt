@@ -61,4 +61,3 @@ target_link_libraries(holdfast_sealed PRIVATE shortvideo sealed sealed_formats s
   Boost::json CLI11::CLI11)
 add_dependencies(holdfast_sealed bench_modules holdfast-sealed-worker shortvideo_modules shortvideo_trainer)
 set_target_properties(holdfast_sealed PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
-add_dependencies(holdfast holdfast_rados)
