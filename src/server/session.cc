@@ -278,6 +278,13 @@ Task<std::size_t> Session::read_body(char* out, std::size_t size, Wanted wanted)
   co_return size - target.size;
 }
 
+std::string_view Session::write_now(std::string_view bytes) {
+  if (!may_reach()) cut_off();
+  if (broken_) return bytes;
+  answering_ = true;
+  return transport_.write_now(bytes);
+}
+
 Task<void> Session::write(std::string_view bytes) {
   if (!may_reach()) cut_off();
   if (broken_) co_return tl::unexpected<Error>(aborted_error());
@@ -442,7 +449,7 @@ Async<bool> Session::finish(Exchange& exchange, bool head, Result<void> outcome)
     exchange.answer_problem(outcome.error());
   }
   HF_ASSERT(exchange.state() == Exchange::State::answered);
-  co_await discard_body();
+  if (!parser_->is_done()) co_await discard_body();
   // In this order: a request that was refused for its header has no body, and no say in keeping the connection.
   const bool keep_alive = !timed_out_ && !broken_ && parser_->is_done() && persists();
   std::string& body = exchange.answer_body();
@@ -450,7 +457,8 @@ Async<bool> Session::finish(Exchange& exchange, bool head, Result<void> outcome)
   exchange.write_header(out_, keep_alive);
   const bool joined = body.size() <= kJoinBytesMax;
   if (joined && !head) out_.append(body);
-  Result<void> written = co_await write(out_);
+  Result<void> written;
+  if (const std::string_view rest = write_now(out_); !rest.empty()) written = co_await write(rest);
   if (written && !joined && !head) written = co_await write(body);
   if (out_.capacity() > kKeptBytesMax) out_ = {};
   co_return written.has_value() && keep_alive;

@@ -68,6 +68,8 @@ class Session final
   Async<void> close();
   /// More bytes into in_. False: end of stream, or an error.
   Async<bool> fill(Transport::Likely likely);
+  /// The first part of write(), which needs no coroutine. Returns the bytes that are left for write().
+  std::string_view write_now(std::string_view bytes);
   Result<void> admit(const Match& match);
   Error aborted_error() const;
   /// Who asks, by certificate or by the console's session.

@@ -1,9 +1,8 @@
 #include "server/http/exchange.h"
 
-#include <fmt/compile.h>
+#include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
 
 #include "base/hash.h"
 #include "server/http/problem.h"
@@ -15,6 +14,8 @@ namespace http = boost::beast::http;
 namespace {
 
 constexpr std::size_t kFirstBodyBytes = 64u << 10;
+/// The header fields of a release fit, so they need one allocation.
+constexpr std::size_t kUsualFieldBytes = 224;
 
 std::string_view view(boost::beast::string_view text) { return {text.data(), text.size()}; }
 
@@ -78,6 +79,7 @@ Task<std::string> Exchange::piece() {
 
 void Exchange::set_field(std::string_view name, std::string_view value) {
   HF_ASSERT(value.find('\r') == std::string_view::npos && value.find('\n') == std::string_view::npos);
+  if (extra_.empty()) extra_.reserve(kUsualFieldBytes);
   extra_.append(name).append(": ").append(value).append("\r\n");
 }
 
@@ -103,13 +105,13 @@ void Exchange::answer_problem(const Error& error) {
 }
 
 void Exchange::write_header(std::string& out, bool keep_alive) const {
-  fmt::format_to(std::back_inserter(out), FMT_COMPILE("HTTP/1.1 {} {}\r\nDate: {}\r\n"), status_, reason_of(status_),
-                 wire_.date());
+  out.append("HTTP/1.1 ").append(fmt::format_int(status_).c_str()).append(" ").append(reason_of(status_));
+  out.append("\r\nDate: ").append(wire_.date()).append("\r\n");
   if (!content_type_.empty()) out.append("Content-Type: ").append(content_type_).append("\r\n");
   if (state_ == State::streaming) {
     if (chunked_) out += "Transfer-Encoding: chunked\r\n";
   } else if (status_ != 204) {
-    fmt::format_to(std::back_inserter(out), FMT_COMPILE("Content-Length: {}\r\n"), body_.size());
+    out.append("Content-Length: ").append(fmt::format_int(body_.size()).c_str()).append("\r\n");
   }
   if (!keep_alive) out += "Connection: close\r\n";
   out.append("traceparent: ").append(trace_.parent).append("\r\n").append(extra_).append("\r\n");

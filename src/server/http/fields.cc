@@ -26,6 +26,11 @@ std::uint64_t next_id() {
   return z ^ (z >> 31);
 }
 
+/// Writes 16 hexadecimal digits.
+void put_hex_id(char* out, std::uint64_t id) {
+  for (int i = 15; i >= 0; --i, id >>= 4) out[i] = "0123456789abcdef"[id & 15];
+}
+
 bool is_hex(std::string_view text) {
   return std::all_of(text.begin(), text.end(), [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
 }
@@ -68,9 +73,17 @@ bool is_accepted(std::string_view element) {
 Trace Trace::of(std::string_view traceparent) {
   const std::string_view given = trace_id_of(traceparent);
   Trace trace;
-  trace.id = given.empty() ? fmt::format(FMT_COMPILE("{:016x}{:016x}"), next_id(), next_id() | 1) : std::string(given);
-  trace.parent = fmt::format(FMT_COMPILE("00-{}-{:016x}-{}"), trace.id, next_id() | 1,
-                             given.empty() ? "00" : traceparent.substr(53, 2));
+  trace.parent = "00-00000000000000000000000000000000-0000000000000000-00";
+  char* const text = trace.parent.data();
+  if (given.empty()) {
+    put_hex_id(text + 3, next_id());
+    put_hex_id(text + 19, next_id() | 1);
+  } else {
+    given.copy(text + 3, 32);
+    traceparent.copy(text + 53, 2, 53);
+  }
+  put_hex_id(text + 36, next_id() | 1);
+  trace.id.assign(text + 3, 32);
   return trace;
 }
 

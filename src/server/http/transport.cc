@@ -22,6 +22,13 @@ namespace {
 constexpr std::size_t kIdleBytes = 2u << 10;   // a request without a body, most often
 constexpr std::size_t kBusyBytes = 17u << 10;  // a full TLS record
 
+/// OpenSSL keeps its errors in a queue of the thread, where another connection's would be taken for this one's. The
+/// queue is nearly always empty, and checking that is cheaper than clearing it.
+void clear_errors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
+  errno = 0;
+}
+
 }  // namespace
 
 Transport::Transport(Socket socket, std::shared_ptr<asio::ssl::context> tls)
@@ -82,20 +89,19 @@ int Transport::send(BIO* bio, const char* bytes, int size) {
 
 long Transport::control(BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1 : 0; }
 
-Async<Transport::error_code> Transport::receive() {
+asio::mutable_buffer Transport::receive_buffer() {
   // The last receive filled it: more comes at once. Not before all of that is taken.
   if (end_ == received_.size() && end_ < kBusyBytes) received_.resize(kBusyBytes);
-  const auto buffer = asio::buffer(received_.data(), received_.size());
-  const auto [error, got] = co_await socket_.async_read_some(buffer, kNoThrow);
-  next_ = 0;
-  end_ = got;
-  co_return error;
+  next_ = end_ = 0;
+  return asio::buffer(received_.data(), received_.size());
 }
 
 Async<Transport::error_code> Transport::wait_after(int outcome) {
   switch (SSL_get_error(tls_.get(), outcome)) {
     case SSL_ERROR_WANT_READ: {
-      const error_code error = co_await receive();
+      const auto buffer = receive_buffer();
+      const auto [error, got] = co_await socket_.async_read_some(buffer, kNoThrow);
+      end_ = got;
       co_return error;
     }
     case SSL_ERROR_WANT_WRITE: {
@@ -111,15 +117,11 @@ Async<Transport::error_code> Transport::wait_after(int outcome) {
   }
 }
 
-// OpenSSL keeps its errors in a queue of the thread, where another connection's would be taken for one's own: so it is
-// emptied before each call.
-
 Async<Transport::error_code> Transport::handshake() {
   if (!context_) co_return error_code();
   if (!tls_) co_return asio::error::no_memory;
   while (true) {
-    ERR_clear_error();
-    errno = 0;
+    clear_errors();
     const int done = SSL_do_handshake(tls_.get());
     if (done == 1) co_return error_code();
     const error_code error = co_await wait_after(done);
@@ -135,13 +137,13 @@ Async<Transport::Moved> Transport::read(char* out, std::size_t size, Likely like
     // Behind the answers that this turn of the loop still sends: by then the next request is there more often than not,
     // and a receive that finds nothing costs as much as one that does.
     co_await asio::post(socket_.get_executor(), trustee::kAwait);
-    Moved moved;
-    moved.error = co_await receive();
-    if (moved.error) co_return moved;
+    const auto buffer = receive_buffer();
+    const auto [error, got] = co_await socket_.async_read_some(buffer, kNoThrow);
+    end_ = got;
+    if (error) co_return Moved{error};
   }
   while (true) {
-    ERR_clear_error();
-    errno = 0;
+    clear_errors();
     Moved moved;
     const int done = SSL_read_ex(tls_.get(), out, size, &moved.bytes);
     if (done == 1) co_return moved;
@@ -157,8 +159,7 @@ Async<Transport::error_code> Transport::write(std::string_view bytes) {
     co_return error;
   }
   while (!bytes.empty()) {
-    ERR_clear_error();
-    errno = 0;
+    clear_errors();
     std::size_t sent = 0;
     const int done = SSL_write_ex(tls_.get(), bytes.data(), bytes.size(), &sent);
     if (done == 1) {
@@ -169,6 +170,13 @@ Async<Transport::error_code> Transport::write(std::string_view bytes) {
     if (error) co_return error;
   }
   co_return error_code();
+}
+
+std::string_view Transport::write_now(std::string_view bytes) {
+  if (!tls_) return bytes;
+  clear_errors();
+  std::size_t sent = 0;
+  return SSL_write_ex(tls_.get(), bytes.data(), bytes.size(), &sent) == 1 ? bytes.substr(sent) : bytes;
 }
 
 /// By itself, as the socket's own option is undone when the socket is destroyed.

@@ -37,6 +37,9 @@ class Transport {
   trustee::Async<Moved> read(char* out, std::size_t size, Likely likely);
   /// All of them.
   trustee::Async<error_code> write(std::string_view bytes);
+  /// Sends what the kernel takes without waiting, and returns the rest, which must go to write() next. That call also
+  /// reports any error.
+  std::string_view write_now(std::string_view bytes);
   /// From now on the other side sees a reset, not an end, unless end_writing() came before: of an answer that the
   /// connection's end delimits, it could not tell a part from the whole. Holds when the process is killed, too.
   void reset_unless_ended();
@@ -67,7 +70,8 @@ class Transport {
   };
   /// Until OpenSSL can go on after it answered `outcome`.
   trustee::Async<error_code> wait_after(int outcome);
-  trustee::Async<error_code> receive();
+  /// The buffer for the next receive. It discards the last one's bytes.
+  boost::asio::mutable_buffer receive_buffer();
   void set_linger(bool reset);
 
   // What OpenSSL calls, its BIO_METHOD.

@@ -51,23 +51,21 @@ Result<Prepared> with_entry(const Trustee::Impl& self, const Caller& caller, con
   Salted proof = salted(disclosure.payload);
   disclosure.salt = std::move(proof.salt);
   if (flow.erase_within) disclosure.pseudonym = asked.subject.pseudonym();
-  Prepared out;
-  if (flow.witnessed) out.witnessed = asked.active;
-  out.entry = self.entry(*asked.active, caller.name,
-                         evidence::Released{flow.name,
-                                            asked.active->plan->parties[flow.to].name,
-                                            asked.subject.pseudonym(),
-                                            flow.gives_json,
-                                            records,
-                                            proof.digest,
-                                            disclosure.payload.size(),
-                                            std::move(told_of),
-                                            {},
-                                            {},
-                                            {},
-                                            asked.ticket});
+  const std::size_t size_bytes = disclosure.payload.size();
+  // Moving an entry costs about as much as building it, so it is built in place.
+  Prepared out{
+      std::move(disclosure), self.entry(*asked.active, caller.name, {}), {}, flow.witnessed ? asked.active : nullptr};
   out.entry.at = asked.now;  // tells a leader how old it is; the log sets its own time
-  out.disclosure = std::move(disclosure);
+  auto& event = out.entry.event.emplace<evidence::Released>();
+  event.flow = flow.name;
+  event.to = asked.active->plan->parties[flow.to].name;
+  event.subject = asked.subject.pseudonym();
+  event.gives = flow.gives_json;
+  event.records = records;
+  event.digest = proof.digest;
+  event.size_bytes = size_bytes;
+  event.devices = std::move(told_of);
+  event.ticket = asked.ticket;
   return out;
 }
 
@@ -203,7 +201,7 @@ Result<Prepared> form(const Trustee::Impl& self, const Caller& caller, const Res
 }
 
 /// Step 8: what the log has taken goes out; of a run that was contained, only that it was.
-Result<Disclosure> released(Prepared prepared, const evidence::Appended& appended) {
+Result<Disclosure> released(Prepared&& prepared, const evidence::Appended& appended) {
   if (prepared.contained) return tl::unexpected<Error>(*std::move(prepared.contained));
   prepared.disclosure.receipt = appended.index;
   return std::move(prepared.disclosure);
