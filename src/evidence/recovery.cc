@@ -87,7 +87,7 @@ Result<std::uint64_t> skip_ahead(const storage::Store& store, const Tiles& tiles
                                  Follower& follower, std::optional<HeadStart> head_start, StoredSnapshot& snapshot) {
   if (head_start && head_start->size > 0 && head_start->size <= size) {
     HF_TRY(const UnixMillis last_at, time_of(tiles, head_start->size - 1));
-    HF_TRY(snapshot, find_snapshot(store, tiles, size, [](const SnapshotManifest&) { return true; }));
+    HF_TRY(snapshot, find_snapshot(store, tiles, size, [](const SnapshotManifest&) { return Result<void>(); }));
     if (last_at == head_start->last_at && snapshot.size <= head_start->size + snapshot_interval({}, snapshot)) {
       head_start->accept();
       return head_start->size;
@@ -95,7 +95,7 @@ Result<std::uint64_t> skip_ahead(const storage::Store& store, const Tiles& tiles
   }
   head_start.reset();  // frees its state before another is built
   HF_TRY(snapshot, find_snapshot(store, tiles, size, [&](const SnapshotManifest& manifest) {
-           return restore_snapshot(store, manifest, follower).has_value();
+           return restore_snapshot(store, manifest, follower);
          }));
   return snapshot.size;
 }

@@ -38,14 +38,19 @@ StoredSnapshot summary_of(const SnapshotManifest& manifest) {
 }  // namespace
 
 Result<StoredSnapshot> find_snapshot(const storage::Store& store, const Tiles& tiles, std::uint64_t size,
-                                     const std::function<bool(const SnapshotManifest&)>& accept) {
+                                     const std::function<Result<void>(const SnapshotManifest&)>& accept) {
   HF_TRY(const auto names, list_all(store, kSnapshotPrefix));
   for (auto name = names.rbegin(); name != names.rend(); ++name) {
-    // The log holds everything that a snapshot does, so any fault only means trying the next one.
-    const auto manifest = read_manifest(store, *name).value_or(std::nullopt);
+    // The log holds everything that a snapshot does, so a bad one only means trying the next. An outage must not
+    // count as that, because replaying a long log takes hours.
+    HF_TRY(const auto manifest, read_manifest(store, *name));
     if (!manifest || manifest->size > size) continue;
     const auto root = root_of(manifest->size, tiles.hashes(manifest->size));
-    if (root && *root == manifest->root && accept(*manifest)) return summary_of(*manifest);
+    if (!root && root.error().code == Code::unavailable) return tl::unexpected<Error>(root.error());
+    if (!root || *root != manifest->root) continue;
+    const auto accepted = accept(*manifest);
+    if (accepted) return summary_of(*manifest);
+    if (accepted.error().code == Code::unavailable) return tl::unexpected<Error>(accepted.error());
   }
   return StoredSnapshot{};
 }
@@ -53,12 +58,15 @@ Result<StoredSnapshot> find_snapshot(const storage::Store& store, const Tiles& t
 Result<void> restore_snapshot(const storage::Store& store, const SnapshotManifest& manifest, Follower& follower) {
   std::size_t next = 0;
   Bytes piece;
-  return follower.restore([&]() -> Result<ByteView> {
+  Result<void> outage;  // the follower reports any failed read as a malformed snapshot
+  const auto restored = follower.restore([&]() -> Result<ByteView> {
     piece.clear();
     while (next < manifest.chunks.size()) {
       const SnapshotManifest::Chunk& chunk = manifest.chunks[next++];
       const std::string name = manifest.chunk_name(chunk.hash);
-      HF_TRY(const auto stored, store.get_blob(name));
+      auto read = store.get_blob(name);
+      if (!read && read.error().code == Code::unavailable) outage = tl::unexpected<Error>(read.error());
+      HF_TRY(const auto stored, std::move(read));
       if (!stored || sha256(*stored) != chunk.hash) {
         return fail(Code::corrupt, "evidence.snapshot.chunk", name,
                     "A chunk of the snapshot is missing or damaged. An older snapshot or the log is used instead.");
@@ -69,6 +77,7 @@ Result<void> restore_snapshot(const storage::Store& store, const SnapshotManifes
     if (next++ == manifest.chunks.size()) piece += manifest.last_chunk;
     return ByteView(piece);
   });
+  return outage ? restored : outage;
 }
 
 Result<void> SnapshotStore::write(std::uint64_t size, const FrozenState& state) {
@@ -128,6 +137,8 @@ Result<void> SnapshotStore::put_replacing(const storage::Blob& blob) {
 
 Result<void> SnapshotStore::delete_orphans() {
   HF_TRY(std::vector<std::string> orphans, list_all(store_, kSnapshotChunkPrefix));
+  // A chunk that was lost must be written again, or every later snapshot that lists it would be damaged too.
+  std::erase_if(intact_, [&orphans](const std::string& name) { return !std::ranges::binary_search(orphans, name); });
   if (orphans.empty()) return {};
   HF_TRY(const auto manifests, list_all(store_, kSnapshotPrefix));
   std::set<std::string> listed;

@@ -21,9 +21,9 @@ struct StoredSnapshot {
 };
 
 /// Offers `accept` the manifests that belong to this log and lie within its `size`, newest first. Returns the first
-/// one accepted. Another server may be replacing snapshots meanwhile.
+/// one accepted. Another server may be replacing snapshots meanwhile. Fails only while the store is unavailable.
 Result<StoredSnapshot> find_snapshot(const storage::Store& store, const Tiles& tiles, std::uint64_t size,
-                                     const std::function<bool(const SnapshotManifest&)>& accept);
+                                     const std::function<Result<void>(const SnapshotManifest&)>& accept);
 /// Passes the state to Follower::restore. Each chunk is checked against its hash first.
 Result<void> restore_snapshot(const storage::Store& store, const SnapshotManifest& manifest, Follower& follower);
 

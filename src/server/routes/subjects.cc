@@ -76,11 +76,11 @@ void name_unreached_workloads(const Service& service, Exchange& exchange) {
 }
 
 Task<void> export_subject(Service& service, Exchange& exchange) {
+  HF_CO_TRY(std::vector<std::string> held, co_await subjects_of(service, exchange));
   // Any other party is refused below, and its refusals must reach the log.
   if (is_serving_party(service, exchange.caller())) {
-    HF_CO_CHECK(limit_party_export(service, exchange.caller(), exchange.parameter(0)));
+    HF_CO_CHECK(limit_party_export(service, exchange.caller(), held.front()));
   }
-  HF_CO_TRY(std::vector<std::string> held, co_await subjects_of(service, exchange));
   HF_CO_TRY(trustee::Disclosure disclosed,
             co_await service.trustee.rights().export_subject(exchange.caller(), std::move(held.front())));
   if (held.size() > 1) exchange.set_field("Holdfast-Other-Spellings", std::to_string(held.size() - 1));
