@@ -342,10 +342,7 @@ Result<void> Trustee::Impl::erase_again() {
       }
       return finish_erasures();
     };
-    auto erased = role.leader().erasures.run_between_batches(erase);
-    if (erased) continue;
-    role.leader().key_upkeep.retry_erasures();
-    return erased;
+    HF_CHECK(role.leader().erasures.run_between_batches(erase));
   }
   return {};
 }

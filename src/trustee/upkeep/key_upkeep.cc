@@ -70,12 +70,18 @@ Result<void> KeyUpkeep::migrate() {
 
 void KeyUpkeep::run() {
   give_way();
+  bool has_checked_keys = false;
   std::unique_lock lock(mutex_);
   while (!self_.stopping) {
     const bool finishes = are_erasures_due();
     if (finishes) erasures_due_ = Time::max();
     lock.unlock();
-    if (const auto finished = finishes ? finish_erasures() : Result<void>(); !finished) {
+    Result<void> finished = finishes ? finish_erasures() : Result<void>();
+    if (finishes && finished && !has_checked_keys) {
+      finished = self_.erase_again();
+      has_checked_keys = finished.has_value();
+    }
+    if (!finished) {
       report("erasure.unfinished",
              "erasures are not finished and will be retried; their data is not released meanwhile: " +
                  finished.error().text(),

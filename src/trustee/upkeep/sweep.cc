@@ -100,7 +100,6 @@ Result<void> Sweeper::sweep() {
 void Sweeper::run() {
   using std::chrono::steady_clock;
   give_way();
-  const auto again = self_.erase_again();
   bool any = false;  // the first is no news of how long the server lives
   bool behind = false;
   std::unique_lock lock(mutex_);
@@ -115,7 +114,7 @@ void Sweeper::run() {
     if (swept && std::exchange(any, true)) self_.keep_clock();
     lock.lock();
     if (swept) {
-      failure_ = !*swept ? swept->error().text() : !again ? again.error().text() : std::string();
+      failure_ = !*swept ? swept->error().text() : std::string();
       // Once the clock is known, what waited for it waits no longer.
       if (self_.clock.known()) due = steady_clock::now() + self_.options.sweep_every;
     }
