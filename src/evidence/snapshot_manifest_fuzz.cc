@@ -5,6 +5,7 @@
 #include "evidence/snapshot_manifest.h"
 
 /// Any bytes under a correct digest: what decodes must survive a round trip.
+// NOLINTNEXTLINE(readability-identifier-naming)
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace holdfast;
   Bytes raw(reinterpret_cast<const char*>(data), size);

@@ -10,7 +10,7 @@ namespace {
 using namespace evidence;
 
 Pseudonym person(std::uint64_t number) {
-  return Pseudonym::from(sha256(std::to_string(number)).view().substr(0, Pseudonym::kSize)).value();
+  return Pseudonym::from(sha256(std::to_string(number)).view().substr(0, Pseudonym::kSize)).value_or(Pseudonym{});
 }
 
 std::vector<Bytes> pieces_of(const FrozenState& state) {

@@ -2,6 +2,7 @@
 
 #include "vault/key_node.h"
 
+// NOLINTNEXTLINE(readability-identifier-naming)
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using holdfast::vault::KeyNode;
   const holdfast::ByteView input(reinterpret_cast<const char*>(data), size);

@@ -37,6 +37,7 @@ class Remains {
   /// Follows every version of the trunk and of the branch from the roots that are left.
   bool reveal(const LockerId& id) {
     std::vector<Key256> keys;
+    keys.reserve(roots_.size());
     for (const Bytes& root : roots_) keys.push_back(std::move(*Key256::from(root)));
     LockerId trunk{}, branch{};
     trunk.bytes.back() = 2;

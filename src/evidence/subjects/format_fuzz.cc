@@ -7,6 +7,7 @@
 #include "evidence/subjects/format.h"
 
 /// The input gets a valid checksum, because the parsers would otherwise reject nearly all of it at once.
+// NOLINTNEXTLINE(readability-identifier-naming)
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace holdfast;
   using namespace evidence::subjects;

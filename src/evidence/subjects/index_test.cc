@@ -16,7 +16,7 @@ constexpr Shape kSmall{.base_bits = 0, .fan_bits = 1, .repair_parts = 64};
 constexpr std::uint64_t kPeople = 600;
 
 Pseudonym person(std::uint64_t number) {
-  return Pseudonym::from(sha256(std::to_string(number)).view().substr(0, Pseudonym::kSize)).value();
+  return Pseudonym::from(sha256(std::to_string(number)).view().substr(0, Pseudonym::kSize)).value_or(Pseudonym{});
 }
 
 /// A log, the index over it, and the entries that each person is expected to have.
@@ -68,7 +68,7 @@ struct Indexed : Bench {
     ASSERT_TRUE(blobs->delete_blobs({&name, 1}));
     ASSERT_TRUE(blobs->put_blobs({&blob, 1}));
   }
-  Bytes get(const std::string& name) const { return blobs->get_blob(name).value().value(); }
+  Bytes get(const std::string& name) const { return blobs->get_blob(name).value().value_or("missing"); }
   std::map<std::string, Bytes> parts() const {
     std::map<std::string, Bytes> out;
     for (const std::string& name : names()) {

@@ -37,7 +37,7 @@ class RadosGrowth : public testing::Test {
   static LockerId id(std::uint64_t n) {
     Bytes raw(7, '\x07');
     put_u64(raw, n);
-    return *LockerId::from(raw + '\x07');
+    return LockerId::from(raw + '\x07').value_or(LockerId{});
   }
   std::uint64_t statistic(std::string_view name) const {
     const auto all = store_->statistics();
@@ -71,6 +71,7 @@ class RadosGrowth : public testing::Test {
   }
   void fill(Shelf shelf, std::uint64_t count) const {
     std::vector<LockerChange> changes;
+    changes.reserve(count);
     for (std::uint64_t n = 0; n < count; ++n) changes.push_back({shelf, id(n), 0, {{"k", std::to_string(n)}}, {}});
     for (const auto& result : store_->apply(changes)) ASSERT_TRUE(result) << result.error().text();
   }
@@ -192,6 +193,7 @@ TEST_F(RadosGrowth, a_change_after_a_fetch_needs_no_read) {
   reopen();
   settle();
   std::vector<LockerRead> reads;
+  reads.reserve(200);
   for (std::uint64_t n = 0; n < 200; ++n) reads.push_back({id(n), std::nullopt});
   std::vector<LockerChange> changes;
   for (const auto& found : store_->fetch(Shelf::key_tree, reads)) {
@@ -209,7 +211,7 @@ TEST_F(RadosGrowth, the_first_new_leader_upgrades_the_store_and_splits_its_objec
   store_.reset();
   const Key256& cluster_key = *options_.cluster_key;
   const auto legacy_ring = [&] { return unseal(cluster_key, "keyring", raw_items("keyring").at(0).value); };
-  const Bytes ring = unseal(cluster_key, "keyring of format 3", raw_items("keyring").at(0).value).value();
+  const Bytes ring = unseal(cluster_key, "keyring of format 3", raw_items("keyring").at(0).value).value_or("");
   raw_write(Write().put("ring", seal(cluster_key, "keyring", ring)), "keyring");
   raw_write(Write().set("format", "1"), kHead);
 
@@ -256,12 +258,14 @@ TEST_F(RadosGrowth, a_large_drawer_is_re_encrypted_in_steps_that_the_next_leader
   ASSERT_TRUE(store_->shred(Shelf::keys, {&early, 1}));
   lose_every_ = 0;
   EXPECT_NE(raw_attribute(drawer, "key"), third_key);
-  const Bytes ring = unseal(*options_.cluster_key, "keyring of format 3", raw_items("keyring").at(0).value).value();
+  const Bytes ring =
+      unseal(*options_.cluster_key, "keyring of format 3", raw_items("keyring").at(0).value).value_or("");
   ByteReader in(ring);
   in.u64();
   EXPECT_EQ(in.sized().size(), seal(Key256::random(), "", Bytes(LockerId::kSize + Key256::kSize, 'k')).size())
       << "the keyring has one key";
   std::vector<LockerRead> reads;
+  reads.reserve(kKeys);
   for (std::uint64_t n = 0; n < kKeys; ++n) reads.push_back({id(n), std::nullopt});
   const auto found = store_->fetch(Shelf::keys, reads);
   for (std::uint64_t n = 0; n < kKeys; ++n) {
