@@ -7,6 +7,7 @@
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
 
+#include "base/bytes.h"
 #include "workload/gateway/resolve.h"
 
 namespace holdfast::workload {
@@ -36,7 +37,8 @@ Async<bool> read_response(TlsStream& stream, ResponseParser& parser, Moment unti
     unread.erase(0, parser.put(asio::buffer(unread), error));
     if (error && error != boost::beast::http::error::need_more) co_return false;
   }
-  co_return unread.empty();
+  const bool is_drained = unread.empty();
+  co_return is_drained;
 }
 
 }  // namespace
