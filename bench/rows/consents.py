@@ -2,6 +2,7 @@
 import json
 import os
 import subprocess
+from typing import Any
 
 from machine import cpu_seconds, memory_mb
 
@@ -13,12 +14,12 @@ ITEMS = {"consent": "person with a choice", "further_use": "person and further u
          "erasure": "erased subject", "notice": "unacknowledged notice"}
 
 
-def with_notices_and_a_limit(text):
+def with_notices_and_a_limit(text: str) -> str:
     return (text.replace("  history:\n", "    erase-within: 14d\n  history:\n")
             .replace("  feed:\n", f"    limit: {PEOPLE} subjects per day\n  feed:\n"))
 
 
-def drive(bench, ours, *more):
+def drive(bench: Any, ours: Any, *more: str) -> Any:
     folder = ours.holdfast.dir
     done = subprocess.run([bench.build / "bin/holdfast_ledger", folder / "data", folder / "keys/log.key", "--people", str(PEOPLE),
                            *more], capture_output=True, text=True)
@@ -27,7 +28,7 @@ def drive(bench, ours, *more):
     return json.loads(done.stdout)
 
 
-def start_row(bench, ours, name):
+def start_row(bench: Any, ours: Any, name: str) -> Any:
     """Everybody consents (again), which makes the log longer. Only the first time makes the state larger."""
     bench.say(f"appending {PEOPLE:,} consents")
     filled, seconds, cpu, memory = drive(bench, ours), [], [], []
@@ -41,7 +42,7 @@ def start_row(bench, ours, name):
     return filled["freeze_ms_max"]
 
 
-def measure(bench):
+def measure(bench: Any) -> None:
     ours = bench.another("consents", 0, edit=with_notices_and_a_limit)
     ours.stop()
     for item, size in drive(bench, ours, "--memory").items():

@@ -1,4 +1,4 @@
-"""500 erasures in a store and in one ten times as large, on both engines. FULL=1 compares a million people with 100,000."""
+"""500 erasures in a store and in one ten times as large, on both engines. PEOPLE and CEPH_PEOPLE set the larger size."""
 import importlib
 import os
 import pathlib
@@ -13,31 +13,32 @@ Cluster: Any = importlib.import_module("cluster").Cluster
 harness: Any = importlib.import_module("servers")
 
 NEEDS = ()
-SIZES = (100_000, 1_000_000) if os.environ.get("FULL") else (10_000, 100_000)
 ERASED = 500
 
 
-def measure_engine(bench: Any, engine: str, configs: list[str]) -> None:
-    names = [f"erasure-{engine.lower()}-{people}" for people in SIZES]
+def measure_engine(bench: Any, engine: str, setting: str, configs: list[str]) -> None:
+    most = int(os.environ.get(setting, "100000"))
+    sizes = (most // 10, most)
+    names = [f"erasure-{engine.lower()}-{people}" for people in sizes]
     servers = [bench.once(name, lambda: Ours(bench.folder / name, bench.build, people, config=config))
-               for name, people, config in zip(names, SIZES, configs)]
+               for name, people, config in zip(names, sizes, configs)]
     small: list[float] = []
     large: list[float] = []
     for ours in servers:
         ours.erase([f"p{ours.subjects - 1}"])  # flushes what the import left in memory
-    for each in bench.rounds(f"{ERASED} erasures of {SIZES[0]:,} and of {SIZES[1]:,} people on {engine}"):
+    for each in bench.rounds(f"{ERASED} erasures of {sizes[0]:,} and of {sizes[1]:,} people on {engine}"):
         for ours, seconds in zip(servers, (small, large)):
             seconds.append(ours.erase([f"p{each * ERASED + i}" for i in range(ERASED)]))
     for ours in servers:
         ours.stop()
-    bench.table.row(f"erasure_scale_{engine.lower()}", f"{ERASED} erasures of {SIZES[1]:,} people, {engine}", "s", large,
-                    f"of {SIZES[0]:,}", small, reach=1.5, less=True)
+    bench.table.row(f"erasure_scale_{engine.lower()}", f"{ERASED} erasures of {sizes[1]:,} people, {engine}", "s", large,
+                    f"of {sizes[0]:,}", small, reach=1.5, less=True)
 
 
 def measure(bench: Any) -> None:
-    measure_engine(bench, "RocksDB", ["", ""])
+    measure_engine(bench, "RocksDB", "PEOPLE", ["", ""])
     ceph = Cluster()
     try:
-        measure_engine(bench, "Ceph", [harness.store_lines(ceph, f"erasure-{people}") for people in SIZES])
+        measure_engine(bench, "Ceph", "CEPH_PEOPLE", [harness.store_lines(ceph, name) for name in ("small", "large")])
     finally:
         ceph.stop()

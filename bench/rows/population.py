@@ -1,4 +1,4 @@
-"""A read, a login and an erasure on one machine, at one population and at ten times that. FULL=1 goes up to ten million."""
+"""A read, a login and an erasure on one machine, at one population and at ten times that. PEOPLE sets the larger one."""
 import os
 import random
 import statistics
@@ -10,7 +10,8 @@ from ours import READER, WRITER, path_of
 from rows.app import with_lookup
 
 NEEDS = ()
-SIZES = (1_000_000, 10_000_000) if os.environ.get("FULL") else (10_000, 100_000)
+PEOPLE = int(os.environ.get("PEOPLE", "100000"))
+SIZES = (PEOPLE // 10, PEOPLE)
 REQUESTS = {"read": 2000, "login": 2000, "erasure": 10}  # in each round
 JSON = {"Content-Type": "application/json"}
 
