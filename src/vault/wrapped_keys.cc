@@ -41,7 +41,7 @@ Result<void> WrappedKeys::read_migrated() {
 Result<bool> WrappedKeys::exist_in(const storage::Store& store) {
   HF_TRY(const auto nodes, store.list(storage::Shelf::key_tree, std::nullopt, 1));
   if (!nodes.empty()) return true;
-  // Listing would pass over every removed key locker.
+  // A listing would have to skip every removed key locker.
   HF_TRY(const bool is_marked, is_marked_migrated(store));
   if (is_marked) return false;
   HF_TRY(const auto lockers, store.list(storage::Shelf::keys, kTreeRootLockers.back(), 1));
@@ -196,18 +196,13 @@ Result<std::uint64_t> WrappedKeys::rewrap_all(const Rewrap& rewrap) {
 
 Result<void> WrappedKeys::shred(std::span<const LockerId> lockers) {
   // Without the lock, a step of the migration could put back a key that it read before.
-  const auto lock = lock_migration();
+  const std::lock_guard lock(migration_mutex_);
   if (!is_migrated_) HF_CHECK(store_.shred(storage::Shelf::keys, lockers));
   return tree_.shred(lockers);
 }
 
-std::unique_lock<std::mutex> WrappedKeys::lock_migration() {
-  const std::lock_guard queued(turnstile_);
-  return std::unique_lock(migration_mutex_);
-}
-
 Result<void> WrappedKeys::move_to_tree(std::span<const LockerId> lockers) {
-  const auto lock = lock_migration();
+  const std::lock_guard lock(migration_mutex_);
   const auto contents = fetch_key_lockers(lockers);
   for (const auto& content : contents) HF_CHECK(content);
   const auto copy = [&](std::size_t i, const std::optional<Bytes>&) -> Result<std::optional<Bytes>> {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <mutex>
 
+#include "base/fair_mutex.h"
 #include "vault/key_tree.h"
 
 namespace holdfast::vault {
@@ -64,14 +65,13 @@ class WrappedKeys {
   Result<std::uint64_t> rewrap_tree(const Rewrap& rewrap);
   Result<void> move_to_tree(std::span<const LockerId> lockers);
   Result<void> read_migrated();
-  /// Excludes a step of the migration. Waiting callers get the lock before the next step does.
-  std::unique_lock<std::mutex> lock_migration();
 
   storage::Store& store_;
   KeyTree tree_;
   std::atomic<bool> is_migrated_ = false;
   std::atomic<unsigned> percent_migrated_ = 0, legacy_misses_ = 0;
-  std::mutex rewrap_mutex_, turnstile_, migration_mutex_;  ///< locked in this order
+  std::mutex rewrap_mutex_;    ///< locked before migration_mutex_
+  FairMutex migration_mutex_;  ///< held for one step of the migration, so that an erasure waits for one at most
 };
 
 }  // namespace holdfast::vault

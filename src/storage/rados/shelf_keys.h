@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
+#include "base/fair_mutex.h"
 #include "base/secret.h"
 #include "storage/rados/cluster.h"
-#include "storage/rados/fair_mutex.h"
 #include "storage/rados/keyring.h"
 
 /// How an erasure can be shown where no file can be searched. Every locker on the shelf of keys has a secret of its

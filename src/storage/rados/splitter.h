@@ -11,7 +11,7 @@
 #include <string>
 #include <thread>
 
-#include "storage/rados/fair_mutex.h"
+#include "base/fair_mutex.h"
 #include "storage/rados/parts.h"
 
 namespace holdfast::storage {

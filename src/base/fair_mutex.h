@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <mutex>
 
-namespace holdfast::storage {
+namespace holdfast {
 
 /// A mutex that is granted in the order of arrival. With std::mutex, a thread that locks in a loop starves the others.
 class FairMutex {
@@ -26,4 +26,4 @@ class FairMutex {
   std::uint64_t next_ = 0, serving_ = 0;
 };
 
-}  // namespace holdfast::storage
+}  // namespace holdfast
