@@ -59,6 +59,9 @@ rocksdb::ColumnFamilyOptions family_options(FamilyKind kind, const RocksShared& 
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   table.data_block_index_type = rocksdb::BlockBasedTableOptions::kDataBlockBinaryAndHash;
   table.format_version = 5;
+  // A whole table's filter or index can exceed a shard of the cache, and would then be read again for every lookup.
+  table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  table.partition_filters = true;
   if (has_keys) {
     table.metadata_cache_options.top_level_index_pinning = rocksdb::PinningTier::kAll;
     table.metadata_cache_options.unpartitioned_pinning = rocksdb::PinningTier::kAll;
