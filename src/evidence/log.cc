@@ -124,24 +124,6 @@ class TiledLog final : public Log {
     return consistency_proof(old_size, new_size, tiles_.hashes(new_size));
   }
 
-  Result<void> search(std::string_view needle,
-                      const std::function<bool(std::uint64_t, ByteView)>& visit) const override {
-    const std::uint64_t end = size();
-    for (std::uint64_t begin = 0; begin < end; begin += kTileWidth) {
-      const TileId id{.entries = true,
-                      .number = begin / kTileWidth,
-                      .width = static_cast<std::uint16_t>(std::min(kTileWidth, end - begin))};
-      HF_TRY(const Bytes bundle, tiles_.read(id));
-      // Most bundles do not hold it: one look at the whole saves looking at each entry.
-      if (bundle.find(needle) == Bytes::npos) continue;
-      HF_TRY(const auto entries, split_bundle(bundle, id.width));
-      for (std::size_t i = 0; i < entries.size(); ++i) {
-        if (entries[i].find(needle) != ByteView::npos && !visit(begin + i, entries[i])) return {};
-      }
-    }
-    return {};
-  }
-
  private:
   Follower& follower_;
   Lease lease_;

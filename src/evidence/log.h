@@ -84,6 +84,8 @@ struct LogOptions {
   /// Names this server to the lease. The same owner takes over at once from its own crashed self; another waits for
   /// the lease to run out. Empty: the log key's name.
   std::string owner;
+  /// Called on the snapshot's thread. The log continues, but the next start replays more of it.
+  std::function<void(const Error&)> on_snapshot_failure = {};
 };
 
 /// The evidence log over a Store: one writer (a lease), group commit, tiles, checkpoints. Thread-safe.
@@ -142,9 +144,6 @@ class Log {
   virtual Result<std::vector<Hash>> inclusion(std::uint64_t index, std::uint64_t size) const = 0;
   /// Consistency proof between two sizes.
   virtual Result<std::vector<Hash>> consistency(std::uint64_t old_size, std::uint64_t size) const = 0;
-  /// Every record that contains `needle` (a pseudonym's text), oldest first. Reads the whole log: for a job thread.
-  virtual Result<void> search(std::string_view needle,
-                              const std::function<bool(std::uint64_t index, ByteView entry)>& visit) const = 0;
 };
 
 }  // namespace holdfast::evidence

@@ -312,25 +312,6 @@ TEST(LogCheckpoint, OldOnesDoNotPileUp) {
   EXPECT_LT(bench.store->list_blobs("checkpoint/", "", 1000)->size(), 70u);
 }
 
-TEST(LogSearch, FindsEveryEntryThatHoldsTheNeedleAndStopsWhenTold) {
-  Bench bench;
-  ASSERT_TRUE(bench.open());
-  bench.grow(5000);
-  ASSERT_TRUE(bench.log->append_and_wait(entry_by("needle")));
-  bench.grow(300);
-  ASSERT_TRUE(bench.log->append_and_wait(entry_by("needle")));
-  std::vector<std::uint64_t> found;
-  ASSERT_TRUE(bench.log->search("needle", [&](std::uint64_t index, ByteView entry) {
-    EXPECT_NE(entry.find("needle"), ByteView::npos);
-    found.push_back(index);
-    return true;
-  }));
-  EXPECT_THAT(found, testing::ElementsAre(5000u, 5301u));
-  int visits = 0;
-  ASSERT_TRUE(bench.log->search("needle", [&](std::uint64_t, ByteView) { return ++visits, false; }));
-  EXPECT_EQ(visits, 1);
-}
-
 TEST(Compress, ComesBackAndRefusesDamage) {
   Bytes bundle;
   for (int i = 0; i < 256; ++i) put_entry(bundle, entry_by("p", static_cast<std::uint64_t>(i)).encode());

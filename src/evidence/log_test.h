@@ -90,7 +90,7 @@ struct Bench {
 
 inline std::vector<Bytes> entries_of(const Log& log) {
   std::vector<Bytes> out;
-  EXPECT_TRUE(log.search("", [&](std::uint64_t index, ByteView entry) {
+  EXPECT_TRUE(log.entries(0, log.size(), [&](std::uint64_t index, ByteView entry) {
     EXPECT_EQ(index, out.size());
     out.emplace_back(entry);
     return true;

@@ -171,6 +171,15 @@ TEST_F(Snapshots, CommitsAndSealingContinueWhileOneIsWritten) {
   EXPECT_EQ(names(kSnapshotPrefix).front(), name_by_size(kSnapshotPrefix, 20));
 }
 
+TEST_F(Snapshots, AFailedOneIsReported) {
+  int failures = 0;
+  LogOptions options;
+  options.on_snapshot_failure = [&failures](const Error&) { ++failures; };
+  bench.faults.fail_write(1, MemoryFaults::Mode::before, 1000);
+  Snapshotter(store, *tiles, options, {}).begin(10, frozen({"a", "end"}));
+  EXPECT_EQ(failures, 1);
+}
+
 TEST_F(Snapshots, ALargeStateIsWrittenLessOftenAndNotAtEachStop) {
   Snapshotter snapshotter(store, *tiles, {}, {.size = 5, .state_bytes = 512'000'000});
   EXPECT_FALSE(snapshotter.is_due(1'000'004));

@@ -50,7 +50,8 @@ void Snapshotter::run() {
     const FrozenState state = std::exchange(waiting_, nullptr);
     const std::uint64_t size = waiting_size_;
     lock.unlock();
-    static_cast<void>(snapshots_.write(size, state).has_value());
+    const Result<void> written = snapshots_.write(size, state);
+    if (!written && options_.on_snapshot_failure) options_.on_snapshot_failure(written.error());
     due_at_ = size + snapshot_interval(options_, snapshots_.newest());
   }
 }

@@ -133,6 +133,7 @@ class MemoryStore final : public MovableStore {
 
   Result<bool> shred_removed_keys(const std::function<bool()>&) override { return true; }
   Result<void> scrub(Shelf, const LockerId&) override { return {}; }
+  Result<bool> scrub_key_tree(const std::function<bool()>&) override { return true; }
 
   Result<std::vector<ListedLocker>> list_versions(Shelf shelf, std::optional<LockerId> after,
                                                   std::size_t count) const override {

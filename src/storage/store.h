@@ -144,6 +144,8 @@ class Store {
   /// Rewrites the files that hold this locker, so that no table or log has an item that was deleted from it before the
   /// call. The cost follows the locker's size, not the shelf's. An engine that does not own its files does nothing.
   virtual Result<void> scrub(Shelf, const LockerId&) = 0;
+  /// As `scrub`, for the whole key tree shelf. Returns false if `stop` ended it early.
+  virtual Result<bool> scrub_key_tree(const std::function<bool()>& stop) = 0;
 };
 
 }  // namespace holdfast::storage

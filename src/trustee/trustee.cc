@@ -117,7 +117,14 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
   HF_CHECK(check_whole(store));
   HF_CHECK(impl->open_vault());
   const auto& handover = impl->options.handover;
-  HF_TRY(leader.log, evidence::Log::open(store, std::move(log_key), impl->clock, *impl->state, {},
+  evidence::LogOptions log_options;
+  log_options.on_snapshot_failure = [notice = impl->options.notice](const Error& error) {
+    if (!notice) return;
+    notice({"snapshot.failed",
+            "a snapshot could not be written, so starts take longer until a later one succeeds: " + error.text(),
+            false});
+  };
+  HF_TRY(leader.log, evidence::Log::open(store, std::move(log_key), impl->clock, *impl->state, std::move(log_options),
                                          handover ? handover->offer_to(*impl->state) : std::nullopt));
   HF_CHECK(bind_history(store, *impl->vault, *leader.log));
   leader.subject_index = std::make_unique<evidence::subjects::Index>(store, *leader.log);
@@ -171,7 +178,7 @@ Result<void> Trustee::Impl::start() {
   const bool went_back = log_ahead(clock.now()) > 0;
   HF_CHECK(check_log_key(*state->active()->plan, log().key()));
   HF_TRY(const bool restored, is_restored(store));
-  const std::string software = options.software + (restored ? ", restored from a backup" : "");
+  const std::string software = options.software + std::string(restored ? evidence::ServerStarted::kRestored : "");
   HF_CHECK(append_now(own_name(), evidence::ServerStarted{options.binary, software, agreement::kRulesRevision}));
   role.leader().expiries.check(went_back);
   refresh_modules();

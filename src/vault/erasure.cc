@@ -68,7 +68,7 @@ Result<void> Vault::visit_keys(const std::function<bool(const Erasure&)>& visit)
 }
 
 // Memory has more than the todo locker after a failure in writing or shredding that locker.
-Result<std::vector<Erasure>> Vault::unfinished_erasures() const {
+std::vector<Erasure> Vault::unfinished_erasures() const {
   std::vector<Erasure> out;
   const std::lock_guard lock(impl_->erasing_mutex);
   out.reserve(impl_->erasing.size());
@@ -125,6 +125,11 @@ Result<void> Vault::finish_erasures(std::span<const Erasure> erasures) {
   const std::lock_guard erasing_lock(impl_->erasing_mutex);
   for (const LockerId& locker : lockers) impl_->erasing.erase(locker);
   return {};
+}
+
+// An erasure is counted after its key was deleted, so the scrub covers all that are counted here.
+Result<void> Vault::scrub_keys(const std::function<bool()>& stop) {
+  return impl_->wrapped_keys.scrub(impl_->erasures, stop);
 }
 
 std::uint64_t Vault::erasures() const { return impl_->erasures; }

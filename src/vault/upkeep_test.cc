@@ -238,7 +238,7 @@ TEST_F(Upkeep, ErasesAndStartsAnew) {
   EXPECT_EQ(vault->open("a").error().slug, "vault.subject.unknown");
   EXPECT_TRUE(items(vault->locker_of("a")).empty());
   EXPECT_EQ(*KeyTree(*store).find(vault->locker_of("a")), std::nullopt);
-  EXPECT_TRUE(vault->unfinished_erasures()->empty());
+  EXPECT_TRUE(vault->unfinished_erasures().empty());
   EXPECT_TRUE(read("b"));
   EXPECT_NE(subject("a").pseudonym(), before);
   EXPECT_TRUE(put("a", record_of({{1, "back"}}), Expect::absent()));
@@ -318,17 +318,16 @@ TEST_F(Upkeep, FinishesAnErasureAfterACrashAtEveryWrite) {
       faults.fail_write(1, mode, 0);
       restart();
       const auto left = vault->unfinished_erasures();
-      ASSERT_TRUE(left);
       if (done) {
-        EXPECT_TRUE(left->empty());
+        EXPECT_TRUE(left.empty());
       } else if (!begun) {
         EXPECT_TRUE(read(id)) << "not begun: not acknowledged, and nothing is lost";
         continue;
       }
-      for (const Erasure& one : *left) EXPECT_EQ(one.pseudonym, before);
-      ASSERT_TRUE(vault->finish_erasures(*left));
+      for (const Erasure& one : left) EXPECT_EQ(one.pseudonym, before);
+      ASSERT_TRUE(vault->finish_erasures(left));
       EXPECT_EQ(vault->open(id).error().slug, "vault.subject.unknown") << "write " << nth;
-      EXPECT_TRUE(vault->unfinished_erasures()->empty());
+      EXPECT_TRUE(vault->unfinished_erasures().empty());
       EXPECT_TRUE(items(vault->locker_of(id)).empty());
     }
   }
@@ -341,9 +340,8 @@ TEST_F(Upkeep, NothingIsTakenWhileItIsNotKnownWhetherAnErasureBegan) {
   EXPECT_EQ(put("a", record_of({{1, "later"}})).error().slug, "vault.subject.erasing");
   restart();  // the todo was written, if not acknowledged: what was put since would go with it
   const auto left = vault->unfinished_erasures();
-  ASSERT_TRUE(left);
-  ASSERT_EQ(left->size(), 1u);
-  ASSERT_TRUE(vault->finish_erasures(*left));
+  ASSERT_EQ(left.size(), 1u);
+  ASSERT_TRUE(vault->finish_erasures(left));
   EXPECT_TRUE(put("a", record_of({{1, "anew"}}), Expect::absent()));
 }
 
@@ -542,6 +540,31 @@ TEST(UpkeepOnDisk, AnErasedKeyAndItsNameAreInNoFile) {
   store = storage::open_rocksdb(folder.file("data"));
   vault = Vault::create(**store, **roots, clock);
   EXPECT_TRUE((*vault)->read(*(*vault)->open("bob"), {1, 24h}));
+}
+
+// A backup from before the subject joined has the leaf key that decrypts the entry.
+TEST(UpkeepOnDisk, AScrubLeavesNoEncryptedKeyOfAnErasedSubjectInAnyFile) {
+  TemporaryFolder folder;
+  const auto roots = FileRootKeys::create(folder.file("root.keys")).value();
+  const auto store = storage::open_rocksdb(folder.file("data")).value();
+  ManualClock clock;
+  const auto vault = Vault::create(*store, *roots, clock).value();
+  ASSERT_TRUE(vault->open_or_create("bob"));
+  const Erasure erasure = vault->begin_erasure(vault->open_or_create("ada").value()).value();
+  const auto entry = store->get(Shelf::key_tree, leaf_of(erasure.locker), erasure.locker.view()).value();
+  ASSERT_TRUE(store->backup(folder.file("records"), folder.file("keys")));  // writes a table
+  const storage::FileSearch search({entry.value_or("")});
+  ASSERT_TRUE(vault->finish_erasures({&erasure, 1}));
+
+  ASSERT_TRUE(vault->scrub_keys([] { return true; }));
+  ASSERT_TRUE(*search.first_hit(folder.file("data"))) << "an interrupted scrub does not count";
+  ASSERT_TRUE(vault->scrub_keys([] { return false; }));
+  EXPECT_EQ(*search.first_hit(folder.file("data")), std::nullopt);
+  EXPECT_TRUE(store->get(Shelf::key_tree, leaf_of(vault->locker_of("bob")), vault->locker_of("bob").view()).value());
+
+  bool has_begun = false;
+  ASSERT_TRUE(vault->scrub_keys([&has_begun] { return has_begun = true; }));
+  EXPECT_FALSE(has_begun) << "nothing to do without a new erasure";
 }
 
 }  // namespace

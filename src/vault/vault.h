@@ -371,7 +371,10 @@ class Vault {
   /// each.
   Result<void> visit_keys(const std::function<bool(const Erasure& would_be)>& visit) const;
   /// Begun and not finished, from before a restart too.
-  Result<std::vector<Erasure>> unfinished_erasures() const;
+  std::vector<Erasure> unfinished_erasures() const;
+  /// Removes the encrypted keys of erased subjects from the engine's files, until `stop` returns true. Quick if nobody
+  /// was erased since. Otherwise the cost follows the number of subjects.
+  Result<void> scrub_keys(const std::function<bool()>& stop);
   /// Shreds the keys, then removes the records, then forgets the erasure. On return, no file of the store lets anyone
   /// read those subjects. The cost follows their number. May be repeated after a failure. Call it off the serving
   /// threads.

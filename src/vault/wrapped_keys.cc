@@ -15,6 +15,9 @@ constexpr int kRewrapTriesMax = 8;
 /// A follower learns that the migration has ended by asking once in so many lookups.
 constexpr unsigned kMissesPerRefresh = 256;
 
+/// In kVaultLocker: the count of erasures at the last scrub.
+constexpr std::string_view kKeysScrubbedItem = "scrubbed";
+
 bool is_own_key_locker(const LockerId& locker) {
   return locker == kVaultLocker || locker == kTodoLocker ||
          std::ranges::find(kTreeRootLockers, locker) != kTreeRootLockers.end();
@@ -199,6 +202,21 @@ Result<void> WrappedKeys::shred(std::span<const LockerId> lockers) {
   const std::lock_guard lock(migration_mutex_);
   if (!is_migrated_) HF_CHECK(store_.shred(storage::Shelf::keys, lockers));
   return tree_.shred(lockers);
+}
+
+Result<void> WrappedKeys::scrub(std::uint64_t erasures, const std::function<bool()>& stop) {
+  if (erasures == 0) return {};
+  Bytes count;
+  put_u64(count, erasures);
+  const std::lock_guard lock(scrub_mutex_);
+  HF_TRY(const auto scrubbed, store_.get(storage::Shelf::keys, kVaultLocker, kKeysScrubbedItem));
+  if (scrubbed == count) return {};
+  HF_TRY(const bool is_scrubbed, store_.scrub_key_tree(stop));
+  if (!is_scrubbed) return {};
+  const storage::LockerChange mark{
+      storage::Shelf::keys, kVaultLocker, storage::kAnyVersion, {{Bytes(kKeysScrubbedItem), count}}, {}};
+  HF_CHECK(store_.apply({&mark, 1}).front());
+  return {};
 }
 
 Result<void> WrappedKeys::move_to_tree(std::span<const LockerId> lockers) {

@@ -46,6 +46,9 @@ class WrappedKeys {
   Result<std::uint64_t> rewrap_all(const Rewrap& rewrap);
   /// On return, these keys cannot be recovered from the store. Call it again after an error or a crash.
   Result<void> shred(std::span<const LockerId> lockers);
+  /// Removes the ciphertext of shredded keys from the engine's files, unless that was done after the same number of
+  /// erasures. An earlier backup has the leaf keys that decrypt it.
+  Result<void> scrub(std::uint64_t erasures, const std::function<bool()>& stop);
   /// Wipes cached keys, after another process has shredded.
   void forget() { tree_.forget(); }
 
@@ -70,6 +73,7 @@ class WrappedKeys {
   KeyTree tree_;
   std::atomic<bool> is_migrated_ = false;
   std::atomic<unsigned> percent_migrated_ = 0, legacy_misses_ = 0;
+  std::mutex scrub_mutex_;
   std::mutex rewrap_mutex_;    ///< locked before migration_mutex_
   FairMutex migration_mutex_;  ///< held for one step of the migration, so that an erasure waits for one at most
 };

@@ -28,6 +28,9 @@ struct ServerStarted {  // "server.started"
   Hash binary;
   std::string software;                     ///< "holdfast 0.1.0"
   std::optional<std::uint32_t> rules = {};  ///< as of AgreementAdopted
+
+  static constexpr std::string_view kRestored = ", restored from a backup";  ///< ends `software` at the first start
+  bool is_restored() const { return software.ends_with(kRestored); }
 };
 struct Deposited {  // "deposited": records came into custody
   std::string collection;

@@ -153,6 +153,7 @@ class RadosStore final : public MovableStore, public SharedStore {
     HF_CHECK(may_write());
     return splitter_.purge(lockers(shelf).object_of(id));
   }
+  Result<bool> scrub_key_tree(const std::function<bool()>&) override { return true; }
   Result<std::vector<ListedLocker>> list_versions(Shelf shelf, std::optional<LockerId> after,
                                                   std::size_t count) const override {
     return lockers(shelf).list(after, count);

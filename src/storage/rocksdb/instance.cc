@@ -30,6 +30,8 @@ namespace holdfast::storage {
 namespace {
 
 constexpr std::size_t kMemtableBuckets = 16'384;
+/// One for each database's automatic compactions, two for scrubs, and one for a shred.
+constexpr int kCompactionThreads = 6;
 constexpr int kReasonsMax = 133;  // of Linux's errno
 
 std::size_t memtable_bytes(FamilyKind kind) {
@@ -118,6 +120,8 @@ rocksdb::DBOptions database_options(const RocksShared& shared) {
   options.max_open_files = 512;
   options.allow_concurrent_memtable_write = false;  // the memtables of lockers are not made for that
   options.max_background_jobs = 2;
+  // The databases share their compaction threads. With a single one, an erasure waits for any long compaction.
+  options.env->IncBackgroundThreadsIfNeeded(kCompactionThreads, rocksdb::Env::LOW);
   options.listeners.push_back(std::make_shared<ShortTurns>());
   options.bytes_per_sync = 1u << 20;
   options.info_log = std::make_shared<NoLog>();

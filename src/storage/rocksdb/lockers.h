@@ -30,8 +30,10 @@ class RocksLockers {
   /// One at a time.
   Result<void> shred(std::span<const LockerId> ids);
   Result<void> scrub(const LockerId& id);
-  /// Returns once every table that this shelf's items had before is deleted, or false if `stop` ended it.
+  /// Rewrites every table of this shelf's items. Returns false if `stop` ended it.
   Result<bool> scrub_all(const std::function<bool()>& stop);
+  /// As `scrub_all`, and returns only once the former tables are deleted.
+  Result<bool> shred_removed(const std::function<bool()>& stop);
   Result<std::vector<ListedLocker>> list(std::optional<LockerId> after, std::size_t count) const;
 
  private:

@@ -13,7 +13,8 @@ namespace {
 
 constexpr int kAttempts = 8;
 constexpr std::size_t kRangesMax = 8;
-constexpr unsigned kFirstBytesPerRange = 16;
+/// A shutdown waits for the compaction of one range. Smaller ranges would rewrite the tables at their edges too often.
+constexpr std::uint64_t kBytesPerRange = 128u << 20;
 
 tl::unexpected<Error> values_left(const std::string& file) {
   return fail(Code::unavailable, "storage.shred.left", file,
@@ -65,13 +66,25 @@ Result<std::set<std::string>> RocksLockers::item_tables() const {
 
 Result<bool> RocksLockers::scrub_all(const std::function<bool()>& stop) {
   HF_CHECK(instance_.flush());
-  HF_TRY(const std::set<std::string> before, item_tables());
-  // Erasures and a shutdown wait for one range at most.
-  for (unsigned first = 0; first < 256; first += kFirstBytesPerRange) {
+  std::uint64_t bytes = 0;
+  instance_.db().GetIntProperty(instance_.family(items_), rocksdb::DB::Properties::kLiveSstFilesSize, &bytes);
+  const std::uint64_t ranges = std::min<std::uint64_t>(bytes / kBytesPerRange + 1, 256);
+  const auto start_of = [ranges](std::uint64_t range) {
+    return range % ranges == 0 ? Bytes() : Bytes(1, static_cast<char>(range * 256 / ranges));
+  };
+  for (std::uint64_t range = 0; range < ranges; ++range) {
     if (stop()) return false;
-    const unsigned next = first + kFirstBytesPerRange;
-    HF_CHECK(compact(Bytes(1, static_cast<char>(first)), next < 256 ? Bytes(1, static_cast<char>(next)) : Bytes()));
+    HF_CHECK(compact(start_of(range), start_of(range + 1)));
   }
+  HF_CHECK(instance_.purge());
+  return true;
+}
+
+Result<bool> RocksLockers::shred_removed(const std::function<bool()>& stop) {
+  HF_CHECK(instance_.flush());
+  HF_TRY(const std::set<std::string> before, item_tables());
+  HF_TRY(const bool is_rewritten, scrub_all(stop));
+  if (!is_rewritten) return false;
   std::string left;
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
     if (attempt > 0) std::this_thread::sleep_for(std::chrono::milliseconds(10 << attempt));

@@ -101,12 +101,17 @@ class RocksStore final : public MovableStore {
 
   Result<bool> shred_removed_keys(const std::function<bool()>& stop) override {
     HF_CHECK(begin());
-    return key_lockers_.scrub_all(stop);
+    return key_lockers_.shred_removed(stop);
   }
 
   Result<void> scrub(Shelf shelf, const LockerId& id) override {
     HF_CHECK(begin());
     return lockers(shelf).scrub(id);
+  }
+
+  Result<bool> scrub_key_tree(const std::function<bool()>& stop) override {
+    HF_CHECK(begin());
+    return tree_lockers_.scrub_all(stop);
   }
 
   Result<std::vector<ListedLocker>> list_versions(Shelf shelf, std::optional<LockerId> after,

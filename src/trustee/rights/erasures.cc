@@ -61,9 +61,7 @@ class Together {
   std::optional<vault::Erasure> interrupted(const std::string& id) {
     if (!unfinished_) {
       unfinished_.emplace();
-      for (const auto& each : self_.vault->unfinished_erasures().value_or(std::vector<vault::Erasure>())) {
-        unfinished_->emplace(each.locker, each);
-      }
+      for (const auto& each : self_.vault->unfinished_erasures()) unfinished_->emplace(each.locker, each);
     }
     const auto found = unfinished_->find(self_.vault->locker_of(id));
     return found == unfinished_->end() ? std::nullopt : std::optional(found->second);
@@ -303,7 +301,7 @@ std::vector<Result<Erasure>> Trustee::Impl::erase_together(std::span<const Asked
 }
 
 Result<void> Trustee::Impl::record_begun_erasures() {
-  HF_TRY(const auto begun, vault->unfinished_erasures());
+  const auto begun = vault->unfinished_erasures();
   std::vector<Said> said;
   for (const vault::Erasure& erasure : begun) {
     if (!is_in_log(*this, erasure)) said.push_back({own_name(), evidence::ErasureAsked{erasure.pseudonym}});
@@ -313,7 +311,7 @@ Result<void> Trustee::Impl::record_begun_erasures() {
 }
 
 Result<void> Trustee::Impl::finish_erasures() {
-  HF_TRY(auto begun, vault->unfinished_erasures());
+  auto begun = vault->unfinished_erasures();
   // The request of any other has failed. Its retry or the next start logs it.
   std::erase_if(begun, [this](const vault::Erasure& erasure) { return !is_in_log(*this, erasure); });
   const auto logged = state->ledger([](const ledger::Ledger& l) { return l.erasures_unfinished(); });

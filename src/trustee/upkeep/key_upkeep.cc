@@ -14,7 +14,6 @@ namespace {
 constexpr std::chrono::seconds kErasureWaitAtStart{5};
 /// A client that retries a failed erasure sooner than this still gets its receipts.
 constexpr std::chrono::seconds kKeyUpkeepRetry{10};
-constexpr std::chrono::hours kKeyUpkeepIdle{1};
 constexpr unsigned kPercentPerNotice = 10;
 
 }  // namespace
@@ -68,6 +67,17 @@ Result<void> KeyUpkeep::migrate() {
   return {};
 }
 
+void KeyUpkeep::scrub() {
+  if (std::chrono::steady_clock::now() < scrub_due_) return;
+  bool is_interrupted = false;
+  const auto scrubbed = self_.vault->scrub_keys([&] { return is_interrupted = self_.stopping || are_erasures_due(); });
+  if (!scrubbed) {
+    report("keys.scrub_failed",
+           "removing erased keys from the store's files failed and will be retried: " + scrubbed.error().text());
+  }
+  if (!is_interrupted) scrub_due_ = std::chrono::steady_clock::now() + self_.options.sweep_every;
+}
+
 void KeyUpkeep::run() {
   give_way();
   bool has_checked_keys = false;
@@ -90,10 +100,11 @@ void KeyUpkeep::run() {
     }
     const auto migrated = migrate();
     if (!migrated) report("keys.migrating", "moving the keys failed and will be retried: " + migrated.error().text());
+    scrub();
     lock.lock();
     if (self_.stopping) return;
     const bool is_migrated = !self_.vault->key_migration_percent();
-    const Time later = std::chrono::steady_clock::now() + (is_migrated ? kKeyUpkeepIdle : kKeyUpkeepRetry);
+    const Time later = is_migrated ? scrub_due_ : std::chrono::steady_clock::now() + kKeyUpkeepRetry;
     changed_.wait_until(lock, std::min(erasures_due_.load(), later));
   }
 }

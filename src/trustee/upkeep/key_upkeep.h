@@ -12,8 +12,8 @@
 
 namespace holdfast::trustee {
 
-/// The thread that finishes interrupted erasures, and migrates the keys of a store from an earlier release. It retries
-/// both until they succeed, so that an ordinary start depends on neither. Thread-safe.
+/// The thread that finishes interrupted erasures, migrates the keys of a store from an earlier release, and scrubs the
+/// key files. It retries each until it succeeds, so that an ordinary start depends on none of them. Thread-safe.
 class KeyUpkeep {
  public:
   /// `self` must outlive it.
@@ -33,6 +33,7 @@ class KeyUpkeep {
   void run();
   Result<void> finish_erasures();
   Result<void> migrate();
+  void scrub();
   bool are_erasures_due() const { return std::chrono::steady_clock::now() >= erasures_due_.load(); }
   /// Logs a notice, unless it repeats the last one.
   void report(std::string_view name, const std::string& what, bool is_urgent = false);
@@ -43,6 +44,7 @@ class KeyUpkeep {
   std::atomic<Time> erasures_due_{Time::min()};  ///< changed under mutex_
   bool has_tried_erasures_ = false;              ///< guarded by mutex_
   std::string last_notice_;                      ///< only the thread uses it
+  Time scrub_due_ = Time::min();                 ///< only the thread uses it
   std::thread thread_;
 };
 

@@ -19,6 +19,7 @@ Task<void> Upkeep::backup(Caller caller, std::string directory, std::string keys
     HF_CHECK(impl_->require_trustee(caller, "backup"));
     HF_CHECK(impl_->store.prepare_backup(directory, keys_directory));
     HF_CHECK(impl_->vault->scrub_index());
+    HF_CHECK(impl_->vault->scrub_keys([] { return false; }));
     // Before the copy, so that none leaves that is not on record; the copy holds it too.
     HF_CHECK(impl_->append_now(caller.name, evidence::BackupTaken{impl_->log().size()}));
     return impl_->store.backup(directory, keys_directory);
