@@ -16,6 +16,8 @@ endfunction()
 
 holdfast_buildflags(LDFLAGS link_flags)
 add_link_options(${link_flags})
+# These flags bind all symbols at startup, so calls into libraries can skip the stubs for lazy binding.
+add_compile_options(-fno-plt)
 # _FORTIFY_SOURCE needs optimisation, and an unoptimised build is not for shipping.
 if(NOT CMAKE_CXX_FLAGS_RELWITHDEBINFO MATCHES "-O0")
   holdfast_buildflags(CPPFLAGS preprocessor_flags)

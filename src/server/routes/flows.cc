@@ -31,7 +31,11 @@ std::chrono::microseconds since(steady_clock::time_point start) {
 Task<void> release(Service& service, Exchange& exchange, std::optional<trustee::RecordsWanted> wanted) {
   const auto start = steady_clock::now();
   const std::string& flow = exchange.parameter(0);
-  HF_CO_TRY(std::string subject, co_await subject_of(service, exchange, exchange.parameter(1)));
+  std::string subject = exchange.parameter(1);
+  // Most reads name the id exactly, and then need no coroutine frame to resolve it.
+  if (ids_as_written(exchange) != false) {
+    HF_CO_TRY(subject, co_await subject_of(service, exchange, exchange.parameter(1)));
+  }
   HF_CO_TRY(const auto ticket, ticket_of(exchange));
   auto disclosed =
       co_await service.trustee.reads().disclose(exchange.caller(), flow, std::move(subject), std::move(wanted), ticket);

@@ -38,12 +38,12 @@ class Turns final : public boost::asio::execution_context::service, public Chain
   /// Hands the item over and goes on when it is back, with its result in it.
   static Async<void> pass(Target& target, Waiting<Item>& item) {
     namespace asio = boost::asio;
-    const auto start = [&target, &item](typename Waiting<Item>::Handler waiter) {
+    auto start = [&target, &item](typename Waiting<Item>::Handler waiter) {
       asio::io_context& loop = asio::query(asio::get_associated_executor(waiter), asio::execution::context);
       item.waiter.emplace(std::move(waiter));
       asio::use_service<Turns>(loop).send(target, item);
     };
-    co_await asio::async_initiate<const asio::use_awaitable_t<Executor>, void()>(start, kAwait);
+    return asio::async_initiate<const asio::use_awaitable_t<Executor>, void()>(std::move(start), kAwait);
   }
 
   void take_back(Item* chain) override {

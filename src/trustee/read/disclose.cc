@@ -223,8 +223,12 @@ Task<Disclosure> Reads::disclose(Caller caller, std::string flow, std::string su
       }
       return !to_run.empty();
     };
-    const bool runs = co_await impl_->readers.run(read);
-    if (runs) {
+    if (impl_->readers.is_remote()) {
+      co_await impl_->readers.run(read);
+    } else {
+      read();
+    }
+    if (!to_run.empty()) {
       auto of_one = co_await run_module(*impl_, caller, std::move(to_run));
       prepared = std::move(of_one.front());
     }

@@ -17,6 +17,9 @@ class StoreReaders {
     if (is_remote) pool_.emplace(kReadsInFlight);
   }
 
+  /// If false, `run` only calls its work, and a hot path can save the coroutine frame.
+  bool is_remote() const { return pool_.has_value(); }
+
   /// Returns what `work` returns, and rethrows what it throws.
   template <class Work>
   auto run(const Work& work) -> Async<decltype(work())> {
