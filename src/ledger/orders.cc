@@ -311,8 +311,7 @@ Result<void> Ledger::State::may_receive(std::string_view party, UnixMillis at) c
   for (const Suspension& each : orders.stopped()) {
     if (each.says.what != Order::What::party || !each.stands(at)) continue;
     if (!is_or_serves(*plan, *known, each.says.name)) continue;
-    return fail(Code::refused, "party.suspended", each.says.name,
-                "nothing that is held of people leaves for this party" + since(each));
+    return fail(Code::refused, "party.suspended", each.says.name, "this party is suspended" + since(each));
   }
   return {};
 }

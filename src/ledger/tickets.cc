@@ -282,9 +282,8 @@ Result<void> Ledger::State::within_ticket(const std::optional<std::uint64_t>& nu
   const Ticket* const ticket = number ? tickets.find(*number) : nullptr;
   if (!ticket || ticket->subjects < ticket->subjects_most || tickets.counts(*number, subject)) return {};
   return fail(Code::refused, "ticket.spent", ticket->flow,
-              name_of(*number) + " is for " + std::to_string(ticket->subjects_most) +
-                  " subjects, and so many are counted; those go on. For others ask for another ticket: holdfast ticket "
-                  "ask " +
+              name_of(*number) + " has reached its limit on subjects (" + std::to_string(ticket->subjects_most) +
+                  "); those can still be read. For others, request another ticket: holdfast ticket ask " +
                   ticket->flow);
 }
 

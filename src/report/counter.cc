@@ -476,7 +476,7 @@ void Counter::upkeep(const Heard& heard, std::string text) {
   report_.upkeep.push_back({heard.index, heard.entry.at, std::string(heard.entry.kind()), std::move(text)});
 }
 void Counter::count(const Heard& heard, const ServerStarted& started) {
-  if (started.software.ends_with("restored from a backup") && report_.restores.size() < kRowsMax) {
+  if (started.is_restored() && report_.restores.size() < kRowsMax) {
     report_.restores.push_back({heard.index, heard.entry.at});
   }
   upkeep(heard, fmt::format("{}, binary SHA-256 {}", started.software, to_hex(started.binary.view())));

@@ -317,6 +317,8 @@ def test_a_dry_run_says_what_an_import_would_and_deposits_nothing(server, bring,
     assert held("-1") is None
     text = server.cli("import", "profile", tmp_path / "rows.csv", "--dry-run", check=False).stdout
     assert "5 rows: 1 would be accepted, 4 rejected; nothing was deposited" in text
+    refused = server.cli("import", "profile", tmp_path / "rows.csv", "--dry-run", profile="bytedance", check=False)
+    assert refused.returncode == 4 and "collection.party" in refused.stderr
     done = bring(content, "--rejects", tmp_path / "done", check=False)
     assert not done.told["dry_run"] and done.told["errors"] == tried.told["errors"] and held("-1")
     assert (tmp_path / "tried").read_text() == (tmp_path / "done").read_text()

@@ -29,6 +29,9 @@ def test_a_restore_ends_tickets_and_emergencies_and_their_orders_do_not_count_ag
     scenario.start()
     assert scenario.by_ticket("ana", number).status == 200, "a plain restart ends nothing"
     assert scenario.verify().returncode == 0 and f'"ticket":{number}' in scenario.report("--json").replace(" ", "")
+    assert scenario.verify().stdout.count("RESTORED  entry") == 1
+    asked = scenario.cli("ticket", "ask", "desk", "--purpose", "a lost login", profile="bytedance").stdout
+    assert scenario.give(scenario.sign_order("ticket", "approve", asked.split()[-1])).status == 201
 
 
 def test_newer_keys_complete_the_erasures_that_the_log_has_lost(scenario):

@@ -142,12 +142,12 @@ def test_a_list_of_people_is_erased_together_with_a_receipt_each(shared, tmp_pat
     assert refused.returncode == 2 and "--yes" in refused.stderr
     done = shared.cli("erase", "--from", held, "--yes")
     receipts = [json.loads(line) for line in done.stdout.splitlines()]
-    assert "200 erased; of 1 nothing was held; 2 lines name somebody anew" in done.stderr and len(receipts) == 203
+    assert "200 erased; 1 not found; 2 lines repeat" in done.stderr and len(receipts) == 203
     assert all(each["done"] > each["asked"] > 0 for each in receipts[:202]) and len({each["done"] for each in receipts[:200]}) == 200
     assert receipts[202]["error"]["code"] == "vault.subject.unknown"
     app = shared.client("app-us")
     assert disclose(app, "account", people[0]).status == 404 and disclose(app, "account", people[250]).status == 200
-    assert "0 erased; of 201 nothing was held; 2 lines" in shared.cli("erase", "--from", held, "--yes").stderr
+    assert "0 erased; 201 not found; 2 lines" in shared.cli("erase", "--from", held, "--yes").stderr
     assert shared.client("treasury").call("POST", "/v1/erasures", json.dumps(people[250]), {"Content-Type": "application/x-ndjson"}).code == "caller.serves"
 
 

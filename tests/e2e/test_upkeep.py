@@ -299,7 +299,7 @@ def test_a_stopped_server_whose_port_nobody_knows_is_not_called(holdfast):
         told = holdfast.cli(*words, check=False)
         assert told.returncode == 3 and "cli.client.stopped" in told.stderr and "--server URL" in told.stderr, told
         assert "127.0.0.1:0" not in told.stderr
-    assert "to mend: holdfast serve" in run("doctor", "--dir", holdfast.dir, check=False).stdout
+    assert "to fix: holdfast serve" in run("doctor", "--dir", holdfast.dir, check=False).stdout
 
 
 def test_a_repair_that_would_not_help_drops_nothing(holdfast):

@@ -80,4 +80,9 @@ std::string gives_text(const std::string& gives) {
   return fmt::format("{}", fmt::join(parts, "; "));
 }
 
+std::string restore_caveat(std::uint64_t entry, UnixMillis at) {
+  return "RESTORED  entry " + std::to_string(entry) + ": the server started from a backup at " + to_rfc3339(at) +
+         "; entries after the backup are missing";
+}
+
 }  // namespace holdfast::cli

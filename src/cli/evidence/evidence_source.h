@@ -34,4 +34,7 @@ std::function<void(const verify::Progress&)> showing(std::unique_ptr<Progress>& 
 /// {"profile":{"email":"token"}} as "profile: email token".
 std::string gives_text(const std::string& gives);
 
+/// The line with which `verify` and `report` point out a start from a backup.
+std::string restore_caveat(std::uint64_t entry, UnixMillis at);
+
 }  // namespace holdfast::cli

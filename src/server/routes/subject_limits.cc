@@ -22,8 +22,8 @@ Result<void> count_against(Service& service, const SubjectLimit& limit, std::str
   const std::chrono::seconds wait = service.subject_rates.take(key, limit.per_hour, RateLimiter::Clock::now());
   if (wait.count() == 0) return {};
   return fail(Code::exhausted, "subject.rate", "",
-              fmt::format("too many {}: the limit is {} an hour. Nothing was done; wait {} s and send the request "
-                          "again. The trustee sets this limit with 'bounds: {}'",
+              fmt::format("too many {}: the limit is {} an hour. Nothing was done; wait {} s and try again. "
+                          "Only the trustee can raise the limit ({})",
                           limit.counted, limit.per_hour, wait.count(), limit.setting),
               static_cast<int>(wait.count()));
 }

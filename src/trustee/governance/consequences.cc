@@ -110,7 +110,7 @@ class CollectionTally {
                               with_commas(each.unfindable), people, name, to_string(each.field->find_by->as), advice)});
       const std::uint64_t shared = each.count_shared();
       add_if_any({ConsequenceKind::shared, name, shared, each.held,
-                  fmt::format("makes {} unique, but {} of {} share a value and cannot be found by it alone; {}", name,
+                  fmt::format("makes {} unique, but {} of {} share a value, so a lookup by it may fail; {}", name,
                               with_commas(shared), people, advice)});
     }
   }

@@ -36,7 +36,7 @@ Result<Wanted> read_one(const Plan& plan, const agreement::Flow& flow, std::stri
       std::ranges::find_if(flow.finds, [&](const auto& finds) { return agreement::name_of(plan, finds) == name; });
   if (found == flow.finds.end()) {
     return fail(Code::refused, "flow.finds", flow.name,
-                fmt::format("this flow finds people by {}, and by nothing else",
+                fmt::format("this flow finds people only by {}; write the field's name with its collection",
                             fmt::join(agreement::found_by(plan, flow), ", ")));
   }
   const agreement::Field& field = plan.collections[found->collection].fields[found->field];

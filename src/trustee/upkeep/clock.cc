@@ -96,9 +96,9 @@ std::vector<ClockNotice> Trustee::Impl::clock_notices() const {
   }
   if (time.doubt == TrustedClock::Doubt::none && time.now - time.lived > kAbsenceTold) {
     out.push_back({"clock.absence",
-                   fmt::format("nobody but the clock says that the server was away for so long. What ended its keep "
-                               "since {} leaves no more, and is removed step by step, a month of it in a day; at once "
-                               "when a time service keeps the clock, or after holdfast clock confirm --as TRUSTEE",
+                   fmt::format("the length of the downtime could not be confirmed. Records that expired since {} are "
+                               "withheld, and deleted gradually (a month's worth per day). They are deleted at once if "
+                               "a time service sets the clock, or after holdfast clock confirm --as TRUSTEE",
                                to_rfc3339(time.lived).substr(0, 16) + "Z"),
                    false});
   }

@@ -310,7 +310,7 @@ Task<Deposit> append_once(Trustee::Impl& self, const Caller& caller, const std::
   if (whom == Whom::held) {
     request.fingerprint += "\nheld";
     request.if_unknown = {Code::conflict, "vault.record.version", "",
-                          "nothing is held on this subject, who may have been erased; If-Match: * brings nobody back"};
+                          "the subject does not exist or was erased, so nothing was stored (If-Match: *)"};
   }
   const Change append = [&](vault::Draft& draft) -> Result<Deposit> {
     HF_TRY(const auto outcomes, self.vault->append(draft, retention_of(collection), std::span(&row, 1)));

@@ -44,8 +44,8 @@ Result<int> backup(const BackupOptions& options, bool as_json) {
   print_line(fmt::format("records in {}, keys in {}, on the server's disk", absolute(options.directory),
                          absolute(options.keys)));
   print_line(
-      "Keep them apart, and let backups of keys die soon: an erased subject lives on in one as long as both lie "
-      "together. The root key file is in neither.");
+      "Store the two separately, and delete old key backups promptly: together they can recover people who are erased "
+      "later. The root key file is in neither.");
   return exit_ok;
 }
 

@@ -547,7 +547,7 @@ Result<int> doctor(const std::string& path, bool as_json) {
       continue;
     }
     print_line(fmt::format("{:5} {:18}  {}", word_of(check.grade), check.name, check.found));
-    if (!check.mend.empty()) print_line(fmt::format("{:26}to mend: {}", "", check.mend));
+    if (!check.mend.empty()) print_line(fmt::format("{:26}to fix: {}", "", check.mend));
   }
   if (as_json) print_json(json::object{{"ok", !any_bad}, {"checks", std::move(list)}});
   return any_bad ? exit_error : exit_ok;

@@ -191,7 +191,7 @@ Result<int> init(InitOptions options, bool as_json) {
       fmt::format("{}: ready. The evidence log's public key, for the agreement (log:) and for whoever verifies:\n"
                   "  {}\n\n"
                   "Start it:              holdfast serve --dir {}\n"
-                  "Certificate a caller:  holdfast key certificate --dir {} --party NAME\n"
+                  "Issue a certificate:   holdfast key certificate --dir {} --party NAME\n"
                   "Adopt an agreement:    holdfast agreement adopt agreement.signed --dir {} --as {}",
                   dir.path(), log_key.text(), dir.path(), dir.path(), dir.path(), options.trustee));
   if (options.trustee == "trustee") {

@@ -74,7 +74,7 @@ void print_rules(const std::vector<agreement::RuleStanding>& rules) {
 
 Result<int> report_findings(const std::string& path, const agreement::Checked& checked, bool as_json,
                             const std::vector<NewerRules>& newer = {},
-                            std::string_view verdict = "to mend; nobody should sign this yet") {
+                            std::string_view verdict = "to fix; nobody should sign this yet") {
   const auto& findings = checked.findings;
   if (as_json) {
     print_json(json::object{{"ok", false},

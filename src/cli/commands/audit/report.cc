@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <boost/algorithm/string/predicate.hpp>
 #include <boost/json.hpp>
 #include <memory>
 
@@ -53,6 +54,9 @@ Result<report::Report> make(const EvidenceSource& log, const ReportOptions& opti
   HF_CHECK(require_public(inputs));
   inputs.insert(inputs.end(), {log.ca, log.log + "/checkpoint"});
   HF_CHECK(require_output(options.out, inputs));
+  if (boost::algorithm::iends_with(options.out, ".pdf")) {
+    print_warning("the report is a web page, not a PDF; name the file .html, open it in a browser and print it to PDF");
+  }
   report::Options wanted;
   HF_TRY(wanted.verify, to_verify(log));
   HF_TRY(wanted.period, parse_period(options));
@@ -89,9 +93,7 @@ void print_counted(const report::Report& report, const std::string& out) {
 
 void print_caveats(const report::Report& report) {
   for (const report::Restore& each : report.restores) {
-    fmt::print(stderr,
-               "RESTORED  entry {}: the server started from a backup at {}; entries after the backup are missing\n",
-               each.entry, to_rfc3339(each.at));
+    fmt::print(stderr, "{}\n", restore_caveat(each.entry, each.at));
   }
   for (const std::string& warning : report.evidence.warnings) {
     fmt::print(stderr, "WARNING  a corrected check objects to the agreement in force: {}\n", to_plain(warning));

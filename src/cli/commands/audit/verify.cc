@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <map>
 #include <memory>
 
 #include "base/clock.h"
@@ -39,11 +40,14 @@ struct RunSummary final : verify::Listener {
   void on_entry(std::uint64_t index, const evidence::Entry& entry, const ledger::Ledger& before) override {
     others.on_entry(index, entry, before);
     workloads.on_entry(index, entry, before);
+    const auto* const started = std::get_if<evidence::ServerStarted>(&entry.event);
+    if (started && started->is_restored() && restores.size() < kShownFindings) restores.emplace(index, entry.at);
   }
   void on_end(const ledger::Ledger& ledger) override { workloads.on_end(ledger); }
 
   OtherDisclosures others;
   WorkloadSummary workloads;
+  std::map<std::uint64_t, UnixMillis> restores;  ///< by entry
 };
 
 std::string_view text_of(verify::Verdict verdict) {
@@ -69,6 +73,13 @@ json::array unchecked_json(const verify::Report& report) {
   for (const auto& [name, text] : verify::skipped_checks(report)) {
     out.push_back(json::object{{"check", name}, {"text", text}});
   }
+  return out;
+}
+
+json::array restores_json(const RunSummary& summary) {
+  json::array out;
+  for (const auto& [entry, at] : summary.restores)
+    out.push_back(json::object{{"entry", entry}, {"at", to_rfc3339(at)}});
   return out;
 }
 
@@ -129,6 +140,7 @@ json::object to_json(const verify::Report& report, const RunSummary& summary) {
                    {"emergencies_unreviewed", std::move(unreviewed)},
                    {"notices", ledger::backlogs_json(report.notices)},
                    {"replaced_keys", verify::replaced_keys_json(report)},
+                   {"restores", restores_json(summary)},
                    {"releases_against_choices", if_known(report.against_choices)},
                    {"findings_total", report.findings_total},
                    {"findings", std::move(findings)}};
@@ -231,6 +243,7 @@ void print_report(const verify::Report& report, const RunSummary& summary) {
     print_line(to_plain(fmt::format("KEY REPLACED  entry {}: {} got the key {} without its own signature", each.entry,
                                     each.party, each.key)));
   }
+  for (const auto& [entry, at] : summary.restores) print_line(restore_caveat(entry, at));
   for (const auto& each : report.notices) {
     if (each.overdue == 0) continue;
     print_line(fmt::format("OVERDUE  {} has not acknowledged {} in time, the first due at {}", to_plain(each.party),

@@ -159,7 +159,17 @@ class Uploader {
   const std::string run_, method_, path_;
 };
 
-Result<agreement::Collection> find_collection(Client& client, const std::string& name) {
+/// A dry run sends no rows, so the server cannot refuse the party. A profile is named after its party.
+Result<void> require_depositor(const agreement::Plan& plan, const agreement::Collection& collection,
+                               const std::string& profile) {
+  const auto party = plan.find_party(profile);
+  if (!party || std::ranges::count(collection.depositors, *party) > 0) return {};
+  return fail(Code::refused, "collection.party", collection.name,
+              "the agreement does not name " + profile + " in this collection's 'from', so it may not deposit");
+}
+
+Result<agreement::Collection> find_collection(Client& client, const ImportOptions& options) {
+  const std::string& name = options.collection;
   HF_TRY(const auto answer, client.call("GET", "/v1/agreement"));
   HF_TRY(const Note note, Note::parse(answer.body));
   const agreement::PackReader packs = [&client](const agreement::PackReference& pack) -> Result<std::string> {
@@ -167,7 +177,10 @@ Result<agreement::Collection> find_collection(Client& client, const std::string&
     return std::move(rules.body);
   };
   HF_TRY(const agreement::PlanPtr plan, agreement::compile_adopted(note.text, packs));
-  if (const auto index = plan->find_collection(name)) return plan->collections[*index];
+  if (const auto index = plan->find_collection(name)) {
+    if (options.dry_run) HF_CHECK(require_depositor(*plan, plan->collections[*index], options.client.as));
+    return plan->collections[*index];
+  }
   std::vector<std::string_view> names;
   for (const auto& each : plan->collections) names.push_back(each.name);
   return fail(Code::not_found, "cli.import.collection", name,
@@ -291,7 +304,7 @@ Result<int> import(ImportOptions& options, bool as_json) {
   HF_TRY(Client first, Client::create(options.client));
   HF_TRY(Client second, Client::create(options.client));
   std::array<Client, 2> clients{std::move(first), std::move(second)};
-  HF_TRY(const agreement::Collection collection, find_collection(clients[0], options.collection));
+  HF_TRY(const agreement::Collection collection, find_collection(clients[0], options));
   const Uploader uploader(options, collection.append_only());
   DryRun dry_run(collection, !options.replace && !collection.append_only());
   const Send send = [&](Client& client, const Chunk& chunk, Turns& turns) -> Result<std::string> {

@@ -107,9 +107,9 @@ std::vector<std::string> warnings_of(const Sum& sum) {
     }
     if (numbers.lack_zeros()) {
       out.push_back(fmt::format(
-          "{}: {} of 4 digits, others have 5, and none begins with 0, which a spreadsheet drops; taken as it "
-          "stands. If zeros are missing, give the column a text's format there, and import it again",
-          field, with_commas(numbers.short_zips)));
+          "{}: {} of 4 digits among values of 5, and none begins with 0, which a spreadsheet drops; imported "
+          "unchanged. If zeros are missing, format the column as text there, and import it again",
+          field, counted(numbers.short_zips, "value", "values")));
     }
   }
   warn_of_ids(read, out);

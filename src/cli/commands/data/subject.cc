@@ -121,12 +121,11 @@ Result<int> erase_list(const SubjectOptions& options) {
   const std::uint64_t failed = answers.bad() - gone;
   const std::uint64_t again = answers.good + gone - erased.size() - absent.size();
   std::string more;
-  if (again > 0)
-    more = fmt::format("; {} somebody anew who stands in the list already", counted(again, "line names", "lines name"));
+  if (again > 0) more = fmt::format("; {} an earlier line's subject", counted(again, "line repeats", "lines repeat"));
   if (answers.without_records > 0) more += fmt::format("; {} had only choices, and no record", answers.without_records);
   if (failed > 0) more += fmt::format("; {} failed, see their lines, and give the same list again", failed);
   if (answers.missed > 0) more += fmt::format("; {} may still be held, see the warnings", answers.missed);
-  fmt::print(stderr, "{} erased; of {} nothing was held{}\n", erased.size(), absent.size(), more);
+  fmt::print(stderr, "{} erased; {} not found{}\n", erased.size(), absent.size(), more);
   warn_of_unreached(answers.workloads);
   return failed == 0 && answers.missed == 0 ? exit_ok : exit_error;
 }
@@ -172,11 +171,11 @@ Result<int> erase(const SubjectOptions& options, bool as_json) {
     const std::string receipt(answer.header("holdfast-receipt"));
     // Keys of an old backup had brought it back.
     const std::string entry =
-        receipt == "0" ? "its erasure stood in the evidence before" : "entry " + receipt + " of the evidence";
+        receipt == "0" ? "the erasure was already in the evidence" : "entry " + receipt + " of the evidence";
     print_line(
-        fmt::format("erased here: the trustee can no longer read what it held, from no file of its own; {}.\nWhat "
-                    "others were given before, models that were made of it, older backups of keys and the disk of a "
-                    "server that is away are not called back; an export before an erasure tells who was given what.",
+        fmt::format("erased here: the data can no longer be recovered from the trustee's store; {}.\nErasure does not "
+                    "affect data already released, trained models, older key backups or the disks of offline servers. "
+                    "An export before an erasure lists who received what.",
                     entry));
   }
   warn_of_unreached(answer.header("holdfast-workloads"));

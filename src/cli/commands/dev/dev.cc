@@ -362,7 +362,7 @@ class Trial {
       print_json(json::object{{"ok", false}, {"file", path}, {"findings", std::move(list)}});
     } else {
       for (const auto& finding : findings) print_line(path + ":" + finding.text());
-      print_line(fmt::format("{}: {} to mend{}", path, counted(findings.size(), "thing", "things"),
+      print_line(fmt::format("{}: {} to fix{}", path, counted(findings.size(), "thing", "things"),
                              goes_on ? "; the version before stays in force" : ""));
     }
     std::fflush(stdout);

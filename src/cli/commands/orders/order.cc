@@ -243,7 +243,7 @@ Result<void> print_given(const json::object& answer, bool as_json) {
     return {};
   }
   const json::value* const receipt = answer.if_contains("receipt");
-  print_line(fmt::format("{}: holds since {}; entry {} of the evidence", to_plain(text_in(answer, "says")),
+  print_line(fmt::format("{}: effective from {}; entry {} of the evidence", to_plain(text_in(answer, "says")),
                          to_plain(text_in(answer, "at")), receipt ? json::serialize(*receipt) : "?"));
   return {};
 }

@@ -31,9 +31,13 @@ Result<int> ask(const TicketOptions& options, bool as_json) {
     print_body(answer.body);
     return exit_ok;
   }
-  const std::string_view number = answer.header("holdfast-receipt");
+  // After a restore, a ticket's number is no longer that of its log entry.
+  boost::system::error_code malformed;
+  const json::value opened = json::parse(answer.body, malformed);
+  const json::value* const ticket = opened.is_object() ? opened.get_object().if_contains("ticket") : nullptr;
+  const std::string number = ticket ? json::serialize(*ticket) : "?";
   print_line(
-      fmt::format("ticket {}: asked for. 'holdfast ticket list' has the answer; once it is approved: "
+      fmt::format("ticket {}: requested. 'holdfast ticket list' shows its state; once it is approved: "
                   "holdfast get {} SUBJECT --ticket {}",
                   to_plain(number), shell_word(options.flow), to_plain(number)));
   return exit_ok;
