@@ -41,7 +41,7 @@ osd heartbeat interval = 1
 osd heartbeat grace = {grace}
 osd data = {home}/osd$id
 osd objectstore = bluestore
-bluestore block size = 4294967296
+bluestore block size = {disk_bytes}
 # Some hundred megabytes a daemon at most.
 bluestore cache autotune = false
 bluestore cache size = 33554432
@@ -60,7 +60,8 @@ def free_port() -> int:
 
 
 class Cluster:
-    def __init__(self, osds: int = 1) -> None:
+    def __init__(self, osds: int = 1, disk_bytes: int = 4 << 30) -> None:
+        self.disk_bytes = disk_bytes  # of each OSD, as a sparse file
         place = "/var/tmp" if os.access("/var/tmp", os.W_OK) else None
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-ceph-", dir=place))
         self.conf = self.home / "ceph.conf"
@@ -74,7 +75,8 @@ class Cluster:
     def start(self, osds: int) -> None:
         fsid, port = str(uuid.uuid4()), free_port()
         # Read leases last a part of the grace. A lone OSD that stood still for longer may never answer again.
-        self.conf.write_text(CONF.format(fsid=fsid, port=port, home=self.home, copies=osds, grace=4 if osds > 1 else 600))
+        self.conf.write_text(CONF.format(fsid=fsid, port=port, home=self.home, copies=osds, disk_bytes=self.disk_bytes,
+                                         grace=4 if osds > 1 else 600))
         (self.home / "mon").mkdir()
         monitors = self.home / "monitors"
         self.run("monmaptool", "--create", "--fsid", fsid, "--addv", "a", f"[v2:127.0.0.1:{port}]", monitors)
