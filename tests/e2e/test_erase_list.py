@@ -95,7 +95,7 @@ def test_a_saved_column_is_read_without_its_header_and_empty_cells(shared, tmp_p
     refused = erase_list(shared, tmp_path, text, encoding="cp1252")
     assert refused.returncode == 2 and "--encoding" in refused.stderr and "nothing was erased" in refused.stderr
     done = erase_list(shared, tmp_path, text, "--encoding", "windows-1252", encoding="cp1252")
-    assert done.returncode == 0 and "3 erased; of 0" in done.stderr and "line 1 was skipped as a header" in done.stderr
+    assert done.returncode == 0 and "3 erased; 0 not found" in done.stderr and "line 1 was skipped as a header" in done.stderr
     assert is_held(shared, "Customer ID")
 
 

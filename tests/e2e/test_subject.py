@@ -161,7 +161,7 @@ def test_a_list_is_read_as_people_save_it_and_a_table_is_none(shared, tmp_path):
     text.write_bytes("\r\n".join(people[:2]).encode("utf-16"))
     assert "2 erased" in shared.cli("erase", "--from", text, "--yes").stderr
     text.write_bytes(b"\r".join(id.encode() for id in people))
-    assert "1 erased; of 2" in shared.cli("erase", "--from", text, "--yes").stderr
+    assert "1 erased; 2 not found" in shared.cli("erase", "--from", text, "--yes").stderr
 
 
 def test_people_who_ask_at_once_wait_for_each_other_and_not_in_line(shared, tmp_path):
