@@ -42,9 +42,8 @@ osd heartbeat grace = {grace}
 osd data = {home}/osd$id
 osd objectstore = bluestore
 bluestore block size = {disk_bytes}
-# Some hundred megabytes a daemon at most.
 bluestore cache autotune = false
-bluestore cache size = 33554432
+bluestore cache size = {cache_bytes}
 osd op num shards = 2
 osd pool default size = {copies}
 osd pool default min size = 1
@@ -60,7 +59,8 @@ def free_port() -> int:
 
 
 class Cluster:
-    def __init__(self, osds: int = 1, disk_bytes: int = 4 << 30) -> None:
+    def __init__(self, osds: int = 1, disk_bytes: int = 4 << 30, cache_bytes: int = 32 << 20) -> None:
+        self.cache_bytes = cache_bytes  # of each OSD; the default keeps a test's daemons at some hundred megabytes
         self.disk_bytes = disk_bytes  # of each OSD, as a sparse file
         place = "/var/tmp" if os.access("/var/tmp", os.W_OK) else None
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-ceph-", dir=place))
@@ -76,7 +76,7 @@ class Cluster:
         fsid, port = str(uuid.uuid4()), free_port()
         # Read leases last a part of the grace. A lone OSD that stood still for longer may never answer again.
         self.conf.write_text(CONF.format(fsid=fsid, port=port, home=self.home, copies=osds, disk_bytes=self.disk_bytes,
-                                         grace=4 if osds > 1 else 600))
+                                         cache_bytes=self.cache_bytes, grace=4 if osds > 1 else 600))
         (self.home / "mon").mkdir()
         monitors = self.home / "monitors"
         self.run("monmaptool", "--create", "--fsid", fsid, "--addv", "a", f"[v2:127.0.0.1:{port}]", monitors)
