@@ -377,11 +377,11 @@ release() { # flow's name for it, number, wasm file, quietly
   [ -n "$run" ] && cat $demo/commit.txt
   $run holdfast module sign "$statement" --key $demo/parties/bytedance.key >/dev/null
   hash=$($run holdfast module submit "$statement" "$wasm" --as bytedance --json | jq -r .hash)
-  $run holdfast module show "$hash" --as treasury -o $demo/overseer/$name.statement >$demo/shown.txt
+  $run holdfast module show "$hash" --as treasury -o $demo/overseer/$name-$number.statement >$demo/shown.txt
   [ -n "$run" ] && cat $demo/shown.txt
-  $run holdfast module sign $demo/overseer/$name.statement --key $demo/parties/oracle.key >/dev/null
-  $run holdfast module sign $demo/overseer/$name.statement --key $demo/parties/treasury.key >/dev/null
-  try holdfast module release $demo/overseer/$name.statement --as bytedance
+  $run holdfast module sign $demo/overseer/$name-$number.statement --key $demo/parties/oracle.key >/dev/null
+  $run holdfast module sign $demo/overseer/$name-$number.statement --key $demo/parties/treasury.key >/dev/null
+  try holdfast module release $demo/overseer/$name-$number.statement --as bytedance
 }
 # A hostile version takes the ranker's place, is asked for a feed, and what became of it is shown.
 hostile() { # plan, number
@@ -409,7 +409,7 @@ release feed-ranker 1 $operator/ranker.wasm quietly
 note "One file, the one with the model's layout, is opened to a reviewer: it belongs to the source that was committed to,"
 note "and tells nothing of the others."
 try holdfast module open-file model.h --source $operator/source -o $demo/model.opening
-try holdfast module open-file --check $demo/model.opening --statement $demo/overseer/feed-ranker.statement \
+try holdfast module open-file --check $demo/model.opening --statement $demo/overseer/feed-ranker-1.statement \
   --content $operator/source/model.h
 note "There is no model yet, so there is no feed:"
 call app-us "$url/v1/flows/feed/subjects/$other"

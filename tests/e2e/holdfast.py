@@ -155,6 +155,7 @@ class Holdfast:
         file.write_bytes(module)
         self.cli("module", "submit", self.statement(module, number, name), file, profile="bytedance")
         digest = hashlib.sha256(module).hexdigest()
+        home.unlink(missing_ok=True)
         self.cli("module", "show", digest, "-o", home, profile="treasury")
         self.cli("module", "release", self.sign_statement(home, "treasury"), profile="bytedance")
         return digest

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <filesystem>
 #include <memory>
 
 #include "base/file.h"
@@ -208,6 +209,14 @@ void print_module(const json::object& module) {
   print_report(object_of(module, "report"));
 }
 
+/// False for an empty file, a device and a file that standard output or error is redirected to.
+bool would_replace_content(const std::string& path) {
+  namespace fs = std::filesystem;
+  std::error_code ignored;
+  return fs::is_regular_file(path, ignored) && !fs::is_empty(path, ignored) &&
+         !fs::equivalent(path, "/dev/stdout", ignored) && !fs::equivalent(path, "/dev/stderr", ignored);
+}
+
 Result<int> show(const ModuleOptions& options, bool as_json) {
   HF_CHECK(require_output(options.out, files_of(options.client)));
   HF_TRY(Client client, Client::create(options.client));
@@ -216,7 +225,8 @@ Result<int> show(const ModuleOptions& options, bool as_json) {
   if (!options.out.empty()) {
     const json::value* envelope = shown.if_contains("envelope");
     if (!envelope) return unreadable();
-    HF_CHECK(write_output(options.out, json::serialize(*envelope) + "\n"));
+    HF_TRY(sealed::Envelope parsed, sealed::Envelope::parse(json::serialize(*envelope)));
+    HF_CHECK(save_shown_statement(options.out, std::move(parsed)));
   }
   if (as_json) {
     print_body(answer.body);
@@ -264,6 +274,27 @@ Result<StatementFile> read_statement_file(const std::string& path) {
   return out;
 }
 
+Result<void> save_shown_statement(const std::string& path, sealed::Envelope envelope) {
+  if (!would_replace_content(path)) return write_output(path, envelope.encode() + "\n");
+  const Result<StatementFile> existing = read_statement_file(path);
+  if (!existing || existing->envelope.payload != envelope.payload) {
+    return fail(Code::invalid, "cli.output.statement", path,
+                "this file holds something other than this statement, and was not changed; name another file with -o, "
+                "or delete this one first");
+  }
+  for (const sealed::EnvelopeSignature& own : existing->envelope.signatures) {
+    const auto is_same_signer = [&own](const sealed::EnvelopeSignature& other) {
+      return other.signature == own.signature || (!own.key_id.empty() && other.key_id == own.key_id);
+    };
+    if (std::ranges::none_of(envelope.signatures, is_same_signer)) envelope.signatures.push_back(own);
+  }
+  if (envelope.signatures.size() > sealed::kEnvelopeSignaturesMax) {
+    return fail(Code::invalid, "cli.output.statement", path,
+                "this file would have too many signatures, and was not changed; name another file with -o");
+  }
+  return write_output(path, envelope.encode() + "\n");
+}
+
 void add_module(CLI::App& program, Session& session) {
   const auto options = std::make_shared<ModuleOptions>();
   CLI::App* group =
@@ -305,7 +336,10 @@ void add_module(CLI::App& program, Session& session) {
                   "  holdfast module show 5f0c…a1 --as treasury -o ranker.statement     # to sign it",
                   [&session, options] { return show(*options, session.json); });
   auto* one = showing->add_option("HASH", options->hash, "SHA-256 of the module file (default: list all modules)");
-  showing->add_option("--output,-o", options->out, "Write the module's statement to this file")->needs(one);
+  showing
+      ->add_option("--output,-o", options->out,
+                   "Write the module's statement to this file; keeps the signatures that the file has")
+      ->needs(one);
   add_client_options(*showing, options->client);
 
   CLI::App* releasing = add_statement(

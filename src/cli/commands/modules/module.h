@@ -18,6 +18,9 @@ struct StatementFile {
 };
 /// Errors: those of read_file, Envelope::parse and parse_statement, with the file as their place.
 Result<StatementFile> read_statement_file(const std::string& path);
+/// Writes the server's envelope to `path`. If the file has the same statement, its signatures are kept.
+/// Errors: invalid "cli.output.statement" if the file has other content; those of write_output.
+Result<void> save_shown_statement(const std::string& path, sealed::Envelope envelope);
 
 /// commit-source, open-file and reproduce, of the group `module`.
 void add_module_source(CLI::App& group, Session& session);

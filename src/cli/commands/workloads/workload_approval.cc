@@ -140,7 +140,7 @@ Result<int> show_workload(const ApprovalOptions& options, bool as_json) {
   HF_TRY(const auto shown, parse_response(client.call("GET", "/v1/modules/" + hash)));
   HF_TRY(const auto envelope, sealed::Envelope::parse(boost::json::serialize(json_member(shown, "envelope"))));
   HF_TRY(const auto statement, sealed::parse_statement(envelope.payload));
-  if (!options.out.empty()) HF_CHECK(write_output(options.out, envelope.encode() + "\n"));
+  if (!options.out.empty()) HF_CHECK(save_shown_statement(options.out, envelope));
   if (as_json) {
     print_json(shown);
     return exit_ok;
@@ -177,6 +177,10 @@ Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
   Result<fetch::Response> released = client.call("POST", path, file.envelope.encode(), json_body_headers());
   if (!released && released.error().slug == "agreement.module.quorum") {
     released.error().what += ". Workloads need the same signatures; add them with 'holdfast workload sign'";
+  }
+  if (!released && released.error().slug == "module.unknown") {
+    released.error().what =
+        "this release is not submitted, or it was withdrawn; 'holdfast workload submit' submits one";
   }
   HF_TRY(const auto response, parse_response(released));
   if (as_json) {
@@ -222,7 +226,8 @@ void add_workload_approval(CLI::App& group, Session& session) {
                        "  holdfast workload show site --as treasury\n"
                        "  holdfast workload show site --as treasury -o site.statement     # to sign it",
                        show_workload);
-  show->add_option("--output,-o", options->out, "Write the statement to this file");
+  show->add_option("--output,-o", options->out,
+                   "Write the statement to this file; keeps the signatures that the file has");
 
   CLI::App* sign = add("sign", "Add a signature to a workload's statement; does not need a server",
                        "  holdfast workload sign site-1.statement --key treasury.key\n"
