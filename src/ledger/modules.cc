@@ -19,6 +19,11 @@ Result<void> declared(const agreement::Plan& plan, std::string_view module) {
               "no flow of the agreement in force runs a module of this name");
 }
 
+/// A workload's releases use the entries of modules.
+std::string module_or_workload(const agreement::Plan& plan, std::string_view name) {
+  return plan.find_workload(name) ? "workload" : "module";
+}
+
 tl::unexpected<Error> unknown(std::string_view module) {
   return fail(Code::refused, "module.unknown", shown(module),
               "no module of this name and hash is submitted, or it was withdrawn");
@@ -87,8 +92,8 @@ Result<void> Ledger::State::unused(std::string_view module, std::uint32_t versio
   const auto found = module_releases.find(module);
   if (found == module_releases.end() || version > found->second.used) return {};
   return fail(Code::conflict, "module.version.stale", shown(module),
-              "version " + std::to_string(found->second.used) +
-                  " of this module was released or withdrawn; the next statement needs a higher number");
+              "version " + std::to_string(found->second.used) + " of this " + module_or_workload(*plan, module) +
+                  " was released or withdrawn; the next statement needs a higher number");
 }
 
 Result<void> Ledger::State::may_submit(std::string_view party, const ModuleSubmitted& event) const {
@@ -104,7 +109,9 @@ Result<void> Ledger::State::may_submit(std::string_view party, const ModuleSubmi
   HF_TRY(const SignedStatement statement, read_statement(documents, event.statement));
   HF_CHECK(says(*plan, statement, event));
   if (known != submitted.end() && known->second.said == statement.said) {
-    return fail(Code::conflict, "module.known", shown(event.module), "this module is submitted already");
+    return fail(Code::conflict, "module.known", shown(event.module),
+                statement.statement.workload ? "this release of the workload is submitted already"
+                                             : "this module is submitted already");
   }
   HF_TRY(const auto signed_by, signers(*plan, statement.envelope));
   if (std::find(signed_by.begin(), signed_by.end(), *who) != signed_by.end()) return {};
@@ -142,11 +149,16 @@ Result<void> Ledger::State::may_release(std::string_view party, const ModuleRele
   for (const agreement::PartyIndex seer : plan->module_seen_by) {
     const std::string& name = plan->parties[seer].name;
     const auto& shown_to = known->second.shown_to;
-    if (!std::binary_search(shown_to.begin(), shown_to.end(), name)) {
-      return fail(Code::refused, "module.unseen", name,
-                  "the agreement wants this party to have been shown the module before it is released: "
-                  "holdfast module show");
+    if (std::binary_search(shown_to.begin(), shown_to.end(), name)) continue;
+    if (statement.statement.workload) {
+      return fail(
+          Code::refused, "module.unseen", name,
+          "the agreement requires this party to view the workload before it is released: holdfast workload show " +
+              event.module + " --release " + std::to_string(event.version));
     }
+    return fail(Code::refused, "module.unseen", name,
+                "the agreement wants this party to have been shown the module before it is released: "
+                "holdfast module show");
   }
   return {};
 }

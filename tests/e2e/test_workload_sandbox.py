@@ -66,6 +66,7 @@ def test_a_bad_image_is_named_and_not_submitted(site, image, tmp_path):
         (tmp_path / "bad.tar").write_bytes(content)
         done = site.submit(tmp_path / "bad.tar", check=False)
         assert done.returncode == 2 and f"[workload.image.{code}]" in done.stderr and cause in done.stderr, done.stderr
+        assert code != "damaged" or "save it or copy it again" in done.stderr
     good = image.save(tmp_path / "good.tar")
     wrong = site.submit(good, settings=f"    digest: sha256:{'0' * 64}\n", check=False)
     assert "[workload.image.digest]" in wrong.stderr and image.id in wrong.stderr

@@ -8,6 +8,7 @@
 #include "agreement/agreement.h"
 #include "agreement/party_names.h"
 #include "base/hash.h"
+#include "base/near.h"
 #include "sealed/provenance/statement.h"
 #include "trustee/impl.h"
 #include "trustee/modules/admission.h"
@@ -203,8 +204,12 @@ Result<std::uint64_t> submit_statement(Trustee::Impl& self, std::mutex& module_d
                 "the statement is about a sealed module; submit it with 'holdfast module submit'");
   }
   if (!active->plan->find_workload(statement.name)) {
-    return fail(Code::refused, "workload.undeclared", statement.name,
-                "the agreement in force declares no such workload; add it under 'workloads'");
+    std::vector<std::string_view> known;
+    known.reserve(active->plan->workloads.size());
+    for (const agreement::Workload& each : active->plan->workloads) known.emplace_back(each.name);
+    return fail(
+        Code::refused, "workload.undeclared", statement.name,
+        "the agreement in force declares no such workload under 'workloads'" + did_you_mean(statement.name, known));
   }
   const std::lock_guard together(module_documents);
   Documents documents(self.store);

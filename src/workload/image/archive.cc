@@ -216,8 +216,8 @@ Result<void> ImageArchive::load(const std::string& scratch) {
         {{tar, "-x", "-f", "-", "--no-same-owner", "--no-same-permissions", "--no-overwrite-dir", "-C", root}},
         [&](const ByteSink& sink) { return read_decompressed(path_, budget, sink); });
     if (!done && done.error().code == Code::unavailable && done.error().where == tar) {
-      return fail(Code::invalid, "workload.image.damaged", "",
-                  "this is not a complete tar file, or it cannot be extracted (tar: " + done.error().what + ")");
+      return damaged_image("this is not a complete tar file, or it cannot be extracted (tar: " + done.error().what +
+                           ")");
     }
     HF_CHECK(done);
   }

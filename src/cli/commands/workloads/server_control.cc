@@ -75,7 +75,9 @@ Result<sealed::ModuleStatement> ServerControl::fetch_release() {
   const boost::json::value& release = json_member(listed_, "release");
   if (!release.is_object()) {
     return fail(Code::refused, "workload.release", settings_.workload,
-                "no release of this workload is in force: none was released, or it was withdrawn");
+                "no release of this workload is in force: none was released, or it was withdrawn. Next: 'holdfast "
+                "workload submit', then 'show', 'sign' and 'release'; 'holdfast workload list' shows whether a release "
+                "waits for signatures");
   }
   HF_TRY(const auto document, send("GET", "/log/statement/" + json_text(release, "statement")));
   HF_TRY(const auto envelope, sealed::Envelope::parse(boost::json::serialize(document)));
