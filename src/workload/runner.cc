@@ -156,8 +156,12 @@ class Instance {
         continue;
       }
       seen_.clear();
-      gateway_.close_all(policy.error().text());
       Error error = policy.error();
+      if (error.code == Code::unavailable && error.slug.starts_with("http.")) {
+        gateway_.close_without_contact();
+      } else {
+        gateway_.close_all(error.what + " [" + std::string(error.slug) + "]");
+      }
       if (error.slug == "workload.instance.unknown") {  // The log was restored from a backup, without the reservations.
         gateway_.drop_credit(false);
         const Result<void> started = co_await run_blocking(sandbox_.watch_pool(), register_again);

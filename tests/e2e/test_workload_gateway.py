@@ -1,4 +1,5 @@
 """`holdfast workload run` with real containers. Every destination is a mock on loopback."""
+import hashlib
 import http.client
 import json
 import os
@@ -284,6 +285,8 @@ def test_nothing_passes_while_the_server_is_down_or_hangs_and_a_restore_is_survi
         recover()
         wait_until(lambda: instance.echoes("api.example", mock.port), instance.printed)
         assert instance.container() == container
+    assert instance.printed().count("no contact with the server; connections are closed") >= 3
+    assert "/v1/workloads" not in instance.printed()
     site.assert_good()
 
 
@@ -313,6 +316,24 @@ def test_killing_the_runtime_or_the_gateway_leaves_nothing_behind(make_site):
     assert not list((instance.state / "workloads/site/run").iterdir())
     assert site.launch().echoes("api.example", mock.port)
     site.assert_good()
+
+
+def test_a_later_run_removes_the_control_groups_of_a_killed_one(make_site):
+    site = make_site({})
+    crashed = site.launch()
+    name = "holdfast-site-web-" + hashlib.sha256(bytes(crashed.state / "workloads/site/run")).hexdigest()[:8]
+
+    def groups():
+        return [folder for folder, _, _ in os.walk("/sys/fs/cgroup") if folder.endswith("/" + name)]
+    children = descendants(crashed.process.pid)
+    crashed.process.kill()
+    crashed.process.wait()
+    wait_until(lambda: not any(map(program_of, children)))
+    assert groups()
+    # A frozen container misses the stop timeout, so runc is killed and removes nothing.
+    again = site.launch(options=("--stop-timeout", "1"))
+    os.kill(next(pid for pid in descendants(again.process.pid) if program_of(pid) == "sh"), signal.SIGSTOP)
+    assert again.stop() == 0 and groups() == []
 
 
 def test_an_instance_follows_releases_and_stops_on_the_trustees_word(make_site, image):
@@ -345,6 +366,7 @@ def test_an_instance_follows_releases_and_stops_on_the_trustees_word(make_site, 
     assert site.cli("workload", "stop", "site", profile="bytedance", check=False).returncode == 4
     site.cli("workload", "stop", "site", profile="oracle")
     assert instance.process.wait(60) == 0 and site.listed()["instances"][0]["state"] == "stopped"
+    assert "is closed: this instance was stopped" in instance.printed()
 
     image.save(site.folder / "web.tar")
     wrong = subprocess.run(site.run_command("two"), capture_output=True, text=True)
@@ -352,6 +374,7 @@ def test_an_instance_follows_releases_and_stops_on_the_trustees_word(make_site, 
     instance = site.launch()
     site.cli("workload", "withdraw", "site", profile="treasury")
     assert instance.process.wait(60) == 4 and "withdrawn" in instance.printed()
+    assert "Next: 'holdfast workload submit'" in instance.printed()
     assert [each["machine"] for each in site.listed()["instances"]] == ["one"]
     site.assert_good()
 

@@ -93,7 +93,7 @@ Result<void> Gateway::apply(const Policy& policy, Moment lease_end) {
   lease_end_ = lease_end;
   lease_timer_.expires_at(lease_end);
   lease_timer_.async_wait([this](const boost::system::error_code& cancelled) {
-    if (!cancelled && steady_now() >= lease_end_) close_all("the server does not respond");
+    if (!cancelled && steady_now() >= lease_end_) close_without_contact();
   });
   std::erase_if(endpoints_, [&](const auto& each) {
     Endpoint& endpoint = *each.second;
@@ -118,6 +118,15 @@ void Gateway::close_all(const std::string& reason) {
   lease_end_ = {};
   for (const auto& [name, endpoint] : endpoints_) {
     if (endpoint->closed.empty()) set_closed(*endpoint, reason);
+  }
+}
+
+void Gateway::close_without_contact() {
+  if (std::exchange(lease_end_, {}) != Moment{} && !is_shut_down_) {
+    options_.notify("no contact with the server; connections are closed, containers keep running, retrying");
+  }
+  for (const auto& [name, endpoint] : endpoints_) {
+    if (endpoint->closed.empty()) endpoint->close("no contact with the server");
   }
 }
 

@@ -32,6 +32,8 @@ class Gateway {
   Result<void> apply(const Policy& policy, Moment lease_end);
   /// Closes every destination and port until the next `apply`.
   void close_all(const std::string& reason);
+  /// Like close_all(), with one notice for all destinations and ports.
+  void close_without_contact();
   /// Closes them for good, and stops listening outside. The vault stays reachable, so that containers can finish.
   void shut_down();
   bool is_shut_down() const { return is_shut_down_; }

@@ -58,7 +58,7 @@ class BundleWriter {
                               {"mounts", std::move(mounts)},
                               {"linux", isolation()}};
     HF_CHECK(write_file(folder_ + "/config.json", json::serialize(config), 0600));
-    return Bundle{container_.name, folder_, parse_stop_signal(image_.config.stop_signal)};
+    return Bundle{container_.name, folder_, parse_stop_signal(image_.config.stop_signal), cgroup_name()};
   }
 
  private:
@@ -187,6 +187,12 @@ class BundleWriter {
             {"rlimits", std::move(limits)}};
   }
 
+  /// The same for each start from one state folder, so that a later start finds the groups that a crash left behind.
+  std::string cgroup_name() const {
+    return fmt::format("holdfast-{}-{}-{}", pod_.name, container_.name,
+                       to_hex(sha256(pod_.runtime_folder).view()).substr(0, 8));
+  }
+
   /// The network namespace is not listed: runc itself is started inside the sandbox's.
   json::object isolation() const {
     json::array namespaces, devices;
@@ -197,12 +203,9 @@ class BundleWriter {
         {"devices", std::move(devices)},
         {"memory", json::object{{"limit", container_.memory_bytes}, {"swap", container_.memory_bytes}}}};
     resources["pids"].emplace_object()["limit"] = container_.processes;
-    // The name is the same for each start, so that runc reuses and removes a control group that a crash left behind.
-    const std::string cgroup = fmt::format("holdfast-{}-{}-{}", pod_.name, container_.name,
-                                           to_hex(sha256(pod_.runtime_folder).view()).substr(0, 8));
     return {
         {"namespaces", std::move(namespaces)},
-        {"cgroupsPath", cgroup},
+        {"cgroupsPath", cgroup_name()},
         {"resources", std::move(resources)},
         {"seccomp", seccomp_profile()},
         {"maskedPaths", string_array({"/proc/acpi", "/proc/asound", "/proc/interrupts", "/proc/kcore", "/proc/keys",

@@ -25,6 +25,7 @@ struct Bundle {
   std::string name;
   std::string folder;
   int stop_signal = 0;
+  std::string cgroup;  ///< the name of its control groups, which runc creates relative to those of this process
 };
 
 /// Writes the container's configuration and files, and creates its volumes. Errors: invalid "workload.command",

@@ -21,6 +21,26 @@ constexpr std::chrono::seconds kStableAfter{10};
 constexpr std::size_t kOutputLineBytesMax = 16U << 10;
 constexpr int kStartFailed = 125;
 
+/// A killed runc leaves its container's control groups behind. All hierarchies are searched, because an earlier gateway
+/// may have run in another group than this one. The kernel refuses to remove a group that has processes.
+void remove_cgroups(const std::vector<std::string>& names) {
+  namespace fs = std::filesystem;
+  std::vector<fs::path> pending{"/sys/fs/cgroup"};
+  while (!pending.empty()) {
+    const fs::path folder = std::move(pending.back());
+    pending.pop_back();
+    std::error_code failed, ignored;
+    for (fs::directory_iterator it(folder, failed), end; !failed && it != end; it.increment(failed)) {
+      if (it->is_symlink(ignored) || !it->is_directory(ignored)) continue;
+      if (std::ranges::count(names, it->path().filename().string()) > 0) {
+        rmdir(it->path().c_str());
+      } else {
+        pending.push_back(it->path());
+      }
+    }
+  }
+}
+
 }  // namespace
 
 Result<void> prepare_host() {
@@ -74,6 +94,7 @@ Pod::Pod(std::string runc, const SandboxNetwork& network, const std::vector<Bund
          std::chrono::seconds grace)
     : runc_(std::move(runc)), network_(network), events_(std::move(events)), grace_(grace) {
   for (const Bundle& bundle : bundles) containers_.push_back({bundle});
+  remove_leftover_cgroups();
   for (Container& container : containers_) container.thread = std::thread([this, &container] { supervise(container); });
 }
 
@@ -95,6 +116,14 @@ Pod::~Pod() {
   }
   lock.unlock();
   for (Container& each : containers_) each.thread.join();
+  remove_leftover_cgroups();
+}
+
+void Pod::remove_leftover_cgroups() const {
+  std::vector<std::string> names;
+  names.reserve(containers_.size());
+  for (const Container& each : containers_) names.push_back(each.bundle.cgroup);
+  remove_cgroups(names);
 }
 
 void Pod::supervise(Container& container) {

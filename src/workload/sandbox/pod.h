@@ -61,6 +61,7 @@ class Pod {
     pid_t runtime = 0;  ///< under mutex_; 0 while it does not run
     std::thread thread{};
   };
+  void remove_leftover_cgroups() const;
   void supervise(Container& container);
   Result<int> run_once(Container& container);
   void relay_output(const std::string& name, int output) const;
