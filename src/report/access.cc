@@ -103,6 +103,7 @@ class AccessTracker final : public verify::Listener {
     for (; ledger.plan() && next_look_ <= until && next_look_ < period_.until;
          next_look_ = next_end(ledger, next_look_)) {
       out_.trustee = ledger.plan()->parties[ledger.plan()->trustee()].name;
+      note_workloads(ledger, next_look_);
       auto ended = std::exchange(current_, {});
       for (AccessWay& way : ways(ledger, next_look_)) {
         const Key key{way.party, way.workload.empty() ? way.flow : endpoint_key(way.workload, way.endpoint),
@@ -115,6 +116,18 @@ class AccessTracker final : public verify::Listener {
         }
       }
       for (const auto& [key, span] : ended) out_.spans[span].until = next_look_;
+    }
+  }
+
+  void note_workloads(const Ledger& ledger, UnixMillis at) {
+    const agreement::Plan& plan = *ledger.plan();
+    for (const agreement::Workload& workload : plan.workloads) {
+      WorkloadAccess& access = out_.workloads[workload.name];
+      for (const agreement::PartyIndex auditor : plan.auditors) access.auditors.insert(plan.parties[auditor].name);
+      if (!ledger.released_module(workload.name) || !ledger.may_send(workload, std::nullopt, at)) continue;
+      for (const agreement::PublishedPort& port : workload.ports) {
+        if (!port.party) access.subject_ports.insert(port.name);
+      }
     }
   }
 

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -39,10 +41,17 @@ struct AccessSpan {
   std::uint64_t releases = 0;
 };
 
+/// Who could learn what a workload holds, other than the parties of its destinations and ports.
+struct WorkloadAccess {
+  std::set<std::string> subject_ports;  ///< ports to subjects that were open at some time in the period
+  std::set<std::string> auditors;
+};
+
 struct Access {
   verify::Report evidence;
-  std::string trustee;            ///< who held the data at the end of the period
-  std::vector<AccessSpan> spans;  ///< by party, flow and time
+  std::string trustee;                              ///< who held the data at the end of the period
+  std::vector<AccessSpan> spans;                    ///< by party, flow and time
+  std::map<std::string, WorkloadAccess> workloads;  ///< by name; those that were declared in the period
 };
 
 /// Verifies the log, and says who could have had access in `period`, and by whose signatures. A limit that is spent

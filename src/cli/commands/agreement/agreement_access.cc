@@ -101,11 +101,30 @@ void print_spans(const std::vector<report::AccessSpan>& spans, const report::Per
   }
 }
 
+void add_workload_notes(const report::Access& access, std::vector<std::string>& notes) {
+  for (const auto& [name, workload] : access.workloads) {
+    for (const std::string& port : workload.subject_ports) {
+      notes.push_back(
+          fmt::format("port {} of workload {} was open to subjects; Holdfast does not check who connects, and a "
+                      "response can carry anything that the workload holds",
+                      port, name));
+    }
+    notes.push_back(fmt::format("the trustee, {}, hosts workload {} and can read its memory, volumes and output",
+                                access.trustee, name));
+    if (workload.auditors.empty()) continue;
+    notes.push_back(
+        fmt::format("auditors ({}) can read the byte counts and blocked attempts of workload {}, which can spell out "
+                    "anything that it holds",
+                    fmt::join(workload.auditors, ", "), name));
+  }
+}
+
 std::vector<std::string> access_notes(const report::Access& access, const report::Period& day) {
   if (access.trustee.empty()) return {"no agreement was in force yet"};
   std::vector<std::string> out{fmt::format(
       "the trustee, {}, can read what it holds; it and the overseer can read what sealed modules write to their logs",
       access.trustee)};
+  add_workload_notes(access, out);
   for (const verify::ReplacedKey& each : access.evidence.replaced_keys) {
     out.push_back(fmt::format("the key of {} was replaced without its signature, by entry {}", each.party, each.entry));
   }
