@@ -2428,6 +2428,7 @@ components:
         sent_bytes: {type: integer, format: int64}
         received_bytes: {type: integer, format: int64}
         limit_bytes: {type: integer, format: int64, description: Only for a destination}
+        reserved_bytes: {type: integer, format: int64, description: 'For a destination, the bytes reserved and not returned in this window. It is the upper bound of what was sent in the window'}
         left_bytes: {type: integer, format: int64, description: 'For a destination, the bytes that no instance has reserved in this window'}
         renews: {type: string, format: date-time, description: 'For a destination, the end of the window'}
     WorkloadActivity:

@@ -377,7 +377,7 @@ TEST(WorkloadPage, NamesDestinationsAsRecipientsAndKeepsAttemptsText) {
   keep("report-workloads.html", page);
   expect_sound(page);
   for (const char* text : {"Workload web, version 1: released", "▲ abroad: IE", "recipient abroad, of 2",
-                           "3 connections, 786.4 kB reserved, 500.0 kB sent", "dns &lt;script&gt;.example",
+                           "3 connections, 768.0 KiB reserved, 488.3 KiB sent", "dns &lt;script&gt;.example",
                            "Holdfast enforces that workload", "It rests on the operator", "logs totals once a minute",
                            "that it blocked or that failed"}) {
     EXPECT_TRUE(holds(page, text));

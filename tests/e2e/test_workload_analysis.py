@@ -125,7 +125,7 @@ def test_an_export_lists_the_destinations_of_all_versions(holdfast):
     [site] = export()["workloads"]
     assert not site["in-force"] and [each["in-force"] for each in site["destinations"]] == [False, False]
     page = holdfast.cli("export", "u-1", "--html", profile="oracle").stdout
-    assert "mail.example:587" in page and "Erasure in the vault does not reach" in page
+    assert "mail.example:587" in page and "Erasure in the vault does not reach" in page and "The application “site”" in page
 
 
 def test_dev_keeps_working_when_a_party_becomes_confined_and_free_again(tmp_path, start):  # noqa: F811

@@ -284,6 +284,76 @@ def test_only_a_release_with_the_quorum_starts_and_only_until_it_is_replaced_or_
 
 
 # ---- limits
+@pytest.mark.parametrize("group", ["workload", "module"])
+def test_show_keeps_a_statement_s_signatures_and_overwrites_nothing_else(site, tmp_path, group):
+    release, other = Release(site), Release(site, 2)
+    assert release.submit().status == 201
+
+    def show(file):
+        return site.cli(group, "show", "site" if group == "workload" else release.hash, "-o", file, profile="treasury", check=False)
+
+    def signatures(file):
+        return len(json.loads(file.read_text())["signatures"])
+
+    # The server has the operator's signature, and the file only the overseer's.
+    release.file.write_text(json.dumps({**json.loads(release.file.read_text()), "signatures": []}))
+    release.sign("treasury")
+    for _ in range(2):
+        assert show(release.file).returncode == 0 and signatures(release.file) == 2
+    assert release.release().status < 300
+    notes, empty = tmp_path / "notes", tmp_path / "empty"
+    notes.write_text("my notes\n")
+    for file in (other.file, notes):
+        before, refused = file.read_bytes(), show(file)
+        assert refused.returncode == 2 and "name another file" in refused.stderr and file.read_bytes() == before
+    empty.touch()
+    assert show(empty).returncode == 0 and signatures(empty) == 2
+
+
+def test_refusals_name_the_workload_and_the_next_step(site, tmp_path):
+    def refusal(*words, profile="bytedance"):
+        return site.cli("workload", *words, profile=profile, check=False).stderr
+
+    release = Release(site, signers=("bytedance", "treasury"))
+    assert "'holdfast workload submit'" in refusal("release", release.file)
+    assert "did you mean 'site'" in Release(site, workload="stie").submit().json()["detail"]
+    assert release.submit().status == 201
+    assert "this release of the workload is submitted already" in release.submit().json()["detail"]
+    assert "holdfast workload show site --release 1" in refusal("release", release.file)
+    assert release.show().status == 200 and release.release().status < 300
+    assert "version 1 of this workload was released" in refusal("release", release.file)
+    assert "did you mean 'site'" in refusal("logs", "stie", "--state", tmp_path, profile="oracle")
+    assert "[workload.logs.none]" in refusal("logs", "site", "--state", tmp_path, profile="oracle")
+
+
+def test_after_a_crash_sent_is_a_lower_bound_and_reserved_the_upper_bound(site):
+    release = approve(site)
+    assert site.running(release).connect(4096).status == 201
+    assert site.running(release).report({"dns other.example": 2}).status == 201
+    [mail] = site.activity()["destinations"]
+    assert (mail["sent_bytes"], mail["reserved_bytes"]) == (0, 4096)
+    listed = site.cli("workload", "list", profile="treasury").stdout
+    assert "dns other.example: 2 lookups" in listed
+    for text in (listed, site.verify("--dir", site.dir, "--as", "treasury").stdout):
+        for words in ("4.0 KiB reserved", '"Sent" is a lower bound', '"reserved" is the upper bound', "never reports its last minute"):
+            assert words in text
+    site.report("-o", site.folder / "report.html", "--dir", site.dir, "--as", "treasury")
+    assert "4.0 KiB reserved" in (site.folder / "report.html").read_text()
+
+
+def test_the_answer_on_access_names_ports_to_subjects_the_trustee_and_auditors(site):
+    def answer():
+        keys = [word for name in ("bytedance", "oracle", "treasury") for word in ("--party", site.folder / f"{name}.vkey")]
+        question = time.strftime("who could have had access on %Y-%m-%d?", time.gmtime())
+        return run("agreement", "ask", question, site.evidence_url, *keys).stdout
+
+    port = "port web of workload site was open to subjects"
+    assert port not in answer()
+    approve(site)
+    text = answer()
+    assert port in text and "the trustee, oracle, hosts workload site" in text and "auditors (treasury) can read" in text
+
+
 def test_two_instances_share_a_limit_and_can_return_only_what_they_did_not_send(site):
     release = approve(site)
     gateways = [site.running(release, machine) for machine in ("a", "b")]

@@ -69,6 +69,7 @@ json::object describe_activity(const ledger::Workloads& state, const agreement::
   for (const agreement::Destination& each : workload.destinations) {
     json::object described = describe_usage(state, workload.name, each.name);
     described["limit_bytes"] = each.limit.bytes;
+    described["reserved_bytes"] = state.usage(workload.name, each.name).reserved.at(each.limit, now);
     described["left_bytes"] = state.left(workload.name, each, now);
     described["renews"] = to_rfc3339(ledger::calendar_window(each.limit.window, now).end);
     destinations.push_back(std::move(described));

@@ -62,8 +62,9 @@ void WorkloadSummary::print() const {
   print_line(are_attempts_withheld_ ? fmt::format("    blocked attempts in {}; their number is private",
                                                   counted(blocked_entries_, "entry", "entries"))
                                     : "    " + counted(blocked_attempts_, "blocked attempt", "blocked attempts"));
-  print_line("    Blocked attempts include failed connections and refused clients.");
-  print_line("    The gateway logs totals once a minute, so the last minute may be missing.");
+  print_line("    Blocked attempts include failed connections, refused clients and each name lookup.");
+  print_line("    \"Sent\" is a lower bound. For a destination, \"reserved\" is the upper bound.");
+  print_line("    The gateway logs totals once a minute, and an instance that crashes never reports its last minute.");
 }
 
 }  // namespace holdfast::cli

@@ -23,13 +23,13 @@ struct WorkloadStatusOptions {
 /// What an attempt's first word means, for a reader who is no programmer.
 std::string_view explain_attempt(std::string_view attempt) {
   static constexpr std::pair<std::string_view, std::string_view> kMeanings[] = {
-      {"dns", "looked up a name that is not agreed"},
+      {"dns", "the name is not agreed; one request often makes two lookups, for IPv4 and IPv6"},
       {"tcp", "connected to an address that is not agreed"},
       {"udp", "sent a datagram; only TCP can be agreed"},
       {"server-name", "asked an agreed server for another site"},
       {"not-tls", "did not use TLS, as agreed"},
       {"limit", "the byte limit was used up"},
-      {"closed", "suspended, expired or without contact to the server"},
+      {"closed", "a connection arrived while it was suspended, expired or without contact to the server"},
       {"range", "a client outside the agreed address ranges"},
       {"address", "the trustee has not allowed this address (--allow-address)"},
       {"unresolved", "the agreed name has no address"},
@@ -50,9 +50,11 @@ void print_endpoint(const boost::json::value& endpoint, const boost::json::array
     print_line(fmt::format("               {}, {} sent, {} received{}",
                            counted(json_number(each, "connections"), "connection", "connections"),
                            size_text(json_number(each, "sent_bytes")), size_text(json_number(each, "received_bytes")),
-                           has_limit ? fmt::format("; {} left until {}", size_text(json_number(each, "left_bytes")),
-                                                   json_text(each, "renews"))
-                                     : ""));
+                           has_limit
+                               ? fmt::format("; in this window {} reserved, {} left until {}",
+                                             size_text(json_number(each, "reserved_bytes")),
+                                             size_text(json_number(each, "left_bytes")), json_text(each, "renews"))
+                               : ""));
   }
 }
 
@@ -85,12 +87,16 @@ void print_workload(const boost::json::value& workload, const boost::json::value
   for (const boost::json::value& each : json_items(activity, "blocked")) {
     const std::string attempt = json_text(each, "attempt");
     const std::string_view meaning = explain_attempt(attempt);
-    print_line(fmt::format("  blocked      {}: {}, last at {}{}", attempt,
-                           counted(json_number(each, "count"), "time", "times"), json_text(each, "last"),
-                           meaning.empty() ? "" : fmt::format(" ({})", meaning)));
+    const std::uint64_t count = json_number(each, "count");
+    print_line(
+        fmt::format("  blocked      {}: {}, last at {}{}", attempt,
+                    attempt.starts_with("dns ") ? counted(count, "lookup", "lookups") : counted(count, "time", "times"),
+                    json_text(each, "last"), meaning.empty() ? "" : fmt::format(" ({})", meaning)));
   }
-  print_line(activity.is_object() ? "  Byte counts and repeated attempts can be a minute behind."
-                                  : "  Only auditors and the trustee see byte counts and blocked attempts.");
+  if (!activity.is_object()) return print_line("  Only auditors and the trustee see byte counts and blocked attempts.");
+  print_line(
+      "  \"Sent\" is a lower bound. For a destination, \"reserved\" is the upper bound in the limit's current window.");
+  print_line("  Counts can be a minute behind, and an instance that crashes never reports its last minute.");
 }
 
 Result<int> list_workloads(const WorkloadStatusOptions& options, bool as_json) {
@@ -120,10 +126,20 @@ std::string_view last_lines(std::string_view text, std::size_t lines) {
   return text.substr(start);
 }
 
+/// If there is no output, asks the server whether the name is misspelt.
+Result<std::string> read_workload_output(Client& client, const WorkloadStatusOptions& options) {
+  Result<std::string> output = workload::OutputLog(options.state + "/workloads/" + options.name).read();
+  if (output || output.error().code != Code::not_found) return output;
+  if (const auto listed = parse_response(client.call("GET", "/v1/workloads"))) {
+    HF_CHECK(find_listed_workload(*listed, options.name));
+  }
+  return output;
+}
+
 Result<int> print_workload_logs(const WorkloadStatusOptions& options, bool as_json) {
   HF_CHECK(check_workload_name(options.name));
   HF_TRY(Client client, Client::create(options.client));
-  HF_TRY(const std::string all, workload::OutputLog(options.state + "/workloads/" + options.name).read());
+  HF_TRY(const std::string all, read_workload_output(client, options));
   const std::string_view shown = options.lines == 0 ? all : last_lines(all, options.lines);
   Bytes salt(16, '\0');
   random_bytes(salt.data(), salt.size());
