@@ -23,6 +23,7 @@ check("the public sees connections abroad and what the assurances rest on, but n
   await figure(page, "pay.example.ie:443", "Sent", "unknown");
   await figure(page, "port 8000", "Connections", "unknown");
   await row(page, "pay.example.ie:443").getByText("Ireland, abroad").waitFor();
+  assert.equal(await page.locator(".scroll:has(.flows)").evaluate((box) => box.scrollWidth - box.clientWidth), 0);
   await page.getByRole("link", { name: "site → pay (pay.example.ie:443) 2 connections, payments" }).press("Enter");
   await page.getByText("The workload “site” connected to payments through “pay”").first().waitFor();
   await go(page, "#/evidence?check=1");
@@ -32,6 +33,8 @@ check("the public sees connections abroad and what the assurances rest on, but n
   await page.locator(".tiles div", { hasText: "of them abroad" }).getByText("1", { exact: true }).waitFor();
   await figure(page, "pay.example.ie:443", "Connections", "2");
   await go(page, "#/agreement");
+  await page.getByText(/The column of site-us .* “site” also collects data from users/).waitFor();
+  await page.getByText("Auditors (treasury) read each workload’s byte counts").waitFor();
   await page
     .locator(".matrix tr", { hasText: "user.content.private" })
     .getByRole("button", { name: /site → pay/ })
@@ -62,13 +65,15 @@ check("the operator sees what runs, but no activity; the page is also in French"
 });
 
 check("the auditor reads bytes and blocked attempts, then reviews, signs and releases", { as: "party:treasury" }, async (page) => {
-  await figure(page, "pay.example.ie:443", "Sent", "7 kB");
+  await figure(page, "pay.example.ie:443", "Sent", "6.8 KiB");
   await figure(page, "port 8000", "Connections", "41");
   await go(page, "#/evidence?check=1");
   await page.locator(".verdict.good").waitFor();
   await go(page, "#/workloads");
-  assert.match(await row(page, "dns telemetry.example").textContent(), /^Looked up a name that is not in the agreement.*example3/);
+  assert.match(await row(page, "dns telemetry.example").textContent(), /^Lookups of a name that is not in the agreement.*example3/);
   await row(page, given.markup).getByText("Asked an agreed server for a different site").waitFor();
+  await page.getByText(/“Sent” is a lower bound.*never reports its last minute.*“Reserved” is the upper bound/).waitFor();
+  await page.locator('[data-label="Reserved in this window"]').getByText("8.8 KiB").waitFor();
   await looksGood(page);
   await page.getByRole("link", { name: /^Review.*site, version 2$/ }).click();
   const environment = page.locator(".container .facts > div", { hasText: "MODE=" });

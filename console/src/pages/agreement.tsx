@@ -166,6 +166,8 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
       <Matrix plan={plan} sheet={sheet} choose={(next, from) => { button.current = from; setChosen(next); }} chosen={current && chosen && { ...chosen, cell: current }} />
       {chosen && current && <Reason chosen={chosen} plan={plan} show={show} close={close} />}
       <Legend marks={sheet.rows.flatMap(({ cells }) => cells.flatMap((cell) => cell?.mark ?? []))} />
+      {plan.workloads.filter(({ collects }) => collects.length > 0).map(({ name, party }) => <p key={name} class="soft">{t.workloads.matrixOwn(plain(party), plain(name))}</p>)}
+      {plan.workloads.length > 0 && plan.auditors.length > 0 && <p class="soft">{t.workloads.matrixAuditors(list(plan.auditors.map(plain)))}</p>}
       <AgreedWorkloads plan={plan} standing={isInForce ? orders.standing : undefined} />
       {isInForce && session.phase === "in" && session.who.party && <Ask />}
       <Ends ends={endsOf(plan, Date.now())} />

@@ -68,7 +68,7 @@ function PassageTable({ plan, at, recipients, link, isHeld }: { plan: Plan; at: 
   if (rows.length === 0) return null;
   return (
     <div class="scroll" tabIndex={0} role="region" aria-label={t.border.table}>
-      <table class="stacked">
+      <table class="stacked flows">
         <caption>{t.border.table}</caption>
         <thead>
           <tr>

@@ -72,6 +72,12 @@ export class Words {
     const power = Math.min(Math.floor(Math.log10(Math.max(count, 1)) / 3), units.length - 1);
     return new Intl.NumberFormat(this.locale, { style: "unit", unit: units[power]!, unitDisplay: power ? "short" : "long", maximumSignificantDigits: 3 }).format(count / 1000 ** power);
   };
+  /** In the binary units of the agreement's byte limits. */
+  binaryBytes = (count: number, round = Math.round): string => {
+    const units = ["B", "KiB", "MiB", "GiB", "TiB"];
+    const power = Math.min(Math.floor(Math.log2(Math.max(count, 1)) / 10), units.length - 1);
+    return `${this.number(round((count / 1024 ** power) * 10) / 10)} ${units[power]}`;
+  };
   /** Of seconds, in at most two units. */
   duration = (seconds: number): string => {
     const units = [["day", 86_400], ["hour", 3600], ["minute", 60], ["second", 1]] as const;

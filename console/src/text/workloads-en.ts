@@ -23,6 +23,7 @@ export const workloads = {
     limit: "Limit",
     connections: "Connections",
     sent: "Sent",
+    reserved: "Reserved in this window",
     received: "Received",
     attempt: "Attempt",
   },
@@ -38,6 +39,10 @@ export const workloads = {
   because: (endpoint: string, workload: string, use: string) =>
     `The workload “${workload}” can hold this data and send it through “${endpoint}”, for ${use}. Holdfast limits the bytes, and does not inspect their content.`,
   matrixText: "Whatever a workload can hold counts as given to the party behind each of its destinations and ports.",
+  matrixOwn: (party: string, workload: string) =>
+    `The column of ${party} shows only what it receives from Holdfast and other parties. Its workload “${workload}” also collects data from users directly, even where the column shows “–”.`,
+  matrixAuditors: (auditors: string) =>
+    `Auditors (${auditors}) read each workload’s byte counts and blocked attempts. A workload can spell out any data that it holds in them, which the table does not show.`,
   borderLead: "A workload’s connections have a band of fixed width, in the forms that the workload can hold.",
 
   trafficTitle: "Workload traffic",
@@ -45,7 +50,7 @@ export const workloads = {
   trafficBelow: "Workloads had traffic, which is listed below.",
   trafficPrivate: "Byte counts and inbound connections are in the private parts of entries.",
   trafficTotals:
-    "Byte counts and inbound connections are the totals that gateways reported. They can lag, and a gateway that crashes loses its last totals.",
+    "Byte counts and inbound connections are the totals that gateways reported. They are lower bounds: gateways report once a minute, and an instance that crashes never reports its last minute.",
 
   rests: {
     title: "What the assurances rest on",
@@ -89,19 +94,20 @@ export const workloads = {
 
   activityPrivate: "Only auditors and the trustee see byte counts and blocked attempts, because a workload could spell data in them.",
   totals: "Traffic so far",
-  totalsText: "Totals of all instances, as their gateways reported them. Bytes count against a limit as soon as a gateway reserves them.",
+  totalsText:
+    "Totals of all instances. “Sent” is a lower bound: gateways report once a minute, and an instance that crashes never reports its last minute. “Reserved” is the upper bound for a destination in its limit’s current window, because a gateway reserves bytes before it sends them.",
   blocked: "Blocked attempts",
   noneBlocked: "No blocked attempts have been reported.",
   blockedText: "The gateway refused these attempts. The workload chooses the names and addresses, so they may contain personal data.",
   /** By the first word of an attempt. */
   attempts: {
-    dns: "Looked up a name that is not in the agreement",
+    dns: "Lookups of a name that is not in the agreement (one request often makes two)",
     tcp: "Tried to connect to an address that is not in the agreement",
     udp: "Sent a UDP datagram, but only TCP is allowed",
     "server-name": "Asked an agreed server for a different site",
     "not-tls": "Did not use TLS, which the agreement requires",
-    limit: "Reached a byte limit",
-    closed: "Used a destination or port that was closed at the time",
+    limit: "A byte limit was reached",
+    closed: "A connection was refused because the destination or port was closed at the time",
     range: "A client connected from outside the agreed address ranges",
     address: "The agreed name resolved to an address that the trustee has not allowed",
     unresolved: "The agreed name could not be resolved",

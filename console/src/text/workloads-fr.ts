@@ -23,6 +23,7 @@ export const workloads: typeof english.workloads = {
     use: "Finalité",
     limit: "Limite",
     connections: "Connexions",
+    reserved: "Réservé sur la période",
     sent: "Envoyé",
     received: "Reçu",
     attempt: "Tentative",
@@ -40,6 +41,10 @@ export const workloads: typeof english.workloads = {
     `Le service confiné « ${workload} » peut détenir ces données et les envoyer par « ${endpoint} ». Finalité : ${use}. Holdfast limite les octets, sans en examiner le contenu.`,
   matrixText:
     "Tout ce qu’un service confiné peut détenir compte comme remis à la partie derrière chacune de ses destinations et chacun de ses ports.",
+  matrixOwn: (party: string, workload: string) =>
+    `La colonne de ${party} ne montre que ce que cette partie reçoit de Holdfast et des autres parties. Son service confiné « ${workload} » collecte aussi des données directement auprès des utilisateurs, même là où la colonne indique « – ».`,
+  matrixAuditors: (auditors: string) =>
+    `Les auditeurs (${auditors}) lisent les nombres d’octets et les tentatives bloquées de chaque service confiné. Un service peut y coder toute donnée qu’il détient, ce que le tableau ne montre pas.`,
   borderLead: "Les connexions d’un service confiné ont une bande de largeur fixe, aux couleurs des formes qu’il peut détenir.",
 
   trafficTitle: "Trafic des services confinés",
@@ -48,7 +53,7 @@ export const workloads: typeof english.workloads = {
   trafficBelow: "Des services confinés ont eu du trafic, indiqué ci-dessous.",
   trafficPrivate: "Les octets et les connexions entrantes figurent dans les parties privées des entrées.",
   trafficTotals:
-    "Les octets et les connexions entrantes sont les totaux déclarés par les passerelles. Ils peuvent être en retard, et une passerelle qui tombe en panne perd ses derniers totaux.",
+    "Les octets et les connexions entrantes sont les totaux déclarés par les passerelles. Ce sont des minimums : les passerelles les déclarent une fois par minute, et une instance qui tombe en panne ne déclare jamais sa dernière minute.",
 
   rests: {
     title: "Sur quoi reposent les garanties",
@@ -95,19 +100,19 @@ export const workloads: typeof english.workloads = {
     "Seuls les auditeurs et le tiers de confiance voient les octets et les tentatives bloquées, car un service pourrait y encoder des données.",
   totals: "Trafic cumulé",
   totalsText:
-    "Totaux de toutes les instances, déclarés par leurs passerelles. Les octets comptent dans une limite dès qu’une passerelle les réserve.",
+    "Totaux de toutes les instances. Le volume envoyé est un minimum : les passerelles le déclarent une fois par minute, et une instance qui tombe en panne ne déclare jamais sa dernière minute. Le volume réservé est le maximum pour une destination sur la période en cours de sa limite, car une passerelle réserve les octets avant de les envoyer.",
   blocked: "Tentatives bloquées",
   noneBlocked: "Aucune tentative bloquée n’a été signalée.",
   blockedText:
     "La passerelle a refusé ces tentatives. Le service choisit les noms et les adresses, qui peuvent donc contenir des données personnelles.",
   attempts: {
-    dns: "A cherché un nom absent de l’accord",
+    dns: "Recherches d’un nom absent de l’accord (une requête en fait souvent deux)",
     tcp: "A tenté de joindre une adresse absente de l’accord",
     udp: "A envoyé un datagramme UDP, alors que seul TCP est permis",
     "server-name": "A demandé un autre site à un serveur convenu",
     "not-tls": "N’a pas utilisé TLS, que l’accord exige",
-    limit: "A atteint une limite d’octets",
-    closed: "A utilisé une destination ou un port alors fermé",
+    limit: "Une limite d’octets a été atteinte",
+    closed: "Une connexion a été refusée, car la destination ou le port était alors fermé",
     range: "Un client s’est connecté hors des plages d’adresses convenues",
     address: "Le nom convenu mène à une adresse que le tiers de confiance n’a pas autorisée",
     unresolved: "Le nom convenu n’a pas pu être résolu",

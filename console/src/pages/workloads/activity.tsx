@@ -8,7 +8,8 @@ interface Usage {
   connections: number;
   sent_bytes: number;
   received_bytes: number;
-  /** Only a destination has these two. */
+  /** Only a destination has these three. */
+  reserved_bytes?: number;
   left_bytes?: number;
   renews?: string;
 }
@@ -21,18 +22,11 @@ export interface WorkloadActivity {
   blocked: { attempt: string; count: number; first: string; last: string }[];
 }
 
-/** In the binary units of the agreement's limits, and rounded down. */
-function inLimitUnits(count: number, number: (value: number) => string): string {
-  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
-  const power = Math.min(Math.floor(Math.log2(Math.max(count, 1)) / 10), units.length - 1);
-  return `${number(Math.floor((count / 1024 ** power) * 10) / 10)} ${units[power]}`;
-}
-
 function Totals({ activity }: { activity: WorkloadActivity }): VNode {
   const {
     t: { workloads: t, colon, flow },
     number,
-    bytes,
+    binaryBytes,
     moment,
   } = useWords();
   const { columns } = t;
@@ -42,7 +36,7 @@ function Totals({ activity }: { activity: WorkloadActivity }): VNode {
         <thead>
           <tr>
             <th scope="col">{columns.endpoint}</th>
-            {[columns.connections, columns.sent, columns.received].map((head) => (
+            {[columns.connections, columns.sent, columns.reserved, columns.received].map((head) => (
               <th key={head} scope="col" class="n">
                 {head}
               </th>
@@ -58,13 +52,16 @@ function Totals({ activity }: { activity: WorkloadActivity }): VNode {
                 {number(usage.connections)}
               </td>
               <td data-label={columns.sent} class="n">
-                {bytes(usage.sent_bytes)}
+                {binaryBytes(usage.sent_bytes)}
+              </td>
+              <td data-label={columns.reserved} class="n">
+                {usage.reserved_bytes === undefined ? "–" : binaryBytes(usage.reserved_bytes, Math.ceil)}
               </td>
               <td data-label={columns.received} class="n">
-                {bytes(usage.received_bytes)}
+                {binaryBytes(usage.received_bytes)}
               </td>
               <td data-label={columns.limit} class={usage.left_bytes === 0 ? "refused" : "whole"}>
-                {usage.renews ? flow.left(inLimitUnits(usage.left_bytes ?? 0, number), moment(usage.renews)) : "–"}
+                {usage.renews ? flow.left(binaryBytes(usage.left_bytes ?? 0, Math.floor), moment(usage.renews)) : "–"}
               </td>
             </tr>
           ))}

@@ -55,7 +55,7 @@ function Usage({ row: { endpoint, passage }, traffic: { since, until } }: { row:
       partial,
     },
     number,
-    bytes,
+    binaryBytes,
   } = useWords();
   const isPort = endpoint.kind === "port",
     connections = number(passage?.connections ?? 0);
@@ -67,7 +67,7 @@ function Usage({ row: { endpoint, passage }, traffic: { since, until } }: { row:
         {isPort && passage?.isPartial ? partial.unknown : !isPort && passage?.connections ? <a href={link}>{connections}</a> : connections}
       </td>
       <td data-label={columns.sent} class="n">
-        {passage?.isPartial ? partial.unknown : bytes(passage?.bytes ?? 0)}
+        {passage?.isPartial ? partial.unknown : binaryBytes(passage?.bytes ?? 0)}
       </td>
     </>
   );
