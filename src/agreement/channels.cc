@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "agreement/form.h"
+#include "agreement/indexes.h"
 #include "agreement/workload_channels.h"
 
 namespace holdfast::agreement {
@@ -14,6 +15,19 @@ using ChannelKind = Channel::Kind;
 
 /// The times at which a person acts are behavioural data, whatever the records hold.
 constexpr std::string_view kActivityCategory = "user.behavior";
+
+bool gives_record_ids(const Plan& plan, const Flow& flow) {
+  const auto names_subjects = [&](const IndexGrant& grant) {
+    return plan.collections[grant.collection].has_depositor(flow.to);
+  };
+  return std::ranges::any_of(flow.queries, names_subjects) ||
+         std::ranges::any_of(flow.gives, [&](const GivenCollection& given) {
+           return std::ranges::any_of(given.fields, [&](const Given& each) {
+             return each.form.kind == Form::Kind::clear &&
+                    plan.collections[given.collection].fields[each.field].is_reference();
+           });
+         });
+}
 
 void list_given_channels(const Plan& plan, FlowIndex index, std::vector<Channel>& out) {
   const Flow& flow = plan.flows[index];
@@ -25,9 +39,17 @@ void list_given_channels(const Plan& plan, FlowIndex index, std::vector<Channel>
   if (flow.tells_id) add(ChannelKind::subject_ids);
   for (const GivenCollection& given : flow.gives) {
     const Collection& collection = plan.collections[given.collection];
-    if (!collection.append_only() || std::ranges::count(collection.depositors, flow.to) == 0) continue;
-    add(ChannelKind::record_keys, given.collection);
-    add(ChannelKind::deposit_times, given.collection);
+    const bool is_depositor = collection.append_only() && collection.has_depositor(flow.to);
+    if (is_depositor || (given.key && level_of(given.key->form) != Level::nothing))
+      add(ChannelKind::record_keys, given.collection);
+    if (is_depositor) add(ChannelKind::deposit_times, given.collection);
+  }
+  if (gives_record_ids(plan, flow)) add(ChannelKind::record_ids);
+  for (const auto& [kind, grants] :
+       {std::pair(ChannelKind::query, &flow.queries), {ChannelKind::count, &flow.counts}}) {
+    for (std::size_t i = 0; i < grants->size(); ++i) {
+      out.push_back({kind, flow.to, index, {}, (*grants)[i].line, {}, static_cast<std::uint16_t>(i)});
+    }
   }
 }
 
@@ -125,6 +147,27 @@ std::vector<Datum> everything_held(const Plan& plan, const Channel& channel) {
   return out;
 }
 
+/// A depositor gets keys in the clear with each page. Another recipient gets them in the form that its flow gives.
+Datum given_key(const Plan& plan, const Channel& channel) {
+  Datum out = about_person(Datum::Kind::key, channel);
+  if (plan.collections[*channel.collection].has_depositor(*channel.to)) return out;
+  const Given& given =
+      *std::ranges::find(plan.flows[*channel.flow].gives, *channel.collection, &GivenCollection::collection)->key;
+  out.level = level_of(given.form);
+  out.form = given.form;
+  out.line = given.line;
+  return out;
+}
+
+std::vector<Datum> shared_records(const Plan& plan, const Channel& channel) {
+  std::vector<Datum> out = everything_held(plan, channel);
+  std::erase_if(out, [&](const Datum& datum) {
+    if (datum.kind == Datum::Kind::status || datum.kind == Datum::Kind::activity) return true;
+    return datum.kind != Datum::Kind::subject_id && !plan.collections[datum.collection].has_references();
+  });
+  return out;
+}
+
 /// A refused deposit confirms a value that the depositor has guessed.
 std::vector<Datum> confirmed_by_deposits(const Plan& plan, const Channel& channel) {
   const Collection& collection = plan.collections[*channel.collection];
@@ -133,6 +176,13 @@ std::vector<Datum> confirmed_by_deposits(const Plan& plan, const Channel& channe
   for (FieldIndex field = 0; field < collection.fields.size(); ++field) {
     const auto& find_by = collection.fields[field].find_by;
     if (find_by && find_by->unique) out.push_back(field_datum(*channel.collection, field, find_by->line));
+  }
+  for (const Index& index : collection.indexes) {
+    if (!index.unique) continue;
+    for (const Datum& datum : indexed_data(*channel.collection, index, index.line)) {
+      const auto is_same = [&](const Datum& known) { return known.kind == datum.kind && known.field == datum.field; };
+      if (std::ranges::none_of(out, is_same)) out.push_back(datum);
+    }
   }
   return out;
 }
@@ -156,6 +206,9 @@ std::vector<Channel> list_channels(const Plan& plan) {
     for (const auto kind :
          {ChannelKind::exports, ChannelKind::link, ChannelKind::choices, ChannelKind::request_results}) {
       out.push_back({kind, plan.served_by[i], {}, {}, plan.served_by_lines[i]});
+    }
+    if (std::ranges::any_of(plan.collections, &Collection::has_references)) {
+      out.push_back({ChannelKind::shared_exports, plan.served_by[i], {}, {}, plan.served_by_lines[i]});
     }
   }
   for (FlowIndex flow = 0; flow < plan.flows.size(); ++flow) list_flow_channels(plan, flow, out);
@@ -193,10 +246,17 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
     case ChannelKind::aggregate:
       return read_fields_of(plan, *channel.flow, Level::aggregate);
     case ChannelKind::record_keys:
-      return {datum(Datum::Kind::key)};
+      return {given_key(plan, channel)};
+    case ChannelKind::query:
+      return carried_by_query(plan, plan.flows[*channel.flow].queries[channel.endpoint]);
+    case ChannelKind::count:
+      return carried_by_count(plan, plan.flows[*channel.flow].counts[channel.endpoint]);
+    case ChannelKind::shared_exports:
+      return shared_records(plan, channel);
     case ChannelKind::deposit_times:
       return {datum(Datum::Kind::deposit_time)};
     case ChannelKind::subject_ids:
+    case ChannelKind::record_ids:
     case ChannelKind::listing:
       return {datum(Datum::Kind::subject_id)};
     case ChannelKind::change_feed:
@@ -322,6 +382,14 @@ std::string_view to_string(Channel::Kind kind) {
       return "workload-host";
     case ChannelKind::workload_audit:
       return "workload-audit";
+    case ChannelKind::query:
+      return "query";
+    case ChannelKind::count:
+      return "count";
+    case ChannelKind::record_ids:
+      return "record-ids";
+    case ChannelKind::shared_exports:
+      return "shared-exports";
   }
   return {};
 }
@@ -334,6 +402,15 @@ std::string describe(const Plan& plan, const Channel& channel) {
       return fmt::format("receives fields by flow '{}'", flow);
     case ChannelKind::lookup:
       return fmt::format("finds people by flow '{}'", flow);
+    case ChannelKind::query:
+      return fmt::format("queries {} by flow '{}'", plan.flows[*channel.flow].queries[channel.endpoint].name, flow);
+    case ChannelKind::count:
+      return fmt::format("receives exact counts of {} by flow '{}'",
+                         plan.flows[*channel.flow].counts[channel.endpoint].name, flow);
+    case ChannelKind::record_ids:
+      return fmt::format("receives the ids of the people in the records of flow '{}'", flow);
+    case ChannelKind::shared_exports:
+      return "passes on other people's exports, with the records that a person shares with them";
     case ChannelKind::module_output:
       return fmt::format("receives the output of the module of flow '{}'", flow);
     case ChannelKind::aggregate:
@@ -403,6 +480,10 @@ bool closes_on_suspension(Channel::Kind kind) {
     case ChannelKind::destination:
     case ChannelKind::published_port:
     case ChannelKind::workload_audit:
+    case ChannelKind::query:
+    case ChannelKind::count:
+    case ChannelKind::record_ids:
+    case ChannelKind::shared_exports:
       return true;
     case ChannelKind::workload_host:
     case ChannelKind::deposit_results:
@@ -425,7 +506,11 @@ bool is_logged_per_subject(Channel::Kind kind) {
     case ChannelKind::subject_ids:
     case ChannelKind::exports:
     case ChannelKind::link:
+    case ChannelKind::query:
+    case ChannelKind::record_ids:
       return true;
+    case ChannelKind::count:
+    case ChannelKind::shared_exports:
     case ChannelKind::aggregate:
     case ChannelKind::module_log:
     case ChannelKind::flow_errors:
@@ -460,7 +545,9 @@ std::vector<Channel> channels_of_release(const Plan& plan, FlowIndex flow, std::
   list_flow_channels(plan, flow, out);
   std::erase_if(out, [&](const Channel& channel) {
     if (channel.kind == ChannelKind::lookup || channel.kind == ChannelKind::subject_ids) return !found;
-    if (channel.collection) return channel.collection != page_of;
+    if (channel.kind == ChannelKind::query || channel.kind == ChannelKind::record_ids) return true;
+    if (channel.collection)
+      return channel.collection != page_of || !plan.collections[*page_of].has_depositor(*channel.to);
     return !is_logged_per_subject(channel.kind);
   });
   return out;

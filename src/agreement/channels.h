@@ -54,7 +54,7 @@ bool is_logged_per_subject(Channel::Kind kind);
 bool returns_own_data(const Plan& plan, const Channel& channel);
 
 /// The channels that one release of `flow` uses. `page_of` is the collection of a page of records; `found` is true
-/// for a lookup.
+/// for a lookup. Queries and references add their own channels (ledger/disclosed.cc).
 std::vector<Channel> channels_of_release(const Plan& plan, FlowIndex flow, std::optional<CollectionIndex> page_of,
                                          bool found);
 /// The use that the agreement states for the channel; empty if it states none.

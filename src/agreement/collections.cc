@@ -2,23 +2,18 @@
 
 #include <set>
 
+#include "agreement/indexes.h"
+#include "agreement/legal_holds.h"
+#include "agreement/references.h"
 #include "agreement/spelling.h"
 #include "agreement/terms.h"
-#include "base/bytes.h"
-#include "base/hash.h"
+#include "agreement/withholding.h"
 
 namespace holdfast::agreement {
 namespace {
 
 constexpr std::size_t kCollectionsMax = 200;
 constexpr std::size_t kFieldsMax = 200;
-
-/// What stored records say instead of a name: the first 32 bits of its SHA-256.
-std::uint32_t tag_of(std::string_view name) {
-  const Hash hash = sha256(name);
-  ByteReader reader(hash.view());
-  return reader.u32();
-}
 
 std::uint32_t unique_tag(const Node::Member& member, std::set<std::uint32_t>& tags, Findings& findings) {
   const std::uint32_t tag = tag_of(member.key);
@@ -34,23 +29,22 @@ Field read_field(const Node::Member& member, Draft& draft) {
   Field field;
   field.name = member.key;
   field.line = member.at.line;
-  const Terms terms(member.value, "a field", {"type", "category", "convert"}, findings);
-  static constexpr std::string_view kTypes[] = {"text", "integer",  "decimal", "boolean",     "date",
-                                                "time", "duration", "bytes",   "list of text"};
-  if (const Node* node =
-          terms.required("type", "text, integer, decimal, boolean, date, time, duration, bytes or list of text")) {
+  const Terms terms(member.value, "a field", {"type", "category", "convert", "on-erasure"}, findings);
+  const auto types = field_type_names();
+  if (const Node* node = terms.required("type", one_of(types))) {
     if (const std::string* text = text_of(*node, "a type", findings)) {
       const auto type = parse_field_type(*text);
       if (type) field.type = *type;
       if (!type) {
-        findings.add_unknown("agreement.type.unknown", node->at, *text, "is not a type; known: " + one_of(kTypes),
-                             kTypes);
+        findings.add_unknown("agreement.type.unknown", node->at, *text, "is not a type; known: " + one_of(types),
+                             types);
       }
     }
   }
   if (const Node* node = terms.required("category", "what kind of data it is, such as user.contact.email")) {
     if (const std::string* category = category_of(*node, draft)) field.category = *category;
   }
+  read_on_erasure(terms, field, findings);
   if (const Node* node = terms.optional("convert")) read_conversion(*node, field, draft);
   return field;
 }
@@ -101,7 +95,8 @@ void read_collection(const Node::Member& member, std::set<std::uint32_t>& tags, 
   collection.name = member.key;
   collection.line = member.at.line;
   collection.tag = unique_tag(member, tags, findings);
-  const Terms terms(member.value, "a collection", {"from", "key", "keep", "fields", "find-by"}, findings);
+  const Terms terms(member.value, "a collection",
+                    {"from", "key", "keep", "fields", "find-by", "indexes", "withhold", "legal-hold"}, findings);
   if (const Node* node = terms.required("from", "the parties who may deposit, such as [app-us]")) {
     each_text(*node, "parties", false, findings, [&](const Node& item) {
       if (const auto party = resolve_party(item, draft)) collection.depositors.push_back(*party);
@@ -122,6 +117,10 @@ void read_collection(const Node::Member& member, std::set<std::uint32_t>& tags, 
     read_fields(*node, collection, draft);
   }
   if (const Node* node = terms.optional("find-by")) read_find_by(*node, collection, draft);
+  if (const Node* node = terms.optional("indexes")) read_indexes(*node, collection, findings);
+  if (const Node* node = terms.optional("withhold")) read_withholdings(*node, collection, findings);
+  if (const Node* node = terms.optional("legal-hold")) read_legal_hold(*node, collection, findings);
+  check_references(collection, findings);
   draft.plan.collections.push_back(std::move(collection));
 }
 

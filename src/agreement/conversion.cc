@@ -51,10 +51,12 @@ std::string_view example_of(FieldType type) {
   switch (type) {
     case FieldType::text:
     case FieldType::text_list:
+    case FieldType::raw_text:
       return "a text";
     case FieldType::integer:
       return "a whole number such as 3";
     case FieldType::decimal:
+    case FieldType::float_:
       return "a number such as 12.50";
     case FieldType::boolean:
       return "true or false";
@@ -63,6 +65,8 @@ std::string_view example_of(FieldType type) {
     case FieldType::time:
     case FieldType::duration:
     case FieldType::bytes:
+    case FieldType::json:
+    case FieldType::subject:
       break;
   }
   return {};
@@ -72,10 +76,12 @@ bool is_one(FieldType type, std::string_view text) {
   switch (type) {
     case FieldType::text:
     case FieldType::text_list:
+    case FieldType::raw_text:
       return !text.empty();
     case FieldType::integer:
       return is_whole(text);
     case FieldType::decimal:
+    case FieldType::float_:
       return is_decimal(text);
     case FieldType::boolean:
       return text == "true" || text == "false";
@@ -123,7 +129,8 @@ void read_conversion(const Node& node, Field& field, Draft& draft) {
   if (const Node* decimals = terms.optional("decimals")) {
     const std::string expected = "what stood before the decimals of a number, \".\" or \",\"";
     const std::string* const sign = text_of(*decimals, expected, findings);
-    const bool is_number = field.type == FieldType::decimal || field.type == FieldType::integer;
+    const bool is_number =
+        field.type == FieldType::decimal || field.type == FieldType::integer || field.type == FieldType::float_;
     if (sign && (!is_number || (*sign != "." && *sign != ","))) {
       add_expected("agreement.convert.decimals", *decimals, expected + ", of an integer or a decimal", findings);
     }

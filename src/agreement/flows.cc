@@ -4,6 +4,9 @@
 #include <map>
 #include <set>
 
+#include "agreement/indexes.h"
+#include "agreement/legal_holds.h"
+#include "agreement/references.h"
 #include "agreement/spelling.h"
 #include "agreement/terms.h"
 
@@ -48,7 +51,7 @@ void read_limit(const Node& node, Flow& flow, std::set<std::string>& seen, Draft
     if (!flow.size_max_bytes) flow.size_max_bytes = *size;
   } else if (auto limit = parse_limit(node.text); limit && limit->counts == Limit::Counts::misses) {
     kind = "misses";
-    if (flow.finds.empty()) {
+    if (flow.finds.empty() && flow.queries.empty() && flow.counts.empty()) {
       draft.findings.add("agreement.limit.misses", node.at,
                          "misses are of lookups, and nobody is looked up by this flow; it has no 'finds'");
     } else if (!flow.misses) {
@@ -77,7 +80,8 @@ void read_limit(const Node& node, Flow& flow, std::set<std::string>& seen, Draft
 
 void read_given(const Node::Member& member, CollectionIndex collection, GivenCollection& out, Draft& draft) {
   const Collection& declared = draft.plan.collections[collection];
-  const auto field = resolve_field(member.key, member.at, collection, draft);
+  const bool is_key = member.key == declared.key;
+  const auto field = is_key ? std::optional<FieldIndex>(0) : resolve_field(member.key, member.at, collection, draft);
   const std::string* text = text_of(member.value, "a form such as clear, token or year", draft.findings);
   if (!text) return;
   const auto form = parse_form(*text);
@@ -87,14 +91,21 @@ void read_given(const Node::Member& member, CollectionIndex collection, GivenCol
     return;
   }
   if (!field) return;
-  const FieldType type = declared.fields[*field].type;
+  const FieldType type = is_key ? FieldType::text : declared.fields[*field].type;
   if (!fits(*form, type)) {
     draft.findings.add("agreement.form.type", member.value.at,
                        fmt::format("'{}' is {}, which cannot leave as '{}'; expected {}", member.key, to_string(type),
                                    *text, forms_of(type)));
     return;
   }
-  out.fields.push_back({*field, *form, member.value.at.line});
+  if (!is_key) return out.fields.push_back({*field, *form, member.value.at.line});
+  out.key = Given{0, *form, member.value.at.line};
+  if (declared.key_category.empty()) {
+    draft.findings.add(
+        "agreement.key.uncategorised", member.at,
+        fmt::format("a key that a flow gives needs a category; in '{}', write key: {{name: {}, category: …}}",
+                    declared.name, member.key));
+  }
 }
 
 /// The form in which evidence says that a flow of this kind gives what it reads.
@@ -116,6 +127,7 @@ std::string canonical_gives(const Flow& flow, const Plan& plan) {
     const Collection& collection = plan.collections[given.collection];
     for (const auto& [field, form, line] : given.fields)
       sorted[collection.name][collection.fields[field].name] = form.text();
+    if (given.key) sorted[collection.name][*collection.key] = given.key->form.text();
   }
   for (const auto& reads : flow.reads) {
     const Collection& collection = plan.collections[reads.collection];
@@ -170,6 +182,14 @@ void note_given_outlets(const Node& node, const Flow& flow, FlowIndex index, Dra
          {finds.line, 1},
          false,
          true});
+  }
+  for (const IndexGrant& grant : flow.queries) {
+    for (const Datum& datum : carried_by_query(draft.plan, grant)) {
+      if (datum.kind != Datum::Kind::field) continue;
+      std::string how = fmt::format("queries {}, and so confirms {}", grant.name, name_of(draft.plan, datum));
+      draft.outlets.push_back(
+          {index, datum.collection, datum.field, Level::clear, std::move(how), {grant.line, 1}, false, true});
+    }
   }
 }
 
@@ -284,11 +304,30 @@ void read_flow(const Node::Member& member, Draft& draft) {
   Flow flow;
   flow.name = member.key;
   flow.line = member.at.line;
-  const Terms terms(
-      member.value, "a flow",
-      {"to", "use", "basis", "gives", "finds", "run", "reads", "with", "makes", "output", "aggregate", "limit",
-       "witnessed", "by", "approved-by", "for-at-most", "subjects-at-most", "until", "erase-within"},
-      findings);
+  const Terms terms(member.value, "a flow",
+                    {"to",
+                     "use",
+                     "basis",
+                     "gives",
+                     "finds",
+                     "run",
+                     "reads",
+                     "with",
+                     "makes",
+                     "output",
+                     "aggregate",
+                     "limit",
+                     "witnessed",
+                     "by",
+                     "approved-by",
+                     "for-at-most",
+                     "subjects-at-most",
+                     "until",
+                     "erase-within",
+                     "queries",
+                     "counts",
+                     "legal-hold"},
+                    findings);
   const auto index = static_cast<FlowIndex>(draft.plan.flows.size());
   std::optional<PartyIndex> to;
   const Node* makes = terms.optional("run") ? terms.optional("makes") : nullptr;
@@ -301,6 +340,9 @@ void read_flow(const Node::Member& member, Draft& draft) {
   if (const Node* node = terms.optional("basis")) read_basis(*node, flow, draft);
   if (terms.is_map()) {
     const Node* kind = read_kind(member, terms, flow, draft);
+    read_index_grants(terms, flow, draft);
+    read_hold_access(terms, draft.plan, flow, findings);
+    check_read_references(draft.plan, flow, findings);
     if (kind && to && !makes) note_outlets(*kind, flow, index, draft);  // a product stays in custody
   }
   if (const Node* node = terms.optional("witnessed")) read_witnessed(*node, flow, draft);
@@ -315,6 +357,13 @@ void read_flow(const Node::Member& member, Draft& draft) {
   }
   if (!flow.finds.empty() && !flow.misses) {
     add_misses(*parse_limit(flow.tells_id ? kMissesOfDepositor : kMissesUnlessSaid), flow, draft);
+  }
+  // A recipient that did not supply the values could otherwise guess them without a limit.
+  const auto guesses = [&](const IndexGrant& grant) {
+    return !draft.plan.collections[grant.collection].has_depositor(flow.to);
+  };
+  if (!flow.misses && (std::ranges::any_of(flow.queries, guesses) || std::ranges::any_of(flow.counts, guesses))) {
+    add_misses(*parse_limit(kMissesUnlessSaid), flow, draft);
   }
   draft.plan.flows.push_back(std::move(flow));
 }

@@ -22,9 +22,10 @@ struct Takes {
   std::int64_t least = 0;
   std::string_view note = "";  ///< what messages say of that
 };
-constexpr Takes kTakesAny[] = {{FieldType::text},     {FieldType::integer}, {FieldType::decimal},
-                          {FieldType::boolean},  {FieldType::date},    {FieldType::time},
-                          {FieldType::duration}, {FieldType::bytes},   {FieldType::text_list}};
+constexpr Takes kTakesAny[] = {
+    {FieldType::text},   {FieldType::integer},  {FieldType::decimal}, {FieldType::boolean},   {FieldType::date},
+    {FieldType::time},   {FieldType::duration}, {FieldType::bytes},   {FieldType::text_list}, {FieldType::json},
+    {FieldType::float_}, {FieldType::raw_text}, {FieldType::subject}};
 constexpr Takes kText[] = {{FieldType::text}};
 constexpr Takes kDates[] = {{FieldType::date}};
 constexpr Takes kCalendar[] = {{FieldType::date}, {FieldType::time}};

@@ -24,13 +24,6 @@ std::optional<FindBy::As> as_of(const Node& node, Findings& findings) {
   return std::nullopt;
 }
 
-bool truth_of(const Node& node, Findings& findings) {
-  const std::string* text = text_of(node, "true or false", findings);
-  if (text && !node.in_quotes && (*text == "true" || *text == "false")) return *text == "true";
-  if (text) add_expected("agreement.find.unique", node, "true or false", findings);
-  return false;
-}
-
 /// `email`, or `{as: email, unique: true}`.
 std::optional<FindBy> read_how(const Node& node, Draft& draft) {
   FindBy out;
@@ -45,7 +38,8 @@ std::optional<FindBy> read_how(const Node& node, Draft& draft) {
     const auto as = written ? as_of(*written, draft.findings) : std::nullopt;
     if (!as) return std::nullopt;
     out.as = *as;
-    if (const Node* unique = terms.optional("unique")) out.unique = truth_of(*unique, draft.findings);
+    if (const Node* unique = terms.optional("unique"))
+      out.unique = boolean_of(*unique, "agreement.find.unique", draft.findings);
     if (const Node* country = terms.optional("country")) {
       if (out.as != FindBy::As::phone) {
         draft.findings.add("agreement.find.country", country->at, "only telephone numbers (as: phone) have a country");

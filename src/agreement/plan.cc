@@ -7,9 +7,19 @@
 #include <utility>
 
 #include "agreement/spelling.h"
+#include "base/hash.h"
 #include "base/result.h"
 
 namespace holdfast::agreement {
+
+std::uint32_t tag_of(std::string_view name) {
+  const Hash hash = sha256(name);
+  return ByteReader(hash.view()).u32();
+}
+
+bool Collection::has_references() const { return std::ranges::any_of(fields, &Field::is_reference); }
+
+bool Collection::has_depositor(PartyIndex party) const { return std::ranges::count(depositors, party) > 0; }
 
 std::optional<PartyIndex> Plan::find_party(std::string_view name) const { return party_names.find(name); }
 std::optional<CollectionIndex> Plan::find_collection(std::string_view name) const {

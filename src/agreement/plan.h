@@ -29,8 +29,26 @@ using WorkloadIndex = std::uint16_t;
 enum class Role : std::uint8_t { operator_, trustee, overseer, recipient };
 std::string_view to_string(Role);  ///< "operator", "trustee", …
 
-enum class FieldType : std::uint8_t { text, integer, decimal, boolean, date, time, duration, bytes, text_list };
+enum class FieldType : std::uint8_t {
+  text,
+  integer,
+  decimal,
+  boolean,
+  date,
+  time,
+  duration,
+  bytes,
+  text_list,
+  json,
+  float_,
+  raw_text,
+  subject,  ///< a reference to another person
+};
 std::string_view to_string(FieldType);  ///< as written: "text", …, "list of text"
+inline bool is_text(FieldType type) { return type == FieldType::text || type == FieldType::raw_text; }
+
+/// What the erasure of a referenced person does to the record that references them.
+enum class OnErasure : std::uint8_t { remove, blank, keep };
 
 /// How a value leaves. What there is to know of each kind stands in one table (form.cc).
 struct Form {
@@ -98,15 +116,50 @@ struct Conversion {
   std::string text() const;
 };
 
+/// What stored records have instead of the name of a field or collection: the first 32 bits of its SHA-256.
+std::uint32_t tag_of(std::string_view name);
+
 struct Field {
   std::string name;
   FieldType type = FieldType::text;
   std::string category;                         ///< Fideslang dot-path
-  std::uint32_t tag = 0;                        ///< names the field in stored records: first 32 bits of SHA-256(name),
-                                                ///< unique within the collection (checked)
+  std::uint32_t tag = 0;                        ///< tag_of(name), unique within the collection (checked)
   std::uint32_t line = 0;                       ///< in the document
   std::optional<FindBy> find_by{};              ///< of a collection with one record a subject
   std::shared_ptr<const Conversion> convert{};  ///< null: the types say it all
+  OnErasure on_erasure = OnErasure::remove;     ///< of a reference
+  bool is_reference() const { return type == FieldType::subject; }
+};
+
+/// An index of one collection's records across all subjects.
+struct Index {
+  /// One part of the value that records are looked up by.
+  struct Term {
+    enum class Kind : std::uint8_t { field, key, subject } kind = Kind::field;
+    FieldIndex field = 0;
+    std::string name;
+  };
+  std::string name;
+  std::vector<Term> by;            ///< empty: all records have the same value
+  std::optional<FieldIndex> sort;  ///< nothing: records are sorted by their deposit time
+  bool newest_first = true, oldest_first = false;
+  bool unique = false;
+  std::uint32_t line = 0;
+};
+
+/// Parts of a collection's records that exports leave out (GDPR 15(4)).
+struct Withholding {
+  std::vector<std::string> names;  ///< of fields, of the key, or "subject" for the id of the record's subject
+  std::vector<std::string> from;   ///< "subject" or references, for the people that they name; empty: everybody
+  std::string reason;
+  std::uint32_t line = 0;
+};
+
+/// Why and for how long a collection's records outlast an erasure (GDPR 17(3)).
+struct LegalHold {
+  std::string basis, reason;
+  std::chrono::seconds duration{0};
+  std::uint32_t line = 0;
 };
 
 struct Collection {
@@ -118,7 +171,12 @@ struct Collection {
   std::uint32_t tag = 0;               ///< as for fields, unique within the agreement
   std::uint32_t line = 0;              ///< in the document
   std::string key_category{};          ///< Fideslang dot-path; empty: the keys are uncategorised
+  std::vector<Index> indexes{};
+  std::vector<Withholding> withholdings{};
+  std::optional<LegalHold> legal_hold{};
   bool append_only() const { return key.has_value(); }
+  bool has_references() const;
+  bool has_depositor(PartyIndex party) const;
 };
 
 struct Given {
@@ -128,7 +186,8 @@ struct Given {
 };
 struct GivenCollection {
   CollectionIndex collection = 0;
-  std::vector<Given> fields;  ///< in the document's order
+  std::vector<Given> fields;   ///< in the document's order
+  std::optional<Given> key{};  ///< the form of the record's key, if the flow gives it like a field
 };
 
 /// What a sealed module reads, or what an aggregate is made of.
@@ -207,6 +266,14 @@ struct Finds {
   std::uint32_t line = 0;
 };
 
+/// An index that a flow's recipient may query or count.
+struct IndexGrant {
+  CollectionIndex collection = 0;
+  std::uint16_t index = 0;
+  std::string name;  ///< "comments.by-video"
+  std::uint32_t line = 0;
+};
+
 /// What makes a flow lawful, of GDPR 6(1), where the agreement says it. It decides what a person's choice does to it.
 enum class Basis : std::uint8_t {
   unsaid,
@@ -272,6 +339,9 @@ struct Flow {
   std::optional<Until> until;      ///< its own end; Plan::until_of has the one that counts
   /// Set: the recipient gets a notice when somebody is erased whom it received, and has so long to acknowledge it.
   std::optional<std::chrono::seconds> erase_within;
+  std::vector<IndexGrant> queries{}, counts{};
+  /// It reads records under a legal hold: also while a person is restricted (GDPR 18(2)), and after their erasure.
+  bool legal_hold = false;
 
   /// Does it take only those who consented to its use?
   bool needs_consent() const { return basis == Basis::consent; }
@@ -331,9 +401,8 @@ struct Datum;
 /// Containers with the operator's code that run confined on the trustee's machines.
 struct Workload {
   std::string name;
-  PartyIndex party = 0;                 ///< whose flows and deposits it uses; only its gateway can call as this party
-  std::vector<FieldIndex> collects;     ///< indices into Plan::collected: what it receives from users directly
-  bool is_collection_declared = false;  ///< the agreement states `collects`, which rests on the operator's word
+  PartyIndex party = 0;              ///< whose flows and deposits it uses; only its gateway can call as this party
+  std::vector<FieldIndex> collects;  ///< indices into Plan::collected: what it receives from users directly
   std::vector<Destination> destinations;
   std::vector<PublishedPort> ports;
   std::shared_ptr<const std::vector<Datum>> holds;  ///< everything that can reach it (channels.h)
@@ -421,6 +490,10 @@ struct Channel {
     published_port,   ///< likewise to the party to which a port is published
     workload_host,    ///< the trustee runs a workload on its machines, and reads its output
     workload_audit,   ///< an auditor reads a workload's byte counts and blocked attempts, which can spell data
+    query,            ///< a flow finds records by an index, which confirms the indexed values and shows their order
+    count,            ///< a flow gives the exact number of records that have a value
+    record_ids,       ///< a query's results name their subjects, or a flow gives a reference in the clear
+    shared_exports,   ///< a party in `served-by` passes on exports that include records shared with other people
   };
   Kind kind = Kind::fields;
   std::optional<PartyIndex> to;  ///< nothing: anybody
@@ -428,7 +501,7 @@ struct Channel {
   std::optional<CollectionIndex> collection{};
   std::uint32_t line = 0;  ///< that opens it in the document; 0: none does
   std::optional<WorkloadIndex> workload{};
-  std::uint16_t endpoint = 0;  ///< index into the workload's destinations or ports
+  std::uint16_t endpoint = 0;  ///< index into the workload's destinations or ports, or the flow's queries or counts
 };
 
 /// The revision of the checks and of the ledger's rules that this program applies. The log records it, and each entry

@@ -14,7 +14,8 @@ constexpr std::string_view kTimesCategory = "user.behavior.activity_times";
 
 bool RuleItem::is_under(const RulePack::Rule& rule) const {
   if (category.empty()) return false;
-  const bool has_type = std::get<Datum::Kind>(id) != Datum::Kind::collected;
+  // Opaque JSON can hold a value of any type.
+  const bool has_type = std::get<Datum::Kind>(id) != Datum::Kind::collected && type != FieldType::json;
   if (has_type && !rule.types.empty() && std::ranges::count(rule.types, type) == 0) return false;
   if (given_as && std::ranges::find_first_of(*given_as, rule.revealed_by) != given_as->end()) return true;
   // An item of a broader category than the rule's may hold what the rule is about, so it counts as holding it.

@@ -72,7 +72,10 @@ Treatment treatment_of(Channel::Kind kind) {
     case Kind::deposit_times:
     case Kind::subject_ids:
     case Kind::flow_errors:
+    case Kind::query:
+    case Kind::record_ids:
       return Treatment::with_flow;
+    case Kind::count:
     case Kind::module_log:
     case Kind::listing:
     case Kind::change_feed:
@@ -90,6 +93,7 @@ Treatment treatment_of(Channel::Kind kind) {
     case Kind::workload_audit:
       return Treatment::uncounted;
     case Kind::link:
+    case Kind::shared_exports:
     case Kind::log:
       break;
   }
@@ -143,6 +147,7 @@ class Holder {
       const auto reached = nearest(*channel.to);
       if (!reached || returns_own_data(plan_, channel)) continue;
       for (const Datum& datum : carried_by(plan_, channel)) {
+        if (channel.kind == Channel::Kind::query && datum.kind == Datum::Kind::field) continue;  // It is an outlet.
         const bool is_released = treatment == Treatment::with_flow && datum.kind != Datum::Kind::status;
         if (is_released && pack_.covers_all_channels) {
           const Outlet outlet{
@@ -157,7 +162,7 @@ class Holder {
   }
 
   static bool is_checked_for_any_pack(const Channel& channel, const Datum& datum) {
-    if (channel.workload) return true;
+    if (channel.workload || channel.kind == Channel::Kind::count) return true;
     if (datum.kind == Datum::Kind::field) return channel.kind == Channel::Kind::custody;
     return datum.kind == Datum::Kind::key || datum.kind == Datum::Kind::subject_id;
   }

@@ -41,11 +41,14 @@ constexpr std::array kWindows{
     WindowName{"year", "years", Limit::Window::year},
 };
 
-constexpr std::array<std::string_view, 9> kFieldTypes{"text", "integer",  "decimal", "boolean",     "date",
-                                                      "time", "duration", "bytes",   "list of text"};
+constexpr std::array<std::string_view, 13> kFieldTypes{"text",  "integer",  "decimal", "boolean",      "date",
+                                                       "time",  "duration", "bytes",   "list of text", "json",
+                                                       "float", "raw text", "subject"};
 constexpr std::array<std::string_view, 4> kRoles{"operator", "trustee", "overseer", "recipient"};
 
 }  // namespace
+
+std::span<const std::string_view> field_type_names() { return kFieldTypes; }
 
 bool is_name(std::string_view text) {
   if (text.empty() || text.size() > kNameBytesMax || !is_letter(text.front())) return false;

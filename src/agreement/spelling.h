@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -40,6 +41,8 @@ std::optional<SharePpm> parse_share(std::string_view text);
 
 std::optional<Role> parse_role(std::string_view text);
 std::optional<FieldType> parse_field_type(std::string_view text);
+/// In the order of FieldType.
+std::span<const std::string_view> field_type_names();
 /// An ISO 3166-1 alpha-2 code now assigned.
 bool is_country(std::string_view text);
 

@@ -111,10 +111,15 @@ Judged judge(const Plan& plan, const Channel& channel, const Datum& datum) {
     case Channel::Kind::aggregate:
     case Channel::Kind::module_log:
     case Channel::Kind::link:  // The same party passes on exports.
+    case Channel::Kind::shared_exports:
       return Judged::elsewhere;
+    case Channel::Kind::query:
+      return is_named ? Judged::always : Judged::elsewhere;
     case Channel::Kind::log:
       return Judged::never;
     case Channel::Kind::audit:
+    case Channel::Kind::count:
+    case Channel::Kind::record_ids:
     case Channel::Kind::destination:
     case Channel::Kind::published_port:
     case Channel::Kind::workload_host:
@@ -144,7 +149,7 @@ bool count_keys_and_ids(const Prohibition& prohibition, const Target& target, co
                         Plan& plan) {
   bool used = false;
   for (const Channel& channel : plan.channels) {
-    if (!channel.flow) continue;
+    if (!channel.flow || channel.kind == Channel::Kind::count) continue;
     for (const Datum& datum : carried_by(plan, channel)) {
       if (judge(plan, channel, datum) != Judged::always || !concerns(prohibition, category_of(plan, datum))) continue;
       if (!target.nearest(*channel.to, spread)) continue;
@@ -243,7 +248,7 @@ void check_channels(const Prohibition& prohibition, const Target& target, const 
   for (const Channel& channel : plan.channels) {
     if (!channel.to || (channel.kind == Channel::Kind::exports && exports_reported)) continue;
     // A flow's keys and ids are counted, and its deposit times also arrive by the change feed, which is not.
-    if (is_bulk && channel.flow) continue;
+    if (is_bulk && channel.flow && channel.kind != Channel::Kind::count) continue;
     const auto nearest = target.nearest(*channel.to, spread);
     if (!nearest) continue;
     for (const Datum& datum : carried_by(plan, channel)) {

@@ -187,4 +187,22 @@ void add_expected(std::string_view slug, const Node& node, std::string_view expe
                            quoted_number ? " in quotes; a number is written without them" : ""));
 }
 
+bool boolean_of(const Node& node, std::string_view slug, Findings& findings) {
+  const std::string* text = text_of(node, "true or false", findings);
+  if (text && !node.in_quotes && (*text == "true" || *text == "false")) return *text == "true";
+  if (text) add_expected(slug, node, "true or false", findings);
+  return false;
+}
+
+std::string reason_of(const Terms& terms, Findings& findings) {
+  constexpr std::string_view kExpected = "one line of at most 500 bytes that tells the person why";
+  const Node* node = terms.required("reason", kExpected);
+  const std::string* text = node ? text_of(*node, kExpected, findings) : nullptr;
+  if (!text) return {};
+  const std::string line = text->substr(0, text->find_last_not_of(" \n") + 1);  // A block scalar ends in a line feed.
+  if (!line.empty() && line.size() <= 500 && line.find('\n') == std::string::npos) return line;
+  add_expected("agreement.reason.malformed", *node, kExpected, findings);
+  return {};
+}
+
 }  // namespace holdfast::agreement

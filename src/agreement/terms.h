@@ -33,6 +33,10 @@ const std::string* text_of(const Node& node, std::string_view expected, Findings
 /// A whole number that is not in quotes.
 std::optional<std::uint64_t> number_of(const Node& node, std::string_view expected, std::uint64_t max,
                                        Findings& findings);
+/// `true` or `false`, not in quotes. Anything else is reported under `slug`, and counts as false.
+bool boolean_of(const Node& node, std::string_view slug, Findings& findings);
+/// A sentence for the people whom a term concerns: one line of 1 to 500 bytes. Empty after a finding.
+std::string reason_of(const Terms& terms, Findings& findings);
 /// Calls `each` for every member of a mapping whose keys are names that the document gives. Reports a node that is no
 /// mapping, an empty one, one with more than `max` members, and malformed names (which are passed over).
 void each_named(const Node& node, std::string_view what, std::size_t max, Findings& findings,

@@ -134,7 +134,6 @@ void read_collects(const Node* node, Workload& workload, Draft& draft) {
     workload.collects.push_back(static_cast<FieldIndex>(draft.plan.collected.size()));
     draft.plan.collected.push_back({static_cast<WorkloadIndex>(draft.plan.workloads.size()), category});
   };
-  workload.is_collection_declared = node != nullptr;
   if (!node) return add("user");
   if (node->kind == Node::Kind::scalar && node->text == "nothing") return;
   if (node->items.size() > kCollectedMax) {

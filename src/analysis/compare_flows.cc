@@ -12,6 +12,7 @@
 #include "agreement/span.h"
 #include "agreement/spelling.h"
 #include "analysis/answers.h"
+#include "analysis/compare_data_model.h"
 #include "analysis/compare_terms.h"
 #include "analysis/danger.h"
 
@@ -30,6 +31,7 @@ std::string what_leaves(const Plan& plan, const Source& source) {
     case Source::Kind::aggregate:
       return "sums of " + field;
     case Source::Kind::finds:
+      if (source.channel->kind == Channel::Kind::count) return "exact counts by " + field;
       return "whose " + field + " it is, of a value that it has";
     case Source::Kind::gives:
     case Source::Kind::logs:
@@ -285,6 +287,7 @@ Change new_flow(const Plan& plan, const Flow& flow, const Outlets& outlets) {
   }
   for (const auto& [what, amount] : limits_of(plan, flow)) limits.push_back(fmt::format("at most {} {}", amount, what));
   if (flow.by != Flow::By::itself) limits.push_back(describe_by(plan, flow));
+  if (flow.legal_hold) limits.emplace_back("also of restricted people, and under a legal hold of erased ones");
   if (flow.until) limits.push_back("until " + flow.until->text());
   return {Kind::opens,
           danger_of(Kind::opens, most_of(outlets), plan, flow.to),
@@ -355,6 +358,7 @@ void compare_flows(const Reach& before, const Reach& after, std::vector<Change>&
     compare_limits(was, old, now, flow, out);
     compare_basis(old, flow, out);
     compare_erase_within(old, flow, out);
+    compare_index_access(was, old, now, flow, out);
     if (old.witnessed != flow.witnessed) {
       out.push_back(term(flow.witnessed ? Kind::tightens : Kind::loosens,
                          fmt::format("flow '{}' {} witnesses have seen its entry", flow.name,

@@ -9,6 +9,7 @@
 #include "agreement/agreement.h"
 #include "agreement/form.h"
 #include "agreement/span.h"
+#include "analysis/compare_data_model.h"
 #include "analysis/danger.h"
 
 namespace holdfast::analysis {
@@ -140,6 +141,7 @@ std::string shape_text(const Collection& collection) {
 void compare_collections(const Plan& before, const Plan& after, std::vector<Change>& out) {
   for (const Collection& collection : after.collections) {
     const auto index = before.find_collection(collection.name);
+    compare_data_model(index ? before.collections[*index] : Collection(), collection, out);
     if (!index) continue;
     const Collection& old = before.collections[*index];
     compare_fields(old, collection, out);

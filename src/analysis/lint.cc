@@ -107,7 +107,7 @@ class Lint {
   bool gives_all(const Flow& wide, const Flow& flow) const {
     if (wide.kind != Flow::Kind::gives || wide.to != flow.to || wide.use != flow.use) return false;
     if (wide.to_subject != flow.to_subject || wide.size_max_bytes || !wide.limits.empty()) return false;
-    if (wide.by != Flow::By::itself) return false;
+    if (wide.by != Flow::By::itself || flow.legal_hold || !flow.queries.empty() || !flow.counts.empty()) return false;
     if (wide.until && (!flow.until || *wide.until < *flow.until)) return false;
     const auto finds_too = [&](const Finds& by) {
       return std::ranges::any_of(
@@ -116,7 +116,7 @@ class Lint {
     if (!std::ranges::all_of(flow.finds, finds_too)) return false;
     return std::ranges::all_of(flow.gives, [&](const GivenCollection& given) {
       const auto same = std::ranges::find(wide.gives, given.collection, &GivenCollection::collection);
-      if (same == wide.gives.end()) return false;
+      if (same == wide.gives.end() || given.key) return false;
       return std::ranges::all_of(given.fields, [&](const Given& field) {
         return std::ranges::any_of(same->fields, [&](const Given& other) {
           return other.field == field.field && (other.form == field.form || level_of(field.form) == Level::nothing);
@@ -132,9 +132,11 @@ class Lint {
       const Flow& flow = plan_.flows[i];
       if (flow.kind != Flow::Kind::gives) continue;
       auto& others = alike[{flow.to, flow.use}];
-      const bool empty = std::ranges::all_of(flow.gives, [](const GivenCollection& given) {
-        return std::ranges::all_of(given.fields, [](const Given& g) { return level_of(g.form) == Level::nothing; });
-      });
+      const bool empty =
+          flow.counts.empty() && std::ranges::all_of(flow.gives, [](const GivenCollection& given) {
+            if (given.key && level_of(given.key->form) != Level::nothing) return false;
+            return std::ranges::all_of(given.fields, [](const Given& g) { return level_of(g.form) == Level::nothing; });
+          });
       if (empty) {
         add("analysis.flow.empty", flow.line,
             fmt::format("flow '{}' gives no field's value: every field is redacted", flow.name));

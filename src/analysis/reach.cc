@@ -23,8 +23,11 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::fields:
     case Channel::Kind::record_keys:
     case Channel::Kind::subject_ids:
+    case Channel::Kind::record_ids:
       return Source::Kind::gives;
     case Channel::Kind::lookup:
+    case Channel::Kind::query:
+    case Channel::Kind::count:
       return Source::Kind::finds;
     case Channel::Kind::module_output:
       return Source::Kind::run;
@@ -43,6 +46,7 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::change_feed:
     case Channel::Kind::deposit_results:
     case Channel::Kind::link:
+    case Channel::Kind::shared_exports:
     case Channel::Kind::choices:
     case Channel::Kind::request_results:
     case Channel::Kind::notices:
@@ -283,6 +287,14 @@ std::string describe_source(const Plan& plan, const Source& source) {
     case Source::Kind::aggregate:
       return fmt::format("{} releases aggregates of {} (line {}) to {}", name, field, source.line, whom);
     case Source::Kind::finds:
+      if (source.channel->kind == Channel::Kind::count) {
+        return fmt::format("{} gives exact counts of {} (line {}), which can show {} in the clear, to {}", name,
+                           flow.counts[source.channel->endpoint].name, source.line, field, whom);
+      }
+      if (source.channel->kind == Channel::Kind::query) {
+        return fmt::format("{} answers queries of {} (line {}), and so confirms {} in the clear, to {}", name,
+                           flow.queries[source.channel->endpoint].name, source.line, field, whom);
+      }
       return fmt::format("{} finds people by {} (line {}), and so confirms in the clear whose a value is, to {}", name,
                          field, source.line, whom);
     case Source::Kind::gives:

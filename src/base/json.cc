@@ -86,6 +86,41 @@ std::string_view json_repeated_member(std::string_view json) {
   return {};
 }
 
+std::string json_without_spaces(std::string_view json) {
+  std::string out;
+  out.reserve(json.size());
+  for (std::size_t at = 0; at < json.size(); ++at) {
+    const std::size_t begin = at;
+    if (json[at] == '"') at = end_of_string(json, at);
+    if (std::string_view(" \t\r\n").find(json[begin]) == std::string_view::npos)
+      out += json.substr(begin, at + 1 - begin);
+  }
+  return out;
+}
+
+std::size_t json_value_size(std::string_view json) {
+  std::size_t depth = 0;
+  for (std::size_t at = 0; at < json.size(); ++at) {
+    const char c = json[at];
+    if (c == '"') at = end_of_string(json, at);
+    if (depth == 0 && (c == ',' || c == '}' || c == ']')) return at;
+    if (c == '{' || c == '[') ++depth;
+    if (c == '}' || c == ']') --depth;
+  }
+  return json.size();
+}
+
+std::vector<std::string_view> json_item_values(std::string_view json) {
+  std::vector<std::string_view> out;
+  for (std::size_t at = json.find('['); at < json.size() && json[at] != ']';) {
+    at = std::min(json.find_first_not_of(" \t\r\n", at + 1), json.size());
+    const std::string_view item = json.substr(at, json_value_size(json.substr(at)));
+    if (!item.empty()) out.push_back(item.substr(0, item.find_last_not_of(" \t\r\n") + 1));
+    at += item.size();
+  }
+  return out;
+}
+
 std::vector<std::string_view> json_member_values(std::string_view json) {
   constexpr std::string_view kSpaces = " \t\r\n";
   std::vector<std::string_view> out;

@@ -20,5 +20,13 @@ std::string_view json_repeated_member(std::string_view json);
 
 /// The text of each member's value in `json`, a well-formed JSON object, in the order of the document.
 std::vector<std::string_view> json_member_values(std::string_view json);
+/// The same for the items of a well-formed JSON array.
+std::vector<std::string_view> json_item_values(std::string_view json);
+
+/// The number of bytes before the comma or bracket that ends the value at the start of `json`.
+std::size_t json_value_size(std::string_view json);
+
+/// A well-formed JSON text without the white space between its tokens. Numbers, escapes and the order of members stay.
+std::string json_without_spaces(std::string_view json);
 
 }  // namespace holdfast

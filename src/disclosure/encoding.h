@@ -8,7 +8,7 @@
 namespace holdfast::disclosure {
 
 /// The first byte of a stored value. Never changes for a type, whatever becomes of the enum's order.
-inline constexpr std::string_view kTypeCodes = "tidbDTuxl";
+inline constexpr std::string_view kTypeCodes = "tidbDTuxljfrs";
 constexpr char code_of(agreement::FieldType type) { return kTypeCodes[static_cast<std::size_t>(type)]; }
 
 /// Small for small magnitudes of either sign.

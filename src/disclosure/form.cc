@@ -154,6 +154,12 @@ bool is_stored_value(FieldType type, ByteView encoded) {
       return bytes_of(encoded).has_value();
     case FieldType::text_list:
       return list_of(encoded).has_value();
+    case FieldType::float_:
+      return float_of(encoded).has_value();
+    case FieldType::json:
+    case FieldType::raw_text:
+    case FieldType::subject:
+      return verbatim_of(type, encoded).has_value();
   }
   return false;
 }
@@ -215,7 +221,14 @@ Result<RecordFormer> RecordFormer::create(const agreement::Plan& plan, const agr
   const agreement::Collection& collection = plan.collections[given.collection];
   RecordFormer out;
   out.name_ = collection.name;
-  out.fields_.reserve(given.fields.size());
+  out.fields_.reserve(given.fields.size() + 1);
+  if (given.key) {
+    const agreement::Field key{*collection.key, FieldType::text, collection.key_category,
+                               agreement::tag_of(*collection.key)};
+    HF_TRY(Former former, Former::create(key, given.key->form, token));
+    out.key_tag_ = key.tag;
+    out.fields_.push_back(std::move(former));
+  }
   for (const agreement::Given& field : given.fields) {
     HF_ASSERT(field.field < collection.fields.size());
     HF_TRY(Former former, Former::create(collection.fields[field.field], field.form, token));

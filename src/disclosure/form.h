@@ -90,6 +90,8 @@ class RecordFormer {
   /// The collection's name in the agreement.
   const std::string& name() const { return name_; }
   const std::vector<Former>& fields() const { return fields_; }
+  /// Set if the flow gives the record's key. The caller adds the key to the record under this tag (key_as_value).
+  const std::optional<std::uint32_t>& key_tag() const { return key_tag_; }
 
  private:
   RecordFormer() = default;
@@ -97,6 +99,7 @@ class RecordFormer {
                                    UnixMillis now);
   std::string name_;
   std::vector<Former> fields_;
+  std::optional<std::uint32_t> key_tag_;
 };
 
 }  // namespace holdfast::disclosure

@@ -31,43 +31,14 @@ class Cursor {
   }
   bool done() const { return left_.empty(); }
 
-  /// A string, an array of strings, or a number or word, as it stands; empty when there is none.
+  /// The next JSON value, as it stands; empty when there is none.
   std::string_view value() {
-    std::size_t end = 0;
-    if (left_.starts_with('"')) {
-      end = string_end(0);
-    } else if (left_.starts_with('[')) {
-      end = array_end();
-    } else {
-      while (end < left_.size() && left_[end] != ',' && left_[end] != '}') ++end;
-    }
-    const std::string_view out = left_.substr(0, end);
-    left_.remove_prefix(end);
+    const std::string_view out = left_.substr(0, json_value_size(left_));
+    left_.remove_prefix(out.size());
     return out;
   }
 
  private:
-  /// Behind the string that starts at `from`; 0 when it does not end.
-  std::size_t string_end(std::size_t from) const {
-    for (std::size_t i = from + 1; i < left_.size(); ++i) {
-      if (left_[i] == '\\') {
-        ++i;
-      } else if (left_[i] == '"') {
-        return i + 1;
-      }
-    }
-    return 0;
-  }
-  std::size_t array_end() const {
-    for (std::size_t i = 1; i < left_.size(); ++i) {
-      if (left_[i] == ']') return i + 1;
-      if (left_[i] != '"') continue;
-      const std::size_t end = string_end(i);
-      if (end == 0) return 0;
-      i = end - 1;
-    }
-    return 0;
-  }
   std::string_view left_;
 };
 

@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <bit>
+#include <cmath>
 #include <iterator>
 
 #include "base/json.h"
@@ -35,6 +37,13 @@ void append_seconds(std::string& out, std::int64_t ms) {
   if (ms % 1000 == 0) return;
   fmt::format_to(std::back_inserter(out), ".{:03}", ms % 1000);
   while (out.back() == '0') out.pop_back();
+}
+
+/// A whole number gets a point, so that clients read it as a float.
+void append_float(std::string& out, double value) {
+  const std::string text = fmt::format("{}", value);
+  out += text;
+  if (text.find_first_of(".e") == std::string::npos) out += ".0";
 }
 
 /// Appends and answers true, or does nothing and answers false.
@@ -74,6 +83,16 @@ bool append_value(std::string& out, FieldType type, ByteView encoded) {
         }
         return out.push_back(']'), true;
       }
+      return false;
+    case FieldType::json:
+      if (const auto json = verbatim_of(type, encoded)) return out += *json, true;
+      return false;
+    case FieldType::float_:
+      if (const auto value = float_of(encoded)) return append_float(out, *value), true;
+      return false;
+    case FieldType::raw_text:
+    case FieldType::subject:
+      if (const auto text = verbatim_of(type, encoded)) return append_json_string(out, *text), true;
       return false;
   }
   return false;
@@ -142,7 +161,22 @@ std::optional<std::int64_t> duration_ms_of(ByteView encoded) {
 
 std::optional<std::string_view> bytes_of(ByteView encoded) { return body_of(FieldType::bytes, encoded); }
 
+std::optional<double> float_of(ByteView encoded) {
+  const auto body = body_of(FieldType::float_, encoded);
+  if (!body || body->size() != sizeof(double)) return std::nullopt;
+  const auto value = std::bit_cast<double>(ByteReader(*body).u64());
+  return std::isfinite(value) ? std::optional(value) : std::nullopt;
+}
+
+std::optional<std::string_view> verbatim_of(FieldType type, ByteView encoded) {
+  const auto body = body_of(type, encoded);
+  return body && is_utf8(*body) && (type == FieldType::raw_text || !body->empty()) ? body : std::nullopt;
+}
+
+Bytes key_as_value(std::string_view key) { return Bytes(1, code_of(FieldType::text)).append(key); }
+
 Bytes comparable(FieldType type, ByteView encoded) {
+  if (type == FieldType::float_ && float_of(encoded) == 0.0) return encoded.front() + Bytes(sizeof(double), '\0');
   if (const auto items = type == FieldType::text_list ? list_of(encoded) : std::nullopt) {
     Bytes out(1, encoded.front());
     for (const std::string_view item : *items) put_sized(out, to_nfc(item));
@@ -156,7 +190,7 @@ bool is_empty_value(FieldType type, ByteView encoded) {
   const auto body = body_of(type, encoded);
   if (!body) return false;
   if (type == FieldType::text) return is_blank(*body);
-  if (type == FieldType::bytes) return body->empty();
+  if (type == FieldType::bytes || type == FieldType::raw_text) return body->empty();
   const auto items = list_of(encoded);
   return items && std::all_of(items->begin(), items->end(), is_blank);
 }

@@ -15,6 +15,7 @@ namespace holdfast::disclosure {
 
 inline constexpr std::size_t kValueBytesMax = 64u << 10;  ///< of a text, of bytes, of a list's texts together
 inline constexpr std::size_t kListItemsMax = 1000;
+inline constexpr std::size_t kJsonDepthMax = 64;
 inline constexpr int kDecimalScaleMax = 18;  ///< digits behind the point
 
 /// A value as it is stored ("encoded") is one byte that names the type, then the value: a value deposited under an
@@ -31,9 +32,14 @@ inline constexpr int kDecimalScaleMax = 18;  ///< digits behind the point
 /// | duration | "90s", "1.5s", "2m", "3h", "250ms"; JSON number of seconds | milliseconds, varint | number of seconds |
 /// | bytes | base64, padded | as given | string, base64 |
 /// | list of text | JSON array of strings; CSV: the same in the cell | sized texts | array |
+/// | json | any JSON value but null; CSV: its text | as given, without spaces between tokens | the same value |
+/// | float | JSON number, or the same in a string | IEEE 754 binary64, finite | the shortest number that is equal |
+/// | raw text | any UTF-8 | as given | string |
+/// | subject | a subject's id | as given; the vault encrypts it under that subject's key | string |
 
 /// One value from a JSON document that boost::json parsed. A number that the parser made a double has lost digits, so
-/// it is read from `written`, its text in the document. Without that text it is refused.
+/// it is read from `written`, its text in the document. Without that text it is refused. A `json` value always
+/// needs it.
 /// Errors: invalid "disclosure.value.<type>"; the sentence says what is expected and never repeats the value.
 Result<Bytes> value_from_json(agreement::FieldType type, const boost::json::value& value,
                               std::string_view written = {});
@@ -72,5 +78,11 @@ std::optional<UnixMillis> time_of(ByteView encoded);
 std::optional<std::int64_t> duration_ms_of(ByteView encoded);
 std::optional<std::string_view> bytes_of(ByteView encoded);
 std::optional<std::vector<std::string_view>> list_of(ByteView encoded);  ///< views into `encoded`
+std::optional<double> float_of(ByteView encoded);
+/// The text of a `json`, `raw text` or `subject` value.
+std::optional<std::string_view> verbatim_of(agreement::FieldType type, ByteView encoded);
+
+/// A record's key as a stored text. A key may contain characters that a deposited text may not.
+Bytes key_as_value(std::string_view key);
 
 }  // namespace holdfast::disclosure

@@ -1,8 +1,10 @@
 #include <array>
+#include <bit>
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 #include <charconv>
 
+#include "base/json.h"
 #include "disclosure/encoding.h"
 #include "disclosure/number.h"
 #include "disclosure/value.h"
@@ -16,7 +18,7 @@ struct Expectation {
   std::string_view slug;
   std::string_view what;
 };
-constexpr std::array<Expectation, 9> kExpected{{
+constexpr std::array<Expectation, 13> kExpected{{
     {"disclosure.value.text",
      "expected a text of at most 65536 bytes of UTF-8, without control characters but tab and line feed"},
     {"disclosure.value.integer", "expected a whole number of at most 64 bits, without leading zeros"},
@@ -31,6 +33,10 @@ constexpr std::array<Expectation, 9> kExpected{{
     {"disclosure.value.list",
      "expected a JSON array of at most 1000 texts, 65536 bytes in all, without control characters but tab and line "
      "feed"},
+    {"disclosure.value.json", "expected a JSON value of at most 65536 bytes and 64 levels"},
+    {"disclosure.value.float", "expected a finite number that fits 64 bits, such as 0.25 or 1.5e-7"},
+    {"disclosure.value.raw_text", "expected a text in quotes, of at most 65536 bytes of UTF-8"},
+    {"disclosure.value.subject", "expected a subject's id: a text of 1 to 512 bytes of UTF-8"},
 }};
 
 Result<Bytes> encoded(FieldType type, std::optional<Bytes> value) {
@@ -181,6 +187,42 @@ std::optional<Bytes> list(std::string_view in) {
   return error ? std::nullopt : list(parsed);
 }
 
+/// `in` is well-formed JSON.
+std::optional<Bytes> opaque_json(std::string_view in) {
+  Bytes out = start(FieldType::json).append(json_without_spaces(in));
+  return out.size() > 1 && out.size() <= 1 + kValueBytesMax ? std::optional(std::move(out)) : std::nullopt;
+}
+
+std::optional<Bytes> json_from_text(std::string_view in) {
+  if (in.size() > 8 * kValueBytesMax) return std::nullopt;
+  boost::json::parse_options options;
+  options.max_depth = kJsonDepthMax;
+  boost::json::error_code error;
+  static_cast<void>(boost::json::parse(boost::json::string_view(in.data(), in.size()), error, {}, options));
+  return error ? std::nullopt : opaque_json(in);
+}
+
+Bytes floating(double value) {
+  Bytes out = start(FieldType::float_);
+  put_u64(out, std::bit_cast<std::uint64_t>(value));
+  return out;
+}
+
+std::optional<Bytes> floating(std::string_view in) {
+  // from_chars also takes "inf" and "nan", which JSON cannot express.
+  if (in.empty() || in.find_first_not_of("0123456789+-.eE") != std::string_view::npos) return std::nullopt;
+  double value = 0;
+  const auto [end, error] = std::from_chars(in.data(), in.data() + in.size(), value);
+  return error == std::errc() && end == in.data() + in.size() ? std::optional(floating(value)) : std::nullopt;
+}
+
+std::optional<Bytes> reference(std::string_view in) {
+  constexpr std::size_t kIdBytesMax = 512;
+  if (in.empty() || in.size() > kIdBytesMax || in.find('\0') != std::string_view::npos || !is_utf8(in))
+    return std::nullopt;
+  return start(FieldType::subject).append(in);
+}
+
 std::optional<Bytes> from_string(FieldType type, std::string_view in) {
   switch (type) {
     case FieldType::text:
@@ -197,6 +239,15 @@ std::optional<Bytes> from_string(FieldType type, std::string_view in) {
       return duration(in, false);
     case FieldType::bytes:
       return bytes(in);
+    case FieldType::json:
+      return json_from_text(in);
+    case FieldType::float_:
+      return floating(in);
+    case FieldType::raw_text:
+      if (in.size() > kValueBytesMax || !is_utf8(in)) return std::nullopt;
+      return start(type).append(in);
+    case FieldType::subject:
+      return reference(in);
     default:
       return std::nullopt;
   }
@@ -211,6 +262,10 @@ std::optional<Bytes> from_integer(FieldType type, std::int64_t in) {
     case FieldType::duration:
       if (in < 0 || in > kDurationMsMax / 1000) return std::nullopt;
       return number(FieldType::duration, in * 1000);
+    case FieldType::float_:
+      return floating(static_cast<double>(in));
+    case FieldType::subject:  // An import takes a row's own subject as a number, too.
+      return reference(std::to_string(in));
     default:
       return std::nullopt;
   }
@@ -284,6 +339,9 @@ Result<Bytes> from_written_number(FieldType type, std::string_view written) {
 
 Result<Bytes> value_from_json(FieldType type, const boost::json::value& value, std::string_view written) {
   if (type == FieldType::text && !value.is_string()) return no_text(value);
+  if (type == FieldType::json) return encoded(type, opaque_json(written));
+  if (type == FieldType::float_ && value.is_double()) return encoded(type, floating(written));
+  if (type == FieldType::float_ && value.is_uint64()) return floating(static_cast<double>(value.get_uint64()));
   switch (value.kind()) {
     case boost::json::kind::string:
       return encoded(type, from_string(type, std::string_view(value.get_string())));

@@ -38,6 +38,8 @@ void Withheld::add(agreement::FieldType type, ByteView stored) {
     if (const auto text = text_of(stored)) add_text(*text);
   } else if (type == agreement::FieldType::bytes) {
     if (const auto bytes = bytes_of(stored)) add_text(*bytes);
+  } else if (type == agreement::FieldType::raw_text || type == agreement::FieldType::json) {
+    if (const auto text = verbatim_of(type, stored)) add_text(*text);
   } else if (type == agreement::FieldType::text_list) {
     const auto items = list_of(stored);
     for (std::size_t i = 0; items && i < items->size(); ++i) add_text((*items)[i]);

@@ -46,6 +46,7 @@ struct SubjectEffects {
   Choices& choices;
 
   void operator()(const SubjectRestricted& event) const { restricted.insert(event.subject); }
+  void operator()(const HoldPlaced& event) const { restricted.insert(event.subject); }
   void operator()(const SubjectUnrestricted& event) const { restricted.erase(event.subject); }
   void operator()(const ErasureAsked& event) const {
     if (!erased.contains(event.subject)) erasing.insert(event.subject);
@@ -96,7 +97,9 @@ void Ledger::apply(std::uint64_t index, const Entry& entry) {
     state.take_aggregate(entry, *aggregate);
     state.emergencies.count(aggregate->flow, std::max(entry.at, state.newest_at));
   } else if (const auto* missed = std::get_if<LookupMissed>(&entry.event)) {
-    state.take_miss(*missed, std::max(entry.at, state.newest_at));
+    state.take_miss(missed->flow, std::max(entry.at, state.newest_at));
+  } else if (const auto* answered = std::get_if<QueryAnswered>(&entry.event)) {
+    state.take_miss(answered->flow, std::max(entry.at, state.newest_at));
   } else if (is_about_module(entry.event)) {
     if (state.judge(entry)) state.take_module(entry);
   } else if (const auto* failed_run = std::get_if<RunFailed>(&entry.event)) {
@@ -237,8 +240,8 @@ Result<void> Ledger::has_room(agreement::FlowIndex flow, UnixMillis now,
   return told_at(now, at, state_->within_limits(state_->plan->flows[flow], anybody, nullptr, 1, at));
 }
 
-bool Ledger::may_use(const agreement::Flow& flow, const Pseudonym& subject) const {
-  return state_->may_give(flow, subject).has_value();
+bool Ledger::may_use(const agreement::Flow& flow, const Pseudonym& subject, bool is_referenced) const {
+  return state_->may_give(flow, subject, is_referenced).has_value();
 }
 
 std::map<std::string, Choice> Ledger::choices(const Pseudonym& subject) const { return state_->choices.of(subject); }

@@ -85,7 +85,8 @@ class Ledger {
   Result<void> has_room(agreement::FlowIndex flow, UnixMillis now,
                         const std::optional<std::uint64_t>& ticket = {}) const;
   /// May `flow`, of the agreement in force, take in what is held of `subject`, of its own or together with others?
-  bool may_use(const agreement::Flow& flow, const Pseudonym& subject) const;
+  /// `is_referenced`: in another subject's record.
+  bool may_use(const agreement::Flow& flow, const Pseudonym& subject, bool is_referenced = false) const;
   /// What `subject` chose, by use; each holds for all that lies beneath its use and has no choice of its own.
   std::map<std::string, Choice> choices(const Pseudonym& subject) const;
   /// Can subjects choose about this use? not_found "choice.use.unknown".

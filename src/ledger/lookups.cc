@@ -30,8 +30,8 @@ Result<void> Ledger::State::within_misses(const Flow& flow, UnixMillis at) const
   return no_room(limit, spending, 0, at);
 }
 
-void Ledger::State::take_miss(const evidence::LookupMissed& missed, UnixMillis at) {
-  const auto flow = find_flow(missed.flow);
+void Ledger::State::take_miss(std::string_view flow_name, UnixMillis at) {
+  const auto flow = find_flow(flow_name);
   if (!flow || !plan->flows[*flow].misses) return;
   const agreement::LimitIndex misses = *plan->flows[*flow].misses;
   spendings[misses].spend(plan->limits[misses], {Pseudonym(), {}}, 1, at);

@@ -1,5 +1,7 @@
 #include <algorithm>
 
+#include "agreement/indexes.h"
+#include "agreement/references.h"
 #include "base/plain.h"
 #include "ledger/state.h"
 
@@ -72,8 +74,13 @@ class Rules {
     }
     if (!entry_.is_withheld()) HF_CHECK(devices_as_declared(flow, released));
     if (released.lookup) HF_CHECK(state_.may_look_up(flow, *released.lookup, entry_.at));
+    if (released.query) HF_CHECK(may_query(flow, flow.queries, *released.query));
+    if (released.reference && !find_reference(*state_.plan, flow, *released.reference)) {
+      return fail(Code::refused, "release.reference", flow.name,
+                  "the flow gives no collection with this field of type subject");
+    }
     if (is_partial()) return {};
-    HF_CHECK(state_.may_give(flow, released.subject));
+    HF_CHECK(state_.may_give(flow, released.subject, released.reference.has_value()));
     HF_CHECK(state_.within_ticket(released.ticket, released.subject));
     const auto& devices = released.devices;
     return state_.within_limits(flow, released.subject, devices ? &*devices : nullptr, released.records, entry_.at);
@@ -84,6 +91,25 @@ class Rules {
     HF_CHECK(state_.by_ticket(*flow, missed.ticket, entry_.at));
     HF_CHECK(by_recipient(*flow, entry_.party));
     return state_.may_look_up(*flow, missed.lookup, entry_.at);
+  }
+  Result<void> operator()(const QueryAnswered& answered) const {
+    HF_CHECK(version_in_force());
+    HF_TRY(const agreement::Flow* const flow, declared(answered.flow));
+    HF_CHECK(state_.by_ticket(*flow, answered.ticket, entry_.at));
+    HF_CHECK(by_recipient(*flow, entry_.party));
+    if (answered.is_count()) return may_query(*flow, flow->counts, answered.query);
+    return may_query(*flow,
+                     answered.result == "none" ? std::span(flow->queries) : std::span<const agreement::IndexGrant>(),
+                     answered.query);
+  }
+  Result<void> operator()(const HoldPlaced& placed) const {
+    HF_CHECK(by_trustee());
+    HF_CHECK(version_in_force());
+    const auto index = state_.plan->find_collection(placed.collection);
+    const auto hold = index ? state_.plan->collections[*index].legal_hold : std::nullopt;
+    if (hold && placed.until <= entry_.at + std::chrono::milliseconds(hold->duration).count()) return {};
+    return fail(Code::refused, "hold.undeclared", shown(placed.collection),
+                "the agreement in force has no legal hold on this collection, or a shorter one");
   }
   Result<void> operator()(const AggregateReleased& released) const {
     HF_CHECK(version_in_force());
@@ -285,6 +311,13 @@ class Rules {
     if (const auto index = state_.find_flow(flow)) return &state_.plan->flows[*index];
     return fail(Code::refused, "release.undeclared", shown(flow), "the agreement in force declares no such flow");
   }
+  /// Once the misses are spent, hits are refused too. Otherwise the refusal would show that nothing matches.
+  Result<void> may_query(const agreement::Flow& flow, std::span<const agreement::IndexGrant> grants,
+                         std::string_view index) const {
+    if (find_grant(grants, index)) return state_.within_misses(flow, entry_.at);
+    return fail(Code::refused, "release.query", flow.name,
+                "the agreement in force does not let this flow use this index in this way");
+  }
   /// The collection, if whoever made the entry may deposit into it.
   Result<const agreement::Collection*> by_depositor(std::string_view collection) const {
     HF_CHECK(version_in_force());
@@ -414,11 +447,12 @@ Result<void> Ledger::State::readable(const Pseudonym& subject) const {
   return {};
 }
 
-Result<void> Ledger::State::may_give(const agreement::Flow& flow, const Pseudonym& subject) const {
+Result<void> Ledger::State::may_give(const agreement::Flow& flow, const Pseudonym& subject, bool is_referenced) const {
   // What is restricted is stored, and not used (GDPR 18(2)). That people see it themselves is no use of it, and nobody
   // could otherwise look at what they dispute. A module would use it, for whomever.
-  const bool is_shown = flow.to_subject && flow.kind == agreement::Flow::Kind::gives;
-  if (!is_shown || erasing.contains(subject) || erased.contains(subject)) HF_CHECK(readable(subject));
+  // A person who is only referenced is not the one who looks. A legal hold is an exception that 18(2) names.
+  const bool ignores_restriction = (flow.shows_own_data() && !is_referenced) || flow.legal_hold;
+  if (!ignores_restriction || erasing.contains(subject) || erased.contains(subject)) HF_CHECK(readable(subject));
   return as_chosen(flow, subject);
 }
 

@@ -115,7 +115,7 @@ struct Ledger::State {
   /// May `subject` be read at all?
   Result<void> readable(const Pseudonym& subject) const;
   /// May `flow` give what is held of `subject`?
-  Result<void> may_give(const agreement::Flow& flow, const Pseudonym& subject) const;
+  Result<void> may_give(const agreement::Flow& flow, const Pseudonym& subject, bool is_referenced = false) const;
   /// choices.cc: is that as `subject` chose?
   Result<void> as_chosen(const agreement::Flow& flow, const Pseudonym& subject) const;
   /// Is `use` one that a choice can be about?
@@ -174,7 +174,7 @@ struct Ledger::State {
   /// Does `flow` find people by just these fields, and have its misses room for another?
   Result<void> may_look_up(const agreement::Flow& flow, const std::vector<std::string>& lookup, UnixMillis at) const;
   Result<void> within_misses(const agreement::Flow& flow, UnixMillis at) const;
-  void take_miss(const evidence::LookupMissed& missed, UnixMillis at);
+  void take_miss(std::string_view flow_name, UnixMillis at);
 
   // runs.cc: flows that run a module.
   /// The module of that name in force; null without one.

@@ -7,6 +7,7 @@
 #include "agreement/agreement.h"
 #include "agreement/basis.h"
 #include "agreement/control.h"
+#include "agreement/data_model_text.h"
 #include "agreement/form.h"
 #include "agreement/lookups.h"
 #include "agreement/span.h"
@@ -75,12 +76,14 @@ std::string gives_text(const Plan& plan, const Flow& flow) {
   for (const auto& given : flow.gives) {
     const auto& collection = plan.collections[given.collection];
     std::vector<std::string> fields;
+    if (given.key) fields.push_back(fmt::format("{} {}", *collection.key, given.key->form.text()));
     for (const auto& each : given.fields) {
       fields.push_back(fmt::format("{} {}", collection.fields[each.field].name, each.form.text()));
     }
     out += fmt::format("{}{}: {}", out.empty() ? "" : "; ", collection.name, fmt::join(fields, ", "));
   }
   if (!flow.finds.empty()) out += "; " + agreement::describe_finds(plan, flow);
+  for (const std::string& each : agreement::describe_data_access(flow)) out += "; " + each;
   if (flow.runs_module()) out = "module " + flow.module + ", which reads ";
   if (flow.aggregate) out = "with noise, over " + flow.aggregate->sums;
   for (std::size_t i = 0; flow.runs_module() && i < flow.reads.size(); ++i) {
@@ -221,9 +224,11 @@ json::array collection_rows(const Plan& plan) {
       fields.push_back(fmt::format("{} ({}, {}{})", field.name, to_string(field.type), field.category,
                                    field.find_by ? "; to find people by: " + field.find_by->text() : ""));
     }
+    std::string text = fmt::format("{}", fmt::join(fields, ", "));
+    for (const std::string& each : agreement::describe_data_model(collection)) text += "; " + each;
     rows.push_back(json::object{{"name", collection.name},
                                 {"shape", collection.key ? "many a subject, by " + *collection.key : "one a subject"},
-                                {"fields", breakable(fmt::format("{}", fmt::join(fields, ", ")))},
+                                {"fields", breakable(text)},
                                 {"from", names(plan, collection.depositors)},
                                 {"keep", agreement::span_text(collection.keep)}});
   }

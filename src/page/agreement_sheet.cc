@@ -56,6 +56,7 @@ Cell cell_of(const Sheet& sheet, const analysis::Cell& found) {
   if (source.kind == analysis::Source::Kind::logs)
     cell.form = fmt::format("what {} may write to its log", reach.plan->flows[source.flow].module);
   if (source.kind == analysis::Source::Kind::finds) cell.form = "to find people by";
+  if (source.channel->kind == agreement::Channel::Kind::count) cell.form = "exact counts";
   if (source.kind == analysis::Source::Kind::exports) cell.form = "at the subject's request";
   if (source.has_flow()) cell.flow = source.flow;
   cell.way = source.has_flow() ? sheet.way(source.flow) : "its own copy";

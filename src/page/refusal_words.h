@@ -9,7 +9,7 @@ namespace holdfast::page {
 
 /// A refusal's code in words; empty for what is rare, whose code docs/errors.md has.
 inline std::string_view because(std::string_view reason) {
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 38> words{{
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 41> words{{
       {"agreement.ended", "the agreement's last day had passed"},
       {"aggregate.budget", "the flow's privacy budget was spent"},
       {"aggregate.spent", "the flow's privacy budget was spent"},
@@ -24,6 +24,7 @@ inline std::string_view because(std::string_view reason) {
       {"collection.unknown", "the agreement has no such collection"},
       {"flow.ended", "the flow's last day had passed"},
       {"flow.finds", "the agreement does not let the flow find people by that"},
+      {"flow.index", "the agreement does not let the flow use that index"},
       {"flow.job", "the flow makes a product, and gives nothing"},
       {"flow.kind", "sums were asked for of one subject, or one subject of a flow that gives sums"},
       {"flow.party", "the agreement gives that flow to another party"},
@@ -35,8 +36,10 @@ inline std::string_view because(std::string_view reason) {
       {"module.unsigned", "who must sign the module had not signed it"},
       {"product.none", "no job had made what the flow needs"},
       {"release.devices.many", "it would have told of more devices than one release may"},
+      {"release.references.many", "its records would have referred to more people than one release may"},
       {"rule.threshold", "a threshold of the law was reached"},
       {"subject.erased", "the subject had asked to be erased"},
+      {"subject.hold", "the id named a legal hold, not a person"},
       {"subject.objected", "the subject had objected to that use"},
       {"subject.restricted", "the subject had restricted the use of their data"},
       {"subject.unconsented", "the subject had not consented to that use"},

@@ -110,8 +110,14 @@ std::string gives_text(const Flow& flow) {
 
 std::string how_of(const Report& report, const Disclosure& disclosure) {
   if (!disclosure.flow) return disclosure.channel == "link" ? "Links to My data" : "Exports passed on";
-  return fmt::format("{} by flow {}", disclosure.channel == "lookup" ? "Lookups" : "Pages of records",
-                     report.flows[*disclosure.flow].name);
+  const std::string& channel = disclosure.channel;
+  const std::string_view how = channel == "lookup"        ? "Lookups"
+                               : channel == "query"       ? "Query results"
+                               : channel == "empty-query" ? "Queries without results"
+                               : channel == "count"       ? "Exact counts"
+                               : channel == "reference"   ? "People named in others' records"
+                                                          : "Pages of records";
+  return fmt::format("{} by flow {}", how, report.flows[*disclosure.flow].name);
 }
 
 std::string learned_text(const Disclosure& disclosure) {
@@ -642,7 +648,9 @@ class Page {
   void put_custody(json::object& out) {
     json::array rows;
     const auto add = [&](const Deposit& deposit) {
-      const std::string what = deposit.what == "listed" ? "subjects listed" : deposit.what;
+      const std::string what = deposit.what == "listed" ? "subjects listed"
+                               : deposit.what == "held" ? "put under a legal hold"
+                                                        : deposit.what;
       json::object row{{"collection", deposit.collection},
                        {"what", fmt::format("{} by {} ({}), {} to {}", what, deposit.party.name,
                                             where_of(deposit.party), date(deposit.first), date(deposit.last))},

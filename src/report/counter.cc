@@ -28,13 +28,15 @@ std::vector<Item> items_of(const std::string& gives, const agreement::Plan* plan
   if (!collections) return out;
   for (const auto& [collection, fields] : *collections) {
     const auto found = plan ? plan->find_collection(std::string_view(collection)) : std::nullopt;
+    const agreement::Collection* const declared = found ? &plan->collections[*found] : nullptr;
     if (!fields.is_object()) continue;
     for (const auto& [field, form] : fields.get_object()) {
       Item item{collection, field, {}, form.is_string() ? std::string(form.get_string()) : "?"};
-      if (found) {
-        for (const agreement::Field& declared : plan->collections[*found].fields) {
-          if (declared.name == item.field) item.category = declared.category;
+      if (declared) {
+        for (const agreement::Field& each : declared->fields) {
+          if (each.name == item.field) item.category = each.category;
         }
+        if (declared->key == item.field) item.category = declared->key_category;
       }
       out.push_back(std::move(item));
     }
@@ -299,11 +301,16 @@ void Counter::count(const Heard& heard, const Released& released) {
   if (!row) return;
   row->records += released.records;
   row->subjects.add(subjects_.of(released.subject));
-  if (!released.lookup && !released.collection) return;
-  const std::string_view channel = released.lookup ? "lookup" : "page";
+  if (!released.lookup && !released.collection && !released.query && !released.reference) return;
+  const std::string_view channel = released.reference ? "reference"
+                                   : released.query   ? "query"
+                                   : released.lookup  ? "lookup"
+                                                      : "page";
   std::string figure = std::string(channel) + row->trace.figure.substr(row->trace.figure.find(':'));
   if (released.lookup) figure += fmt::format(":{}", fmt::join(*released.lookup, "+"));
-  if (released.collection) figure += ":" + *released.collection;
+  for (const auto* part : {&released.collection, &released.query, &released.reference}) {
+    if (*part) figure += ":" + **part;
+  }
   count_disclosure(heard, channel, figure, static_cast<std::size_t>(row - report_.flows.data()));
 }
 
@@ -332,6 +339,23 @@ void Counter::count(const Heard& heard, const ModuleLogRead& read) {
 /// Beside the refusals, for it is the same to whoever reads of it: somebody asked, and was given nothing.
 void Counter::count(const Heard& heard, const LookupMissed& missed) {
   count(heard, Refused{"find", missed.flow, "vault.find.none", 1});
+}
+
+void Counter::count(const Heard& heard, const QueryAnswered& answered) {
+  const auto declared = plan_ ? plan_->find_flow(answered.flow) : std::nullopt;
+  if (!heard.within || !declared) return;
+  const agreement::Flow& flow = plan_->flows[*declared];
+  Flow* const row = flow_of(heard.entry, flow.name, plan_->parties[flow.to].name, flow.gives_json);
+  if (!row) return;
+  if (row->releases == 0) stretch(*row, heard.entry.at);
+  const std::string_view channel = answered.is_count() ? "count" : "empty-query";
+  const std::string figure =
+      fmt::format("{}{}:{}", channel, row->trace.figure.substr(row->trace.figure.find(':')), answered.query);
+  count_disclosure(heard, channel, figure, static_cast<std::size_t>(row - report_.flows.data()));
+}
+
+void Counter::count(const Heard& heard, const HoldPlaced& placed) {
+  count_deposit(heard, report_.handled, "held", placed.collection, placed.records);
 }
 
 void Counter::count(const Heard& heard, const Refused& refused) {

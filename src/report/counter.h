@@ -41,6 +41,8 @@ class Counter final : public verify::Listener {
   void count(const Heard& heard, const evidence::RunFailed& failed);
   void count(const Heard& heard, const evidence::ModuleLogRead& read);
   void count(const Heard& heard, const evidence::LookupMissed& missed);
+  void count(const Heard& heard, const evidence::QueryAnswered& answered);
+  void count(const Heard& heard, const evidence::HoldPlaced& placed);
   void count(const Heard& heard, const evidence::Refused& refused);
   void count(const Heard& heard, const evidence::Deposited& deposited);
   void count(const Heard& heard, const evidence::RecordCorrected& corrected);

@@ -295,6 +295,25 @@ TEST_P(Conformance, fetch_returns_versions_and_items_in_the_order_of_the_reads) 
   }
 }
 
+TEST_P(Conformance, a_bounded_fetch_continues_after_a_key) {
+  LockerChange change{Shelf::records, id(1), 0, {{Bytes("1500\0", 5), "zero"}}, {}};
+  for (int n = 1000; n < 3000; ++n) change.puts.push_back({std::to_string(n), "v"});
+  ASSERT_TRUE(apply(change));
+  const std::vector<LockerRead> reads{{id(1), std::nullopt, "15", 3},
+                                      {id(1), std::nullopt, "15", 2, "1500"},
+                                      {id(1), std::nullopt, "15", 5, "1597"},
+                                      {id(1), std::nullopt, "", 1500, "1000"}};
+  const auto found = store_->fetch(Shelf::records, reads);
+  for (const auto& each : found) ASSERT_TRUE(each) << each.error().text();
+  ASSERT_EQ(found[0]->items.size(), 3u);
+  EXPECT_EQ(found[0]->items[0].key, "1500");
+  ASSERT_EQ(found[1]->items.size(), 2u);
+  EXPECT_EQ(found[1]->items[0].value, "zero");
+  EXPECT_EQ(found[2]->items.size(), 2u);
+  ASSERT_EQ(found[3]->items.size(), 1500u);
+  EXPECT_EQ(found[3]->items.back().key, "2499");
+}
+
 TEST_P(Conformance, shredding_removed_keys_keeps_the_others_and_can_be_interrupted) {
   std::vector<LockerId> removed;
   for (std::uint64_t n = 0; n < 12; ++n) {

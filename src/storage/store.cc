@@ -9,9 +9,10 @@ Result<LockerContent> fetch_one(const Store& store, Shelf shelf, const LockerRea
   LockerContent out;
   HF_TRY(out.version, store.version(shelf, read.locker));
   if (!read.keys) {
-    HF_CHECK(store.scan(shelf, read.locker, read.prefix, {}, [&out](ByteView key, ByteView value) {
+    const Bytes from = read.after.empty() ? Bytes() : read.after + '\0';
+    HF_CHECK(store.scan(shelf, read.locker, read.prefix, from, [&](ByteView key, ByteView value) {
       out.items.push_back({Bytes(key), Bytes(value)});
-      return true;
+      return out.items.size() != read.limit;
     }));
     return out;
   }

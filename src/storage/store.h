@@ -50,6 +50,10 @@ struct LockerRead {
   LockerId locker;
   std::optional<std::vector<Bytes>> keys;  ///< nothing: all items; empty: only the version
   Bytes prefix = {};                       ///< without `keys`: only the items whose key starts with this
+  /// Without `keys`, and unless it is 0: at most this many items, from those above `after`. Such a read need not be a
+  /// snapshot, so a busy locker does not delay it.
+  std::size_t limit = 0;
+  Bytes after = {};
 };
 
 struct LockerContent {

@@ -52,14 +52,15 @@ Result<void> read_held(const vault::Vault& vault, const TrustedClock& clock, con
     Result<void> may;
     HF_CHECK(vault.read_rows(subject, holding.retention, [&](const vault::StoredRow& row) {
       may = clock.may_leave(row.deposited, holding.retention.keep);
-      return may && visit({row.key, std::nullopt, as_declared(holding.fields, row.record, spare)});
+      return may && visit({row.key, std::nullopt, as_declared(holding.fields, row.record, spare), row.referenced});
     }));
     return may;
   }
   const auto stored = vault.read(subject, holding.retention);
   if (stored) {
     HF_CHECK(clock.may_leave(stored->deposited, holding.retention.keep));
-    visit({std::to_string(stored->version), stored->version, as_declared(holding.fields, stored->record, spare)});
+    visit({std::to_string(stored->version), stored->version, as_declared(holding.fields, stored->record, spare),
+           stored->referenced});
   } else if (stored.error().code != Code::not_found) {
     return tl::unexpected<Error>(stored.error());
   }

@@ -39,6 +39,7 @@ struct Held {
   ByteView id;  ///< tells it from the others of its collection: a row's key, a single record's version
   std::optional<std::uint64_t> version;  ///< of a single record
   const vault::Record& record;
+  std::span<const vault::Referenced> referenced{};
 };
 
 /// Visits what is held of `subject` in one collection and within its keep, oldest first, as_declared; none is no error.

@@ -37,6 +37,8 @@ struct Trustee::Impl {
   std::atomic<bool> stopping = false;                     ///< long work checks it and gives up
   std::atomic<std::shared_ptr<const Error>> log_failure;  ///< null while the log takes entries
   std::atomic<std::size_t> import_bytes = 0;              ///< of streams, that imports have memory for
+  std::atomic<std::uint32_t> schema_version = 0;  ///< of the agreement whose references and indexes the vault knows
+  std::atomic<bool> is_maintenance_queued = false;
   std::unique_ptr<vault::Vault> vault;
   std::unique_ptr<StoredResponses> responses;
   std::unique_ptr<State> state;
@@ -96,6 +98,8 @@ struct Trustee::Impl {
   // ---- record
   evidence::Entry entry(const Active& active, std::string party, evidence::Event event) const;
   Task<evidence::Appended> append(evidence::Entry entry);
+  /// The same for many under one sync. Only the leader can.
+  Async<std::vector<Result<evidence::Appended>>> append_many(std::vector<evidence::Entry> entries);
   /// Blocks; for job threads.
   Result<evidence::Appended> append_now(std::string party, evidence::Event event);
   /// The same for many under one sync.
@@ -131,6 +135,10 @@ struct Trustee::Impl {
   /// Has the vault find people by the fields that the agreement in force names, and take in who is there already, on a
   /// thread that nothing waits for.
   Result<void> refresh_lookups();
+  /// The same for references and indexes. refresh_lookups() includes it.
+  Result<void> refresh_schema(const agreement::Plan& plan);
+  /// Starts Vault::maintain_records on a thread that nothing waits for.
+  void maintain_records();
   /// Puts on record that a deposit was refused because somebody else has a value of it, since the depositor has learned
   /// that; passes over all other errors.
   void note_taken(const std::string& party, const Error& error);

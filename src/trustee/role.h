@@ -17,6 +17,7 @@
 #include "trustee/rights/erasure_queue.h"
 #include "trustee/upkeep/key_upkeep.h"
 #include "trustee/upkeep/sweeper.h"
+#include "trustee/write/subject_turns.h"
 
 namespace holdfast::trustee {
 
@@ -27,6 +28,7 @@ struct LeaderRole {
   explicit LeaderRole(Trustee::Impl& self);
 
   Followers followers;
+  SubjectTurns writers;
   std::unique_ptr<evidence::Log> log;
   std::unique_ptr<evidence::subjects::Index> subject_index;
   std::unique_ptr<evidence::Witnesses> witnesses;  ///< null if none is configured

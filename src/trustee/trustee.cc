@@ -266,6 +266,11 @@ Result<void> Trustee::Impl::require_trustee(const Caller& caller, const char* op
 
 Result<std::string> Trustee::Impl::serves(const Active& active, const Caller& caller,
                                           const std::string& subject) const {
+  if (vault::is_hold_id(subject)) {
+    return fail(Code::refused, "subject.hold", "",
+                "this id names a legal hold, not a person. A hold ends at its agreed time, or once its records have "
+                "been removed");
+  }
   if (caller.kind == Caller::Kind::subject) {
     if (!equal_in_constant_time(caller.name, subject)) {
       return fail(Code::refused, "caller.subject", "", "a subject may ask for its own data only");
@@ -311,6 +316,17 @@ Task<evidence::Appended> Trustee::Impl::append(evidence::Entry entry) {
   }
   if (!appending.result) watch(appending.result.error());
   co_return std::move(appending.result);
+}
+
+Async<std::vector<Result<evidence::Appended>>> Trustee::Impl::append_many(std::vector<evidence::Entry> entries) {
+  using Answers = std::vector<Result<evidence::Appended>>;
+  if (entries.empty()) co_return Answers();
+  const auto start = [this, &entries](auto done) { log().append_many(std::move(entries), std::move(done)); };
+  Answers answers = co_await await_callback<Answers>(start);
+  for (const auto& answer : answers) {
+    if (!answer) watch(answer.error());
+  }
+  co_return answers;
 }
 
 Result<evidence::Appended> Trustee::Impl::append_now(std::string party, evidence::Event event) {

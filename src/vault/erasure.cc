@@ -108,6 +108,7 @@ Result<void> Vault::finish_erasures(std::span<const Erasure> erasures) {
     lockers.push_back(erasure.locker);
     done.deletes.emplace_back(erasure.locker.view());
   }
+  HF_CHECK(impl_->schedule_cleanup(lockers, number));
   HF_CHECK(impl_->wrapped_keys.shred(lockers));
   for (const LockerId& locker : lockers) impl_->keys.forget(locker);
   HF_CHECK(impl_->keep_erased(lockers, number));
@@ -116,6 +117,7 @@ Result<void> Vault::finish_erasures(std::span<const Erasure> erasures) {
                                  std::span(lockers).subspan(i, std::min(kRemovedTogether, lockers.size() - i))));
   }
   HF_CHECK(impl_->unindex(lockers));
+  HF_CHECK(impl_->delete_owned_entries(lockers));
 
   const std::lock_guard lock(impl_->todo_mutex);
   HF_CHECK(impl_->store.apply({&done, 1}).front());

@@ -68,6 +68,7 @@ Result<Holders> Vault::holders(const Retention& retention, std::optional<LockerI
         return out;
       }
       after = locker;
+      if (is_hold_locker(locker)) continue;
       HF_TRY(const bool holds, impl_->holds_any(locker, retention));
       if (!holds || impl_->is_erasing(locker)) continue;
       auto holder = impl_->holder(locker, retention.collection);

@@ -210,7 +210,7 @@ Result<std::optional<Vault::Impl::Match>> Vault::Impl::match(const LockerId& loc
     return error.code == Code::not_found || is_erased_since(error) ? Result<std::optional<Match>>(std::nullopt)
                                                                    : tl::unexpected<Error>(error);
   };
-  if (is_erasing(locker)) return std::optional<Match>();
+  if (is_erasing(locker) || is_hold_locker(locker)) return std::optional<Match>();
   auto subject = open(locker);
   if (!subject) return nobody(subject.error());
   Match out{{std::move(*subject), {}, {}}, 0, {}};

@@ -17,6 +17,7 @@ namespace holdfast::vault::index_items {
 inline constexpr std::size_t kMacBytes = 16, kIdBytes = 8;
 inline constexpr std::size_t kValuePrefixBytes = 1 + kIdBytes + kMacBytes;
 inline constexpr std::size_t kForwardBytes = kValuePrefixBytes + kMacBytes + 8;
+inline constexpr std::string_view kScrubbedItem = "s";
 /// Of one value; more people than that have the same only where it says nothing, as +1 000 000 0000 does.
 inline constexpr std::size_t kSameMax = 1000;
 

@@ -14,23 +14,6 @@ using storage::LockerChange;
 using storage::Shelf;
 
 constexpr std::size_t kIndexItemsAtOnce = 4096, kRunBytes = 8;
-constexpr std::string_view kScrubbedItem = "s";
-
-/// Sets a flag for its lifetime, unless another thread has set it.
-class Exclusive {
- public:
-  explicit Exclusive(std::atomic<bool>& busy) : busy_(busy), owns_(!busy.exchange(true)) {}
-  Exclusive(const Exclusive&) = delete;
-  Exclusive& operator=(const Exclusive&) = delete;
-  ~Exclusive() {
-    if (owns_) busy_ = false;
-  }
-  bool owns() const { return owns_; }
-
- private:
-  std::atomic<bool>& busy_;
-  const bool owns_;
-};
 
 // A program that does not version the index deletes every 'm' item that it does not know, and trusts its own marker.
 // So all state lies under 'm', and that marker is removed first: after a downgrade the index is rebuilt, not trusted.
@@ -221,7 +204,7 @@ Result<void> Vault::Impl::migrate_index(const std::shared_ptr<const Lookups>& no
 }
 
 Result<void> Vault::Impl::index_subject(const Lookups& now, const LockerId& locker, LockerChange& change) const {
-  if (locker == kBatchLocker || locker == kIndexLocker || is_erasing(locker)) return {};
+  if (locker == kBatchLocker || locker == kIndexLocker || is_hold_locker(locker) || is_erasing(locker)) return {};
   // Before the record is read: a later change has an entry of its own.
   HF_TRY(const storage::Version version, store.version(Shelf::records, locker));
   std::optional<Subject> subject;

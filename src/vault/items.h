@@ -14,6 +14,9 @@ namespace holdfast::vault {
 //   'r' collection                    the one record of a collection
 //   'c' collection, number            a chunk of rows that takes no more
 //   'c' collection, ffffffff          the chunk that takes rows; its number is in its header
+//   'k' collection, keyed hash, number an empty item: that chunk has the row with this key (row_lookup.cc)
+//   'd' collection                    how many chunks those items cover
+//   'h'                               what a legal hold is for (holds.cc)
 //   'n' collection                    the subject's id, for as long as the collection holds something on them
 //   'i' SHA-256 of an idempotency key what was answered; in the vault's own locker also 'i' and a keyed hash of
 //                                     an erased subject's, with nothing in it

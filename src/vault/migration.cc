@@ -25,12 +25,19 @@ Result<void> Migration::load(ByteView run) {
 }
 
 Result<bool> Migration::step(ByteView run, const Visit& visit) {
+  return step_batch(run, [&visit](std::span<const LockerId> lockers, storage::LockerChange& change) -> Result<void> {
+    for (const LockerId& locker : lockers) HF_CHECK(visit(locker, change));
+    return {};
+  });
+}
+
+Result<bool> Migration::step_batch(ByteView run, const VisitBatch& visit) {
   constexpr std::size_t kBatch = 256;
   HF_TRY(const Cursor cursor, read_cursor(run));
   HF_TRY(const auto lockers, store_.list(storage::Shelf::records, cursor.after, kBatch));
   if (lockers.empty()) return false;
   storage::LockerChange change{storage::Shelf::records, home_, storage::kAnyVersion, {}, {}};
-  for (const LockerId& locker : lockers) HF_CHECK(visit(locker, change));
+  HF_CHECK(visit(lockers, change));
   const Cursor next{lockers.back(), cursor.lockers + lockers.size()};
   Bytes saved(next.after->view());
   put_u64(saved, next.lockers);

@@ -25,6 +25,9 @@ class Migration {
   /// Visits the next batch; false when no locker was left. `run` identifies the job: a cursor of another run is
   /// ignored. Use a new one whenever writes may have bypassed the index.
   Result<bool> step(ByteView run, const Visit& visit);
+  /// The same for a visitor that takes the whole batch. What it writes itself is durable before the cursor moves.
+  using VisitBatch = std::function<Result<void>(std::span<const LockerId>, storage::LockerChange&)>;
+  Result<bool> step_batch(ByteView run, const VisitBatch& visit);
   /// Adds the removal of the cursor to the change that marks the index as complete.
   void finish(storage::LockerChange& change) const { change.deletes.push_back(cursor_item_); }
   /// Sets the progress to what is saved for `run`.

@@ -22,4 +22,9 @@ Result<void> check_row_key(std::string_view key) {
   return fail(Code::invalid, "vault.row.key", "", "a record's key has 1 to 512 bytes of UTF-8, none of them NUL");
 }
 
+bool is_hold_id(std::string_view id) {
+  return id.size() == kHoldIdPrefix.size() + 32 && id.starts_with(kHoldIdPrefix) &&
+         id.find_first_not_of("0123456789abcdef", kHoldIdPrefix.size()) == std::string_view::npos;
+}
+
 }  // namespace holdfast::vault

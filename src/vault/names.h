@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "base/bytes.h"
 #include "base/result.h"
 
 namespace holdfast::vault {
@@ -15,5 +16,12 @@ inline constexpr std::size_t kRowKeyBytesMax = 512;
 Result<void> check_subject_id(std::string_view id);
 /// invalid "vault.row.key"; the place is the caller's to name.
 Result<void> check_row_key(std::string_view key);
+
+/// The id of a legal hold is this prefix and 32 hex digits. No subject can have such an id.
+inline constexpr std::string_view kHoldIdPrefix = "legal-hold~";
+bool is_hold_id(std::string_view id);
+/// The locker of a legal hold ends with these bytes, so that a pass over all lockers recognises it without a read.
+inline constexpr std::string_view kHoldLockerSuffix = "leglhold";
+inline bool is_hold_locker(const LockerId& locker) { return locker.view().ends_with(kHoldLockerSuffix); }
 
 }  // namespace holdfast::vault

@@ -1,4 +1,4 @@
-#include <limits>
+#include <map>
 
 #include "vault/vault_impl.h"
 
@@ -7,18 +7,9 @@ namespace {
 
 using storage::Shelf;
 
-/// Hands out a chunk's rows that were deposited after `expired`; false when the visitor wants no more.
-Result<bool> visit_rows(const LockerId& locker, const Chunk& chunk, UnixMillis expired, Record& record,
-                        const RowVisitor& visit) {
-  RowReader row(chunk);
-  while (row.next()) {
-    if (row.deposited() <= expired) continue;
-    row.copy_to(record);
-    if (!visit({row.key(), row.deposited(), record})) return false;
-  }
-  if (row.ok()) return true;
-  return rows_malformed(locker, chunk);
-}
+/// Rows with references are visited after their scan, because following a reference reads the store. This many of
+/// their chunks are in memory at a time.
+constexpr std::size_t kDeferredChunksMax = 64;
 
 /// A scan of a very large locker is no snapshot on every engine, so a gap counts as damage only if it is seen again.
 tl::unexpected<Error> confirm_gap(const storage::Store& store, const LockerId& locker, ByteView prefix,
@@ -50,6 +41,32 @@ tl::unexpected<Error> rows_malformed(const LockerId& locker, const Chunk& chunk)
               "stored rows do not have the form of rows; restore them from a backup");
 }
 
+tl::unexpected<Error> unknown_record() {
+  return fail(Code::not_found, "vault.record.unknown", "", "nothing is held on this subject in this collection");
+}
+
+Result<bool> Vault::Impl::visit_opened(CollectionId collection, const StoredRow& stored,
+                                       const RowVisitor& visit) const {
+  if (!has_envelope(stored.record)) return visit(stored);
+  HF_TRY(const OpenedRecord opened, open_stored(collection, stored.record));
+  const std::vector<Referenced> referenced = opened.referenced();
+  return opened.is_removed || visit({stored.key, stored.deposited, opened.record, referenced});
+}
+
+/// Hands out a chunk's rows that were deposited after `expired`; false when the visitor wants no more.
+Result<bool> Vault::Impl::visit_rows(const LockerId& locker, CollectionId collection, const Chunk& chunk,
+                                     UnixMillis expired, Record& record, const RowVisitor& visit) const {
+  RowReader row(chunk);
+  while (row.next()) {
+    if (row.deposited() <= expired) continue;
+    row.copy_to(record);
+    HF_TRY(const bool more, visit_opened(collection, {row.key(), row.deposited(), record}, visit));
+    if (!more) return false;
+  }
+  if (row.ok()) return true;
+  return rows_malformed(locker, chunk);
+}
+
 Result<StoredRecord> Vault::Impl::stored_record(const Subject& subject, ByteView item_key, ByteView value) const {
   const LockerId& locker = subject.locker();
   HF_TRY(const RecordHeader header, read_record_header(locker, item_key, value));
@@ -67,6 +84,7 @@ Result<void> Vault::Impl::chunks(const Subject& subject, const Draft* draft, Col
   Result<bool> more = true;
   std::optional<std::uint32_t> before;
   Bytes gap_at;
+  std::vector<Chunk> deferred;
   const auto take = [&](ByteView item_key, ByteView value) {
     auto chunk = open_chunk(subject, item_key, value);
     if (!chunk) {
@@ -76,25 +94,40 @@ Result<void> Vault::Impl::chunks(const Subject& subject, const Draft* draft, Col
       more = false;
     } else {
       before = chunk->header().number;
-      more = visit(*chunk);
+      if (deferred.empty() && !chunk->has_field(kEnvelopeTag)) {
+        more = visit(*chunk);
+      } else {
+        deferred.push_back(*std::move(chunk));
+      }
     }
     return more && *more;
   };
+  const auto visit_deferred = [&] {
+    for (const Chunk& chunk : std::exchange(deferred, {})) {
+      if (more && *more) more = visit(chunk);
+    }
+  };
   const Bytes prefix = chunks_prefix(collection), tail = chunk_item(collection, kTail);
-  std::vector<const storage::Item*> drafted;  // in the order of their numbers, the tail last
-  if (draft != nullptr) {
-    for (const storage::Item& item : draft->change_.puts) {
-      if (item.key.starts_with(prefix) && item.key != tail) drafted.push_back(&item);
-    }
-    for (const storage::Item& item : draft->change_.puts) {
-      if (item.key == tail) drafted.push_back(&item);
-    }
+  std::map<ByteView, ByteView> drafted;  // in the order of their numbers, the tail last
+  for (std::size_t i = 0; draft != nullptr && i < draft->change_.puts.size(); ++i) {
+    const storage::Item& item = draft->change_.puts[i];
+    if (item.key.starts_with(prefix)) drafted[item.key] = item.value;
   }
-  HF_CHECK(store.scan(Shelf::records, subject.locker(), prefix, {}, [&](ByteView item_key, ByteView value) {
-    return (!drafted.empty() && item_key == tail) || take(item_key, value);
-  }));
+  for (std::optional<Bytes> next = Bytes(); next && more && *more;) {
+    const Bytes from = *std::exchange(next, std::nullopt);
+    HF_CHECK(store.scan(Shelf::records, subject.locker(), prefix, from, [&](ByteView item_key, ByteView value) {
+      if (deferred.size() >= kDeferredChunksMax && item_key != tail) return next = Bytes(item_key), false;
+      if (item_key == tail && drafted.contains(tail)) return true;
+      const auto changed = drafted.extract(item_key);
+      return take(item_key, changed ? changed.mapped() : value);
+    }));
+    visit_deferred();
+  }
   if (!gap_at.empty()) return confirm_gap(store, subject.locker(), prefix, gap_at);
-  for (std::size_t i = 0; i < drafted.size() && more && *more; ++i) take(drafted[i]->key, drafted[i]->value);
+  for (const auto& [item_key, value] : drafted) {
+    if (more && *more) take(item_key, value);
+  }
+  visit_deferred();
   if (!gap_at.empty()) return chunks_missing(subject.locker(), gap_at);
   if (!more) return tl::unexpected(std::move(more).error());
   return {};
@@ -102,12 +135,14 @@ Result<void> Vault::Impl::chunks(const Subject& subject, const Draft* draft, Col
 
 Result<StoredRecord> Vault::Impl::kept_record(const Subject& subject, const Retention& retention, ByteView item_key,
                                               const std::optional<Bytes>& value) const {
-  const auto unknown = [] {
-    return fail(Code::not_found, "vault.record.unknown", "", "nothing is held on this subject in this collection");
-  };
-  if (!value) return unknown();
+  if (!value) return unknown_record();
   HF_TRY(StoredRecord stored, stored_record(subject, item_key, *value));
-  if (stored.deposited <= expired_until(retention.keep)) return unknown();
+  if (stored.deposited <= expired_until(retention.keep)) return unknown_record();
+  if (!has_envelope(stored.record)) return stored;
+  HF_TRY(OpenedRecord opened, open_stored(retention.collection, std::move(stored.record)));
+  if (opened.is_removed) return unknown_record();
+  stored.referenced = opened.referenced();
+  stored.record = std::move(opened.record);
   return stored;
 }
 
@@ -119,48 +154,61 @@ Result<StoredRecord> Vault::read(const Subject& subject, const Retention& retent
 
 Result<StoredRecord> Vault::read(const Draft& draft, const Retention& retention) const {
   const Bytes item_key = record_item(retention.collection);
-  HF_TRY(const auto value, impl_->load_stored(draft, item_key));
+  HF_TRY(const auto value, impl_->load(draft, item_key));
   return impl_->kept_record(draft.subject(), retention, item_key, value);
 }
 
 Result<void> Vault::read_rows(const Subject& subject, const Retention& retention, const RowVisitor& visit) const {
   const UnixMillis expired = impl_->expired_until(retention.keep);
   Record record;
-  return impl_->chunks(subject, nullptr, retention.collection,
-                       [&](const Chunk& chunk) { return visit_rows(subject.locker(), chunk, expired, record, visit); });
+  return impl_->chunks(subject, nullptr, retention.collection, [&](const Chunk& chunk) {
+    return impl_->visit_rows(subject.locker(), retention.collection, chunk, expired, record, visit);
+  });
+}
+
+Result<void> Vault::Impl::visit_stored(const Subject& subject, const StoredVisitor& visit) const {
+  const storage::LockerRead singles{subject.locker(), std::nullopt, "r"};
+  HF_TRY(const storage::LockerContent content, std::move(store.fetch(Shelf::records, {&singles, 1}).front()));
+  for (const auto& [item_key, value] : content.items) {
+    HF_TRY(const StoredRecord stored, stored_record(subject, item_key, value));
+    HF_TRY(const bool more, visit({collection_of(item_key), {}, stored.deposited}, stored.version, stored.record));
+    if (!more) return {};
+  }
+  // From collection to collection: the first chunk of each says where the next one starts.
+  Record record;
+  Bytes from;
+  for (bool more = true; more;) {
+    std::optional<CollectionId> collection;
+    HF_CHECK(store.scan(Shelf::records, subject.locker(), "c", from, [&](ByteView item_key, ByteView) {
+      collection = collection_of(item_key);
+      return false;
+    }));
+    if (!collection) break;
+    HF_CHECK(chunks(subject, nullptr, *collection, [&](const Chunk& chunk) -> Result<bool> {
+      RowReader row(chunk);
+      while (more && row.next()) {
+        row.copy_to(record);
+        HF_TRY(more, visit({*collection, row.key(), row.deposited()}, 0, record));
+      }
+      if (!row.ok()) return rows_malformed(subject.locker(), chunk);
+      return more;
+    }));
+    from = chunk_item(*collection, kTail) + '\0';
+  }
+  return {};
 }
 
 Result<void> Vault::read_all(const Subject& subject,
                              const std::function<bool(CollectionId, const StoredRecord&)>& visit_record,
                              const std::function<bool(CollectionId, const StoredRow&)>& visit_row) const {
-  bool more = true;
-  Result<void> outcome;
-  HF_CHECK(impl_->store.scan(Shelf::records, subject.locker(), "r", {}, [&](ByteView item_key, ByteView value) {
-    auto record = impl_->stored_record(subject, item_key, value);
-    if (!record) {
-      outcome = tl::unexpected(std::move(record).error());
-      return false;
-    }
-    return more = visit_record(collection_of(item_key), *record);
-  }));
-  // From collection to collection: the first chunk of each says where the next one starts.
-  std::optional<CollectionId> collection;
-  Record row_record;
-  Bytes from;
-  while (outcome && more) {
-    collection.reset();
-    HF_CHECK(impl_->store.scan(Shelf::records, subject.locker(), "c", from, [&](ByteView item_key, ByteView) {
-      collection = collection_of(item_key);
-      return false;
-    }));
-    if (!collection) break;
-    const auto take = [&](const StoredRow& row) { return more = visit_row(*collection, row); };
-    outcome = impl_->chunks(subject, nullptr, *collection, [&](const Chunk& chunk) {
-      return visit_rows(subject.locker(), chunk, std::numeric_limits<UnixMillis>::min(), row_record, take);
-    });
-    from = chunk_item(*collection, kTail) + '\0';
-  }
-  return outcome;
+  return impl_->visit_stored(subject, [&](const Impl::RecordName& name, std::uint64_t version, const Record& stored) {
+    const auto visit = [&](const StoredRow& row) {
+      if (!name.key.empty()) return visit_row(name.collection, row);
+      return visit_record(name.collection,
+                          {version, row.deposited, row.record, {row.referenced.begin(), row.referenced.end()}});
+    };
+    return impl_->visit_opened(name.collection, {name.key, name.deposited, stored}, std::cref(visit));
+  });
 }
 
 Result<std::optional<Bytes>> Vault::Impl::load(const Draft& draft, ByteView item_key) const {

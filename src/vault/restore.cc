@@ -22,7 +22,8 @@ constexpr std::uint64_t kRestoreStepMin = std::uint64_t{1} << 32;
 bool opens_with(const Key256& key, const LockerId& locker, ByteView item_key, ByteView value) {
   if (item_key.starts_with('r')) return unseal_record(key, locker, item_key, value).has_value();
   if (item_key.starts_with('c')) return unseal_chunk(key, locker, item_key, value).has_value();
-  if (item_key.starts_with('i')) return unseal_answer(key, locker, item_key, value).has_value();
+  if (item_key.starts_with('i') || item_key == kHoldItem)
+    return unseal_answer(key, locker, item_key, value).has_value();
   return item_key.starts_with('n') && unseal_name(key, locker, collection_of(item_key), value).has_value();
 }
 
@@ -57,9 +58,12 @@ Result<void> Vault::Impl::store_version_floor(std::uint64_t floor, UnixMillis re
 
 Result<void> Vault::Impl::raise_version_floor(std::span<const LockerId> erased) {
   std::uint64_t highest = kFloorStepMin;
-  for (const LockerId& locker : erased) {
-    HF_TRY(const storage::Version version, store.version(storage::Shelf::records, locker));
-    highest = std::max(highest, version);
+  std::vector<storage::LockerRead> reads;
+  reads.reserve(erased.size());
+  for (const LockerId& locker : erased) reads.push_back({locker, std::vector<Bytes>()});
+  for (const auto& content : store.fetch(storage::Shelf::records, reads)) {
+    HF_CHECK(content);
+    highest = std::max(highest, content->version);
   }
   return store_version_floor(version_floor + std::bit_ceil(highest), restored_at);
 }

@@ -32,15 +32,18 @@ Result<bool> Vault::Impl::any_expired(const LockerId& locker, std::span<const Re
       if (header.deposited <= expired_until(rule.keep)) return true;
     }
     // Deposit times ascend, so the first chunk tells.
+    bool has_full_chunks = false;
     HF_CHECK(store.scan(Shelf::records, locker, chunks_prefix(rule.collection), {}, [&](ByteView key, ByteView chunk) {
       const auto header = read_chunk_header(locker, key, chunk);
       if (!header) {
         found = tl::unexpected(header.error());
       } else {
         found = header->first <= expired_until(rule.keep);
+        has_full_chunks = key != chunk_item(rule.collection, kTail) || header->number > 0;
       }
       return false;
     }));
+    if (found && !*found && has_full_chunks) found = is_directory_behind(locker, rule.collection);
     if (!found || *found) return found;
   }
   HF_CHECK(store.scan(Shelf::records, locker, "i", {}, [&](ByteView key, ByteView answer) {
@@ -65,7 +68,19 @@ Result<std::uint64_t> Vault::Impl::expire_record(Draft& draft, const Retention& 
   draft.change_.deletes.push_back(std::move(item_key));
   draft.change_.deletes.push_back(name_item(rule.collection));
   end_lookups(draft, rule.collection);
+  HF_TRY(const bool is_indexed, may_have_entries(draft, rule.collection));
+  if (is_indexed) note_removal(draft, {rule.collection, {}, header.deposited});
   return 1;
+}
+
+Result<void> Vault::Impl::forget_rows(Draft& draft, CollectionId collection, const Chunk& chunk, UnixMillis cutoff,
+                                      bool in_directory, bool in_index) const {
+  RowReader row(chunk);
+  while (row.next() && row.deposited() <= cutoff) {
+    if (in_directory) remove_from_directory(draft, collection, row.key(), chunk.header().number);
+    if (in_index) note_removal(draft, {collection, row.key(), row.deposited()});
+  }
+  return row.ok() ? Result<void>() : rows_malformed(draft.subject().locker(), chunk);
 }
 
 Result<std::uint64_t> Vault::Impl::expire_rows(Draft& draft, const Retention& rule) const {
@@ -73,10 +88,17 @@ Result<std::uint64_t> Vault::Impl::expire_rows(Draft& draft, const Retention& ru
   const LockerId& locker = subject.locker();
   const UnixMillis cutoff = expired_until(rule.keep);
   Result<std::uint64_t> count = 0;
+  if (locker == kBatchLocker) return count;
   const std::size_t before = draft.change_.deletes.size();
+  HF_TRY(const bool in_directory, has_directory_items(locker, rule.collection));
+  HF_TRY(const bool in_index, may_have_entries(draft, rule.collection));
   const auto visit = [&](ByteView key, ByteView value) -> Result<bool> {
     HF_TRY(const ChunkHeader header, read_chunk_header(locker, key, value));
     if (header.first > cutoff) return false;
+    if (in_directory || in_index) {
+      HF_TRY(const Chunk chunk, open_chunk(subject, key, value));
+      HF_CHECK(forget_rows(draft, rule.collection, chunk, cutoff, in_directory, in_index));
+    }
     if (header.last <= cutoff) {
       draft.change_.deletes.emplace_back(key);
       *count += header.count;
@@ -94,7 +116,11 @@ Result<std::uint64_t> Vault::Impl::expire_rows(Draft& draft, const Retention& ru
     if (!more) count = tl::unexpected(std::move(more).error());
     return all = more && *more;
   }));
-  if (all && draft.change_.deletes.size() > before) draft.change_.deletes.push_back(name_item(rule.collection));
+  if (all && draft.change_.deletes.size() > before) {
+    draft.change_.deletes.push_back(name_item(rule.collection));
+    drop_directory(draft, rule.collection);
+  }
+  if (!all && count) HF_CHECK(extend_directory(draft, rule.collection, cutoff));
   return count;
 }
 
@@ -123,10 +149,7 @@ Result<Draft> Vault::Impl::draft_expiry(const LockerId& locker, std::span<const 
     HF_TRY(subject, open(locker));
     HF_TRY(version, store.version(Shelf::records, locker));
   }
-  Draft draft(std::move(subject));
-  draft.change_.locker = locker;
-  draft.change_.expected = version;
-  draft.lookups_ = lookups;
+  Draft draft = new_draft(std::move(subject), version);
   std::vector<std::uint64_t> expired(rules.size());
   for (std::size_t i = 0; i < rules.size(); ++i) {
     HF_TRY(const std::uint64_t records, expire_record(draft, rules[i]));
@@ -146,6 +169,8 @@ Result<Sweep> Vault::prepare_sweep(std::span<const Retention> rules, std::option
   sweep.expired.resize(rules.size());
   std::size_t size_bytes = 0;
   for (const LockerId& locker : listed) {
+    const auto noted = is_hold_locker(locker) ? impl_->note_hold(locker, rules, sweep) : Result<void>();
+    if (!noted) sweep.failed.push_back(noted.error());
     const auto due = impl_->any_expired(locker, rules);
     if (due && !*due) continue;
     // Being erased: all of it goes anyway, and its key may be gone already.

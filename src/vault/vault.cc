@@ -81,9 +81,7 @@ Key256 Subject::derive_secret(std::string_view purpose) const {
   return derive_key(key_, "holdfast subject secret: " + std::string(purpose));
 }
 
-LockerId Vault::locker_of(std::string_view subject_id) const {
-  return *LockerId::from(hmac_sha256(impl_->locator_key.view(), subject_id).view().substr(0, LockerId::kSize));
-}
+LockerId Vault::locker_of(std::string_view subject_id) const { return impl_->locker_of(subject_id); }
 
 bool Vault::Impl::is_erasing(const LockerId& locker) const {
   const std::lock_guard lock(erasing_mutex);
@@ -235,6 +233,10 @@ std::vector<Result<Subject>> Vault::open_or_create(std::span<const std::string_v
   for (const std::string_view id : subject_ids) {
     if (auto valid = check_subject_id(id); !valid) {
       out.emplace_back(tl::unexpected(std::move(valid).error()));
+      continue;
+    }
+    if (is_hold_id(id)) {
+      out.emplace_back(hold_closed());
       continue;
     }
     const LockerId locker = locker_of(id);

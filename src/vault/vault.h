@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -19,6 +20,7 @@
 #include "vault/names.h"
 #include "vault/record.h"
 #include "vault/root_keys.h"
+#include "vault/schema.h"
 
 namespace holdfast::vault {
 
@@ -40,6 +42,8 @@ inline bool is_other_version(const Error& error) { return error.slug == "vault.r
 inline bool is_erased_since(const Error& error) { return error.slug == "vault.subject.erased"; }
 /// Was a value to be taken that another subject has, and that is to be unique?
 inline bool is_taken(const Error& error) { return error.slug == "vault.find.taken"; }
+/// Does a record reference a subject that does not exist?
+inline bool is_unknown_reference(const Error& error) { return error.slug == "vault.reference.unknown"; }
 /// Do several have what one was to be found by?
 inline bool is_found_twice(const Error& error) { return error.slug == "vault.find.several"; }
 
@@ -52,6 +56,8 @@ class Subject {
   const Pseudonym& pseudonym() const { return pseudonym_; }
   /// A key for another room's purpose, of this subject alone: it is gone when the subject is erased.
   Key256 derive_secret(std::string_view purpose) const;
+  /// True for a legal hold, which has a key, a locker and an id like a subject's.
+  bool is_hold() const { return is_hold_locker(locker_); }
 
  private:
   friend class Vault;
@@ -63,11 +69,14 @@ class Subject {
   std::uint64_t erasures_ = 0;  ///< finished by the vault when this was opened: unchanged, the key still stands
 };
 
-/// The one record of a collection.
+/// The one record of a collection, or a row that was read by its key.
 struct StoredRecord {
-  std::uint64_t version = 0;  ///< only grows for a subject id, across erasures and restores too: serves as ETag
+  /// Serves as ETag. That of a single record only grows for a subject id, across erasures and restores too. That of a
+  /// row is Vault::row_version.
+  std::uint64_t version = 0;
   UnixMillis deposited = 0;
   Record record;
+  std::vector<Referenced> referenced{};
 };
 
 /// One record of an append-only collection; valid during the visit.
@@ -75,6 +84,7 @@ struct StoredRow {
   ByteView key;
   UnixMillis deposited = 0;  ///< never less than that of the row before
   const Record& record;
+  std::span<const Referenced> referenced{};
 };
 /// Answers false to stop.
 using RowVisitor = std::function<bool(const StoredRow&)>;
@@ -126,7 +136,9 @@ struct PutOutcome {
 };
 
 /// Of one row. exists: another content stands under that key, and stays.
-enum class AppendOutcome : std::uint8_t { appended, unchanged, exists };
+enum class AppendOutcome : std::uint8_t { appended, unchanged, exists, refused };
+/// Why rows were refused, in their order: "vault.reference.unknown" or "vault.find.taken".
+using RowErrors = std::vector<Error>;
 
 /// Of one row that was there.
 enum class RowOutcome : std::uint8_t { replaced, unchanged, removed };
@@ -170,6 +182,10 @@ class Draft {
   std::vector<LookupChange> found_by_;
   std::vector<std::pair<Bytes, std::optional<Bytes>>> fetched_;          ///< items that were read with the version
   std::vector<std::pair<const Lookups::Each*, std::string>> unindexed_;  ///< values that nobody had at that time
+  std::shared_ptr<const Schema> schema_;                                 ///< as it was when it was begun
+  std::map<Bytes, IndexedRecord> indexed_;  ///< by the prefix of the record's items in the index
+  std::map<Bytes, UniqueClaim> claims_;     ///< by the prefix of the value's entries
+  std::vector<Referenced> targets_;         ///< of new references; they must still exist at the commit
 };
 
 /// What drafts are about to change, so that the items that they need are read together.
@@ -192,6 +208,55 @@ struct Wanted {
   ByteView value;  ///< as Lookup::plain takes it
 };
 
+/// Records of one collection that outlast a subject's erasure, under a key of their own.
+struct Hold {
+  std::string id;  ///< opens it like a subject's id
+  LockerId locker;
+  Pseudonym pseudonym;
+  CollectionId collection = 0;
+  std::string subject_id;     ///< of the erased subject, if the collection held records of theirs
+  std::uint64_t records = 0;  ///< their own, and those that keep a reference to them
+  UnixMillis until = 0;
+  bool is_empty = false;  ///< set by a sweep: all of its records have been removed or have expired
+};
+
+struct HoldRule {
+  Retention retention;
+  std::chrono::seconds duration{0};
+  std::vector<FieldTag> kept_references;
+};
+
+/// Which records of an index are wanted.
+struct Selection {
+  std::string_view index;
+  bool oldest_first = false;
+  /// Any of these. Each has one part per term: a subject's id, or a value as IndexTerm::values returns it.
+  std::vector<std::vector<Bytes>> values;
+  /// Decides by pseudonyms alone whether a record is included, before it is read. It must not call the vault.
+  std::function<bool(const Pseudonym& owner, std::span<const Referenced> referenced)> includes;
+};
+
+/// A record that an index led to.
+struct FoundRecord {
+  Subject subject;
+  std::string subject_id;  ///< empty if the collection stores none
+  CollectionId collection = 0;
+  Bytes key;
+  StoredRecord stored;
+  Bytes position{};  ///< continues a query after this record
+};
+
+struct QueryPage {
+  std::vector<FoundRecord> records;
+  std::optional<Bytes> next;  ///< nothing: these were the last
+};
+
+struct RecordIndexStatus {
+  std::vector<std::pair<std::string, bool>> indexes;  ///< each name, and whether it is complete
+  unsigned percent_done = 0;
+  std::string problem;  ///< why the last maintenance failed
+};
+
 /// A piece of a sweep, ready to be committed.
 struct Sweep {
   std::vector<Draft> drafts;
@@ -200,6 +265,7 @@ struct Sweep {
   std::uint64_t expired_answers = 0;                  ///< idempotency keys that go
   std::vector<Error> failed;     ///< lockers that could not be read; the sweep went on without them
   std::optional<LockerId> next;  ///< go on after this one; nothing: the sweep is through
+  std::vector<Hold> holds;       ///< among these lockers; the caller erases those that have ended
 };
 
 /// An erasure that was begun.
@@ -279,6 +345,11 @@ class Vault {
   /// The same within `range`, the newest first. Opens the chunks that it hands rows out of, and those of which only
   /// their keys say that they have none.
   Result<void> read_newest(const Subject&, const Retention&, const RowRange& range, const NewestVisitor& visit) const;
+  /// One row by its key, in a time that grows with the logarithm of the subject's rows. not_found
+  /// "vault.record.unknown"; invalid "vault.row.key".
+  Result<StoredRecord> read_row(const Subject&, const Retention&, ByteView key) const;
+  /// A keyed hash of a row as it was read, below 2^53 and never 0.
+  static std::uint64_t row_version(const Subject&, CollectionId, ByteView key, UnixMillis deposited, const Record&);
   /// Everything held on the subject, also what the next sweep will remove: single records first, then the rows, by
   /// collection.
   Result<void> read_all(const Subject&, const std::function<bool(CollectionId, const StoredRecord&)>& visit_record,
@@ -290,21 +361,22 @@ class Vault {
   /// the encoded record that each subject is expected to get, whose unique values are then looked up too.
   std::vector<Result<Draft>> begin(std::vector<Result<Subject>> subjects, const Target&,
                                    std::span<const ByteView> records = {}) const;
-  /// As `read`, from the draft's own reads where possible. It does not see the draft's changes.
+  /// As the draft would leave them.
   Result<StoredRecord> read(const Draft&, const Retention&) const;
+  Result<StoredRecord> read_row(const Draft&, const Retention&, ByteView key) const;
   /// Errors: conflict "vault.record.version" (not what was expected), "vault.find.taken" (another subject has a value
   /// that is to be unique; also of commit); as encode_record. The draft is then as before.
   Result<PutOutcome> put(Draft&, const Retention&, const Record&, Expect = Expect::anything()) const;
   /// The same of a record encoded already; also corrupt "vault.record.malformed".
   Result<PutOutcome> put_encoded(Draft&, const Retention&, ByteView record, Expect = Expect::anything()) const;
-  /// Appends those rows whose key is not there yet, or only past its keep; one outcome per row, in order. Fast when
-  /// keys ascend (by length, then bytes), as numbers and timestamps do; otherwise all of the subject's rows are
-  /// searched, once per call. Errors: invalid "vault.row.key", and as encode_record, naming the row; the draft is then
-  /// as before.
+  /// Appends those rows whose key is not there yet, or only past its keep; one outcome per row, in order. Without
+  /// `refusals`, the first refused row is an error, and the draft must be dropped. Errors: invalid "vault.row.key", and
+  /// as encode_record, naming the row; the draft is then as before.
   Result<std::vector<AppendOutcome>> append(Draft&, const Retention&, std::span<const Row>) const;
   /// corrupt "vault.record.malformed" too.
-  Result<std::vector<AppendOutcome>> append_encoded(Draft&, const Retention&, std::span<const EncodedRow>) const;
-  /// Has `change` say what becomes of the row under `key`, the newest looked at first. It keeps its place and the time
+  Result<std::vector<AppendOutcome>> append_encoded(Draft&, const Retention&, std::span<const EncodedRow>,
+                                                    RowErrors* refusals = nullptr) const;
+  /// Has `change` say what becomes of the row under `key`. It keeps its place and the time
   /// of its deposit, and so its end. Errors: not_found "vault.record.unknown" when there is none within its keep;
   /// invalid "vault.row.key"; those of `change`; as encode_record. The draft is then as before.
   Result<RowOutcome> change_row(Draft&, const Retention&, ByteView key, const RowChange& change) const;
@@ -340,6 +412,31 @@ class Vault {
                                std::span<const Wanted> wanted) const;
   /// Does another subject than `holder` have a value that matches this one? unavailable "vault.find.incomplete".
   Result<bool> is_shared(const Wanted& wanted, const LockerId& holder) const;
+
+  // ---- references and indexes across subjects: see README.md
+  /// Applies to every later draft. Existing records are indexed by maintain_records; in a small vault, on return.
+  Result<void> set_schema(Schema schema);
+  /// Builds and drops indexes, and removes what erasures have left in other subjects' records, unless another thread
+  /// does. `changed` gets each subject whose records it changes. Long; a failure appears in record_index_status.
+  using OnChanged = std::function<void(CollectionId, const Subject&)>;
+  void maintain_records(const std::function<bool()>& stop, const OnChanged& changed);
+  RecordIndexStatus record_index_status() const;
+  /// Up to `limit` records after the position `after`. Each is checked against its entry. A page may be short although
+  /// more follow, because each call examines a bounded number of entries. unavailable "vault.index.incomplete".
+  Result<QueryPage> query(const Selection&, ByteView after, std::size_t limit) const;
+  /// The records that have any of the values, up to `most`. It reads only the index. Errors: as query.
+  Result<std::uint64_t> count(const Selection&, std::uint64_t most);
+  /// Visits other subjects' records that reference `subject`, also those past their keep.
+  Result<void> visit_referencing(const Subject& subject, const std::function<void(const FoundRecord&)>& visit) const;
+
+  // ---- legal holds: holds.cc
+  /// Copies a subject's records of one collection into a hold. Call it between begin_erasures and finish_erasures,
+  /// after wait_for_commits; it may be repeated. `record` is called before the hold is stored. Nothing if nothing is to
+  /// be kept.
+  Result<std::optional<Hold>> place_hold(const Erasure&, const HoldRule&,
+                                         const std::function<Result<void>(const Hold&)>& record);
+  /// not_found "vault.subject.unknown" once the hold has ended.
+  Result<Hold> read_hold(const Subject& hold) const;
 
   // ---- idempotency keys; `key` should name the caller too, so that two never share one
   Result<std::optional<Remembered>> recall(const Subject&, std::string_view key) const;

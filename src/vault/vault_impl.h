@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <mutex>
+#include <set>
 #include <unordered_map>
 #include <unordered_set>
 
@@ -9,6 +10,7 @@
 #include "vault/items.h"
 #include "vault/key_cache.h"
 #include "vault/migration.h"
+#include "vault/record_entries.h"
 #include "vault/vault.h"
 #include "vault/wrapped_keys.h"
 
@@ -40,7 +42,60 @@ tl::unexpected<Error> rows_malformed(const LockerId& locker, const Chunk& chunk)
 /// conflict "vault.draft.stale".
 tl::unexpected<Error> stale_draft();
 
+/// not_found "vault.record.unknown".
+tl::unexpected<Error> unknown_record();
+/// refused "vault.hold.closed": a legal hold takes no new records.
+tl::unexpected<Error> hold_closed();
+
+inline constexpr std::string_view kHoldItem = "h";
+
+/// A row, with the chunk that has it.
+struct LocatedRow {
+  Bytes item_key;
+  Chunk chunk;
+  std::uint32_t number = 0;  ///< among the chunk's rows
+  UnixMillis deposited = 0;
+  Record stored;
+};
+/// The deposit times that a row may have, both included.
+struct DepositSpan {
+  UnixMillis first = std::numeric_limits<UnixMillis>::min(), last = std::numeric_limits<UnixMillis>::max();
+};
+
+/// The item kHoldItem.
+struct StoredHold {
+  Hold hold;
+  LockerId subject_locker;
+  std::vector<std::pair<FieldTag, Key256>> secrets;  ///< of the references that are kept
+};
+
+/// A record on its way into a legal hold.
+struct KeptRecord {
+  Bytes key;
+  UnixMillis deposited = 0;
+  OpenedRecord opened;
+};
+
+/// Sets a flag for its lifetime, unless another thread has set it.
+class Exclusive {
+ public:
+  explicit Exclusive(std::atomic<bool>& busy) : busy_(busy), owns_(!busy.exchange(true)) {}
+  Exclusive(const Exclusive&) = delete;
+  Exclusive& operator=(const Exclusive&) = delete;
+  ~Exclusive() {
+    if (owns_) busy_ = false;
+  }
+  bool owns() const { return owns_; }
+
+ private:
+  std::atomic<bool>& busy_;
+  const bool owns_;
+};
+
 struct Vault::Impl {
+  using Owner = record_entries::Owner;
+  using RecordName = record_entries::RecordName;
+
   Impl(storage::Store& s, RootKeys& r, const Clock& c) : store(s), roots(r), clock(c) {}
 
   storage::Store& store;
@@ -98,6 +153,7 @@ struct Vault::Impl {
   Result<Chunk> open_chunk(const Subject& subject, ByteView item_key, ByteView value) const {
     return judged(subject, unseal_chunk(subject.key_, subject.locker(), item_key, value));
   }
+  /// With its references still sealed.
   Result<StoredRecord> stored_record(const Subject& subject, ByteView item_key, ByteView value) const;
   /// not_found "vault.record.unknown" if `value` is absent or past its keep.
   Result<StoredRecord> kept_record(const Subject& subject, const Retention& retention, ByteView item_key,
@@ -121,8 +177,139 @@ struct Vault::Impl {
                       const std::function<Result<bool>(const Chunk&)>& visit) const;
   /// The same one by one, the newest first, and none opened that is not asked for.
   class ChunksBack;
-  Result<void> find_known(const Draft& draft, const Retention& retention, std::span<const EncodedRow> rows,
-                          std::vector<AppendOutcome>& outcomes) const;
+  /// Follows the references of a stored row, and visits it unless they have removed it. Returns what `visit` returns.
+  Result<bool> visit_opened(CollectionId collection, const StoredRow& stored, const RowVisitor& visit) const;
+  Result<bool> visit_rows(const LockerId& locker, CollectionId collection, const Chunk& chunk, UnixMillis expired,
+                          Record& record, const RowVisitor& visit) const;
+  /// Every record of the subject in its stored form, also those past their keep. The visitor may call the store only
+  /// for a record that has an envelope.
+  using StoredVisitor = std::function<Result<bool>(const RecordName&, std::uint64_t version, const Record& stored)>;
+  Result<void> visit_stored(const Subject& subject, const StoredVisitor& visit) const;
+  Draft new_draft(Subject subject, storage::Version version) const;
+
+  // ---- appending.cc
+  class Appender;
+  /// Marks the rows whose key the subject has. A row that an erasure has removed gives up its key.
+  Result<void> find_known(Draft& draft, const Retention& retention, std::span<const EncodedRow> rows,
+                          std::uint32_t chunk_count, std::vector<AppendOutcome>& outcomes) const;
+
+  // ---- row_lookup.cc
+  Result<std::optional<LocatedRow>> locate_row(const Subject& subject, const Draft* draft, CollectionId collection,
+                                               ByteView key, DepositSpan span) const;
+  Result<StoredRecord> kept_row(const Subject& subject, const Draft* draft, const Retention& retention,
+                                ByteView key) const;
+  /// Replaces the row with an encoded record in its stored form, or removes it.
+  Result<void> replace_row(Draft& draft, CollectionId collection, const LocatedRow& row, ByteView key,
+                           std::optional<ByteView> stored) const;
+  /// How many of the collection's full chunks the directory covers. With a draft: as the draft would leave it.
+  Result<std::uint32_t> directory_size(const Subject& subject, const Draft* draft, CollectionId collection) const;
+  /// Adds a full chunk to the directory. `lower_max` is the largest key of the chunks before it.
+  static Result<void> add_to_directory(Draft& draft, CollectionId collection, const Chunk& chunk, ByteView lower_max,
+                                       UnixMillis expired);
+  static void remove_from_directory(Draft& draft, CollectionId collection, ByteView key, std::uint32_t chunk);
+  /// True if full chunks of an earlier release are not in the directory yet.
+  Result<bool> is_directory_behind(const LockerId& locker, CollectionId collection) const;
+  Result<void> extend_directory(Draft& draft, CollectionId collection, UnixMillis expired) const;
+  Result<bool> has_directory_items(const LockerId& locker, CollectionId collection) const;
+  static void drop_directory(Draft& draft, CollectionId collection);
+
+  // ---- references.cc
+  std::atomic<std::shared_ptr<const Schema>> schema;  ///< null: no collection has references or indexes
+  static Key256 reference_secret(const Subject& target, CollectionId collection, FieldTag field);
+  Result<std::optional<Link>> follow(CollectionId collection, const Referenced& target) const;
+  Result<OpenedRecord> open_stored(CollectionId collection, Record stored) const;
+  /// Links the references of `record`. One that `before` has with the same value keeps its link.
+  Result<OpenedRecord> link_references(Draft& draft, CollectionId collection, Record record,
+                                       const OpenedRecord* before) const;
+  /// The stored form of a record that a draft writes, with its entries noted in the draft. `before` is the record that
+  /// it replaces, if any, and `before_deposited` that record's time. After an error the draft's changes are as before.
+  Result<Bytes> prepare_record(Draft& draft, const RecordName& name, Record record, const OpenedRecord* before,
+                               UnixMillis before_deposited) const;
+  bool are_targets_alive(const Draft& draft) const;
+  /// Nothing if there is no such record. It may be past its keep, or removed by a lost reference.
+  Result<std::optional<OpenedRecord>> open_named(const Subject& subject, const Draft* draft, const RecordName& name,
+                                                 std::uint64_t* version = nullptr) const;
+  /// Nothing if the owner is erased, or is being erased.
+  Result<std::optional<Subject>> open_owner(const record_entries::EntryPayload& entry) const;
+
+  // ---- record_index.cc
+  /// Held from the first entry that a commit writes to the last that it deletes, and by whatever else changes entries.
+  std::mutex entries_mutex;
+  std::set<LockerId> unsettled;  ///< owners whose entries may be wrong; guarded by entries_mutex
+  std::atomic<bool> has_unsettled = false, has_entries = false;
+  mutable std::atomic<UnixMillis> last_stamp = 0;
+  /// The visitor may call the store, and returns false to stop.
+  using EntryVisitor = std::function<Result<bool>(const storage::Item&, const record_entries::EntryPayload&)>;
+  Result<void> visit_entries(ByteView prefix, const EntryVisitor& visit) const;
+  Result<bool> has_index_item(ByteView prefix) const;
+  /// The deposit time of a new record. In an index by deposit time, consecutive deposits get different ones.
+  UnixMillis stamp(const Draft& draft, CollectionId collection) const;
+  Result<Owner> owner_of(const Subject& subject, const Draft* draft = nullptr) const;
+  Result<void> note_entries(Draft& draft, const RecordName& name, const OpenedRecord& after, const OpenedRecord* before,
+                            bool is_new) const;
+  void note_removal(Draft& draft, const RecordName& name) const;
+  /// True if the collection's records of this draft's subject may have entries.
+  Result<bool> may_have_entries(const Draft& draft, CollectionId collection) const;
+  Result<bool> is_value_taken(const Draft& draft, const RecordIndex& index, ByteView prefix, ByteView record) const;
+  /// These and all of the following need entries_mutex. The first runs before the records are written.
+  void write_new_entries(std::span<const Draft> drafts, std::span<const std::size_t> which,
+                         std::vector<Result<void>>& out);
+  void delete_old_entries(std::span<const Draft> drafts, std::span<const std::size_t> which,
+                          std::span<const Result<void>> out);
+  Result<void> undo_entries(const Draft& draft, storage::LockerChange& change) const;
+  /// The 'p' items that should exist, by key, with the prefix of their record and their entry.
+  using WantedEntries = std::map<Bytes, std::pair<Bytes, IndexEntry>>;
+  void add_wanted(const Bytes& prefix, std::vector<IndexEntry> entries, WantedEntries& wanted) const;
+  /// Makes the entries whose 'p' items start with `prefix` equal to `wanted`. It may write and empty `change`.
+  Result<void> sync_entries(ByteView prefix, WantedEntries wanted, storage::LockerChange& change) const;
+  /// Makes all of an owner's entries agree with its records.
+  Result<void> sync_owner(const LockerId& locker, storage::LockerChange& change) const;
+  Result<void> load_unsettled();
+  /// These two take entries_mutex themselves.
+  Result<void> settle();
+  Result<void> delete_owned_entries(std::span<const LockerId> lockers);
+
+  // ---- record_maintenance.cc
+  struct IndexState {
+    Bytes run;                 ///< of the pass that is due; empty: there is none
+    std::set<Bytes> declared;  ///< index ids
+    std::set<Bytes> complete;
+  };
+  mutable std::mutex schema_mutex;
+  std::optional<IndexState> index_state;  ///< guarded by schema_mutex; nothing before the first set_schema
+  std::string record_problem;             ///< guarded by schema_mutex
+  Migration record_migration{store, kIndexLocker, "y"};
+  std::atomic<bool> records_building = false, records_cleaning = false, cleanup_due = true;
+  Result<void> build_indexes(const std::function<bool()>& stop);
+  Result<void> sync_owners(std::span<const LockerId> lockers);
+  /// Notes whose references must be cleaned up once these erasures have finished.
+  Result<void> schedule_cleanup(std::span<const LockerId> erased, std::uint64_t number);
+  Result<void> clean_references(Vault& vault, const std::function<bool()>& stop, const OnChanged& changed);
+  /// False if it must be repeated, because a writer came first or `stop` ended it.
+  Result<bool> clean_references_to(Vault& vault, const LockerId& target, const std::function<bool()>& stop,
+                                   const OnChanged& changed);
+  Result<void> drop_lost_references(Draft& draft, const RecordName& name) const;
+
+  // ---- queries.cc
+  class Candidates;
+  /// The record that an entry names, if it is still there and `matches` accepts it.
+  Result<std::optional<FoundRecord>> read_named(
+      const record_entries::EntryPayload& entry,
+      const std::function<Result<bool>(const Subject&, const OpenedRecord&)>& matches) const;
+  /// The same, if the record is within its keep and still has this entry.
+  Result<std::optional<FoundRecord>> check_entry(const Schema& now, const RecordIndex& index, const storage::Item& item,
+                                                 const record_entries::EntryPayload& entry) const;
+
+  // ---- holds.cc
+  LockerId locker_of(std::string_view subject_id) const;
+  std::string hold_id(const Pseudonym& subject, CollectionId collection) const;
+  /// Nothing if the hold has no such item. It may have ended.
+  Result<std::optional<StoredHold>> stored_hold(const Subject& hold, const Draft* draft = nullptr) const;
+  Result<std::optional<StoredHold>> find_hold(const Pseudonym& subject, CollectionId collection) const;
+  Result<std::uint64_t> count_kept_references(const Erasure& erasure, const HoldRule& rule) const;
+  Result<std::vector<KeptRecord>> records_to_keep(const Subject& subject, const Retention& retention) const;
+  Result<void> fill_hold(Draft& draft, const std::vector<KeptRecord>& records, CollectionId collection) const;
+  Result<void> note_hold(const LockerId& locker, std::span<const Retention> rules, Sweep& sweep) const;
 
   // ---- restore.cc
   /// A record's version is this floor plus its locker's version. Erasures and restores raise the floor, because both
@@ -202,6 +389,9 @@ struct Vault::Impl {
   /// Draft the removal of what expired, and answer how many records or answers that is.
   Result<std::uint64_t> expire_record(Draft& draft, const Retention& rule) const;
   Result<std::uint64_t> expire_rows(Draft& draft, const Retention& rule) const;
+  /// Drafts the removal of the directory items and index entries of a chunk's rows that are past `cutoff`.
+  Result<void> forget_rows(Draft& draft, CollectionId collection, const Chunk& chunk, UnixMillis cutoff,
+                           bool in_directory, bool in_index) const;
   Result<std::uint64_t> expire_answers(Draft& draft) const;
   /// What was deposited then or before is past its keep now.
   UnixMillis expired_until(std::chrono::seconds keep) const;

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <unordered_map>
 
 #include "vault/vault_impl.h"
 
@@ -39,26 +38,6 @@ std::uint64_t count_dropped(ByteView before, ByteView after) {
   return dropped;
 }
 
-Result<void> check_rows(std::span<const EncodedRow> rows) {
-  for (std::size_t i = 0; i < rows.size(); ++i) {
-    auto fine = check_row_key(rows[i].key);
-    if (fine) fine = check_encoded(rows[i].record);
-    if (fine) continue;
-    fine.error().where = "row " + std::to_string(i);
-    return fine;
-  }
-  return {};
-}
-
-/// Every key above all that were there, and above the one before: then none can be known.
-bool ascend_from(ByteView running_max, std::span<const EncodedRow> rows) {
-  for (const EncodedRow& row : rows) {
-    if (!key_less(running_max, row.key)) return false;
-    running_max = row.key;
-  }
-  return true;
-}
-
 }  // namespace
 
 tl::unexpected<Error> stale_draft() {
@@ -73,18 +52,30 @@ tl::unexpected<Error> wrong_version() {
 std::size_t Draft::size_bytes() const {
   std::size_t out = 0;
   for (const storage::Item& item : change_.puts) out += item.key.size() + item.value.size();
+  for (const auto& [prefix, record] : indexed_) {
+    for (const IndexEntry& entry : record.entries) out += prefix.size() + entry.key.size() + entry.payload.size();
+  }
   for (const auto& [key, value] : fetched_) out += value ? value->size() : 0;
   return out;
 }
 
-Result<Draft> Vault::begin(Subject subject) const {
-  HF_TRY(const storage::Version version, impl_->store.version(Shelf::records, subject.locker()));
+tl::unexpected<Error> hold_closed() {
+  return fail(Code::refused, "vault.hold.closed", "subject",
+              "this id names a legal hold, whose records can be corrected or removed but not added to");
+}
+
+Draft Vault::Impl::new_draft(Subject subject, storage::Version version) const {
   Draft draft(std::move(subject));
-  draft.change_.shelf = Shelf::records;
   draft.change_.locker = draft.subject_.locker();
   draft.change_.expected = version;
-  draft.lookups_ = impl_->lookups;
+  draft.lookups_ = lookups;
+  draft.schema_ = schema;
   return draft;
+}
+
+Result<Draft> Vault::begin(Subject subject) const {
+  HF_TRY(const storage::Version version, impl_->store.version(Shelf::records, subject.locker()));
+  return impl_->new_draft(std::move(subject), version);
 }
 
 std::vector<Result<Draft>> Vault::begin(std::vector<Result<Subject>> subjects, const Target& target,
@@ -99,14 +90,10 @@ std::vector<Result<Draft>> Vault::begin(std::vector<Result<Subject>> subjects, c
   }
   auto contents = impl_->store.fetch(Shelf::records, reads);
   auto next = contents.begin();
-  const auto lookups = impl_->lookups.load();
   const auto draft_for = [&](Result<Subject>& opened) -> Result<Draft> {
     HF_TRY(Subject subject, std::move(opened));
     HF_TRY(storage::LockerContent content, std::move(*next++));
-    Draft draft(std::move(subject));
-    draft.change_.locker = draft.subject_.locker();
-    draft.change_.expected = content.version;
-    draft.lookups_ = lookups;
+    Draft draft = impl_->new_draft(std::move(subject), content.version);
     for (const Bytes& key : keys) {
       const auto item = std::ranges::find(content.items, key, &storage::Item::key);
       draft.fetched_.emplace_back(key,
@@ -150,121 +137,54 @@ Result<PutOutcome> Vault::put_encoded(Draft& draft, const Retention& retention, 
   const Subject& subject = draft.subject();
   const Bytes item_key = record_item(retention.collection);
   HF_TRY(const auto stored, impl_->load(draft, item_key));
+  std::optional<StoredRecord> earlier;
   std::optional<RecordHeader> present;
-  Bytes before;
+  OpenedRecord held;
+  Bytes before, held_plaintext;  // in the stored form, and as it was deposited
   if (stored) {
-    HF_TRY(const RecordHeader header, read_record_header(subject.locker(), item_key, *stored));
-    HF_TRY(before, impl_->open_record(subject, item_key, *stored));
+    HF_TRY(earlier, impl_->stored_record(subject, item_key, *stored));
+    HF_CHECK(encode_record(earlier->record, before));
+    HF_TRY(held, impl_->open_stored(retention.collection, std::move(earlier->record)));
+    HF_CHECK(encode_record(held.record, held_plaintext));
     // What is past its keep is not there any more for whoever reads, though no sweep has removed it.
-    if (header.deposited > impl_->expired_until(retention.keep)) present = header;
+    if (!held.is_removed && earlier->deposited > impl_->expired_until(retention.keep))
+      present = {earlier->version, earlier->deposited};
   }
   if (expect.kind == Expect::Kind::absent && present) {
     return fail(Code::conflict, "vault.record.version", "",
                 "there is a record already, and this was to be deposited only where there is none");
   }
   if (!meets(expect, present)) return wrong_version();
-  if (draft.lookups_)
-    HF_CHECK(impl_->note_lookups(draft, retention.collection, before, present.has_value(), plaintext));
+  if (subject.is_hold() && !present) return hold_closed();
 
-  const bool same = present && before == plaintext;
+  const bool same = present && held_plaintext == plaintext;
   PutOutcome outcome{same      ? PutOutcome::Kind::unchanged
                      : present ? PutOutcome::Kind::replaced
                                : PutOutcome::Kind::created,
                      same ? present->version : impl_->version_floor + draft.change_.expected + 1,
-                     present && !same ? count_dropped(before, plaintext) : 0};
+                     present && !same ? count_dropped(held_plaintext, plaintext) : 0};
+  if (same && impl_->clock.now() - present->deposited < renewed_after(retention.keep).count()) {
+    HF_CHECK(impl_->keep_name(draft, retention.collection));
+    return outcome;
+  }
+  const UnixMillis now = subject.is_hold() ? present->deposited : impl_->stamp(draft, retention.collection);
+  Bytes sealed_references;
+  if ((draft.schema_ && draft.schema_->find(retention.collection)) || before != held_plaintext) {
+    Record record;
+    HF_CHECK(decode_record(plaintext, record));
+    // An expired record has no claim on its unique values or its references.
+    HF_TRY(sealed_references, impl_->prepare_record(draft, {retention.collection, {}, now}, std::move(record),
+                                                    present ? &held : nullptr, present ? present->deposited : 0));
+    if (earlier && !present && earlier->deposited != now)
+      impl_->note_removal(draft, {retention.collection, {}, earlier->deposited});
+    plaintext = sealed_references;
+  }
+  if (draft.lookups_ && !subject.is_hold())
+    HF_CHECK(impl_->note_lookups(draft, retention.collection, before, present.has_value(), plaintext));
   HF_CHECK(impl_->keep_name(draft, retention.collection));
-  const UnixMillis now = impl_->clock.now();
-  if (same && now - present->deposited < renewed_after(retention.keep).count()) return outcome;
   Impl::put(draft, item_key,
             seal_record(subject.key_, subject.locker(), retention.collection, {outcome.version, now}, plaintext));
   return outcome;
-}
-
-Result<std::vector<AppendOutcome>> Vault::append(Draft& draft, const Retention& retention,
-                                                 std::span<const Row> rows) const {
-  std::vector<Bytes> records(rows.size());
-  std::vector<EncodedRow> encoded(rows.size());
-  for (std::size_t i = 0; i < rows.size(); ++i) {
-    if (auto fine = encode_record(rows[i].record, records[i]); !fine) {
-      fine.error().where = "row " + std::to_string(i);
-      return tl::unexpected(std::move(fine).error());
-    }
-    encoded[i] = {rows[i].key, records[i]};
-  }
-  return append_encoded(draft, retention, encoded);
-}
-
-Result<std::vector<AppendOutcome>> Vault::append_encoded(Draft& draft, const Retention& retention,
-                                                         std::span<const EncodedRow> rows) const {
-  HF_CHECK(check_rows(rows));
-  const CollectionId collection = retention.collection;
-  const Subject& subject = draft.subject();
-  const Bytes tail_key = chunk_item(collection, kTail);
-  HF_TRY(const auto stored, impl_->load(draft, tail_key));
-  Chunk tail;
-  if (stored) {
-    HF_TRY(tail, impl_->open_chunk(subject, tail_key, *stored));
-  }
-  std::vector<AppendOutcome> outcomes(rows.size(), AppendOutcome::appended);
-  if (!ascend_from(tail.running_max(), rows)) HF_CHECK(impl_->find_known(draft, retention, rows, outcomes));
-
-  // A clock that went back must not make rows look older than those before them: retention drops the oldest chunks.
-  const UnixMillis now = std::max(impl_->clock.now(), tail.header().last);
-  bool any = false;
-  for (std::size_t i = 0; i < rows.size(); ++i) {
-    if (outcomes[i] != AppendOutcome::appended) continue;
-    if (tail.full()) {
-      if (tail.header().number + 1 == kTail) {
-        return fail(Code::exhausted, "vault.rows.many", "", "this subject's collection takes no more records");
-      }
-      // Numbers are never reused, so there is none to replace.
-      draft.change_.puts.push_back(
-          {chunk_item(collection, tail.header().number), seal_chunk(subject.key_, subject.locker(), collection, tail)});
-      tail = tail.successor();
-    }
-    tail.add(rows[i].key, now, rows[i].record);
-    any = true;
-  }
-  if (any) Impl::put(draft, tail_key, seal_chunk(subject.key_, subject.locker(), collection, tail));
-  if (any || stored) HF_CHECK(impl_->keep_name(draft, collection));
-  return outcomes;
-}
-
-/// Marks the rows whose key is there already, in what is stored and within its keep or earlier among the rows.
-Result<void> Vault::Impl::find_known(const Draft& draft, const Retention& retention, std::span<const EncodedRow> rows,
-                                     std::vector<AppendOutcome>& outcomes) const {
-  const UnixMillis expired = expired_until(retention.keep);
-  std::unordered_multimap<ByteView, std::size_t> wanted;
-  wanted.reserve(rows.size());
-  ByteView low = rows.front().key, high = low;
-  for (std::size_t i = 0; i < rows.size(); ++i) {
-    wanted.emplace(rows[i].key, i);
-    if (key_less(rows[i].key, low)) low = rows[i].key;
-    if (key_less(high, rows[i].key)) high = rows[i].key;
-  }
-  HF_CHECK(chunks(draft.subject(), &draft, retention.collection, [&](const Chunk& chunk) -> Result<bool> {
-    if (chunk.header().last <= expired || !chunk.covers(low, high)) return true;
-    RowReader row(chunk);
-    while (row.next()) {
-      if (row.deposited() <= expired) continue;
-      const auto [begin, end] = wanted.equal_range(row.key());
-      for (auto at = begin; at != end; ++at) {
-        outcomes[at->second] = row.holds(rows[at->second].record) ? AppendOutcome::unchanged : AppendOutcome::exists;
-      }
-    }
-    if (row.ok()) return true;
-    return fail(Code::corrupt, "vault.chunk.malformed",
-                place(draft.subject().locker(), chunks_prefix(retention.collection)),
-                "stored rows do not have the form of rows; restore them from a backup");
-  }));
-  std::unordered_map<ByteView, std::size_t> first;
-  for (std::size_t i = 0; i < rows.size(); ++i) {
-    if (outcomes[i] != AppendOutcome::appended) continue;
-    const auto [earlier, fresh] = first.emplace(rows[i].key, i);
-    if (fresh) continue;
-    outcomes[i] = rows[i].record == rows[earlier->second].record ? AppendOutcome::unchanged : AppendOutcome::exists;
-  }
-  return {};
 }
 
 std::vector<Result<void>> Vault::commit(std::vector<Draft> drafts) {
@@ -275,6 +195,7 @@ std::vector<Result<void>> Vault::commit(std::vector<Draft> drafts) {
   of.reserve(drafts.size());
   const Gate::Pass pass(impl_->gate);
   const auto lookups = impl_->lookups.load();
+  const auto schema = impl_->schema.load();
   for (std::size_t i = 0; i < drafts.size(); ++i) {
     if (drafts[i].empty()) continue;
     const Subject& subject = drafts[i].subject();
@@ -283,7 +204,8 @@ std::vector<Result<void>> Vault::commit(std::vector<Draft> drafts) {
       continue;
     }
     // Drawn up when people were found by other fields: the index would lack it.
-    if (!impl_->still_stands(subject) || drafts[i].lookups_ != lookups) {
+    if (!impl_->still_stands(subject) || drafts[i].lookups_ != lookups || drafts[i].schema_ != schema ||
+        !impl_->are_targets_alive(drafts[i])) {
       out[i] = stale_draft();
       continue;
     }
@@ -293,6 +215,14 @@ std::vector<Result<void>> Vault::commit(std::vector<Draft> drafts) {
   if (lookups) {
     impl_->index_before(drafts, of, out, unique);
     std::erase_if(of, [&out](std::size_t i) { return !out[i]; });
+  }
+  std::vector<std::size_t> indexed;
+  std::ranges::copy_if(of, std::back_inserter(indexed), [&](std::size_t i) { return !drafts[i].indexed_.empty(); });
+  std::unique_lock entries(impl_->entries_mutex, std::defer_lock);
+  if (!indexed.empty()) {
+    entries.lock();
+    impl_->write_new_entries(drafts, indexed, out);
+    for (auto* list : {&of, &indexed}) std::erase_if(*list, [&out](std::size_t i) { return !out[i]; });
   }
   for (const std::size_t i : of) changes.push_back(std::move(drafts[i].change_));
   if (changes.empty()) return out;
@@ -311,6 +241,7 @@ std::vector<Result<void>> Vault::commit(std::vector<Draft> drafts) {
     }
   }
   if (unique) unique.unlock();
+  if (entries) impl_->delete_old_entries(drafts, indexed, out);
   if (!committed.empty()) impl_->index_after(committed);
   return out;
 }

@@ -74,7 +74,7 @@ void ColumnReader::look(std::string_view cell, const TypedCell& typed, std::uint
   // A date such as 14031990 may be stored as a number.
   const bool is_written = typed.kind == TypedCell::Kind::text ||
                           (typed.kind == TypedCell::Kind::number && !is_number() && type_ != FieldType::duration);
-  if (!is_written || type_ == FieldType::text || cell.empty()) return;
+  if (!is_written || is_verbatim() || cell.empty()) return;
   writing_.column.look(type_, disclosure::trimmed(cell), row);
 }
 
@@ -84,7 +84,7 @@ void ColumnReader::settle() {
 }
 
 bool ColumnReader::is_no_value(std::string_view shown) const {
-  const bool text = type_ == FieldType::text;
+  const bool text = is_verbatim();
   if (!text && shown.empty()) return true;
   if (writing_.nothing) return std::ranges::find(*writing_.nothing, shown) != writing_.nothing->end();
   return !text && written::is_nothing(shown);
@@ -126,7 +126,7 @@ Result<std::string> ColumnReader::read(std::string_view cell, const TypedCell& t
   const std::string_view shown = disclosure::trimmed(cell);
   if (is_no_value(shown)) return std::string();
   HF_CHECK(check_intact(shown, typed));
-  if (type_ == FieldType::text) return std::string(cell);  // spaces around it belong to it
+  if (is_verbatim()) return std::string(cell);  // spaces around it belong to it
   if (typed.kind == TypedCell::Kind::date && is_date_or_time()) return read_date_cell(shown, typed);
   if (typed.kind != TypedCell::Kind::text && (is_number() || type_ == FieldType::duration)) {
     // The number of a workbook does not depend on --decimal.

@@ -53,10 +53,15 @@ class ColumnReader {
   agreement::FieldType type() const { return type_; }
   const Writing& writing() const { return writing_; }
   const std::optional<TimeFormat>& format() const { return format_; }
-  bool is_number() const { return type_ == agreement::FieldType::integer || type_ == agreement::FieldType::decimal; }
+  bool is_number() const {
+    return type_ == agreement::FieldType::integer || type_ == agreement::FieldType::decimal ||
+           type_ == agreement::FieldType::float_;
+  }
   bool is_date_or_time() const { return type_ == agreement::FieldType::date || type_ == agreement::FieldType::time; }
 
  private:
+  /// True for the types whose cells are taken as they are.
+  bool is_verbatim() const { return is_text(type_) || type_ == agreement::FieldType::subject; }
   /// Values that were read in one way and can be read in another.
   struct Doubts {
     std::uint64_t dates = 0, numbers = 0;

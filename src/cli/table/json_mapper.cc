@@ -43,7 +43,8 @@ void append_member(std::string& object, std::string_view name, std::string_view 
 
 /// True if an option says how the texts of such a field are written.
 bool has_option_for(FieldType type, const Writing& writing) {
-  const bool is_number = type == FieldType::integer || type == FieldType::decimal || type == FieldType::duration;
+  const bool is_number = type == FieldType::integer || type == FieldType::decimal || type == FieldType::duration ||
+                         type == FieldType::float_;
   return writing.nothing || (is_number && !writing.decimal.empty()) ||
          (type == FieldType::boolean && !writing.yes_no.empty()) ||
          (type == FieldType::text_list && !writing.list_separator.empty());
@@ -191,6 +192,7 @@ Result<void> JsonMapper::settle(bool previewed_all) {
 Result<std::string> JsonMapper::convert(const Target& target, std::string_view value) const {
   const ColumnReader& reader = target.reader;
   const FieldType type = reader.type();
+  if (type == FieldType::json) return std::string();
   if (!target.converts && !target.is_id && !reader.is_date_or_time()) return std::string();
   std::optional<std::string> text = json_text(value);
   if (!text) {
@@ -210,7 +212,7 @@ Result<std::string> JsonMapper::convert(const Target& target, std::string_view v
                                  !written::shape_of_date(*text).is_date && !written::infer_date(*text, {});
   if (is_left_to_server) return std::string();
   if (!read) return read;
-  if (read->empty()) return std::string(type == FieldType::text && text->empty() ? "" : "null");
+  if (read->empty()) return std::string(is_text(type) && text->empty() ? "" : "null");
   return type == FieldType::boolean || type == FieldType::text_list ? *read : json_quoted(*read);
 }
 

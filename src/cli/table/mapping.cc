@@ -202,7 +202,7 @@ Result<RowMapper> RowMapper::create(const agreement::Collection& collection, con
     readers.push_back(&target.reader);
     // Only a text can begin with an apostrophe of its own.
     const FieldType type = target.reader.type();
-    if (type != FieldType::text && type != FieldType::text_list) target.guards.remove_everywhere();
+    if (!is_text(type) && type != FieldType::text_list && type != FieldType::subject) target.guards.remove_everywhere();
   }
   HF_CHECK(ColumnReader::set_formats(readers, options.formats));
   for (std::size_t i = 0; i < header.size(); ++i) {

@@ -22,7 +22,11 @@ std::optional<std::string> as_cell(FieldType type, ByteView encoded) {
     const auto text = text_of(encoded);
     return text ? std::optional<std::string>(*text) : std::nullopt;
   }
-  if (type == FieldType::text_list || type == FieldType::bytes) return std::nullopt;
+  if (type == FieldType::raw_text || type == FieldType::json) {
+    const auto text = disclosure::verbatim_of(type, encoded);
+    return text ? std::optional<std::string>(*text) : std::nullopt;
+  }
+  if (type == FieldType::text_list || type == FieldType::bytes || type == FieldType::subject) return std::nullopt;
   std::string json;
   if (!disclosure::append_json(json, type, encoded)) return std::nullopt;
   // What is quoted has nothing in it to escape: digits, signs and the letters of a time.
@@ -31,10 +35,11 @@ std::optional<std::string> as_cell(FieldType type, ByteView encoded) {
 }
 
 bool says_the_same(FieldType from, FieldType to) {
-  if (to == FieldType::bytes) return false;
-  const bool are_numbers = (from == FieldType::integer && to == FieldType::decimal) ||
-                           (from == FieldType::decimal && to == FieldType::integer);
-  return are_numbers || from == FieldType::text || to == FieldType::text;
+  // Only a deposit can make a reference, because the vault has to link it to the person.
+  if (to == FieldType::bytes || to == FieldType::subject) return false;
+  const auto is_exact = [](FieldType type) { return type == FieldType::integer || type == FieldType::decimal; };
+  const bool are_numbers = is_exact(from) && (is_exact(to) || to == FieldType::float_);
+  return are_numbers || from == FieldType::text || is_text(to);
 }
 
 std::string as_typed(std::string_view text) { return disclosure::comparable_as({agreement::FindBy::As::name}, text); }
@@ -108,7 +113,7 @@ Read read_text(FieldType type, const agreement::Conversion& agreed, std::string_
   if (type == FieldType::text_list && !text.starts_with('[')) return {one_text(text)};
   // An agreement cannot name the decimal sign of a duration, so it is the point.
   if (type == FieldType::duration) return {deposited(type, read_clock_or_period(text).value_or(std::string(text)))};
-  const bool is_number = type == FieldType::decimal || type == FieldType::integer;
+  const bool is_number = type == FieldType::decimal || type == FieldType::integer || type == FieldType::float_;
   Writing writing;
   writing.commas_between = false;
   if (!agreed.dates.empty()) {
@@ -138,6 +143,7 @@ std::optional<Bytes> convert(const agreement::Field& field, ByteView encoded) {
         std::ranges::find_if(agreed.values, [&](const auto& one) { return as_typed(one.first) == typed; });
     if (named != agreed.values.end()) return said(field.type, named->second);
   }
+  if (text && field.type == FieldType::raw_text) return deposited(field.type, *text);
   const std::string_view shown = text ? disclosure::trimmed(*text) : std::string_view();
   if (text && shown.empty()) return Bytes();
   if (text && says_the_same(*from, field.type)) {

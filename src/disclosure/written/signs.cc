@@ -29,7 +29,8 @@ bool is_plain_decimal(std::string_view cell) {
 
 void Signs::look(agreement::FieldType type, std::string_view cell, std::uint64_t row) {
   using agreement::FieldType;
-  if (type == FieldType::integer || type == FieldType::decimal || type == FieldType::duration) {
+  if (type == FieldType::integer || type == FieldType::decimal || type == FieldType::duration ||
+      type == FieldType::float_) {
     if (type == FieldType::duration) cell = without_duration_unit(cell);
     const char sign = is_plain_decimal(cell) ? '.' : sign_before_decimals(cell);
     if (sign == '.') note(point, row);

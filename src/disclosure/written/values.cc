@@ -519,6 +519,11 @@ char sign_before_decimals(std::string_view text) {
   return by_point ? '.' : ',';
 }
 
+static std::string with_point(std::string number) {
+  std::ranges::replace(number, ',', '.');
+  return number;
+}
+
 bool is_two_numbers(std::string_view text) {
   Writing point, comma;
   point.decimal = ".";
@@ -530,7 +535,14 @@ bool is_two_numbers(std::string_view text) {
 Result<std::string> read_value(FieldType type, std::string_view cell, const Writing& writing) {
   switch (type) {
     case FieldType::text:
+    case FieldType::raw_text:
+    case FieldType::json:
+    case FieldType::subject:
       return std::string(cell);
+    case FieldType::float_:
+      // Programs write floats with exponents, and a float has no digits to lose.
+      if (cell.find_first_of("eE") == std::string_view::npos) return read_number(cell, false, writing);
+      return writing.decimal == "," ? with_point(std::string(cell)) : std::string(cell);
     case FieldType::boolean:
       return read_boolean(cell, writing);
     case FieldType::text_list:

@@ -56,7 +56,9 @@ constexpr std::array<std::string_view, std::variant_size_v<Event>> kKinds = {"ag
                                                                              "workload.reserved",
                                                                              "workload.traffic",
                                                                              "workload.blocked",
-                                                                             "workload.log-read"};
+                                                                             "workload.log-read",
+                                                                             "query.answered",
+                                                                             "hold.placed"};
 
 template <class T, class Kind>
 concept Is = std::same_as<std::remove_const_t<T>, Kind>;
@@ -177,13 +179,40 @@ void members(Json& json, E& entry, T& event) {
   json("lookup", event.lookup);
   json("party", entry.party);
   json.commitment();
+  json("query", event.query);
   json.secret("records", event.records);
+  json("reference", event.reference);
   json.group("run", event.run, [](auto& inner, auto& run) { run_members(inner, run); });
   json.salt();
   json.secret("size", event.size_bytes);
   json.secret("subject", event.subject);
   json.secret("ticket", event.ticket);
   json("to", event.to);
+}
+
+template <class Json, class E, Is<QueryAnswered> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json("digest", event.digest);
+  json("flow", event.flow);
+  middle(json, entry);
+  json("party", entry.party);
+  json("query", event.query);
+  json("result", event.result);
+  json("ticket", event.ticket);
+}
+
+template <class Json, class E, Is<HoldPlaced> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json("collection", event.collection);
+  middle(json, entry);
+  json("party", entry.party);
+  json.commitment();
+  json.secret("records", event.records);
+  json.salt();
+  json.secret("subject", event.subject);
+  json.time("until", event.until);
 }
 
 template <class Json, class E, Is<LookupMissed> T>

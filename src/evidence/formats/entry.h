@@ -65,6 +65,26 @@ struct Released {  // "released": the entry behind every byte that leaves
   /// Set when the subject was found by values of theirs: by which fields, "profile.email"; never the values.
   std::optional<std::vector<std::string>> lookup = {};
   std::optional<std::uint64_t> ticket = {};  ///< of a flow that gives by request: the ticket.asked it was granted by
+  std::optional<std::string> query = {};     ///< the index that led to the record: "comments.by-video"
+  /// Set if the record is another subject's, and names this one in this field: "messages.sender". The other subject's
+  /// entry has the same digest, and counts the records and bytes.
+  std::optional<std::string> reference = {};
+};
+/// "query.answered": the recipient learned something from an index, and no record left.
+struct QueryAnswered {
+  std::string flow;
+  std::string query;   ///< as of Released
+  std::string result;  ///< "count", or "none" for a query without results
+  Hash digest;         ///< SHA-256(16-byte salt || payload)
+  std::optional<std::uint64_t> ticket = {};
+  bool is_count() const { return result == "count"; }
+};
+/// "hold.placed": records outlast an erasure. The hold is a restricted subject from now on, and ends by an erasure.
+struct HoldPlaced {
+  std::string collection;
+  Pseudonym subject;  ///< of the hold
+  std::uint64_t records = 0;
+  UnixMillis until = 0;
 };
 /// "lookup.missed": who asked by values of these fields was given nothing, and has learned that.
 struct LookupMissed {
@@ -302,7 +322,7 @@ using Event =
                  SubjectsListed, LookupMissed, SubjectObjected, SubjectConsented, ChoiceWithdrawn, SessionOpened,
                  OrderGiven, EmergencyEnded, TicketAsked, TicketEnded, NoticesAcknowledged, WorkloadStarted,
                  WorkloadStopped, WorkloadConnected, WorkloadReserved, WorkloadTraffic, WorkloadBlocked,
-                 WorkloadLogRead>;
+                 WorkloadLogRead, QueryAnswered, HoldPlaced>;
 
 using PrivateSalt = Fixed<16, struct PrivateSaltTag>;
 

@@ -28,6 +28,10 @@ void append_value(std::string& out, const ColumnView& column, std::size_t row) {
     case FieldType::text:
       return append_json_string(out, column.bytes(row));
     case FieldType::bytes:
+    case FieldType::json:  // A frame has these four as bytes.
+    case FieldType::float_:
+    case FieldType::raw_text:
+    case FieldType::subject:
       return quoted(to_base64(column.bytes(row)));
     case FieldType::integer:
       return append_number(out, column.number(row));

@@ -24,6 +24,9 @@ bool is_frame_name(std::string_view name) {
   return !name.empty() && name.size() <= kFrameNameBytesMax && is_utf8(name);
 }
 
+/// The frame format has no codes for the types after `list of text`. A module gets those as bytes.
+FieldType column_type(FieldType type) { return type > FieldType::text_list ? FieldType::bytes : type; }
+
 bool is_sized(FieldType type) {
   return type == FieldType::text || type == FieldType::bytes || type == FieldType::text_list;
 }
@@ -87,7 +90,7 @@ void FrameWriter::begin_subject() {
 }
 
 void FrameWriter::put_absent(Column& column) {
-  switch (column.shape.type) {
+  switch (column_type(column.shape.type)) {
     case FieldType::text:
     case FieldType::bytes:
       put_text(column.values, column.data, {});
@@ -120,6 +123,18 @@ bool FrameWriter::put(Column& column, ByteView stored) {
       const auto value =
           column.shape.type == FieldType::text ? disclosure::text_of(stored) : disclosure::bytes_of(stored);
       if (value) put_text(column.values, column.data, *value);
+      return value.has_value();
+    }
+    case FieldType::json:
+    case FieldType::raw_text:
+    case FieldType::subject: {
+      const auto value = disclosure::verbatim_of(column.shape.type, stored);
+      if (value) put_text(column.values, column.data, *value);
+      return value.has_value();
+    }
+    case FieldType::float_: {
+      const auto value = disclosure::float_of(stored);
+      if (value) put_text(column.values, column.data, {reinterpret_cast<const char*>(&*value), sizeof *value});
       return value.has_value();
     }
     case FieldType::integer:
@@ -212,7 +227,7 @@ Result<void> FrameWriter::finish(Bytes& out) {
     out.resize(out.size() + table.columns.size() * sizeof(layout::Column), '\0');
     std::uint64_t column_at = row.columns_offset;
     for (Column& column : table.columns) {
-      const FieldType type = column.shape.type;
+      const FieldType type = column_type(column.shape.type);
       layout::Column cell{};
       cell.name_offset = placer.place(column.shape.name);
       cell.name_size = static_cast<std::uint32_t>(column.shape.name.size());

@@ -1,14 +1,16 @@
 #include "server/http/router.h"
 
+#include <algorithm>
 #include <boost/url/decode_view.hpp>
 #include <boost/url/pct_string_view.hpp>
+#include <utility>
 
 #include "base/bytes.h"
 
 namespace holdfast::server {
 namespace {
 
-constexpr std::size_t kSegmentsMax = 8;
+constexpr std::size_t kSegmentsMax = 10;
 
 bool is_parameter(std::string_view segment) { return segment.starts_with('{'); }
 
@@ -53,6 +55,7 @@ Router::Router(std::span<const Route> routes) {
     const Segments segments = split(route.path);
     compiled.segments.assign(segments.at.begin(), segments.at.begin() + static_cast<std::ptrdiff_t>(segments.count));
     HF_ASSERT(compiled.segments.size() < kSegmentsMax);
+    HF_ASSERT(std::cmp_less_equal(std::ranges::count_if(compiled.segments, is_parameter), kParametersMax));
     routes_.push_back(std::move(compiled));
   }
 }

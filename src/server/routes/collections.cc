@@ -7,6 +7,7 @@
 #include "server/routes/guards.h"
 #include "server/routes/routes.h"
 #include "server/routes/store_read.h"
+#include "server/routes/write_list.h"
 #include "trustee/governance/unfit.h"
 #include "trustee/read/reads.h"
 #include "trustee/write/writes.h"
@@ -16,33 +17,13 @@ namespace {
 
 namespace http = boost::beast::http;
 
-/// What the caller takes the record to be.
-struct Precondition {
-  vault::Expect expect;
-  std::optional<trustee::PartialView> seen = std::nullopt;
-  std::vector<trustee::KnownVersion> alternatives = {};  ///< the rest of a list
-};
-
-Result<Precondition> precondition(const Exchange& exchange) {
-  const bool at = exchange.has_field(http::field::if_match), absent = exchange.has_field(http::field::if_none_match);
-  if (at && absent) {
-    return fail(Code::invalid, "request.precondition", "If-Match", "send If-Match or If-None-Match, not both");
-  }
-  if (absent && exchange.field(http::field::if_none_match) != "*") {
-    return fail(Code::invalid, "request.precondition", "If-None-Match", "only \"If-None-Match: *\" is taken");
-  }
-  if (absent) return Precondition{vault::Expect::absent()};
-  if (!at) return Precondition{vault::Expect::anything()};
-  const std::string given = exchange.list(http::field::if_match);
-  if (given == "*") return Precondition{vault::Expect::present()};  // RFC 9110 §13.1.1
-  std::vector<EntityTag> tags = parse_etag_list(given);
-  if (tags.empty()) {
-    return fail(Code::invalid, "request.precondition", "If-Match",
-                "expected an ETag as it was answered, like \"12\", a list of them, or * for any record that is there");
-  }
-  Precondition out{vault::Expect::at(tags.front().version), std::move(tags.front().view)};
-  for (EntityTag& tag : std::span(tags).subspan(1)) out.alternatives.push_back({tag.version, std::move(tag.view)});
-  return out;
+Result<trustee::Precondition> precondition(const Exchange& exchange) {
+  const std::string if_match = exchange.list(http::field::if_match);
+  const auto if_given = [&](http::field field, std::string_view value) {
+    return exchange.has_field(field) ? std::optional(value) : std::nullopt;
+  };
+  return parse_precondition(if_given(http::field::if_match, if_match),
+                            if_given(http::field::if_none_match, exchange.field(http::field::if_none_match)));
 }
 
 std::string_view name_of(trustee::Deposit::Outcome outcome) {
@@ -64,62 +45,48 @@ void answer_deposit(Exchange& exchange, const trustee::Deposit& deposit) {
   exchange.answer(deposit.outcome == trustee::Deposit::Outcome::created ? 201 : 200, kJson, std::move(body));
 }
 
-Task<void> put_record(Service& service, Exchange& exchange) {
+/// One write to the record that the path names. A row's key is its third parameter.
+template <trustee::Write::Op kOp>
+Task<void> write_record(Service& service, Exchange& exchange) {
+  using Op = trustee::Write::Op;
+  if (kOp != Op::remove)
+    HF_CO_CHECK(kOp == Op::merge ? exchange.require_media(kMergePatch, kJson) : exchange.require_media(kJson));
+  std::vector<trustee::Write> writes(1);
+  trustee::Write& write = writes.front();
+  write.op = kOp;
+  write.collection = exchange.parameter(0);
+  if (!exchange.parameter(2).empty()) write.key = exchange.parameter(2);
+  HF_CO_TRY(write.precondition, precondition(exchange));
+  HF_CO_TRY(std::optional<std::string> key, idempotency_key(exchange));
+  if (kOp != Op::remove) {
+    HF_CO_TRY(write.json, co_await exchange.body());
+  }
+  HF_CO_TRY(const trustee::Deposit deposit,
+            co_await service.trustee.writes().write(exchange.caller(), exchange.parameter(1), std::move(writes),
+                                                    std::move(key)));
+  answer_deposit(exchange, deposit);
+  co_return Result<void>{};
+}
+
+Task<void> write_several(Service& service, Exchange& exchange) {
   HF_CO_CHECK(exchange.require_media(kJson));
-  HF_CO_TRY(Precondition given, precondition(exchange));
+  if (exchange.is_conditional()) {
+    co_return fail(Code::invalid, "request.precondition", "If-Match",
+                   "nothing was changed: give the condition as 'if_match' of a write");
+  }
   HF_CO_TRY(std::optional<std::string> key, idempotency_key(exchange));
-  HF_CO_TRY(std::string body, co_await exchange.body());
-  HF_CO_TRY(const trustee::Deposit deposit,
-            co_await service.trustee.writes().put_record(
-                exchange.caller(), exchange.parameter(0), exchange.parameter(1), std::move(body), given.expect,
-                std::move(key), std::move(given.seen), std::move(given.alternatives)));
-  answer_deposit(exchange, deposit);
-  co_return Result<void>{};
-}
-
-/// Whatever the caller has seen of the record: only what it says changes.
-Task<void> merge_record(Service& service, Exchange& exchange) {
-  HF_CO_CHECK(exchange.require_media(kMergePatch, kJson));
-  HF_CO_TRY(Precondition given, precondition(exchange));
-  HF_CO_TRY(std::optional<std::string> key, idempotency_key(exchange));
-  HF_CO_TRY(std::string body, co_await exchange.body());
-  HF_CO_TRY(const trustee::Deposit deposit,
-            co_await service.trustee.writes().merge_record(exchange.caller(), exchange.parameter(0),
-                                                           exchange.parameter(1), std::move(body), given.expect,
-                                                           std::move(key), std::move(given.alternatives)));
-  answer_deposit(exchange, deposit);
-  co_return Result<void>{};
-}
-
-Task<void> append_row(Service& service, Exchange& exchange) {
-  HF_CO_CHECK(exchange.require_media(kJson));
-  const trustee::Whom whom = whom_of(exchange);
-  HF_CO_TRY(std::optional<std::string> key, idempotency_key(exchange));
-  HF_CO_TRY(std::string body, co_await exchange.body());
-  HF_CO_TRY(const trustee::Deposit deposit, co_await service.trustee.writes().append_row(
-                                                exchange.caller(), exchange.parameter(0), exchange.parameter(1),
-                                                exchange.parameter(2), std::move(body), std::move(key), whom));
-  answer_deposit(exchange, deposit);
-  co_return Result<void>{};
-}
-
-Task<void> merge_row(Service& service, Exchange& exchange) {
-  HF_CO_CHECK(exchange.require_media(kMergePatch, kJson));
-  HF_CO_TRY(std::optional<std::string> key, idempotency_key(exchange));
-  HF_CO_TRY(std::string body, co_await exchange.body());
-  HF_CO_TRY(const trustee::Deposit deposit,
-            co_await service.trustee.writes().merge_row(exchange.caller(), exchange.parameter(0), exchange.parameter(1),
-                                                        exchange.parameter(2), std::move(body), std::move(key)));
-  answer_deposit(exchange, deposit);
-  co_return Result<void>{};
-}
-
-Task<void> remove_row(Service& service, Exchange& exchange) {
-  HF_CO_TRY(std::optional<std::string> key, idempotency_key(exchange));
-  HF_CO_TRY(const trustee::Deposit deposit,
-            co_await service.trustee.writes().remove_row(exchange.caller(), exchange.parameter(0),
-                                                         exchange.parameter(1), exchange.parameter(2), std::move(key)));
-  answer_deposit(exchange, deposit);
+  HF_CO_TRY(const std::string body, co_await exchange.body());
+  HF_CO_TRY(std::vector<trustee::Write> writes, parse_writes(body));
+  HF_CO_TRY(trustee::Deposit deposit, co_await service.trustee.writes().write(exchange.caller(), exchange.parameter(0),
+                                                                              std::move(writes), std::move(key)));
+  deposit.further.emplace(deposit.further.begin(), deposit.outcome, deposit.version);
+  std::string out = R"({"results":[)";
+  for (const auto& [outcome, version] : deposit.further) {
+    fmt::format_to(std::back_inserter(out), R"({}{{"outcome":"{}")", out.back() == '[' ? "" : ",", name_of(outcome));
+    out += version == 0 ? "}" : R"(,"etag":)" + json_string(to_etag({version})) + "}";
+  }
+  exchange.set_field("Holdfast-Receipt", std::to_string(deposit.receipt));
+  exchange.answer(200, kJson, out + fmt::format("],\"receipt\":{}}}\n", deposit.receipt));
   co_return Result<void>{};
 }
 
@@ -204,27 +171,36 @@ Task<std::string> subject_of(const Service& service, const Exchange& exchange, c
 }
 
 std::vector<Operation> collection_routes() {
+  using Op = trustee::Write::Op;
   std::vector<Operation> routes{
       {{"PUT", "/v1/collections/{collection}/subjects/{subject}"},
        Discloses::by(Via::deposit_results),
        Audience::certificate,
-       put_record},
+       write_record<Op::put>},
       {{"PATCH", "/v1/collections/{collection}/subjects/{subject}"},
        Discloses::by(Via::deposit_results),
        Audience::certificate,
-       merge_record},
+       write_record<Op::merge>},
       {{"POST", "/v1/collections/{collection}/subjects/{subject}/records/{key}"},
        Discloses::by(Via::deposit_results),
        Audience::certificate,
-       append_row},
+       write_record<Op::create>},
+      {{"PUT", "/v1/collections/{collection}/subjects/{subject}/records/{key}"},
+       Discloses::by(Via::deposit_results),
+       Audience::certificate,
+       write_record<Op::put>},
+      {{"POST", "/v1/subjects/{subject}/writes"},
+       Discloses::by(Via::deposit_results),
+       Audience::certificate,
+       write_several},
       {{"PATCH", "/v1/collections/{collection}/subjects/{subject}/records/{key}"},
        Discloses::by(Via::deposit_results),
        Audience::certificate,
-       merge_row},
+       write_record<Op::merge>},
       {{"DELETE", "/v1/collections/{collection}/subjects/{subject}/records/{key}"},
        Discloses::by(Via::deposit_results),
        Audience::certificate,
-       remove_row},
+       write_record<Op::remove>},
       {{"GET", "/v1/collections/{collection}/subjects", false, true},
        Discloses::by(Via::listing),
        Audience::certificate,
@@ -243,7 +219,7 @@ std::vector<Operation> collection_routes() {
        merge_records},
   };
   for (Operation& route : routes) {
-    const bool has_etag = route.route.path.ends_with("{subject}");
+    const bool has_etag = route.route.method != "POST" && route.route.path.ends_with("}");
     route.guards = has_etag ? Guards::own : Guards::own_idempotency;
   }
   return routes;

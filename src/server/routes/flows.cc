@@ -71,6 +71,56 @@ Task<void> disclose_records(Service& service, Exchange& exchange) {
   co_return co_await release(service, exchange, std::move(some));
 }
 
+Task<void> disclose_by_key(Service& service, Exchange& exchange) {
+  std::optional<trustee::RecordsWanted> one =
+      trustee::RecordsWanted{.collection = exchange.parameter(2), .key = exchange.parameter(3)};
+  return release(service, exchange, std::move(one));
+}
+
+void append_result(std::string& out, const trustee::QueryResult& result) {
+  const auto member = [&out](std::string_view name, std::string_view text) {
+    fmt::format_to(std::back_inserter(out), R"("{}":{},)", name, json_string(text));
+  };
+  out += out.back() == '[' ? "{" : ",{";
+  if (result.subject) member("subject", *result.subject);
+  if (result.key) member("key", *result.key);
+  if (result.deposited) member("deposited", to_rfc3339(*result.deposited));
+  if (result.erased_subject) member("erased_subject", *result.erased_subject);
+  if (result.held_until) member("held_until", to_rfc3339(*result.held_until));
+  if (result.disclosure.version) member("etag", to_etag({*result.disclosure.version, result.disclosure.view}));
+  append_disclosure(out, result.disclosure);
+}
+
+Task<void> query_index(Service& service, Exchange& exchange) {
+  const auto start = steady_clock::now();
+  HF_CO_CHECK(exchange.require_media(kJson));
+  const std::string& flow = exchange.parameter(0);
+  HF_CO_TRY(std::string request, co_await exchange.body());
+  HF_CO_TRY(const auto ticket, ticket_of(exchange));
+  HF_CO_TRY(const trustee::QueryResults page,
+            co_await service.trustee.reads().query(exchange.caller(), flow, std::move(request), ticket));
+  service.metrics.observe_flow(flow, since(start));
+  std::string body = R"({"records":[)";
+  for (const trustee::QueryResult& result : page.records) append_result(body, result);
+  body += page.next ? R"(],"next":")" + *page.next + "\"}" : "]}";
+  exchange.set_field("Cache-Control", "no-store");
+  exchange.answer(200, kJson, std::move(body));
+  co_return Result<void>{};
+}
+
+Task<void> count_index(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(exchange.require_media(kJson));
+  HF_CO_TRY(std::string request, co_await exchange.body());
+  HF_CO_TRY(const auto ticket, ticket_of(exchange));
+  HF_CO_TRY(trustee::Disclosure counted, co_await service.trustee.reads().count(
+                                             exchange.caller(), exchange.parameter(0), std::move(request), ticket));
+  exchange.set_field("Holdfast-Receipt", std::to_string(counted.receipt));
+  exchange.set_field("Holdfast-Salt", to_hex(counted.salt));
+  exchange.set_field("Cache-Control", "no-store");
+  exchange.answer(200, kJson, std::move(counted.payload));
+  co_return Result<void>{};
+}
+
 /// The value that somebody is found by comes in the body, since paths are written to logs; the answer is that of a
 /// batch's line.
 Task<void> find(Service& service, Exchange& exchange) {
@@ -166,19 +216,33 @@ Task<void> batch(Service& service, Exchange& exchange) {
 std::vector<Operation> flow_routes() {
   return {
       {.route = {"GET", "/v1/flows/{flow}/subjects/{subject}"},
-       .discloses = Discloses::by(Via::fields, Via::module_output, Via::flow_errors),
+       .discloses = Discloses::by(Via::fields, Via::module_output, Via::record_keys, Via::record_ids, Via::flow_errors),
        .handler = disclose,
        .on_followers = true},
       {.route = {"GET", "/v1/flows/{flow}/subjects/{subject}/records/{collection}", false, true},
-       .discloses = Discloses::by(Via::fields, Via::record_keys, Via::deposit_times, Via::flow_errors),
+       .discloses = Discloses::by(Via::fields, Via::record_keys, Via::deposit_times, Via::record_ids, Via::flow_errors),
        .handler = disclose_records,
        .on_followers = true},
-      with_guards(Guards::none, {{"POST", "/v1/flows/{flow}/batch"},
-                                 Discloses::by(Via::fields, Via::module_output, Via::flow_errors),
-                                 Audience::certificate,
-                                 batch}),
+      {.route = {"GET", "/v1/flows/{flow}/subjects/{subject}/records/{collection}/{key}"},
+       .discloses = Discloses::by(Via::fields, Via::record_keys, Via::deposit_times, Via::record_ids, Via::flow_errors),
+       .handler = disclose_by_key,
+       .on_followers = true},
+      {.route = {"POST", "/v1/flows/{flow}/query"},
+       .discloses = Discloses::by(Via::query, Via::fields, Via::record_keys, Via::deposit_times, Via::record_ids),
+       .handler = query_index,
+       .guards = Guards::none},
+      {.route = {"POST", "/v1/flows/{flow}/count"},
+       .discloses = Discloses::by(Via::count),
+       .handler = count_index,
+       .guards = Guards::none},
+      with_guards(Guards::none,
+                  {{"POST", "/v1/flows/{flow}/batch"},
+                   Discloses::by(Via::fields, Via::module_output, Via::record_keys, Via::record_ids, Via::flow_errors),
+                   Audience::certificate,
+                   batch}),
       {.route = {"POST", "/v1/flows/{flow}/find"},
-       .discloses = Discloses::by(Via::lookup, Via::fields, Via::subject_ids, Via::flow_errors),
+       .discloses = Discloses::by(Via::lookup, Via::fields, Via::subject_ids, Via::record_keys, Via::record_ids,
+                                  Via::flow_errors),
        .handler = find,
        .on_followers = true,
        .guards = Guards::none},

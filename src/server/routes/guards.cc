@@ -129,7 +129,8 @@ Result<std::optional<trustee::RequestKey>> request_key(const Exchange& exchange,
   HF_TRY(auto key, idempotency_key(exchange));
   if (!key) return std::optional<trustee::RequestKey>();
   trustee::RequestKey out{exchange.caller(), std::string(target), *std::move(key)};
-  for (const std::string& parameter : exchange.match().parameters) put_sized(out.target, parameter);
+  // Stored keys are scoped by three parameters, and no route that takes a key has more.
+  for (std::size_t i = 0; i < 3; ++i) put_sized(out.target, exchange.parameter(i));
   return std::optional(std::move(out));
 }
 

@@ -192,6 +192,7 @@ trustee::AnsweredId answered(const Exchange& exchange, const std::string& id, co
 void append_members(std::string& out, const trustee::Erasure& done) {
   fmt::format_to(std::back_inserter(out), R"("asked":{},"done":{})", done.asked, done.done);
   if (!done.had_records) out += R"(,"held":false)";
+  if (!done.kept.empty()) out += R"(,"kept":[)" + done.kept + "]";
   if (done.is_replayed) out += R"(,"replayed":true)";
 }
 
@@ -342,7 +343,10 @@ Task<void> erase_many(Service& service, Exchange& exchange) {
 
 std::vector<Operation> subject_routes() {
   return {
-      {{"GET", kExportPath}, Discloses::by(Via::exports), Audience::certificate, hinting<export_subject>},
+      {{"GET", kExportPath},
+       Discloses::by(Via::exports, Via::shared_exports),
+       Audience::certificate,
+       hinting<export_subject>},
       {{"PUT", "/v1/subjects/{subject}/restriction"},
        Discloses::by(Via::request_results),
        Audience::certificate,

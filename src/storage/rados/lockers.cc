@@ -249,8 +249,9 @@ Result<LockerContent> RadosLockers::fetch_alone(const LockerRead& read) const {
   HF_TRY(const LockerState before, state(read.locker));
   LockerContent out{before.version(), {}};
   HF_CHECK(scan(read.locker, read.keys ? ByteView() : ByteView(read.prefix), {}, [&](ByteView key, ByteView value) {
-    if (!read.keys || std::ranges::count(*read.keys, key) > 0) out.items.push_back({Bytes(key), Bytes(value)});
-    return true;
+    if (read.keys ? std::ranges::count(*read.keys, key) > 0 : key > read.after)
+      out.items.push_back({Bytes(key), Bytes(value)});
+    return read.limit == 0 || out.items.size() < read.limit;
   }));
   return out;
 }
@@ -262,6 +263,8 @@ std::vector<Result<LockerContent>> RadosLockers::fetch(std::span<const LockerRea
   for (const LockerRead& read : reads) {
     ids.push_back(read.locker);
     queries.push_back({object_of(read.locker), std::nullopt, {}, escape(read.prefix), first_page_});
+    if (read.limit > 0) queries.back().count = std::min<std::uint64_t>(read.limit, kPageMax);
+    if (read.after >= read.prefix && !read.after.empty()) queries.back().after = to_omap_key(read.after);
     if (!read.keys) continue;
     std::vector<Bytes>& keys = queries.back().keys.emplace();
     for (const Bytes& key : *read.keys) {
@@ -275,7 +278,7 @@ std::vector<Result<LockerContent>> RadosLockers::fetch(std::span<const LockerRea
   const auto take = [&](std::size_t i, Result<Maps::Page> result) -> Result<std::optional<Bytes>> {
     HF_TRY(Maps::Page page, std::move(result));
     HF_TRY(Seen seen, seen_in(page, ids[i]));
-    const bool is_first = states[i].empty(), has_changed = !is_first && page.state != states[i];
+    const bool is_first = states[i].empty(), has_changed = !is_first && page.state != states[i] && reads[i].limit == 0;
     const bool has_items = !page.items.empty();
     auto items = decoded(ids[i], std::move(page.items), (*secrets)[i]);
     // The secret was read first, so the locker may have got another since.
@@ -285,10 +288,12 @@ std::vector<Result<LockerContent>> RadosLockers::fetch(std::span<const LockerRea
     }
     HF_CHECK(items);
     std::ranges::move(*items, std::back_inserter(out[i]->items));
-    out[i]->version = seen.state.version();
+    if (is_first) out[i]->version = seen.state.version();
     states[i] = page.state;
     if (is_first) remember(ids[i], std::move(seen));
-    return page.next;
+    if (reads[i].limit == 0 || out[i]->items.size() < reads[i].limit) return page.next;
+    out[i]->items.resize(reads[i].limit);
+    return std::optional<Bytes>();
   };
   std::vector<std::size_t> which(reads.size());
   std::iota(which.begin(), which.end(), std::size_t{0});

@@ -30,7 +30,13 @@ Declared read_declared(const std::vector<ledger::Ledger::Adoption>& adoptions,
       }
       for (const agreement::Field& field : collection.fields) {
         const bool has = std::ranges::count(known->fields, field.tag, &agreement::Field::tag) > 0;
-        if (!has) known->fields.push_back(field);
+        if (has) continue;
+        known->fields.push_back(field);
+        // The field's values may still be stored, so they stay withheld.
+        for (agreement::Withholding each : collection.withholdings) {
+          std::erase_if(each.names, [&](const std::string& name) { return name != field.name; });
+          if (!each.names.empty()) known->withholdings.push_back(std::move(each));
+        }
       }
     }
   }

@@ -16,6 +16,7 @@
 #include "trustee/impl.h"
 #include "trustee/upkeep/whole.h"
 #include "trustee/write/lookup_index.h"
+#include "trustee/write/record_schema.h"
 
 namespace holdfast::trustee {
 namespace json = boost::json;
@@ -201,6 +202,8 @@ Result<std::string> Trustee::status(const Caller& caller) const {
   if (json::array lookups = lookups_json(impl_->vault->index_status()); !lookups.empty()) {
     out["lookups"] = std::move(lookups);
   }
+  if (json::array indexes = indexes_json(impl_->vault->record_index_status()); !indexes.empty())
+    out["indexes"] = std::move(indexes);
   if (storage::shared(impl_->store)) out["servers"] = servers();
   json::object storage;
   for (const auto& [name, value] : impl_->store.statistics()) storage[name] = value;
@@ -221,6 +224,10 @@ std::vector<Trustee::Budget> Trustee::budgets() const {
 std::vector<std::pair<std::string, std::uint64_t>> Trustee::statistics() const {
   auto out = impl_->store.statistics();
   add_index_statistics(impl_->vault->index_status(), out);
+  const vault::RecordIndexStatus records = impl_->vault->record_index_status();
+  out.emplace_back("record_indexes_pending",
+                   std::ranges::count(records.indexes, false, &std::pair<std::string, bool>::second));
+  out.emplace_back("record_indexes_failed", records.problem.empty() ? 0 : 1);
   out.emplace_back("evidence_waiting", impl_->log().waiting());
   const auto subject_index = impl_->role.leader().subject_index->status();
   out.emplace_back("subject_index_unindexed", subject_index.unindexed_entries);

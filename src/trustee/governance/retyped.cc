@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "agreement/references.h"
 #include "base/hash.h"
 #include "disclosure/value.h"
 #include "disclosure/written/convert.h"
@@ -27,7 +28,8 @@ std::string conversion_of(const agreement::Field& field) {
   return std::string(agreement::to_string(field.type)) + (field.convert ? ", " + field.convert->text() : "");
 }
 
-bool is_converted(const agreement::Field& field) { return field.convert != nullptr; }
+/// A reference is stored with its policy, so a new policy rewrites it too.
+bool is_converted(const agreement::Field& field) { return field.convert != nullptr || field.is_reference(); }
 
 /// The collections with fields that are to be converted in custody.
 std::vector<const agreement::Collection*> find_converted(const agreement::Plan& plan) {
@@ -44,6 +46,8 @@ std::string marker_of(std::span<const agreement::Collection* const> collections)
   for (const agreement::Collection* collection : collections) {
     for (const agreement::Field& field : collection->fields) {
       if (field.convert) said.add(collection->name + "." + field.name + ": " + conversion_of(field) + "\n");
+      if (field.is_reference())
+        said.add(collection->name + "." + field.name + " " + std::string(to_string(field.on_erasure)) + "\n");
     }
   }
   return std::string(kConvertedPrefix) + to_hex(said.finish().view());

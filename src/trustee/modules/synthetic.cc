@@ -21,7 +21,14 @@ constexpr std::array kTexts = {
 std::string spelling(FieldType type, std::mt19937_64& random) {
   const std::uint64_t draw = random();
   switch (type) {
+    case FieldType::subject:
+      return fmt::format("p{}", draw % 500);
+    case FieldType::json:
+      return fmt::format(R"({{"n":{}}})", draw % 500);
+    case FieldType::float_:
+      return fmt::format("{}e-3", draw % 100'000);
     case FieldType::text:
+    case FieldType::raw_text:
       // Half of them repeat among few, as names of things do.
       return draw % 2 == 0 ? fmt::format("v{}", draw / 2 % 500) : kTexts[draw / 2 % kTexts.size()];
     case FieldType::integer:

@@ -2,10 +2,10 @@
 // reading and inspecting where a flow runs a sealed module is in run_module.cc.
 #include "base/json.h"
 #include "base/near.h"
-#include "disclosure/inspect.h"
 #include "trustee/held.h"
 #include "trustee/read/devices.h"
 #include "trustee/read/reads.h"
+#include "trustee/read/referenced_people.h"
 #include "trustee/read/release.h"
 #include "trustee/read/view.h"
 
@@ -36,7 +36,8 @@ Result<agreement::FlowIndex> find_flow(const agreement::Plan& plan, agreement::P
 }
 
 bool is_overtaken(const Error& error) {
-  return ledger::is_overtaken(error) || is_missing_product(error) || sealed::is_not_loaded(error);
+  return ledger::is_overtaken(error) || is_missing_product(error) || sealed::is_not_loaded(error) ||
+         error.slug == kReferenceChanged;
 }
 
 Result<Prepared> with_entry(const Trustee::Impl& self, const Caller& caller, const Asked& asked, Disclosure disclosure,
@@ -77,7 +78,7 @@ namespace asio = boost::asio;
 Result<std::uint64_t> form_collection(const Trustee::Impl& self, const vault::Subject& subject,
                                       const agreement::Plan& plan, agreement::CollectionIndex index,
                                       const disclosure::RecordFormer& former, UnixMillis now, Devices& devices,
-                                      Disclosure& out) {
+                                      ReferencedPeople& people, Disclosure& out) {
   const agreement::Collection& collection = plan.collections[index];
   std::string& json = out.payload;
   const std::size_t start = json.size();
@@ -88,10 +89,9 @@ Result<std::uint64_t> form_collection(const Trustee::Impl& self, const vault::Su
   std::uint64_t given = 0;
   Result<void> formed;
   HF_CHECK(read_held(*self.vault, self.clock, subject, Holding(collection), [&](const Held& held) {
+    if (!people.allows(collection, held.referenced)) return true;
     if (given++ > 0) json.push_back(',');
-    const std::size_t object = json.size();
-    formed = former.append(json, held.record, now);
-    if (formed) formed = disclosure::inspect(former, ByteView(json).substr(object), held.record);
+    formed = people.form(json, collection, former, held.id, held.record, held.referenced, now);
     devices.add(index, held.record, held.id);
     out.version = held.version;
     return formed.has_value();
@@ -142,6 +142,10 @@ Result<Asked> ask(const Trustee::Impl& self, const Caller& caller, const std::st
   const UnixMillis now = self.clock.now();
   if (!plan.flows[index].request) ticket.reset();
   auto opened = self.vault->open(subject_id);
+  if (opened && opened->is_hold()) {
+    const auto hold = plan.flows[index].legal_hold ? self.vault->read_hold(*opened) : vault::unknown_subject();
+    if (!hold) opened = tl::unexpected<Error>(hold.error());
+  }
   Result<void> allowed;
   if (opened) {
     allowed = self.state->ledger(
@@ -173,10 +177,11 @@ Result<Prepared> form_release(const Trustee::Impl& self, const Caller& caller, c
   out.payload.reserve(512);
   out.payload.push_back('{');
   Devices devices(plan, flow, asked.subject);
+  ReferencedPeople people(self, flow);
   std::uint64_t records = 0;
   for (std::size_t i = 0; i < flow.gives.size(); ++i) {
     HF_TRY(const auto given, form_collection(self, asked.subject, plan, flow.gives[i].collection,
-                                             asked.active->formers[asked.index][i], asked.now, devices, out));
+                                             asked.active->formers[asked.index][i], asked.now, devices, people, out));
     records += given;
   }
   out.payload.push_back('}');
@@ -186,7 +191,26 @@ Result<Prepared> form_release(const Trustee::Impl& self, const Caller& caller, c
   }
   if (flow.gives.size() != 1) out.version.reset();
   if (out.version) out.view = view_of(plan, flow, flow.gives.front());
-  return with_entry(self, caller, asked, std::move(out), devices, records);
+  auto prepared = with_entry(self, caller, asked, std::move(out), devices, records);
+  if (prepared) HF_CHECK(people.add_entries(asked, *prepared));
+  return prepared;
+}
+
+namespace {
+
+Task<evidence::Appended> record_with_references(Trustee::Impl& self, Prepared& prepared) {
+  if (!self.role.is_leader()) {  // The session then forwards the request.
+    co_return fail(Code::refused, "cluster.entry", "", "the leader answers a request that names several people");
+  }
+  std::vector<Prepared*> one(1, &prepared);
+  auto answers = co_await record_releases(self, std::move(one));
+  co_return std::move(answers.front());
+}
+
+}  // namespace
+
+Task<evidence::Appended> record_release(Trustee::Impl& self, Prepared& prepared) {
+  return prepared.references.empty() ? self.append(std::move(prepared.entry)) : record_with_references(self, prepared);
 }
 
 namespace {
@@ -238,7 +262,7 @@ Task<Disclosure> Reads::disclose(Caller caller, std::string flow, std::string su
       co_return tl::unexpected<Error>(std::move(prepared).error());
     }
     // 7. record
-    const auto appended = co_await impl_->append(std::move(prepared->entry));
+    const auto appended = co_await record_release(*impl_, *prepared);
     // 8. release
     if (appended && prepared->witnessed) HF_CO_CHECK(co_await impl_->seen(prepared->witnessed, appended->index));
     if (appended) co_return released(std::move(*prepared), *appended);
@@ -307,19 +331,14 @@ Task<void> seen_together(Trustee::Impl& self, const std::vector<InBatch>& items,
 Async<std::vector<BatchItem>> Reads::disclose_batch(Caller caller, std::string flow, std::vector<std::string> subjects,
                                                     std::optional<std::uint64_t> ticket) {
   auto items = co_await prepare_batch(*impl_, caller, flow, std::move(subjects), ticket);
-  std::vector<evidence::Entry> entries;
+  std::vector<Prepared*> releases;
   std::vector<std::size_t> item_of_entry;
   for (std::size_t i = 0; i < items.size(); ++i) {
     if (!items[i].prepared) continue;
-    entries.push_back(std::move(items[i].prepared->entry));
+    releases.push_back(&*items[i].prepared);
     item_of_entry.push_back(i);
   }
-  using Answers = std::vector<Result<evidence::Appended>>;
-  Answers answers;
-  if (!entries.empty()) {
-    const auto start = [this, &entries](auto done) { impl_->log().append_many(std::move(entries), std::move(done)); };
-    answers = co_await await_callback<Answers>(start);
-  }
+  const auto answers = co_await record_releases(*impl_, std::move(releases));
   const Result<void> seen = co_await seen_together(*impl_, items, item_of_entry, answers);
   std::vector<BatchItem> out;
   out.reserve(items.size());
@@ -334,7 +353,6 @@ Async<std::vector<BatchItem>> Reads::disclose_batch(Caller caller, std::string f
       continue;
     }
     Error error = answer ? answer->error() : std::move(prepared).error();
-    if (answer) impl_->watch(error);
     if (is_overtaken(error)) {
       auto again = co_await disclose(caller, flow, subject, std::nullopt, ticket);
       out.push_back({std::move(subject), std::move(again)});

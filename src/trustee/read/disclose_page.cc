@@ -3,11 +3,12 @@
 #include <algorithm>
 
 #include "base/json.h"
-#include "disclosure/inspect.h"
 #include "trustee/held.h"
 #include "trustee/read/cursor.h"
 #include "trustee/read/devices.h"
+#include "trustee/read/referenced_people.h"
 #include "trustee/read/release.h"
+#include "trustee/read/view.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -60,57 +61,110 @@ Result<vault::RowRange> range_of(const RecordsWanted& wanted, const Key256& key,
   return out;
 }
 
-}  // namespace
+/// Forms records of one collection, and then makes the release of them.
+class PageFormer {
+ public:
+  /// Borrows all. `given` is an index into the flow's `gives`.
+  PageFormer(const Trustee::Impl& self, const Asked& asked, std::size_t given)
+      : self_(self),
+        asked_(asked),
+        plan_(*asked.active->plan),
+        given_(asked.flow().gives[given]),
+        former_(asked.active->formers[asked.index][given]),
+        devices_(plan_, asked.flow(), asked.subject),
+        people_(self, asked.flow()) {}
 
-Result<Prepared> form_page(const Trustee::Impl& self, const Caller& caller, const Asked& asked,
-                           const RecordsWanted& wanted) {
-  const agreement::Plan& plan = *asked.active->plan;
-  const agreement::Flow& flow = asked.flow();
-  HF_TRY(const std::size_t index, find_given(plan, flow, wanted.collection));
-  const agreement::CollectionIndex number = flow.gives[index].collection;
-  const agreement::Collection& collection = plan.collections[number];
-  const disclosure::RecordFormer& former = asked.active->formers[asked.index][index];
-  // A key may name anything, and no form narrows it. So it goes only to who could have given it.
-  const bool depositor = std::ranges::find(collection.depositors, flow.to) != collection.depositors.end();
-  const Key256 cursor_key = asked.subject.derive_secret(kCursorPurpose);
-  HF_TRY(const vault::RowRange range, range_of(wanted, cursor_key, depositor));
+  const agreement::Collection& collection() const { return plan_.collections[given_.collection]; }
+  /// A key may name anything. Unless the flow gives it in a form, it goes only to a party that could have given it.
+  bool is_depositor() const { return collection().has_depositor(asked_.flow().to); }
+  bool knows_keys() const {
+    return is_depositor() || (given_.key && given_.key->form.kind == agreement::Form::Kind::clear);
+  }
+  std::optional<PartialView> view() const { return view_of(plan_, asked_.flow(), given_); }
+  bool allows(const vault::StoredRow& row) const { return people_.allows(collection(), row.referenced); }
+  std::uint64_t records() const { return records_; }
 
-  Disclosure out;
-  std::string& json = out.payload;
-  json = R"({"records":[)";
-  Devices devices(plan, flow, asked.subject);
-  std::uint64_t given = 0;
-  vault::RowPosition last;
-  UnixMillis last_deposited = 0;
-  vault::Record spare;
-  bool more = false;
-  Result<void> formed;
-  const auto visit = [&](const vault::StoredRow& row, const vault::RowPosition& at) {
-    more = given == wanted.newest;
-    if (more) return false;
-    formed = self.clock.may_leave(row.deposited, collection.keep);
-    if (!formed) return false;
-    if (given++ > 0) json.push_back(',');
+  Result<void> append(std::string& json, const vault::StoredRow& row) {
+    HF_CHECK(self_.clock.may_leave(row.deposited, collection().keep));
+    if (records_++ > 0) json.push_back(',');
     json.push_back('{');
-    if (depositor) {
+    if (is_depositor()) {
       json += R"("key":)";
       append_json_string(json, row.key);
       json += R"(,"deposited":")" + to_rfc3339(row.deposited) + R"(",)";
     }
     json += R"("fields":)";
-    const std::size_t object = json.size();
-    const vault::Record& record = as_declared(collection.fields, row.record, spare);
-    formed = former.append(json, record, asked.now);
-    if (formed) formed = disclosure::inspect(former, ByteView(json).substr(object), record);
+    const vault::Record& record = as_declared(collection().fields, row.record, spare_);
+    HF_CHECK(people_.form(json, collection(), former_, row.key, record, row.referenced, asked_.now));
     json.push_back('}');
-    devices.add(number, record, row.key);
+    devices_.add(given_.collection, record, row.key);
+    return {};
+  }
+
+  Result<Prepared> finish(const Caller& caller, Disclosure disclosure) {
+    HF_TRY(Prepared prepared, with_entry(self_, caller, asked_, std::move(disclosure), devices_, records_));
+    std::get<evidence::Released>(prepared.entry.event).collection = collection().name;
+    HF_CHECK(people_.add_entries(asked_, prepared));
+    return prepared;
+  }
+
+ private:
+  const Trustee::Impl& self_;
+  const Asked& asked_;
+  const agreement::Plan& plan_;
+  const agreement::GivenCollection& given_;
+  const disclosure::RecordFormer& former_;
+  Devices devices_;
+  ReferencedPeople people_;
+  std::uint64_t records_ = 0;
+  vault::Record spare_;
+};
+
+Result<Disclosure> form_by_key(const Trustee::Impl& self, const Asked& asked, const std::string& key,
+                               PageFormer& page) {
+  if (!page.knows_keys()) {
+    return fail(Code::refused, "flow.range", page.collection().name,
+                "a read by key confirms the key, so it needs a party that may deposit into this collection, or a flow "
+                "that gives the key in the clear");
+  }
+  const auto stored = self.vault->read_row(asked.subject, retention_of(page.collection()), key);
+  if (!stored && !vault::is_without_record(stored.error())) return tl::unexpected<Error>(stored.error());
+  if (!stored || !page.allows({key, stored->deposited, stored->record, stored->referenced})) {
+    HF_CHECK(self.require_known(asked.subject.locker(), asked.subject.pseudonym()));
+    return fail(Code::not_found, "vault.record.unknown", "", "no record is held on this subject under this key");
+  }
+  Disclosure out;
+  HF_CHECK(page.append(out.payload, {key, stored->deposited, stored->record, stored->referenced}));
+  if (page.is_depositor()) {  // The version depends on fields that the flow may not give.
+    out.version = stored->version;
+    out.view = page.view();
+  }
+  return out;
+}
+
+Result<Disclosure> form_newest(const Trustee::Impl& self, const Asked& asked, const RecordsWanted& wanted,
+                               PageFormer& page) {
+  const Key256 cursor_key = asked.subject.derive_secret(kCursorPurpose);
+  HF_TRY(const vault::RowRange range, range_of(wanted, cursor_key, page.is_depositor()));
+  Disclosure out;
+  std::string& json = out.payload;
+  json = R"({"records":[)";
+  vault::RowPosition last;
+  UnixMillis last_deposited = 0;
+  bool more = false;
+  Result<void> formed;
+  const auto visit = [&](const vault::StoredRow& row, const vault::RowPosition& at) {
+    if (!page.allows(row)) return true;
+    more = page.records() == wanted.newest;
+    if (more) return false;
+    formed = page.append(json, row);
     last = at;
     last_deposited = row.deposited;
     return formed.has_value();
   };
-  HF_CHECK(self.vault->read_newest(asked.subject, retention_of(collection), range, visit));
+  HF_CHECK(self.vault->read_newest(asked.subject, retention_of(page.collection()), range, visit));
   HF_CHECK(std::move(formed));
-  if (given == 0) HF_CHECK(self.require_known(asked.subject.locker(), asked.subject.pseudonym()));
+  if (page.records() == 0) HF_CHECK(self.require_known(asked.subject.locker(), asked.subject.pseudonym()));
   json.push_back(']');
   if (more) {
     Bytes place;
@@ -120,9 +174,18 @@ Result<Prepared> form_page(const Trustee::Impl& self, const Caller& caller, cons
     json += R"(,"next":")" + seal_cursor(cursor_key, wanted.collection, place) + '"';
   }
   json.push_back('}');
-  HF_TRY(Prepared prepared, with_entry(self, caller, asked, std::move(out), devices, given));
-  std::get<evidence::Released>(prepared.entry.event).collection = collection.name;
-  return prepared;
+  return out;
+}
+
+}  // namespace
+
+Result<Prepared> form_page(const Trustee::Impl& self, const Caller& caller, const Asked& asked,
+                           const RecordsWanted& wanted) {
+  HF_TRY(const std::size_t given, find_given(*asked.active->plan, asked.flow(), wanted.collection));
+  PageFormer page(self, asked, given);
+  HF_TRY(Disclosure out,
+         wanted.key ? form_by_key(self, asked, *wanted.key, page) : form_newest(self, asked, wanted, page));
+  return page.finish(caller, std::move(out));
 }
 
 }  // namespace holdfast::trustee

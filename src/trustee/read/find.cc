@@ -182,7 +182,7 @@ Task<Found> Reads::find(Caller caller, std::string flow, std::string wanted, std
     std::optional<Error> why;
     if (hit) {
       // 7. record
-      const auto appended = co_await impl_->append(std::move(hit->prepared.entry));
+      const auto appended = co_await record_release(*impl_, hit->prepared);
       if (appended) {
         // 8. release
         if (lookup->flow().witnessed) HF_CO_CHECK(co_await impl_->seen(lookup->active, appended->index));
@@ -223,6 +223,7 @@ void Trustee::Impl::note_taken(const std::string& party, const Error& error) {
 Result<void> Trustee::Impl::refresh_lookups() {
   const auto now = state->active();
   if (!now) return {};
+  HF_CHECK(refresh_schema(*now->plan));
   HF_CHECK(vault->find_by(lookups_of(*now->plan)));
   boost::asio::post(long_jobs, [this] {
     give_way();

@@ -19,6 +19,7 @@ struct RecordsWanted {
   std::optional<std::string> after = {}, before = {};
   std::optional<UnixMillis> since = {}, until = {};  ///< deposited at `since` or later, and before `until`
   std::string cursor = {};                           ///< as the page before said; empty: from the newest on
+  std::optional<std::string> key = {};               ///< only the record with this key
 };
 
 /// On whom a collection holds something.

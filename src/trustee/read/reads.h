@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "trustee/loops/task.h"
+#include "trustee/read/count_cache.h"
 #include "trustee/read/disclosure.h"
 #include "trustee/read/pages.h"
 #include "trustee/trustee.h"
@@ -22,6 +23,21 @@ struct BatchItem {
 struct Found {
   Disclosure disclosure;
   std::optional<std::string> id;  ///< when the flow's recipient may know it (Flow::tells_id), and the vault does
+};
+
+/// One record that a query found. It is a release of its own.
+struct QueryResult {
+  Disclosure disclosure;
+  /// These three are set only if the recipient may deposit into the collection; the last two only for a row.
+  std::optional<std::string> subject, key;
+  std::optional<UnixMillis> deposited;
+  /// Of a record under a legal hold: its end. `subject` then names the hold, and `erased_subject` the person.
+  std::optional<UnixMillis> held_until;
+  std::optional<std::string> erased_subject;
+};
+struct QueryResults {
+  std::vector<QueryResult> records;
+  std::optional<std::string> next;
 };
 
 struct ChangesWanted {
@@ -61,6 +77,16 @@ class Reads {
   Task<Found> find(Caller caller, std::string flow, std::string wanted,
                    std::optional<std::uint64_t> ticket = std::nullopt);
 
+  /// A page of the records that an index has for some values. `request` is JSON (query_request.h). People whom the flow
+  /// may not use are left out. A page ends early when a limit is reached. Refusals: as disclose; flow.index. Errors: as
+  /// parse_query; invalid "page.cursor"; unavailable "vault.index.incomplete".
+  Task<QueryResults> query(Caller caller, std::string flow, std::string request,
+                           std::optional<std::uint64_t> ticket = std::nullopt);
+  /// How many records such a query would find: {"count":3}, or {"counts":[3,0]} for an array of values. Errors: as
+  /// query.
+  Task<Disclosure> count(Caller caller, std::string flow, std::string request,
+                         std::optional<std::uint64_t> ticket = std::nullopt);
+
   /// Sums over all subjects by a flow that aggregates, of a JSON that disclosure::Aggregator describes. The first call
   /// within a window of the privacy budget spends it, and takes as long as all records take to read; the others answer
   /// the same bytes. Refusals: flow.unknown, flow.party; exhausted flow.kind (it gives single subjects); exhausted
@@ -77,6 +103,7 @@ class Reads {
 
  private:
   Trustee::Impl* impl_;
+  CountCache counts_;
   std::mutex aggregating_;  ///< held while one flow reads all records; a second caller gets "aggregate.busy"
 };
 

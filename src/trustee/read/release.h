@@ -28,6 +28,8 @@ struct Prepared {
   std::optional<Error> contained;
   /// Set: by this agreement nothing is told, of the run neither, before witnesses have seen the entry.
   std::shared_ptr<const Active> witnessed;
+  /// One entry for each other person whom the records name. They must be on disk too.
+  std::vector<evidence::Entry> references{};
 };
 
 /// A flow that this party may use, by name. Says what is missing where there is none.
@@ -49,6 +51,11 @@ Result<Prepared> form_page(const Trustee::Impl& self, const Caller& caller, cons
 /// Errors: not_found "vault.record.unknown"; refused "limit.size"; those of the vault and of what forms and inspects.
 Result<Prepared> form_release(const Trustee::Impl& self, const Caller& caller, const Asked& asked);
 
+/// Step 7 of one release.
+Task<evidence::Appended> record_release(Trustee::Impl& self, Prepared& prepared);
+
+/// The code of a release in which a referenced person's state changed before its entries were admitted.
+inline constexpr std::string_view kReferenceChanged = "release.reference.changed";
 /// Another agreement or module came into force meanwhile: judged anew by that one, so often at most.
 bool is_overtaken(const Error& error);
 inline constexpr int kTriesMax = 4;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 namespace holdfast::trustee {
 
@@ -8,6 +9,7 @@ struct Erasure {
   std::uint64_t asked = 0, done = 0;  ///< indices of the two entries; 0 when the log had them before (a restore)
   bool had_records = true;            ///< false: only choices or a restriction were held
   bool is_replayed = false;           ///< the result of an earlier request with the same key
+  std::string kept{};  ///< JSON objects, separated by commas: one for each legal hold that the erasure placed
 };
 
 }  // namespace holdfast::trustee

@@ -5,6 +5,7 @@
 
 #include "base/priority.h"
 #include "trustee/impl.h"
+#include "trustee/rights/legal_holds.h"
 #include "trustee/rights/rights.h"
 
 namespace holdfast::trustee {
@@ -95,7 +96,8 @@ class Together {
     HF_TRY(const auto stored, self_.responses->find(self_.responses->slot_of(*asked.request, asked.subject), nullptr));
     if (stored) {
       ByteReader reader(*stored);
-      results_[place] = Erasure{reader.varint(), reader.varint(), reader.varint() != 0, true};
+      results_[place] =
+          Erasure{reader.varint(), reader.varint(), reader.varint() != 0, true, Bytes(reader.take(reader.left()))};
       return true;
     }
     auto first_use = first_uses_.find(asked.request.get());
@@ -116,6 +118,7 @@ class Together {
       put_varint(receipts, each.receipts.asked);
       put_varint(receipts, each.receipts.done);
       put_varint(receipts, each.receipts.had_records ? 1 : 0);
+      receipts += each.receipts.kept;
       for (const std::size_t place : each.asked) {
         if (!each.is_known || !asked_[place].request) continue;
         StoredResponses::add(pending, self_.responses->slot_of(*asked_[place].request, each.subject), nullptr,
@@ -216,11 +219,14 @@ class Together {
     if (leaving_.empty()) return;
     std::vector<vault::Erasure> erasures;
     for (const Leaving& each : leaving_) erasures.push_back(each.erasure);
-    const auto finished = self_.vault->finish_erasures(erasures);
+    auto kept = place_holds(self_, erasures);
+    const auto finished = kept ? self_.vault->finish_erasures(erasures) : tl::unexpected<Error>(kept.error());
     if (!finished) {
       self_.role.leader().key_upkeep.retry_erasures();
       return keep_good([&](std::size_t) { return &finished.error(); });
     }
+    self_.maintain_records();
+    for (std::size_t i = 0; i < leaving_.size(); ++i) leaving_[i].receipts.kept = std::move((*kept)[i]);
     std::vector<Trustee::Impl::Said> said;
     for (const Leaving& each : leaving_) {
       if (each.receipts.asked != 0) said.push_back({self_.own_name(), evidence::ErasureDone{each.erasure.pseudonym}});
@@ -316,7 +322,9 @@ Result<void> Trustee::Impl::finish_erasures() {
   std::erase_if(begun, [this](const vault::Erasure& erasure) { return !is_in_log(*this, erasure); });
   const auto logged = state->ledger([](const ledger::Ledger& l) { return l.erasures_unfinished(); });
   if (begun.empty() && logged.empty()) return {};
+  HF_CHECK(place_holds(*this, begun));
   HF_CHECK(vault->finish_erasures(begun));
+  maintain_records();
   std::vector<Said> said;
   said.reserve(logged.size());
   for (const Pseudonym& pseudonym : logged) said.push_back({own_name(), evidence::ErasureDone{pseudonym}});

@@ -56,6 +56,14 @@ json::object describe_recipient(const Plan* plan, const evidence::Entry& entry) 
     boost::system::error_code ignored;
     out = {{"to", released->to}, {"flow", released->flow}, {"gives", json::parse(released->gives, ignored)}};
     if (released->lookup) out["found-by"] = json::value_from(*released->lookup);
+    if (released->query) out["query"] = *released->query;
+    if (released->reference) out["referenced-by"] = *released->reference;
+    // Such a release has records of one collection only, or names the person in only one.
+    if (const auto& name = released->reference ? released->reference : released->query;
+        name && out["gives"].is_object()) {
+      const std::string collection = name->substr(0, name->find('.'));
+      out["gives"] = json::object{{collection, json::value(out["gives"].get_object()[collection])}};
+    }
   }
   const auto disclosed = plan != nullptr ? ledger::disclosed_by(*plan, entry) : std::nullopt;
   if (!disclosed) return out;
@@ -106,16 +114,17 @@ class Recipients {
     UnixMillis first = 0, last = 0;
   };
   /// All that the description of an entry depends on.
-  using Shape = std::tuple<std::uint32_t, std::size_t, std::string, std::string, std::optional<std::string>,
-                           std::optional<std::vector<std::string>>>;
+  using Shape =
+      std::tuple<std::uint32_t, std::size_t, std::string, std::string, std::optional<std::string>,
+                 std::optional<std::vector<std::string>>, std::optional<std::string>, std::optional<std::string>>;
 
   static Shape shape_of(const evidence::Entry& entry) {
     if (const auto* released = std::get_if<evidence::Released>(&entry.event)) {
-      return {entry.agreement, entry.event.index(),  entry.party,
-              released->flow,  released->collection, released->lookup};
+      return {entry.agreement,      entry.event.index(), entry.party,     released->flow,
+              released->collection, released->lookup,    released->query, released->reference};
     }
     const auto* const opened = std::get_if<evidence::SessionOpened>(&entry.event);
-    return {entry.agreement, entry.event.index(), entry.party, opened != nullptr ? opened->how : "", {}, {}};
+    return {entry.agreement, entry.event.index(), entry.party, opened != nullptr ? opened->how : "", {}, {}, {}, {}};
   }
 
   const Declared& declared_;

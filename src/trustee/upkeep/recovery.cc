@@ -85,6 +85,7 @@ Result<std::size_t> complete_lost_erasures(Trustee::Impl& self) {
     HF_CHECK(
         self.vault->finish_erasures(std::span(orphans).subspan(i, std::min(kRecoveredTogether, orphans.size() - i))));
   }
+  self.maintain_records();
   return orphans.size();
 }
 

@@ -4,6 +4,7 @@
 #include "base/priority.h"
 #include "trustee/held.h"
 #include "trustee/impl.h"
+#include "trustee/rights/legal_holds.h"
 #include "trustee/upkeep/sweeper.h"
 
 namespace holdfast::trustee {
@@ -89,6 +90,7 @@ Result<void> Sweeper::sweep() {
       const bool overtaken = !result && (vault::is_overtaken(result.error()) || vault::is_being_erased(result.error()));
       if (!result && !overtaken && !failed) failed = result.error();
     }
+    if (auto ended = end_holds(self_, piece.holds); !ended) piece.failed.push_back(std::move(ended).error());
     if (!piece.failed.empty() && !failed) failed = std::move(piece.failed.front());
     after = piece.next;
     if (self_.stopping) return {};

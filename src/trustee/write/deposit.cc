@@ -1,17 +1,11 @@
-// One record or row comes into custody: evidence first, then the record, then the answer.
+// Writes to one subject's records: evidence first, then the records, then the response.
 #include <algorithm>
+#include <set>
 
+#include "agreement/deposits.h"
 #include "base/hash.h"
 #include "base/near.h"
-#include "disclosure/lookup.h"
-#include "disclosure/value.h"
-#include "trustee/held.h"
-#include "trustee/impl.h"
-#include "trustee/read/view.h"
-#include "trustee/write/findable.h"
-#include "trustee/write/merge.h"
-#include "trustee/write/rows.h"
-#include "trustee/write/writes.h"
+#include "trustee/write/record_write.h"
 
 namespace holdfast::trustee {
 
@@ -29,10 +23,10 @@ Result<agreement::CollectionIndex> find_depositable(const Trustee::Impl& self, c
                 plan.agreement + " version " + std::to_string(plan.version) + " declares no such collection" +
                     did_you_mean(name, known));
   }
-  const auto& from = plan.collections[*found].depositors;
-  if (std::find(from.begin(), from.end(), party) == from.end()) {
-    return fail(Code::refused, "collection.party", name,
-                "the agreement does not name " + caller.name + " in this collection's 'from', so it may not deposit");
+  HF_CHECK(agreement::require_depositor(plan, plan.collections[*found], party));
+  // The vault would store a reference unprotected until it knows the agreement.
+  if (self.schema_version != plan.version && plan.collections[*found].has_references()) {
+    return fail(Code::unavailable, "agreement.adopting", name, "a new agreement is taking effect; try again", 1);
   }
   HF_CHECK(self.clock.known());  // its keep would begin at any time
   return *found;
@@ -49,46 +43,36 @@ Result<agreement::CollectionIndex> depositable(Trustee::Impl& self, const Active
 
 namespace {
 
-/// What a retry must repeat, and what it is then told.
+/// A draft is drawn up again at most this often after an import or background work has overtaken it.
+constexpr int kRedraftsMax = 8;
+
+/// What a retry is told.
 Bytes encode_answer(const Deposit& deposit) {
   Bytes out;
   out.push_back(static_cast<char>(deposit.outcome));
   put_varint(out, deposit.version);
   put_varint(out, deposit.receipt);
+  for (const auto& [outcome, version] : deposit.further) {
+    out.push_back(static_cast<char>(outcome));
+    put_varint(out, version);
+  }
   return out;
 }
 
 Result<Deposit> decode_answer(ByteView raw) {
   ByteReader reader(raw);
-  Deposit out;
-  const std::uint8_t outcome = reader.u8();
-  out.version = reader.varint();
-  out.receipt = reader.varint();
-  if (!reader.done() || outcome > static_cast<std::uint8_t>(Deposit::Outcome::removed)) {
-    return fail(Code::corrupt, "deposit.answer", "", "the answer kept for this idempotency key is damaged");
+  const auto outcome = [&reader] {
+    const std::uint8_t number = reader.u8();
+    if (number > static_cast<std::uint8_t>(Deposit::Outcome::removed)) reader.fail();
+    return static_cast<Deposit::Outcome>(number);
+  };
+  Deposit out{outcome(), reader.varint(), reader.varint()};
+  while (reader.ok() && reader.left() > 0) {
+    const Deposit::Outcome next = outcome();
+    out.further.emplace_back(next, reader.varint());
   }
-  out.outcome = static_cast<Deposit::Outcome>(outcome);
-  return out;
-}
-
-bool expects_record(const vault::Expect& expect) {
-  return expect.kind == vault::Expect::Kind::version || expect.kind == vault::Expect::Kind::present;
-}
-
-/// Of a deposit that wants a record to be there.
-Error nobody_there() {
-  Error out = vault::wrong_version().value();
-  out.what =
-      "nothing is held on this subject, who may have been erased, and so nothing was deposited; without If-Match it "
-      "brings them into custody";
-  return out;
-}
-
-/// Of a change that says nothing where nothing is held.
-Error nothing_to_change(const vault::Expect& expect) {
-  if (expects_record(expect)) return nobody_there();
-  return {Code::not_found, "vault.record.unknown", "",
-          "nothing is held on this subject in this collection, and this gives no field a value"};
+  if (reader.done()) return out;
+  return fail(Code::corrupt, "deposit.answer", "", "the answer kept for this idempotency key is damaged");
 }
 
 Task<void> commit(Trustee::Impl& self, vault::Draft draft) {
@@ -98,325 +82,215 @@ Task<void> commit(Trustee::Impl& self, vault::Draft draft) {
   co_return std::move(committing.result);
 }
 
-using Change = std::function<Result<Deposit>(vault::Draft&)>;
-
+/// The writes of one request, checked against one agreement.
 struct DepositRequest {
-  const Active& active;
-  std::string party;
-  const agreement::Collection& collection;
-  std::string subject;
-  std::string received;  ///< the record's JSON, for the digest
-  std::optional<std::string> idempotency_key;
-  vault::Expect expect;
-  std::string fingerprint;  ///< what else makes the request this one: key, expected version
-  /// What is answered where nothing is held on the subject; nothing: this brings them into custody.
-  std::optional<Error> if_unknown = std::nullopt;
-  enum class Act : std::uint8_t { deposits, corrects, removes } act = Act::deposits;  ///< as evidence has it
+  std::shared_ptr<const Active> active;
+  std::string party, subject;
+  std::string key;  ///< the idempotency key with its party; empty if there is none
+  std::vector<RecordWrite> writes;
+  Hash digest;  ///< what a retry must repeat
 };
 
-evidence::Event event_of(const DepositRequest& request, const Pseudonym& subject) {
-  const std::string& collection = request.collection.name;
-  switch (request.act) {
-    case DepositRequest::Act::deposits:
-      break;
-    case DepositRequest::Act::corrects:
-      return evidence::RecordCorrected{collection, subject, salted(request.received).digest};
-    case DepositRequest::Act::removes:
-      return evidence::RecordRemoved{collection, subject};
+/// Of several writes, says which one failed.
+tl::unexpected<Error> of_write(Error error, std::size_t index, std::size_t count) {
+  if (count > 1)
+    error.what = "write " + std::to_string(index + 1) + " of " + std::to_string(count) +
+                 " failed, so none was applied: " + error.what;
+  return tl::unexpected<Error>(std::move(error));
+}
+
+Result<DepositRequest> check_writes(Trustee::Impl& self, const Caller& caller, const std::string& subject,
+                                    std::span<const Write> writes, const std::optional<std::string>& idempotency_key) {
+  DepositRequest out{nullptr, caller.name, subject, idempotency_key ? caller.name + "\n" + *idempotency_key : "",
+                     {},      {}};
+  HF_TRY(out.active, self.active());
+  Sha256 digest;
+  for (std::size_t i = 0; i < writes.size(); ++i) {
+    const auto index = depositable(self, *out.active, caller, writes[i].collection);
+    auto checked =
+        index ? RecordWrite::check(*out.active->plan, *index, writes[i]) : tl::unexpected<Error>(index.error());
+    if (!checked) return of_write(std::move(checked).error(), i, writes.size());
+    if (i > 0) digest.add(ByteView("\0", 1));
+    digest.add(writes[i].collection)
+        .add("\n")
+        .add(subject)
+        .add("\n")
+        .add(checked->fingerprint())
+        .add("\n")
+        .add(writes[i].json);
+    out.writes.push_back(*std::move(checked));
   }
-  return evidence::Deposited{collection, subject, 1, 1, salted(request.received).digest};
+  out.digest = digest.finish();
+  return out;
 }
 
 /// Opens the subject if it is there, else makes it on a job thread, since that syncs: unless a
 /// record that is there is expected, so that a deposit that is refused leaves nobody in custody.
 Task<vault::Subject> open_for_deposit(Trustee::Impl& self, const DepositRequest& request) {
-  const bool needs_records = request.if_unknown || expects_record(request.expect);
+  // Before the subject is opened, which makes one: a late retry must not bring back who was erased.
+  if (!request.key.empty()) {
+    const auto is_erased = [&] { return self.vault->answer_erased(request.subject, request.key); };
+    HF_CO_TRY(const bool erased, co_await self.readers.run(is_erased));
+    if (erased) {
+      co_return fail(Code::conflict, "idempotency.erased", "Idempotency-Key",
+                     "what this request deposited was erased since, and a retry does not bring it back; to deposit "
+                     "anew, use a new key");
+    }
+  }
+  const std::optional<Error> if_unknown = request.writes.front().if_unknown();
   const auto open = [&] {
-    return needs_records ? self.open_with_records(request.subject) : self.vault->open(request.subject);
+    return if_unknown ? self.open_with_records(request.subject) : self.vault->open(request.subject);
   };
   auto opened = co_await self.readers.run(open);
   if (opened || !vault::is_unknown(opened.error())) co_return opened;
-  if (request.if_unknown) co_return tl::unexpected<Error>(*request.if_unknown);
-  if (expects_record(request.expect)) co_return tl::unexpected<Error>(nobody_there());
+  if (if_unknown) co_return of_write(*if_unknown, 0, request.writes.size());
   co_return co_await await_job(self.jobs, [&] { return self.vault->open_or_create(request.subject); });
 }
 
+/// `draft` stays empty if the request is a retry, whose stored result is returned.
+Result<Deposit> draft_writes(const Trustee::Impl& self, const DepositRequest& request, vault::Subject subject,
+                             std::optional<vault::Draft>& draft) {
+  // The draft comes first: if a twin of this request commits behind the look for its answer, it is overtaken.
+  std::vector<Result<vault::Subject>> one;
+  one.emplace_back(std::move(subject));
+  const agreement::Collection& first = request.writes.front().collection();
+  auto drafts = self.vault->begin(std::move(one), {first.tag, first.append_only()});
+  HF_TRY(vault::Draft begun, std::move(drafts.front()));
+  if (!request.key.empty()) {
+    HF_TRY(const auto known, self.vault->recall(begun.subject(), request.key));
+    if (known && known->request == request.digest) return decode_answer(known->answer);
+    if (known)
+      return fail(Code::conflict, "idempotency.reused", "Idempotency-Key",
+                  "this key came with another request before; use a new one");
+  }
+  Deposit out;
+  for (std::size_t i = 0; i < request.writes.size(); ++i) {
+    auto applied = request.writes[i].apply(*self.vault, begun);
+    if (!applied) return of_write(std::move(applied).error(), i, request.writes.size());
+    if (i == 0) out = *std::move(applied);
+    if (i > 0) out.further.emplace_back(applied->outcome, applied->version);
+  }
+  draft = std::move(begun);
+  return out;
+}
+
+/// Returns the index of the first write's entry.
+Task<std::uint64_t> record_writes(Trustee::Impl& self, const DepositRequest& request, const Pseudonym& subject) {
+  std::vector<evidence::Entry> entries;
+  entries.reserve(request.writes.size());
+  for (const RecordWrite& write : request.writes)
+    entries.push_back(self.entry(*request.active, request.party, write.event(subject)));
+  if (entries.size() == 1) {
+    HF_CO_TRY(const auto appended, co_await self.append(std::move(entries.front())));
+    co_return appended.index;
+  }
+  const auto answers = co_await self.append_many(std::move(entries));
+  for (const auto& answer : answers) HF_CO_CHECK(answer);
+  co_return answers.front()->index;
+}
+
+Async<void> note_changes(Trustee::Impl& self, const DepositRequest& request, const Deposit& result) {
+  std::set<const agreement::Collection*> changed;
+  for (std::size_t i = 0; i < request.writes.size(); ++i) {
+    const agreement::Collection& collection = request.writes[i].collection();
+    const Deposit::Outcome outcome = i == 0 ? result.outcome : result.further[i - 1].first;
+    if (outcome == Deposit::Outcome::unchanged || !self.changes.followed(collection.tag) ||
+        !changed.insert(&collection).second)
+      continue;
+    const auto note = [&] { return self.note_deposit(collection, request.subject), true; };
+    co_await self.readers.run(note);  // it opens the subject, whose key may have left the cache
+  }
+}
+
 /// Drafts the change, puts it on record, commits; again from the start when it was overtaken.
-Task<Deposit> deposit(Trustee::Impl& self, DepositRequest request, Change change) {
-  const Hash digest =
-      sha256({request.collection.name, "\n", request.subject, "\n", request.fingerprint, "\n", request.received});
-  const std::string key = request.idempotency_key ? request.party + "\n" + *request.idempotency_key : std::string();
-  std::optional<std::uint64_t> receipt;
+Task<Deposit> deposit(Trustee::Impl& self, const DepositRequest& request) {
+  std::uint64_t receipt = 0;
   std::optional<Pseudonym> recorded;
   for (int tries = 0;; ++tries) {
-    // Before the subject is opened, which makes one: a late retry must not bring back who was erased.
-    if (!key.empty()) {
-      const auto is_erased = [&] { return self.vault->answer_erased(request.subject, key); };
-      HF_CO_TRY(const bool erased, co_await self.readers.run(is_erased));
-      if (erased) {
-        co_return fail(Code::conflict, "idempotency.erased", "Idempotency-Key",
-                       "what this request deposited was erased since, and a retry does not bring it back; to deposit "
-                       "anew, use a new key");
-      }
-    }
-    auto subject = co_await open_for_deposit(self, request);
-    if (!subject) co_return tl::unexpected<Error>(std::move(subject).error());
-    const Pseudonym pseudonym = subject->pseudonym();
+    HF_CO_TRY(vault::Subject subject, co_await open_for_deposit(self, request));
+    const Pseudonym pseudonym = subject.pseudonym();
     std::optional<vault::Draft> draft;
-    const auto make_draft = [&]() -> Result<Deposit> {
-      // The draft comes first: if a twin of this request commits behind the look for its answer, it is overtaken.
-      std::vector<Result<vault::Subject>> one;
-      one.push_back(std::move(subject));
-      auto drafts = self.vault->begin(std::move(one), {request.collection.tag, request.collection.append_only()});
-      HF_TRY(vault::Draft begun, std::move(drafts.front()));
-      if (!key.empty()) {
-        HF_TRY(const auto known, self.vault->recall(begun.subject(), key));
-        if (known && known->request == digest) return decode_answer(known->answer);
-        if (known) {
-          return fail(Code::conflict, "idempotency.reused", "Idempotency-Key",
-                      "this key came with another request before; use a new one");
-        }
-      }
-      return change(draft.emplace(std::move(begun)));
-    };
+    const auto make_draft = [&] { return draft_writes(self, request, std::move(subject), draft); };
     HF_CO_TRY(Deposit out, co_await self.readers.run(make_draft));
     if (!draft) co_return out;
     if (recorded != pseudonym) {
-      evidence::Entry entry = self.entry(request.active, request.party, event_of(request, pseudonym));
-      const auto appended = co_await self.append(std::move(entry));
-      if (!appended) co_return tl::unexpected<Error>(appended.error());
-      receipt = appended->index;
+      HF_CO_TRY(receipt, co_await record_writes(self, request, pseudonym));
       recorded = pseudonym;
     }
-    out.receipt = *receipt;
-    if (!key.empty()) HF_CO_CHECK(self.vault->remember(*draft, key, {digest, encode_answer(out)}));
+    out.receipt = receipt;
+    if (!request.key.empty())
+      HF_CO_CHECK(self.vault->remember(*draft, request.key, {request.digest, encode_answer(out)}));
     const auto committed = co_await commit(self, *std::move(draft));
-    if (committed) {
-      if (out.outcome != Deposit::Outcome::unchanged && self.changes.followed(request.collection.tag)) {
-        const auto note = [&] { return self.note_deposit(request.collection, request.subject), true; };
-        co_await self.readers.run(note);  // it opens the subject, whose key may have left the cache
-      }
-      co_return out;
-    }
+    if (committed && self.changes.followed()) co_await note_changes(self, request, out);
+    if (committed) co_return out;
     // Another writer was quicker, or the subject was erased meanwhile and comes back as somebody new.
     const bool overtaken = vault::is_overtaken(committed.error()) || vault::is_erased_since(committed.error());
-    if (!overtaken || tries == 8) {
-      co_return tl::unexpected<Error>(committed.error());
-    }
+    if (!overtaken || tries == kRedraftsMax) co_return tl::unexpected<Error>(committed.error());
   }
-}
-
-std::string fingerprint(const vault::Expect& expect) {
-  return std::to_string(static_cast<int>(expect.kind)) + ":" + std::to_string(expect.version);
-}
-
-/// How a single record is written.
-struct Writing {
-  vault::Expect expect;
-  std::optional<PartialView> seen = std::nullopt;  ///< of a whole record: by whom has seen no more than this
-  bool merge = false;                              ///< only the fields that are said
-  std::vector<KnownVersion> alternatives = {};     ///< the rest of an If-Match list
-};
-
-std::string fingerprint(const Writing& writing) {
-  std::string out = fingerprint(writing.expect);
-  if (writing.seen) out += ":" + std::to_string(writing.seen->agreement) + ":" + writing.seen->flow;
-  if (writing.merge) out += ":merge";
-  for (const KnownVersion& each : writing.alternatives) {
-    out += "," + fingerprint(Writing{vault::Expect::at(each.version), each.view});
-  }
-  return out;
-}
-
-/// Reduces an If-Match list to the tag of the version that is held (RFC 9110, 13.1.1), or else to its first tag. Of two
-/// tags for that version, the one of a complete view wins.
-Result<Writing> with_matching_tag(const vault::Vault& vault, const vault::Draft& draft,
-                                  const agreement::Collection& collection, const Writing& listed) {
-  Writing out{listed.expect, listed.seen, listed.merge};
-  if (listed.alternatives.empty()) return out;
-  const auto held = vault.read(draft, retention_of(collection));
-  if (!held && !vault::is_without_record(held.error())) return tl::unexpected<Error>(held.error());
-  for (const KnownVersion& each : listed.alternatives) {
-    if (!held || each.version != held->version || (out.expect.version == held->version && !out.seen)) continue;
-    out.expect = vault::Expect::at(each.version);
-    if (!listed.merge) out.seen = each.view;
-  }
-  return out;
-}
-
-/// Puts what was received, or what is held with that merged in, into the draft.
-Result<vault::PutOutcome> put_received(const Trustee::Impl& self, vault::Draft& draft, const agreement::Plan& plan,
-                                       agreement::CollectionIndex index, const vault::Record& received,
-                                       const Writing& writing) {
-  const agreement::Collection& collection = plan.collections[index];
-  const vault::Retention retention = retention_of(collection);
-  if (!writing.merge && !writing.seen) return self.vault->put(draft, retention, received, writing.expect);
-  HF_TRY(auto held, held_record(*self.vault, draft, collection));
-  if (!writing.merge) {
-    // Its version comes first: what was seen may be no more.
-    HF_TRY(const auto outcome, self.vault->put(draft, retention, received, writing.expect));
-    if (held) HF_CHECK(check_seen(plan, index, *writing.seen, *held));
-    return outcome;
-  }
-  if (!held && !says_anything(received)) return tl::unexpected<Error>(nothing_to_change(writing.expect));
-  vault::Record merged = std::move(held).value_or(vault::Record());
-  merge(received, merged);
-  return self.vault->put(draft, retention, merged, writing.expect);
-}
-
-/// One try of put_record or merge_record, under the agreement in force as it begins.
-Task<Deposit> put_once(Trustee::Impl& self, const Caller& caller, const std::string& collection_name,
-                       const std::string& subject, const std::string& json, const Writing& writing,
-                       const std::optional<std::string>& idempotency_key) {
-  HF_CO_TRY(const auto active, self.active());
-  HF_CO_TRY(const auto index, depositable(self, *active, caller, collection_name));
-  const agreement::Collection& collection = active->plan->collections[index];
-  if (collection.append_only()) {
-    co_return fail(Code::invalid, "collection.append_only", collection.name,
-                   "this collection holds many records a subject; append to …/records/{" + *collection.key + "}");
-  }
-  HF_CO_TRY(const vault::Record received,
-            record_from_json(collection, json, writing.merge ? NoValue::told : NoValue::left_out));
-  HF_CO_CHECK(check_findable(collection, received));
-  DepositRequest request{*active, caller.name,     collection,     subject,
-                         json,    idempotency_key, writing.expect, fingerprint(writing)};
-  if (writing.merge && !says_anything(received)) request.if_unknown = nothing_to_change(writing.expect);
-  const Change put = [&](vault::Draft& draft) -> Result<Deposit> {
-    HF_TRY(const Writing matching, with_matching_tag(*self.vault, draft, collection, writing));
-    HF_TRY(const auto outcome, put_received(self, draft, *active->plan, index, received, matching));
-    return Deposit{static_cast<Deposit::Outcome>(outcome.kind), outcome.version, 0};
-  };
-  co_return co_await deposit(self, std::move(request), put);
-}
-
-Result<void> check_many(const agreement::Collection& collection) {
-  if (collection.append_only()) return {};
-  return fail(Code::invalid, "collection.single", collection.name,
-              "this collection holds one record a subject; PUT it without a key");
-}
-
-/// One try of append_row, likewise.
-Task<Deposit> append_once(Trustee::Impl& self, const Caller& caller, const std::string& collection_name,
-                          const std::string& subject, const std::string& key, const std::string& json,
-                          const std::optional<std::string>& idempotency_key, Whom whom) {
-  HF_CO_TRY(const auto active, self.active());
-  HF_CO_TRY(const auto index, depositable(self, *active, caller, collection_name));
-  const agreement::Collection& collection = active->plan->collections[index];
-  HF_CO_CHECK(check_many(collection));
-  HF_CO_CHECK(check_key(collection, key));
-  HF_CO_TRY(vault::Record record, record_from_json(collection, json));
-  const vault::Row row{key, std::move(record)};
-  DepositRequest request{*active, caller.name, collection, subject, json, idempotency_key, {}, key};
-  if (whom == Whom::held) {
-    request.fingerprint += "\nheld";
-    request.if_unknown = {Code::conflict, "vault.record.version", "",
-                          "the subject does not exist or was erased, so nothing was stored (If-Match: *)"};
-  }
-  const Change append = [&](vault::Draft& draft) -> Result<Deposit> {
-    HF_TRY(const auto outcomes, self.vault->append(draft, retention_of(collection), std::span(&row, 1)));
-    if (outcomes.front() == vault::AppendOutcome::exists) {
-      return fail(Code::conflict, "vault.record.exists", *collection.key,
-                  "another record stands under this key, and records of this collection are never replaced");
-    }
-    const bool added = outcomes.front() == vault::AppendOutcome::appended;
-    return Deposit{added ? Deposit::Outcome::created : Deposit::Outcome::unchanged, 0, 0};
-  };
-  co_return co_await deposit(self, std::move(request), append);
-}
-
-/// One try of merge_row, or of remove_row where there is no `json`.
-Task<Deposit> change_row_once(Trustee::Impl& self, const Caller& caller, const std::string& collection_name,
-                              const std::string& subject, const std::string& key,
-                              const std::optional<std::string>& json,
-                              const std::optional<std::string>& idempotency_key) {
-  HF_CO_TRY(const auto active, self.active());
-  HF_CO_TRY(const auto index, depositable(self, *active, caller, collection_name));
-  const agreement::Collection& collection = active->plan->collections[index];
-  HF_CO_CHECK(check_many(collection));
-  HF_CO_CHECK(check_key(collection, key));
-  vault::Record said;
-  if (json) {
-    HF_CO_TRY(said, record_from_json(collection, *json, NoValue::told));
-  }
-  DepositRequest request{*active, caller.name, collection, subject, json.value_or(""), idempotency_key, {}, key};
-  request.fingerprint += json ? "\nmerge" : "\nremove";
-  request.act = json ? DepositRequest::Act::corrects : DepositRequest::Act::removes;
-  request.if_unknown = {Code::not_found, "vault.record.unknown", "", "nothing is held on this subject"};
-  const vault::RowChange row = [&](const vault::Record& held) -> Result<std::optional<vault::Record>> {
-    if (!json) return std::optional<vault::Record>();
-    std::optional<vault::Record> out = held;
-    merge(said, *out);
-    return out;
-  };
-  const Change change = [&](vault::Draft& draft) -> Result<Deposit> {
-    HF_TRY(const auto outcome, self.vault->change_row(draft, retention_of(collection), key, row));
-    switch (outcome) {
-      case vault::RowOutcome::replaced:
-        return Deposit{Deposit::Outcome::replaced, 0, 0};
-      case vault::RowOutcome::unchanged:
-        return Deposit{Deposit::Outcome::unchanged, 0, 0};
-      case vault::RowOutcome::removed:
-        break;
-    }
-    return Deposit{Deposit::Outcome::removed, 0, 0};
-  };
-  co_return co_await deposit(self, std::move(request), change);
-}
-
-/// Another agreement came into force between the judgement and the record: nothing was put on record, so it is judged
-/// anew by that one.
-bool judge_anew(const Result<Deposit>& out, int tries) {
-  return !out && ledger::is_of_other_agreement(out.error()) && tries < 3;
 }
 
 }  // namespace
 
+Task<Deposit> Writes::write(Caller caller, std::string subject, std::vector<Write> writes,
+                            std::optional<std::string> idempotency_key) {
+  if (writes.empty() || writes.size() > kWritesMax) {
+    co_return fail(Code::invalid, "request.writes", "writes",
+                   "expected 1 to " + std::to_string(kWritesMax) + " writes");
+  }
+  SubjectTurns::Turn turn;
+  for (int tries = 0;; ++tries) {
+    HF_CO_TRY(const DepositRequest request, check_writes(*impl_, caller, subject, writes, idempotency_key));
+    SubjectTurns& writers = impl_->role.leader().writers;
+    const LockerId locker = impl_->vault->locker_of(subject);
+    if (!turn) turn = writers.try_take(locker);
+    const auto wait = [&](auto granted) { writers.wait(locker, std::move(granted)); };
+    if (!turn) turn = co_await await_callback<SubjectTurns::Turn>(wait);
+    auto out = co_await deposit(*impl_, request);
+    if (!out) impl_->note_taken(caller.name, out.error());
+    // If another agreement came into force before the entry was admitted, the request is judged by that one.
+    if (out || !ledger::is_of_other_agreement(out.error()) || tries == 3) co_return out;
+  }
+}
+
 Task<Deposit> Writes::put_record(Caller caller, std::string collection, std::string subject, std::string json,
                                  vault::Expect expect, std::optional<std::string> idempotency_key,
                                  std::optional<PartialView> seen, std::vector<KnownVersion> alternatives) {
-  const Writing writing{expect, std::move(seen), false, std::move(alternatives)};
-  for (int tries = 0;; ++tries) {
-    auto out = co_await put_once(*impl_, caller, collection, subject, json, writing, idempotency_key);
-    if (!out) impl_->note_taken(caller.name, out.error());
-    if (!judge_anew(out, tries)) co_return out;
-  }
+  return write(std::move(caller), std::move(subject),
+               {{Write::Op::put,
+                 std::move(collection),
+                 {},
+                 std::move(json),
+                 {expect, std::move(seen), std::move(alternatives)}}},
+               std::move(idempotency_key));
 }
 
 Task<Deposit> Writes::merge_record(Caller caller, std::string collection, std::string subject, std::string json,
                                    vault::Expect expect, std::optional<std::string> idempotency_key,
                                    std::vector<KnownVersion> alternatives) {
-  const Writing writing{.expect = expect, .merge = true, .alternatives = std::move(alternatives)};
-  for (int tries = 0;; ++tries) {
-    auto out = co_await put_once(*impl_, caller, collection, subject, json, writing, idempotency_key);
-    if (!out) impl_->note_taken(caller.name, out.error());
-    if (!judge_anew(out, tries)) co_return out;
-  }
+  return write(std::move(caller), std::move(subject),
+               {{Write::Op::merge, std::move(collection), {}, std::move(json), {expect, {}, std::move(alternatives)}}},
+               std::move(idempotency_key));
 }
 
 Task<Deposit> Writes::append_row(Caller caller, std::string collection, std::string subject, std::string key,
                                  std::string json, std::optional<std::string> idempotency_key, Whom whom) {
-  for (int tries = 0;; ++tries) {
-    auto out = co_await append_once(*impl_, caller, collection, subject, key, json, idempotency_key, whom);
-    if (!judge_anew(out, tries)) co_return out;
-  }
+  const vault::Expect expect = whom == Whom::held ? vault::Expect::present() : vault::Expect::anything();
+  return write(std::move(caller), std::move(subject),
+               {{Write::Op::create, std::move(collection), std::move(key), std::move(json), {expect}}},
+               std::move(idempotency_key));
 }
 
 Task<Deposit> Writes::merge_row(Caller caller, std::string collection, std::string subject, std::string key,
                                 std::string json, std::optional<std::string> idempotency_key) {
-  const std::optional<std::string> change = std::move(json);
-  for (int tries = 0;; ++tries) {
-    auto out = co_await change_row_once(*impl_, caller, collection, subject, key, change, idempotency_key);
-    if (!judge_anew(out, tries)) co_return out;
-  }
+  return write(std::move(caller), std::move(subject),
+               {{Write::Op::merge, std::move(collection), std::move(key), std::move(json)}},
+               std::move(idempotency_key));
 }
 
 Task<Deposit> Writes::remove_row(Caller caller, std::string collection, std::string subject, std::string key,
                                  std::optional<std::string> idempotency_key) {
-  const std::optional<std::string> nothing;
-  for (int tries = 0;; ++tries) {
-    auto out = co_await change_row_once(*impl_, caller, collection, subject, key, nothing, idempotency_key);
-    if (!judge_anew(out, tries)) co_return out;
-  }
+  return write(std::move(caller), std::move(subject), {{Write::Op::remove, std::move(collection), std::move(key), {}}},
+               std::move(idempotency_key));
 }
 
 }  // namespace holdfast::trustee

@@ -366,7 +366,7 @@ class ImportStream final : public Import {
   struct Filled {
     std::uint64_t created = 0, changed = 0, replaced = 0, unchanged = 0;  ///< as in ImportSummary
     std::uint64_t emptied = 0, without_values = 0;
-    std::vector<std::uint32_t> refused;  ///< rows whose key another record has
+    std::vector<std::pair<std::uint32_t, Error>> refused;  ///< rows, each with the reason
     std::uint64_t accepted() const { return created + changed + replaced; }
   };
 
@@ -478,10 +478,9 @@ class ImportStream final : public Import {
     summary_.unchanged += filled.unchanged;
     summary_.emptied += filled.emptied;
     summary_.without_values += filled.without_values;
-    for (const std::uint32_t row : filled.refused) {
-      reject(rows_[row].line, {Code::conflict, "vault.record.exists", *collection_.key,
-                               "another record stands under this key, and records of this collection are never "
-                               "replaced"});
+    for (const auto& [row, error] : filled.refused) {
+      self_.note_taken(party_, error);
+      reject(rows_[row].line, error);
     }
   }
 
@@ -578,11 +577,18 @@ class ImportStream final : public Import {
     std::vector<vault::EncodedRow> rows;
     rows.reserve(group.rows.size());
     for (const std::uint32_t row : group.rows) rows.push_back(parts_of(row));
-    HF_TRY(const auto outcomes, self_.vault->append_encoded(draft, retention_of(collection_), rows));
+    vault::RowErrors refusals;
+    HF_TRY(const auto outcomes, self_.vault->append_encoded(draft, retention_of(collection_), rows, &refusals));
+    auto refusal = refusals.begin();
     for (std::size_t i = 0; i < outcomes.size(); ++i) {
       if (outcomes[i] == vault::AppendOutcome::appended) ++filled.created;
       if (outcomes[i] == vault::AppendOutcome::unchanged) ++filled.unchanged;
-      if (outcomes[i] == vault::AppendOutcome::exists) filled.refused.push_back(group.rows[i]);
+      if (outcomes[i] == vault::AppendOutcome::refused)
+        filled.refused.emplace_back(group.rows[i], std::move(*refusal++));
+      if (outcomes[i] != vault::AppendOutcome::exists) continue;
+      filled.refused.emplace_back(group.rows[i],
+                                  Error{Code::conflict, "vault.record.exists", *collection_.key,
+                                        "another record stands under this key, and an import never replaces one"});
     }
     return filled;
   }

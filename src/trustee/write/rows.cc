@@ -24,6 +24,10 @@ const agreement::Field* find_field(const agreement::Collection& collection, std:
   return nullptr;
 }
 
+bool has_json(const agreement::Collection& collection) {
+  return std::ranges::count(collection.fields, agreement::FieldType::json, &agreement::Field::type) > 0;
+}
+
 /// `aside`: what a row names beside its fields. A single record has that in its path.
 tl::unexpected<Error> unknown_field(const agreement::Collection& collection, std::string_view name, bool aside) {
   if (!aside && (name == "subject" || name == collection.key)) {
@@ -72,7 +76,7 @@ tl::unexpected<Error> not_json(std::string_view text, const json::parse_options&
 /// In `memory`, which must outlive the object.
 Result<json::object> parse_object(std::string_view text, json::storage_ptr memory) {
   json::parse_options options;
-  options.max_depth = 8;
+  options.max_depth = disclosure::kJsonDepthMax + 1;
   boost::system::error_code error;
   json::value value = json::parse(text, error, std::move(memory), options);
   if (error) return not_json(text, options);
@@ -91,12 +95,13 @@ Faults read_object(const agreement::Collection& collection, std::string_view tex
   Faults faults;
   out.values.clear();
   out.values.reserve(object.size());
-  const bool has_double = std::ranges::any_of(object, [](const auto& each) { return each.value().is_double(); });
-  const auto written = has_double ? json_member_values(text) : std::vector<std::string_view>();
+  const bool needs_text =
+      has_json(collection) || std::ranges::any_of(object, [](const auto& each) { return each.value().is_double(); });
+  const auto written = needs_text ? json_member_values(text) : std::vector<std::string_view>();
   std::size_t next = 0;
   for (const auto& [name, value] : object) {
-    const std::string_view digits = has_double ? written[next++] : "";
-    if (value.is_double() && written.size() != object.size()) continue;  // check_each_once refuses the repeated name
+    const std::string_view digits = needs_text ? written[next++] : "";
+    if (needs_text && written.size() != object.size()) continue;  // check_each_once refuses the repeated name
     const std::string_view member(name.data(), name.size());
     bool taken = false;
     for (const auto& [wanted, into] : aside) {
@@ -123,18 +128,9 @@ Faults read_object(const agreement::Collection& collection, std::string_view tex
   return faults;
 }
 
-/// Has a member members of its own? No field takes such a value, so read_object has told it.
-bool has_objects(const json::object& object) {
-  const auto is_object = [](const json::value& value) { return value.is_object(); };
-  return std::ranges::any_of(object, [&](const auto& member) {
-    const json::array* list = member.value().if_array();
-    return member.value().is_object() || (list != nullptr && std::ranges::any_of(*list, is_object));
-  });
-}
-
-/// For an object that was read: no field takes an object, so all members in `text` are its own.
+/// Only the record's own members count. Those within a `json` value are the depositor's concern.
 Result<void> check_each_once(std::string_view text, const json::object& object) {
-  if (json_members(text) == object.size()) return {};
+  if (json_members(text) == object.size() || json_member_values(text).size() == object.size()) return {};
   return fail(Code::invalid, "record.json", std::string(json_repeated_member(text).substr(0, 64)),
               "a record names each field once");
 }
@@ -219,7 +215,7 @@ class NdjsonReader final : public RowReader {
       json::monotonic_resource memory(scratch_.data(), scratch_.size());
       HF_TRY(const json::object object, parse_object(text, &memory));
       faults = read_object(collection_, text, object, aside_, no_value_, incoming_.record);
-      if (faults.empty() || !has_objects(object)) HF_CHECK(check_each_once(text, object));
+      HF_CHECK(check_each_once(text, object));
       const auto named = [](const Error& error) { return error.slug == "record.name"; };
       return std::ranges::any_of(faults, named) ? Result<void>() : check_names(collection_, incoming_);
     }();

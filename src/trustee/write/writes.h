@@ -15,8 +15,10 @@ namespace holdfast::trustee {
 
 struct Deposit {
   enum class Outcome : std::uint8_t { created, replaced, unchanged, removed } outcome = Outcome::created;
-  std::uint64_t version = 0;  ///< 0 for rows
+  std::uint64_t version = 0;  ///< 0 for a row that was appended or removed
   std::uint64_t receipt = 0;
+  /// Of several writes in one request: the outcome and version of each after the first.
+  std::vector<std::pair<Outcome, std::uint64_t>> further{};
 };
 
 /// One entity tag of an If-Match list.
@@ -25,6 +27,29 @@ struct KnownVersion {
   std::optional<PartialView> view = std::nullopt;  ///< what the writer saw of it, unless that was all
   bool operator==(const KnownVersion&) const = default;
 };
+
+/// What a writer takes a record to be.
+struct Precondition {
+  vault::Expect expect;
+  std::optional<PartialView> seen = std::nullopt;  ///< all that the writer has seen of the record, unless that was all
+  std::vector<KnownVersion> alternatives = {};     ///< the rest of an If-Match list
+};
+
+/// One change to one record.
+struct Write {
+  enum class Op : std::uint8_t {
+    put,        ///< creates or replaces it; conflict "record.unseen" if it has more than the writer has seen
+    create,     ///< of a row: conflict "vault.record.exists" if another stands under its key
+    merge,      ///< changes the fields that are given (RFC 7396); a row must exist
+    remove,     ///< of a row
+    increment,  ///< adds the given numbers to the fields; a missing record or field counts as 0
+  } op = Op::put;
+  std::string collection;
+  std::optional<std::string> key;  ///< of a row
+  std::string json;                ///< an object of fields
+  Precondition precondition{};
+};
+inline constexpr std::size_t kWritesMax = 100;  ///< of one request
 
 struct RequestClaim {
   std::optional<Bytes> response;  ///< of an earlier request with this key: then nothing is to be done
@@ -81,6 +106,10 @@ class Writes {
  public:
   explicit Writes(Trustee::Impl& impl) : impl_(&impl) {}
 
+  /// Applies all of the writes to one subject in order, or none. With `idempotency_key` a retry returns what the first
+  /// call returned. The five functions below are single writes.
+  Task<Deposit> write(Caller caller, std::string subject, std::vector<Write> writes,
+                      std::optional<std::string> idempotency_key);
   /// One record of a collection without a key. `json` is an object of fields. With `idempotency_key` a retry
   /// answers what the first call answered. `seen`: all that the writer has seen of the record. conflict "record.unseen"
   /// when what is held has more. `alternatives`: further versions that satisfy `expect`.

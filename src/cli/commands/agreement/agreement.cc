@@ -11,9 +11,12 @@
 
 #include "agreement/basis.h"
 #include "agreement/channels.h"
+#include "agreement/data_model_text.h"
 #include "agreement/emergency.h"
+#include "agreement/indexes.h"
 #include "agreement/lookups.h"
 #include "agreement/party_names.h"
+#include "agreement/references.h"
 #include "agreement/span.h"
 #include "analysis/lint.h"
 #include "analysis/notes.h"
@@ -298,6 +301,8 @@ void show_as_text(const Plan& plan, const std::vector<std::string>& signers) {
       if (!field.find_by) continue;
       print_line(fmt::format("  {:16}   people can be found by {} ({})", "", field.name, field.find_by->text()));
     }
+    for (const std::string& each : agreement::describe_data_model(collection))
+      print_line(fmt::format("  {:16}   {}", "", each));
   }
   if (!plan.flows.empty()) print_line("\nflows");
   for (const auto& flow : plan.flows) {
@@ -307,6 +312,8 @@ void show_as_text(const Plan& plan, const std::vector<std::string>& signers) {
     print_line(fmt::format("  {:16} {}{} for {}: {}", flow.name, whom, plan.parties[flow.to].name, flow.use,
                            kind_of(plan, flow)));
     if (!flow.finds.empty()) print_line(fmt::format("  {:16}   {}", "", agreement::describe_finds(plan, flow)));
+    for (const std::string& each : agreement::describe_data_access(flow))
+      print_line(fmt::format("  {:16}   {}", "", each));
     if (flow.basis != agreement::Basis::unsaid) {
       print_line(fmt::format("  {:16}   {}", "", agreement::describe_basis(flow)));
     }
@@ -386,6 +393,22 @@ json::array parties_as_json(const Plan& plan) {
   return out;
 }
 
+void add_data_model(const agreement::Collection& collection, json::object& out) {
+  json::object indexes;
+  for (const agreement::Index& index : collection.indexes) indexes[index.name] = describe(collection, index);
+  if (!indexes.empty()) out["indexes"] = std::move(indexes);
+  json::array withheld;
+  for (const agreement::Withholding& each : collection.withholdings) {
+    withheld.push_back(json::object{
+        {"fields", json::value_from(each.names)}, {"from", json::value_from(each.from)}, {"reason", each.reason}});
+  }
+  if (!withheld.empty()) out["withhold"] = std::move(withheld);
+  if (const auto& hold = collection.legal_hold) {
+    out["legal_hold"] =
+        json::object{{"basis", hold->basis}, {"for_s", hold->duration.count()}, {"reason", hold->reason}};
+  }
+}
+
 json::array collections_as_json(const Plan& plan) {
   json::array collections;
   for (const auto& collection : plan.collections) {
@@ -397,6 +420,7 @@ json::array collections_as_json(const Plan& plan) {
         if (!field.find_by->country.empty()) by["country"] = field.find_by->country;
         told["find_by"] = std::move(by);
       }
+      if (field.is_reference()) told["on_erasure"] = to_string(field.on_erasure);
       if (field.convert) told["convert"] = field.convert->text();
       fields[field.name] = std::move(told);
     }
@@ -406,6 +430,7 @@ json::array collections_as_json(const Plan& plan) {
                      {"fields", std::move(fields)}};
     if (collection.key) one["key"] = *collection.key;
     if (!collection.key_category.empty()) one["key_category"] = collection.key_category;
+    add_data_model(collection, one);
     collections.push_back(std::move(one));
   }
   return collections;
@@ -447,8 +472,11 @@ void show_as_json(const Plan& plan, const std::vector<std::string>& signers) {
     if (!flow.finds.empty()) {
       one["finds"] = json::value_from(agreement::found_by(plan, flow));
       one["tells_id"] = flow.tells_id;
-      one["misses"] = plan.limits[*flow.misses].text;
     }
+    if (flow.misses) one["misses"] = plan.limits[*flow.misses].text;
+    if (!flow.queries.empty()) one["queries"] = json::value_from(agreement::names_of(flow.queries));
+    if (!flow.counts.empty()) one["counts"] = json::value_from(agreement::names_of(flow.counts));
+    if (flow.legal_hold) one["legal_hold"] = true;
     flows.push_back(std::move(one));
   }
   json::object out{{"agreement", plan.agreement},        {"version", plan.version},

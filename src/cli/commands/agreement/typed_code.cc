@@ -44,7 +44,14 @@ using Members = std::vector<Member>;
 std::pair<TypeNames, Notes> released(FieldType type) {
   switch (type) {
     case FieldType::text:
+    case FieldType::raw_text:
       return {kString, {}};
+    case FieldType::subject:
+      return {kString, {"a subject's id"}};
+    case FieldType::json:
+      return {{"unknown", "object"}, {"any JSON value"}};
+    case FieldType::float_:
+      return {kNumber, {}};
     case FieldType::integer:
       // The compiler stops `value + 1`, which would put a 1 behind the digits of a text.
       return {
@@ -90,6 +97,10 @@ std::pair<TypeNames, Notes> deposited(FieldType type) {
     case FieldType::boolean:
     case FieldType::bytes:
     case FieldType::text_list:
+    case FieldType::json:
+    case FieldType::float_:
+    case FieldType::raw_text:
+    case FieldType::subject:
       break;
   }
   return released(type);
@@ -130,6 +141,9 @@ Member given(const agreement::Field& field, const Form& form) {
 
 Members members_of(const Plan& plan, const agreement::GivenCollection& collection) {
   Members out;
+  if (collection.key && collection.key->form.kind != Form::Kind::redacted) {
+    out.push_back(given({*plan.collections[collection.collection].key, FieldType::text, {}}, collection.key->form));
+  }
   for (const agreement::Given& each : collection.fields) {
     if (each.form.kind == Form::Kind::redacted) continue;  // it is never there
     out.push_back(given(plan.collections[collection.collection].fields[each.field], each.form));

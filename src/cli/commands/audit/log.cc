@@ -110,6 +110,7 @@ Result<void> check_payload(const LogOptions& options, ByteView salt, const Bytes
   HF_TRY(const auto decoded, evidence::Entry::decode(entry));
   const Hash* digest = nullptr;
   if (const auto* released = std::get_if<evidence::Released>(&decoded.event)) digest = &released->digest;
+  if (const auto* answered = std::get_if<evidence::QueryAnswered>(&decoded.event)) digest = &answered->digest;
   if (const auto* summed = std::get_if<evidence::AggregateReleased>(&decoded.event)) digest = &summed->digest;
   if (const auto* exported = std::get_if<evidence::SubjectExported>(&decoded.event)) digest = &exported->digest;
   if (!digest) {

@@ -18,9 +18,13 @@ constexpr std::size_t kDisclosureRowsMax = 16'384;
 /// `gives`.
 std::string disclosure_shape(const evidence::Entry& entry) {
   if (const auto* released = std::get_if<evidence::Released>(&entry.event)) {
-    if (!released->lookup && !released->collection) return {};
-    return fmt::format("{} {} {}", released->flow, released->collection.value_or(""),
+    if (!released->lookup && !released->collection && !released->query && !released->reference) return {};
+    return fmt::format("{} {} {} {} {}", released->flow, released->collection.value_or(""),
+                       released->query.value_or(""), released->reference.value_or(""),
                        fmt::join(released->lookup.value_or(std::vector<std::string>()), ","));
+  }
+  if (const auto* answered = std::get_if<evidence::QueryAnswered>(&entry.event)) {
+    return fmt::format("{} {} {}", answered->flow, answered->query, answered->result);
   }
   if (const auto* opened = std::get_if<evidence::SessionOpened>(&entry.event)) return opened->how;
   return std::holds_alternative<evidence::SubjectExported>(entry.event) ? "export" : "";
@@ -68,8 +72,10 @@ void OtherDisclosures::print() const {
   for (const auto& [key, row] : rows_) {
     if (row.learned.empty()) continue;
     if (std::exchange(is_first, false)) print_line("\nAlso disclosed, in the entries that this run checked:");
-    const std::string what = row.flow.empty() ? fmt::format("everything about a person ({})", row.channel)
-                                              : fmt::format("{} (flow {})", fmt::join(row.learned, ", "), row.flow);
+    const std::string what = row.flow.empty()
+                                 ? fmt::format("everything about a person ({})", row.channel)
+                                 : fmt::format("{}{} (flow {})", row.channel == "count" ? "exact counts by " : "",
+                                               fmt::join(row.learned, ", "), row.flow);
     print_line(to_plain(fmt::format("    to {}, {} under version {}: {}", row.to, counted(row.times, "time", "times"),
                                     row.agreement, what)));
   }

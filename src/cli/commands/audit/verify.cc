@@ -41,7 +41,7 @@ struct RunSummary final : verify::Listener {
     others.on_entry(index, entry, before);
     workloads.on_entry(index, entry, before);
     const auto* const started = std::get_if<evidence::ServerStarted>(&entry.event);
-    if (started && started->is_restored() && restores.size() < kShownFindings) restores.emplace(index, entry.at);
+    if (started && started->is_restored()) restores.emplace(index, entry.at);
   }
   void on_end(const ledger::Ledger& ledger) override { workloads.on_end(ledger); }
 

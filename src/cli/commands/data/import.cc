@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "agreement/agreement.h"
+#include "agreement/deposits.h"
 #include "base/hash.h"
 #include "base/near.h"
 #include "base/plain.h"
@@ -159,15 +160,6 @@ class Uploader {
   const std::string run_, method_, path_;
 };
 
-/// A dry run sends no rows, so the server cannot refuse the party. A profile is named after its party.
-Result<void> require_depositor(const agreement::Plan& plan, const agreement::Collection& collection,
-                               const std::string& profile) {
-  const auto party = plan.find_party(profile);
-  if (!party || std::ranges::count(collection.depositors, *party) > 0) return {};
-  return fail(Code::refused, "collection.party", collection.name,
-              "the agreement does not name " + profile + " in this collection's 'from', so it may not deposit");
-}
-
 Result<agreement::Collection> find_collection(Client& client, const ImportOptions& options) {
   const std::string& name = options.collection;
   HF_TRY(const auto answer, client.call("GET", "/v1/agreement"));
@@ -178,7 +170,9 @@ Result<agreement::Collection> find_collection(Client& client, const ImportOption
   };
   HF_TRY(const agreement::PlanPtr plan, agreement::compile_adopted(note.text, packs));
   if (const auto index = plan->find_collection(name)) {
-    if (options.dry_run) HF_CHECK(require_depositor(*plan, plan->collections[*index], options.client.as));
+    // A dry run sends no rows, so the server cannot refuse the party. A profile is named after its party.
+    const auto party = plan->find_party(options.client.as);
+    if (options.dry_run && party) HF_CHECK(require_depositor(*plan, plan->collections[*index], *party));
     return plan->collections[*index];
   }
   std::vector<std::string_view> names;

@@ -39,7 +39,14 @@ json::value made_up(const agreement::Field& field) {
   if (field.find_by) return json::value(made_up(*field.find_by));
   switch (field.type) {
     case FieldType::text:
+    case FieldType::raw_text:
       return "example";
+    case FieldType::json:
+      return json::object{{"example", true}};
+    case FieldType::float_:
+      return 0.25;
+    case FieldType::subject:  // A reference needs a person who exists.
+      return nullptr;
     case FieldType::integer:
       return 42;
     case FieldType::decimal:

@@ -1,0 +1,33 @@
+#include "agreement/data_model_text.h"
+
+#include <fmt/format.h>
+
+#include "agreement/indexes.h"
+#include "agreement/legal_holds.h"
+#include "agreement/references.h"
+#include "agreement/withholding.h"
+
+namespace holdfast::agreement {
+
+std::vector<std::string> describe_data_model(const Collection& collection) {
+  std::vector<std::string> out;
+  for (const Field& field : collection.fields) {
+    if (field.is_reference())
+      out.push_back(fmt::format("erasing the person in {} {}", field.name, describe(field.on_erasure)));
+  }
+  for (const Index& index : collection.indexes)
+    out.push_back(fmt::format("index {}: {}", index.name, describe(collection, index)));
+  for (const Withholding& each : collection.withholdings) out.push_back(describe(each));
+  if (collection.legal_hold) out.push_back(describe(*collection.legal_hold));
+  return out;
+}
+
+std::vector<std::string> describe_data_access(const Flow& flow) {
+  std::vector<std::string> out;
+  if (!flow.queries.empty()) out.push_back(fmt::format("queries {}", fmt::join(names_of(flow.queries), ", ")));
+  if (!flow.counts.empty()) out.push_back(fmt::format("exact counts of {}", fmt::join(names_of(flow.counts), ", ")));
+  if (flow.legal_hold) out.emplace_back("also of restricted people, and of erased ones under a legal hold");
+  return out;
+}
+
+}  // namespace holdfast::agreement

@@ -1,0 +1,27 @@
+// Fields of `type: subject`, which reference another person.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "agreement/plan.h"
+
+namespace holdfast::agreement {
+
+class Terms;
+
+std::string_view to_string(OnErasure on_erasure);
+/// "removes the record", "blanks the reference" or "keeps the record under its legal hold".
+std::string_view describe(OnErasure on_erasure);
+/// The reference that `name` ("messages.sender") names among the collections that `flow` gives; null if there is none.
+const Field* find_reference(const Plan& plan, const Flow& flow, std::string_view name);
+/// The form in which `flow` gives a field; redacted if it does not give it.
+Form given_form(const Plan& plan, const Flow& flow, const Field& field);
+
+void read_on_erasure(const Terms& terms, Field& field, Findings& findings);
+/// Checks the references of a collection that is otherwise complete.
+void check_references(const Collection& collection, Findings& findings);
+/// Refuses a module or an aggregate that reads records about two people.
+void check_read_references(const Plan& plan, const Flow& flow, Findings& findings);
+
+}  // namespace holdfast::agreement

@@ -1,0 +1,99 @@
+#include "analysis/compare_data_model.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "agreement/indexes.h"
+#include "agreement/legal_holds.h"
+#include "agreement/references.h"
+#include "agreement/withholding.h"
+#include "analysis/danger.h"
+
+namespace holdfast::analysis {
+namespace {
+
+/// Sentences that are the same in every version that has the term, with their lines.
+using Statements = std::map<std::string, std::uint32_t>;
+
+void compare_statements(const Statements& was, const Statements& now, Change::Kind added, Change::Kind removed,
+                        std::vector<Change>& out) {
+  for (const auto& [text, line] : now) {
+    if (!was.contains(text)) out.push_back(term(added, text, line, 0));
+  }
+  for (const auto& [text, line] : was) {
+    if (!now.contains(text)) out.push_back(term(removed, "this ends: " + text, 0, line));
+  }
+}
+
+Statements index_statements(const agreement::Collection& collection) {
+  Statements out;
+  for (const agreement::Index& index : collection.indexes) {
+    out.emplace(fmt::format("'{}' has the index '{}', {}", collection.name, index.name, describe(collection, index)),
+                index.line);
+  }
+  return out;
+}
+
+Statements withholding_statements(const agreement::Collection& collection) {
+  Statements out;
+  for (const agreement::Withholding& each : collection.withholdings) {
+    out.emplace(fmt::format("'{}' has {}", collection.name, describe(each)), each.line);
+  }
+  return out;
+}
+
+Statements hold_statements(const agreement::Collection& collection) {
+  if (!collection.legal_hold) return {};
+  return {{fmt::format("records of '{}' are {}", collection.name, describe(*collection.legal_hold)),
+           collection.legal_hold->line}};
+}
+
+Statements access_statements(const agreement::Plan& plan, const agreement::Flow& flow) {
+  Statements out;
+  for (const auto& [verb, grants] : {std::pair("queries", &flow.queries), {"receives exact counts of", &flow.counts}}) {
+    for (const agreement::IndexGrant& grant : *grants) {
+      const std::string index = describe(plan.collections[grant.collection], index_of(plan, grant));
+      out.emplace(fmt::format("flow '{}' {} {} ({})", flow.name, verb, grant.name, index), grant.line);
+    }
+  }
+  if (flow.legal_hold) {
+    out.emplace(fmt::format("flow '{}' reads the records of restricted people, and of erased ones under a legal hold",
+                            flow.name),
+                flow.line);
+  }
+  return out;
+}
+
+}  // namespace
+
+void compare_data_model(const agreement::Collection& old, const agreement::Collection& collection,
+                        std::vector<Change>& out) {
+  compare_statements(index_statements(old), index_statements(collection), Change::Kind::alters, Change::Kind::tightens,
+                     out);
+  // A new withholding limits a person's right of access, and ending one reveals the field, so neither only closes.
+  compare_statements(withholding_statements(old), withholding_statements(collection), Change::Kind::alters,
+                     Change::Kind::loosens, out);
+  compare_statements(hold_statements(old), hold_statements(collection), Change::Kind::loosens, Change::Kind::tightens,
+                     out);
+  for (const agreement::Field& field : collection.fields) {
+    if (!field.is_reference()) continue;
+    const auto was = std::ranges::find(old.fields, field.name, &agreement::Field::name);
+    const bool existed = was != old.fields.end() && was->is_reference();
+    if (existed && was->on_erasure == field.on_erasure) continue;
+    out.push_back(
+        term(Change::Kind::alters,
+             fmt::format("erasing the person in {}.{} {}{}", collection.name, field.name, describe(field.on_erasure),
+                         existed ? fmt::format("; before: it {}", describe(was->on_erasure)) : ""),
+             field.line, existed ? was->line : 0));
+  }
+}
+
+void compare_index_access(const agreement::Plan& before, const agreement::Flow& old, const agreement::Plan& after,
+                          const agreement::Flow& flow, std::vector<Change>& out) {
+  compare_statements(access_statements(before, old), access_statements(after, flow), Change::Kind::loosens,
+                     Change::Kind::tightens, out);
+}
+
+}  // namespace holdfast::analysis

@@ -1,0 +1,137 @@
+#include "trustee/read/query_request.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "agreement/indexes.h"
+#include "base/json.h"
+#include "disclosure/value.h"
+#include "trustee/write/record_schema.h"
+#include "vault/names.h"
+
+namespace holdfast::trustee {
+namespace {
+
+tl::unexpected<Error> malformed_query(std::string_view where, std::string what) {
+  return fail(Code::invalid, "query.malformed", std::string(where.substr(0, 64)), std::move(what));
+}
+
+Result<const agreement::IndexGrant*> granted_index(const agreement::Flow& flow, const boost::json::object& request,
+                                                   bool is_count) {
+  const auto* const name = request.if_contains("index");
+  if (!name || !name->is_string())
+    return malformed_query("index", "expected a collection and its index, such as \"comments.by-video\"");
+  const auto& grants = is_count ? flow.counts : flow.queries;
+  if (const auto* const grant = find_grant(grants, std::string_view(name->get_string()))) return grant;
+  const std::string granted = grants.empty() ? "none" : fmt::format("{}", fmt::join(agreement::names_of(grants), ", "));
+  return fail(Code::refused, "flow.index", flow.name,
+              fmt::format("this index is not among the flow's '{}' in the agreement (it has: {})",
+                          is_count ? "counts" : "queries", granted));
+}
+
+Result<Bytes> term_value(const agreement::Collection& collection, const agreement::Index::Term& term,
+                         const boost::json::value& value) {
+  const agreement::Field* const field =
+      term.kind == agreement::Index::Term::Kind::field ? &collection.fields[term.field] : nullptr;
+  if (!field || field->is_reference()) {
+    if (!value.is_string() && !value.is_int64()) return malformed_query(term.name, "expected a text in quotes");
+    const std::string name = value.is_string() ? std::string(value.get_string()) : std::to_string(value.get_int64());
+    HF_CHECK(term.kind == agreement::Index::Term::Kind::key ? vault::check_row_key(name)
+                                                            : vault::check_subject_id(name));
+    return name;
+  }
+  // A list is queried by one of its items.
+  const agreement::Field item{
+      field->name, field->type == agreement::FieldType::text_list ? agreement::FieldType::text : field->type, {}};
+  HF_TRY(const Bytes stored,
+         disclosure::value_from_json(item.type, value, value.is_double() ? boost::json::serialize(value) : ""));
+  return index_values(item, stored).front();
+}
+
+Result<void> read_where(const agreement::Collection& collection, const agreement::Index& index,
+                        const boost::json::value* where, std::size_t most, QueryRequest& out) {
+  const boost::json::object none, *members = where ? where->if_object() : &none;
+  const auto is_given = [&](const agreement::Index::Term& term) { return members->contains(term.name); };
+  if (!members || members->size() != index.by.size() || !std::ranges::all_of(index.by, is_given)) {
+    std::string terms;
+    for (const agreement::Index::Term& term : index.by)
+      terms += fmt::format("{}\"{}\": …", terms.empty() ? "" : ", ", term.name);
+    return malformed_query(
+        "where", fmt::format("this index needs exactly {{{}}}; an array stands for any of its values", terms));
+  }
+  out.values.resize(1);
+  for (const agreement::Index::Term& term : index.by) {
+    const boost::json::value& given = members->at(term.name);
+    const boost::json::array* const any = given.if_array();
+    if (any && std::exchange(out.has_alternatives, true))
+      return malformed_query("where", "only one of the values can be an array");
+    if (any && any->size() > most) {
+      return fail(Code::invalid, "query.large", term.name,
+                  fmt::format("at most {} values can be selected at once; send several requests", most));
+    }
+    std::vector<std::vector<Bytes>> longer;
+    for (const boost::json::value& each : any ? std::span(any->data(), any->size()) : std::span(&given, 1)) {
+      auto value = term_value(collection, term, each);
+      if (!value) return value.error().where = term.name, tl::unexpected<Error>(value.error());
+      for (const std::vector<Bytes>& parts : out.values) longer.emplace_back(parts).push_back(*value);
+    }
+    out.values = std::move(longer);
+  }
+  return {};
+}
+
+Result<void> read_paging(const agreement::Index& index, const boost::json::object& request, QueryRequest& out) {
+  if (const auto* const order = request.if_contains("order")) {
+    if (*order != "newest" && *order != "oldest") return malformed_query("order", R"(expected "newest" or "oldest")");
+    out.oldest_first = *order == "oldest";
+    if (!(out.oldest_first ? index.oldest_first : index.newest_first)) {
+      return malformed_query("order",
+                             "the agreement declares this index in the other order only; it needs 'order: both'");
+    }
+  }
+  if (const auto* const limit = request.if_contains("limit")) {
+    const std::int64_t number = limit->is_int64() ? limit->get_int64() : 0;
+    if (number < 1 || std::cmp_greater(number, kQueryPageMax))
+      return malformed_query("limit", fmt::format("expected a whole number from 1 to {}", kQueryPageMax));
+    out.limit = static_cast<std::size_t>(number);
+  }
+  if (const auto* const cursor = request.if_contains("cursor"); cursor && !cursor->is_null()) {
+    if (!cursor->is_string()) return malformed_query("cursor", "expected the 'next' of the previous page");
+    out.cursor = cursor->get_string();
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<QueryRequest> parse_query(const agreement::Plan& plan, const agreement::Flow& flow, std::string_view body,
+                                 bool is_count) {
+  boost::system::error_code wrong;
+  const boost::json::value parsed = boost::json::parse(body, wrong);
+  const boost::json::object* const request = parsed.if_object();
+  if (!request)
+    return malformed_query(
+        "", R"(expected a JSON object such as {"index": "comments.by-video", "where": {"video": "v-1"}})");
+  static constexpr std::string_view kMembers[] = {"index", "where", "order", "limit", "cursor"};
+  const auto known = std::span(kMembers).first(is_count ? 2 : std::size(kMembers));
+  for (const auto& [name, value] : *request) {
+    if (std::ranges::count(known, std::string_view(name)) > 0) continue;
+    return malformed_query(name, fmt::format("this request takes only {}", fmt::join(known, ", ")));
+  }
+  const auto* const where = request->if_contains("where");
+  const std::size_t terms = where && where->is_object() ? where->get_object().size() : 0;
+  QueryRequest out;
+  HF_TRY(out.grant, granted_index(flow, *request, is_count));
+  const agreement::Index& index = index_of(plan, *out.grant);
+  out.oldest_first = !index.newest_first;
+  HF_CHECK(read_where(plan.collections[out.grant->collection], index, where,
+                      is_count ? kCountValuesMax : kQueryValuesMax, out));
+  HF_CHECK(read_paging(index, *request, out));
+  if (json_members(body) != request->size() + terms)
+    return malformed_query(json_repeated_member(body), "a member is given twice");
+  return out;
+}
+
+}  // namespace holdfast::trustee

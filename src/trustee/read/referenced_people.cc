@@ -1,0 +1,112 @@
+#include "trustee/read/referenced_people.h"
+
+#include <algorithm>
+
+#include "disclosure/inspect.h"
+#include "disclosure/value.h"
+
+namespace holdfast::trustee {
+namespace {
+
+/// Null if the agreement has dropped the field.
+const agreement::Field* field_of(const agreement::Collection& collection, const vault::Referenced& person) {
+  const auto field = std::ranges::find(collection.fields, person.field, &agreement::Field::tag);
+  return field != collection.fields.end() && field->is_reference() ? &*field : nullptr;
+}
+
+bool gives_field(const disclosure::RecordFormer& former, vault::FieldTag tag) {
+  return std::ranges::any_of(former.fields(), [tag](const disclosure::Former& each) {
+    return each.tag() == tag && each.form().kind != agreement::Form::Kind::redacted;
+  });
+}
+
+/// The caller must not learn that a referenced person is restricted, so the release is prepared again without them.
+Error hide_reason(const Error& error) {
+  if (!error.slug.starts_with("subject.")) return error;
+  return {Code::unavailable, kReferenceChanged, "", "the records changed while they were read; try again", 1};
+}
+
+}  // namespace
+
+bool ReferencedPeople::may_name(const vault::Referenced& person) const {
+  if (person.is_held() && (!flow_.legal_hold || person.held_until <= self_.clock.now())) return false;
+  return self_.state->ledger(
+      [&](const ledger::Ledger& ledger) { return ledger.may_use(flow_, person.pseudonym, true); });
+}
+
+bool ReferencedPeople::depends_on(const agreement::Field* field, const vault::Referenced& person) const {
+  if (person.on_erasure != vault::OnErasure::blank) return true;
+  if (!field) return false;
+  return field->on_erasure != agreement::OnErasure::blank ||
+         (queried_ && std::ranges::count(queried_->by, field->name, &agreement::Index::Term::name) > 0);
+}
+
+bool ReferencedPeople::allows(const agreement::Collection& collection,
+                              std::span<const vault::Referenced> referenced) const {
+  return std::ranges::all_of(referenced, [&](const vault::Referenced& person) {
+    return !depends_on(field_of(collection, person), person) || may_name(person);
+  });
+}
+
+Result<void> ReferencedPeople::form(std::string& json, const agreement::Collection& collection,
+                                    const disclosure::RecordFormer& former, ByteView key, const vault::Record& record,
+                                    std::span<const vault::Referenced> referenced, UnixMillis now) {
+  std::optional<vault::Record> changed;
+  if (const auto& tag = former.key_tag()) changed.emplace(record).set(*tag, disclosure::key_as_value(key));
+  for (const vault::Referenced& person : referenced) {
+    const agreement::Field* const field = field_of(collection, person);
+    const bool is_needed = depends_on(field, person);
+    if (!is_needed && !gives_field(former, person.field)) continue;
+    if (field && (is_needed || may_name(person))) {
+      people_.try_emplace(person.pseudonym, collection.name + "." + field->name);
+      continue;
+    }
+    if (!changed) changed = record;
+    std::erase_if(changed->values, [&](const vault::FieldValue& value) { return value.tag == person.field; });
+  }
+  const vault::Record& leaving = changed ? *changed : record;
+  const std::size_t object = json.size();
+  HF_CHECK(former.append(json, leaving, now));
+  return disclosure::inspect(former, ByteView(json).substr(object), leaving);
+}
+
+Result<void> ReferencedPeople::add_entries(const Asked& asked, Prepared& prepared) const {
+  if (people_.size() > kMax) {
+    return fail(Code::refused, "release.references.many", flow_.name,
+                "these records name more than " + std::to_string(kMax) + " other people; read them page by page");
+  }
+  for (const auto& [person, field] : people_) {
+    if (person == asked.subject.pseudonym()) continue;
+    const auto allowed = self_.state->ledger([&, who = person](const ledger::Ledger& ledger) {
+      return ledger.may_release(asked.index, who, 0, asked.now, asked.ticket);
+    });
+    if (!allowed) return tl::unexpected<Error>(hide_reason(allowed.error()));
+    auto& event = std::get<evidence::Released>(prepared.references.emplace_back(prepared.entry).event);
+    event.subject = person;
+    event.reference = field;
+    event.records = event.size_bytes = 0;
+    event.lookup.reset();
+    if (event.devices) event.devices = {person};  // Where a law counts devices, a person is at least one.
+  }
+  return {};
+}
+
+Async<std::vector<Result<evidence::Appended>>> record_releases(Trustee::Impl& self, std::vector<Prepared*> releases) {
+  std::vector<evidence::Entry> entries;
+  for (Prepared* const release : releases) {
+    std::ranges::move(release->references, std::back_inserter(entries));
+    entries.push_back(std::move(release->entry));
+  }
+  auto answers = co_await self.append_many(std::move(entries));
+  std::vector<Result<evidence::Appended>> out;
+  auto next = answers.begin();
+  for (const Prepared* const release : releases) {
+    const auto own = next + static_cast<std::ptrdiff_t>(release->references.size());
+    const auto refused = std::find_if(next, own, [](const auto& answer) { return !answer; });
+    out.push_back(refused == own || !*own ? *own : tl::unexpected<Error>(hide_reason(refused->error())));
+    next = own + 1;
+  }
+  co_return out;
+}
+
+}  // namespace holdfast::trustee

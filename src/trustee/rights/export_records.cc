@@ -1,0 +1,168 @@
+#include "trustee/rights/export_records.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <map>
+#include <set>
+
+#include "agreement/references.h"
+#include "agreement/withholding.h"
+#include "base/json.h"
+#include "disclosure/value.h"
+
+namespace holdfast::trustee {
+namespace {
+
+constexpr std::string_view kOwnerRole = "subject";
+
+std::string undeclared_name(std::uint32_t tag) {
+  Bytes bytes;
+  put_u32(bytes, tag);
+  return "undeclared-" + to_hex(bytes);
+}
+
+/// One collection of an export, under the names that the newest agreement with that collection or field gives.
+class ExportedCollection {
+ public:
+  ExportedCollection(const Declared& declared, vault::CollectionId id) : id_(id), collection_(declared.find(id)) {}
+
+  /// `roles` are the ways in which the record names the person. `owner` is the id of the record's subject, if that is
+  /// somebody else.
+  void add(std::span<const std::string> roles, std::string_view owner, const vault::StoredRow& row) {
+    roles_.insert(roles.begin(), roles.end());
+    const bool is_own = roles.front() == kOwnerRole;
+    // A collection's only record describes its own subject. If it outlasts the reference, the rest is not about this
+    // person.
+    const bool is_only_named =
+        !is_own && row.key.empty() && std::ranges::none_of(row.referenced, [&](const vault::Referenced& each) {
+          return each.on_erasure != vault::OnErasure::blank && std::ranges::count(roles, name_of(each.field)) > 0;
+        });
+    records_ += records_.empty() ? "{" : ",{";
+    if (!is_own) records_ += "\"as\":" + boost::json::serialize(boost::json::array(roles.begin(), roles.end())) + ",";
+    if (!owner.empty() && !is_only_named && is_shown(kOwnerRole, roles)) add_text("subject", owner);
+    if (!row.key.empty() && is_shown(collection_ ? collection_->key.value_or("") : "", roles)) add_text("key", row.key);
+    records_ += R"("deposited":")" + to_rfc3339(row.deposited) + R"(","fields":{)";
+    for (const vault::FieldValue& value : row.record.values) {
+      const std::string name = name_of(value.tag);
+      const auto reference = std::ranges::find(row.referenced, value.tag, &vault::Referenced::field);
+      const bool names_erased = reference != row.referenced.end() && reference->is_held();
+      if (!names_erased && is_shown(name, roles) && (!is_only_named || std::ranges::count(roles, name) > 0))
+        add_field(name, value.value);
+    }
+    records_ += "}}";
+  }
+
+  std::string name_of(vault::FieldTag tag) const {
+    for (std::size_t i = 0; collection_ && i < collection_->fields.size(); ++i) {
+      if (collection_->fields[i].tag == tag) return collection_->fields[i].name;
+    }
+    return undeclared_name(tag);
+  }
+
+  void append_to(std::string& out) const {
+    if (out.back() != '{') out.push_back(',');
+    append_json_string(out, collection_ ? collection_->name : undeclared_name(id_));
+    out += ":" + boost::json::serialize(description());
+    out.back() = ',';
+    out += "\"records\":[" + records_ + "]}";
+  }
+
+ private:
+  bool is_shown(std::string_view name, std::span<const std::string> roles) const {
+    return !collection_ ||
+           std::ranges::any_of(roles, [&](const std::string& role) { return !is_withheld(*collection_, name, role); });
+  }
+
+  void add_text(std::string_view name, std::string_view text) {
+    append_json_string(records_, name);
+    records_.push_back(':');
+    append_json_string(records_, text);
+    records_.push_back(',');
+  }
+
+  /// The value as it was deposited, also where the agreement has given its field another type since.
+  void add_field(std::string_view name, ByteView value) {
+    if (records_.back() != '{') records_.push_back(',');
+    append_json_string(records_, name);
+    records_.push_back(':');
+    const auto type = disclosure::stored_type(value);
+    if (!type || !disclosure::append_json(records_, *type, value)) append_json_string(records_, to_base64(value));
+  }
+
+  boost::json::object description() const {
+    boost::json::object categories, on_erasure;
+    if (!collection_) return {{"categories", categories}};
+    for (const agreement::Field& field : collection_->fields) {
+      categories[field.name] = field.category;
+      if (field.is_reference()) on_erasure[field.name] = to_string(field.on_erasure);
+    }
+    boost::json::object out{{"categories", std::move(categories)}, {"kept-for-seconds", collection_->keep.count()}};
+    if (!on_erasure.empty()) out["on-erasure"] = std::move(on_erasure);
+    boost::json::array withheld;
+    for (const agreement::Withholding& each : collection_->withholdings) {
+      if (std::ranges::none_of(roles_, [&](const std::string& role) { return applies_to(each, role); })) continue;
+      withheld.push_back(boost::json::object{{"fields", boost::json::value_from(each.names)}, {"reason", each.reason}});
+    }
+    if (!withheld.empty()) out["withheld"] = std::move(withheld);
+    if (const auto& hold = collection_->legal_hold) {
+      out["legal-hold"] = boost::json::object{
+          {"basis", hold->basis}, {"for-seconds", hold->duration.count()}, {"reason", hold->reason}};
+    }
+    return out;
+  }
+
+  vault::CollectionId id_;
+  const agreement::Collection* collection_;
+  std::set<std::string> roles_;
+  std::string records_;
+};
+
+/// Collections in the order of their first record.
+class ExportedCollections {
+ public:
+  explicit ExportedCollections(const Declared& declared) : declared_(declared) {}
+  ExportedCollection& operator[](vault::CollectionId id) {
+    const auto [place, is_new] = places_.try_emplace(id, collections_.size());
+    return is_new ? collections_.emplace_back(declared_, id) : collections_[place->second];
+  }
+  bool empty() const { return collections_.empty(); }
+  void append_to(std::string& out) const {
+    out.push_back('{');
+    for (const ExportedCollection& each : collections_) each.append_to(out);
+    out.push_back('}');
+  }
+
+ private:
+  const Declared& declared_;
+  std::map<vault::CollectionId, std::size_t> places_;
+  std::vector<ExportedCollection> collections_;
+};
+
+}  // namespace
+
+Result<std::string> export_records(const vault::Vault& vault, const Declared& declared, const vault::Subject& subject) {
+  ExportedCollections own(declared), others(declared);
+  const std::vector<std::string> as_owner{std::string(kOwnerRole)};
+  const auto add_row = [&](vault::CollectionId id, const vault::StoredRow& row) {
+    return own[id].add(as_owner, {}, row), true;
+  };
+  const auto add_record = [&](vault::CollectionId id, const vault::StoredRecord& stored) {
+    return add_row(id, {{}, stored.deposited, stored.record, stored.referenced});
+  };
+  HF_CHECK(vault.read_all(subject, add_record, add_row));
+  HF_CHECK(vault.visit_referencing(subject, [&](const vault::FoundRecord& found) {
+    ExportedCollection& collection = others[found.collection];
+    std::vector<std::string> roles;
+    for (const vault::Referenced& each : found.stored.referenced) {
+      if (each.pseudonym == subject.pseudonym()) roles.push_back(collection.name_of(each.field));
+    }
+    const vault::StoredRow row{found.key, found.stored.deposited, found.stored.record, found.stored.referenced};
+    collection.add(roles, found.subject.is_hold() ? "" : found.subject_id, row);
+  }));
+  std::string out = "\"collections\":";
+  own.append_to(out);
+  if (!others.empty()) others.append_to(out += ",\"referenced-in\":");
+  return out;
+}
+
+}  // namespace holdfast::trustee

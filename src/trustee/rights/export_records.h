@@ -1,0 +1,14 @@
+// The records in a subject's export: their own, and other people's that reference them.
+#pragma once
+
+#include <string>
+
+#include "trustee/governance/declared.h"
+#include "vault/vault.h"
+
+namespace holdfast::trustee {
+
+/// The JSON member "collections", and "referenced-in" if anybody references the subject.
+Result<std::string> export_records(const vault::Vault& vault, const Declared& declared, const vault::Subject& subject);
+
+}  // namespace holdfast::trustee

@@ -1,0 +1,136 @@
+#include "trustee/write/record_schema.h"
+
+#include <bit>
+#include <boost/json.hpp>
+#include <limits>
+
+#include "base/priority.h"
+#include "disclosure/value.h"
+#include "disclosure/written/convert.h"
+#include "trustee/held.h"
+#include "trustee/impl.h"
+
+namespace holdfast::trustee {
+namespace {
+
+vault::OnErasure stored_policy(agreement::OnErasure policy) {
+  switch (policy) {
+    case agreement::OnErasure::blank:
+      return vault::OnErasure::blank;
+    case agreement::OnErasure::keep:
+      return vault::OnErasure::keep;
+    case agreement::OnErasure::remove:
+      break;
+  }
+  return vault::OnErasure::remove;
+}
+
+/// A record without a value sorts before all others.
+std::int64_t sort_value(const agreement::Field& field, const vault::Record& record) {
+  constexpr std::int64_t kLowest = std::numeric_limits<std::int64_t>::min();
+  const Bytes* const stored = record.find(field.tag);
+  const Bytes value = stored ? written::convert(field, *stored).value_or(Bytes()) : Bytes();
+  if (const auto number = disclosure::float_of(value)) {
+    // The bits of a negative float ascend with its magnitude.
+    const auto bits = std::bit_cast<std::int64_t>(*number);
+    return bits < 0 ? kLowest - bits : bits;
+  }
+  if (const auto days = disclosure::days_of(value)) return *days;
+  return disclosure::time_of(value).value_or(disclosure::integer_of(value).value_or(kLowest));
+}
+
+std::string definition_of(const agreement::Field& field) {
+  return field.name + " " + std::string(to_string(field.type)) + (field.convert ? " " + field.convert->text() : "") +
+         "\n";
+}
+
+vault::RecordIndex record_index(const agreement::Collection& collection, const agreement::Index& index) {
+  using Declared = agreement::Index::Term::Kind;
+  using Stored = vault::IndexTerm::Kind;
+  vault::RecordIndex out{collection.name + "." + index.name, {}, {}};
+  for (const agreement::Index::Term& term : index.by) {
+    if (term.kind != Declared::field) {
+      out.definition += term.kind == Declared::key ? "(key)\n" : "(subject)\n";
+      out.by.push_back({term.kind == Declared::key ? Stored::key : Stored::subject, 0,
+                        [](ByteView key) { return std::vector{Bytes(key)}; }});
+      continue;
+    }
+    const agreement::Field& field = collection.fields[term.field];
+    out.definition += definition_of(field);
+    out.by.push_back({field.is_reference() ? Stored::reference : Stored::field, field.tag,
+                      [field](ByteView value) { return index_values(field, value); }});
+  }
+  if (index.sort) {
+    const agreement::Field& field = collection.fields[*index.sort];
+    out.definition += "sorted by " + definition_of(field);
+    out.sort = [field](const vault::Record& record) { return sort_value(field, record); };
+  }
+  return out;
+}
+
+}  // namespace
+
+std::vector<Bytes> index_values(const agreement::Field& field, ByteView stored) {
+  const Bytes value = written::convert(field, stored).value_or(Bytes());
+  if (value.empty()) return {};
+  const auto items = disclosure::list_of(value);
+  if (!items) return {disclosure::comparable(field.type, value)};
+  std::vector<Bytes> out;
+  out.reserve(items->size());
+  for (const std::string_view item : *items)
+    out.push_back(disclosure::comparable(agreement::FieldType::text, disclosure::key_as_value(item)));
+  return out;
+}
+
+vault::Schema schema_of(const agreement::Plan& plan) {
+  vault::Schema out;
+  for (const agreement::Collection& collection : plan.collections) {
+    vault::CollectionSchema schema{retention_of(collection), {}, {}};
+    for (const agreement::Field& field : collection.fields) {
+      if (field.is_reference()) schema.references.push_back({field.tag, stored_policy(field.on_erasure), field.name});
+    }
+    for (const agreement::Index& index : collection.indexes) {
+      vault::RecordIndex first = record_index(collection, index);
+      first.oldest_first = !index.newest_first;
+      if (index.newest_first && index.oldest_first) schema.indexes.emplace_back(first).oldest_first = true;
+      first.unique = index.unique;  // One direction is enough to check.
+      schema.indexes.push_back(std::move(first));
+    }
+    if (!schema.references.empty() || !schema.indexes.empty()) out.collections.push_back(std::move(schema));
+  }
+  return out;
+}
+
+boost::json::array indexes_json(const vault::RecordIndexStatus& status) {
+  boost::json::array out;
+  for (const auto& [name, is_complete] : status.indexes) {
+    boost::json::object row{{"index", name}, {"state", is_complete ? "ready" : "building"}};
+    if (!is_complete) row["percent-done"] = status.percent_done;
+    if (!status.problem.empty()) row["problem"] = status.problem;
+    out.push_back(std::move(row));
+  }
+  return out;
+}
+
+Result<void> Trustee::Impl::refresh_schema(const agreement::Plan& plan) {
+  HF_CHECK(vault->set_schema(schema_of(plan)));
+  schema_version = plan.version;
+  maintain_records();
+  return {};
+}
+
+void Trustee::Impl::maintain_records() {
+  if (stopping || is_maintenance_queued.exchange(true)) return;
+  boost::asio::post(long_jobs, [this] {
+    give_way();
+    is_maintenance_queued = false;
+    const auto changed = [this](vault::CollectionId collection, const vault::Subject& subject) {
+      if (!changes.followed(collection) || !readable(subject.pseudonym())) return;
+      const auto id = vault->id_in(subject, collection);
+      if (id && !id->empty()) changes.add(collection, Change::Kind::changed, *id);
+    };
+    vault->maintain_records([this] { return stopping.load(); }, changed);  // The next sweep resumes what fails here.
+  });
+}
+
+}  // namespace holdfast::trustee

@@ -1,0 +1,198 @@
+#include "trustee/write/record_write.h"
+
+#include <algorithm>
+
+#include "trustee/held.h"
+#include "trustee/read/view.h"
+#include "trustee/write/findable.h"
+#include "trustee/write/increment.h"
+#include "trustee/write/merge.h"
+#include "trustee/write/rows.h"
+
+namespace holdfast::trustee {
+namespace {
+
+using WriteOp = Write::Op;
+using Expected = vault::Expect::Kind;
+
+bool expects_record(const vault::Expect& expect) {
+  return expect.kind == Expected::version || expect.kind == Expected::present;
+}
+
+/// Of a deposit that wants a record to be there.
+Error nobody_there() {
+  Error out = vault::wrong_version().value();
+  out.what =
+      "nothing is held on this subject, who may have been erased, and so nothing was deposited; without If-Match it "
+      "brings them into custody";
+  return out;
+}
+
+/// Of a change that says nothing where nothing is held.
+Error nothing_to_change(const vault::Expect& expect) {
+  if (expects_record(expect)) return nobody_there();
+  return {Code::not_found, "vault.record.unknown", "",
+          "nothing is held on this subject in this collection, and this gives no field a value"};
+}
+
+std::string fingerprint_of(const vault::Expect& expect, const std::optional<PartialView>& seen) {
+  std::string out = std::to_string(static_cast<int>(expect.kind)) + ":" + std::to_string(expect.version);
+  return seen ? out + ":" + std::to_string(seen->agreement) + ":" + seen->flow : out;
+}
+
+/// Evaluates a precondition (RFC 9110, 13.1.1), and returns what the writer has seen of the record if that was not all.
+/// Of two tags for the version that is held, the one of a complete view wins.
+Result<std::optional<PartialView>> evaluate(const Precondition& given, const std::optional<vault::StoredRecord>& held) {
+  if (given.expect.kind == Expected::absent && held) {
+    return fail(Code::conflict, "vault.record.version", "",
+                "there is a record already, and this was to be deposited only where there is none");
+  }
+  if (expects_record(given.expect) && !held) return vault::wrong_version();
+  if (given.expect.kind != Expected::version || !held) return given.seen;
+  std::vector<KnownVersion> tags = given.alternatives;
+  tags.insert(tags.begin(), {given.expect.version, given.seen});
+  std::erase_if(tags, [&](const KnownVersion& tag) { return tag.version != held->version; });
+  if (tags.empty()) return vault::wrong_version();
+  const bool has_seen_all = std::ranges::any_of(tags, [](const KnownVersion& tag) { return !tag.view; });
+  return has_seen_all ? std::nullopt : tags.back().view;
+}
+
+Result<std::optional<vault::StoredRecord>> if_held(Result<vault::StoredRecord> read) {
+  if (read) return std::optional(*std::move(read));
+  if (vault::is_without_record(read.error())) return std::optional<vault::StoredRecord>();
+  return tl::unexpected<Error>(std::move(read).error());
+}
+
+}  // namespace
+
+Result<RecordWrite> RecordWrite::check(const agreement::Plan& plan, agreement::CollectionIndex index,
+                                       const Write& write) {
+  const agreement::Collection& collection = plan.collections[index];
+  if (collection.key && !write.key) {
+    return fail(Code::invalid, "collection.append_only", collection.name,
+                "this collection holds many records a subject; append to …/records/{" + *collection.key + "}");
+  }
+  if (!collection.key && (write.key || write.op == WriteOp::create || write.op == WriteOp::remove)) {
+    return fail(Code::invalid, "collection.single", collection.name,
+                "this collection holds one record a subject; PUT it without a key");
+  }
+  const Expected expected = write.precondition.expect.kind;
+  const bool needs_row = write.key && (write.op == WriteOp::merge || write.op == WriteOp::remove);
+  if ((needs_row && expected == Expected::absent) ||
+      (write.op == WriteOp::create && (expected == Expected::version || expected == Expected::absent))) {
+    return fail(
+        Code::invalid, "request.precondition", expected == Expected::absent ? "If-None-Match" : "If-Match",
+        "nothing was changed: this condition does not apply to this kind of write; send it without the condition");
+  }
+  if (write.key) HF_CHECK(check_key(collection, *write.key));
+  RecordWrite out(plan, index, write);
+  if (write.op == WriteOp::remove) return out;
+  HF_TRY(out.received_,
+         record_from_json(collection, write.json, write.op == WriteOp::merge ? NoValue::told : NoValue::left_out));
+  HF_CHECK(write.op == WriteOp::increment ? check_increment(collection, out.received_)
+                                          : check_findable(collection, out.received_));
+  return out;
+}
+
+std::string RecordWrite::fingerprint() const {
+  const auto& [expect, seen, alternatives] = write_->precondition;
+  std::string condition = fingerprint_of(expect, write_->op == WriteOp::put ? seen : std::nullopt);
+  if (write_->op == WriteOp::merge) condition += ":merge";
+  if (write_->op == WriteOp::increment) condition += ":increment";
+  for (const KnownVersion& each : alternatives)
+    condition += "," + fingerprint_of(vault::Expect::at(each.version), each.view);
+  if (!write_->key) return condition;
+  if (write_->op == WriteOp::create) return *write_->key + (expect.kind == Expected::present ? "\nheld" : "");
+  if (write_->op != WriteOp::merge && write_->op != WriteOp::remove) return *write_->key + "\n" + condition;
+  return *write_->key + (write_->op == WriteOp::merge ? "\nmerge" : "\nremove") +
+         (expect.kind == Expected::version ? condition : "");
+}
+
+std::optional<Error> RecordWrite::if_unknown() const {
+  const vault::Expect& expect = write_->precondition.expect;
+  if (write_->op == WriteOp::create && expect.kind == Expected::present) {
+    return Error{Code::conflict, "vault.record.version", "",
+                 "the subject does not exist or was erased, so nothing was stored (If-Match: *)"};
+  }
+  if (write_->key && (write_->op == WriteOp::merge || write_->op == WriteOp::remove) &&
+      expect.kind != Expected::version) {
+    return Error{Code::not_found, "vault.record.unknown", "", "nothing is held on this subject"};
+  }
+  if (write_->op == WriteOp::merge && !says_anything(received_)) return nothing_to_change(expect);
+  return expects_record(expect) ? std::optional(nobody_there()) : std::nullopt;
+}
+
+evidence::Event RecordWrite::event(const Pseudonym& subject) const {
+  const std::string& name = collection().name;
+  if (write_->op == WriteOp::remove) return evidence::RecordRemoved{name, subject};
+  if (write_->op == WriteOp::merge && write_->key)
+    return evidence::RecordCorrected{name, subject, salted(write_->json).digest};
+  return evidence::Deposited{name, subject, 1, 1, salted(write_->json).digest};
+}
+
+Result<vault::Record> RecordWrite::changed(const std::optional<vault::StoredRecord>& held) const {
+  if (write_->op == WriteOp::merge && !held && !says_anything(received_))
+    return tl::unexpected<Error>(nothing_to_change(write_->precondition.expect));
+  HF_TRY(const auto seen, evaluate(write_->precondition, held));
+  if (write_->op == WriteOp::put) {
+    if (held && seen) HF_CHECK(check_seen(*plan_, collection_, *seen, held->record));
+    return received_;
+  }
+  vault::Record out = held ? held->record : vault::Record();
+  if (write_->op == WriteOp::merge) merge(received_, out);
+  if (write_->op == WriteOp::increment) HF_CHECK(increment(collection(), received_, out));
+  return out;
+}
+
+Result<Deposit> RecordWrite::create_row(const vault::Vault& vault, vault::Draft& draft, vault::Record record) const {
+  const vault::Row row{write_->key.value_or(""), std::move(record)};
+  HF_TRY(const auto outcomes, vault.append(draft, retention_of(collection()), std::span(&row, 1)));
+  if (outcomes.front() == vault::AppendOutcome::exists) {
+    return fail(Code::conflict, "vault.record.exists", collection().key.value_or(""),
+                "another record stands under this key; use PUT to replace it");
+  }
+  return Deposit{outcomes.front() == vault::AppendOutcome::appended ? Deposit::Outcome::created
+                                                                    : Deposit::Outcome::unchanged};
+}
+
+Result<Deposit> RecordWrite::apply_to_row(const vault::Vault& vault, vault::Draft& draft) const {
+  if (write_->op == WriteOp::create) return create_row(vault, draft, received_);
+  const vault::Retention retention = retention_of(collection());
+  const std::string key = write_->key.value_or("");
+  HF_TRY(const auto held, if_held(vault.read_row(draft, retention, key)));
+  const bool needs_row = write_->op == WriteOp::merge || write_->op == WriteOp::remove;
+  if (!held && needs_row) {
+    if (write_->precondition.expect.kind == Expected::version) return vault::wrong_version();
+    return fail(Code::not_found, "vault.record.unknown", "", "no record is held on this subject under this key");
+  }
+  HF_TRY(vault::Record record, changed(held));
+  if (!held) {
+    HF_TRY(Deposit out, create_row(vault, draft, std::move(record)));
+    HF_TRY(const vault::StoredRecord created, vault.read_row(draft, retention, key));
+    out.version = created.version;
+    return out;
+  }
+  const auto replacement = write_->op == WriteOp::remove ? std::nullopt : std::optional(record);
+  HF_TRY(const auto outcome,
+         vault.change_row(draft, retention, key,
+                          [&](const vault::Record&) -> Result<std::optional<vault::Record>> { return replacement; }));
+  if (outcome == vault::RowOutcome::removed) return Deposit{Deposit::Outcome::removed};
+  return Deposit{outcome == vault::RowOutcome::replaced ? Deposit::Outcome::replaced : Deposit::Outcome::unchanged,
+                 vault::Vault::row_version(draft.subject(), retention.collection, key, held->deposited, record)};
+}
+
+Result<Deposit> RecordWrite::apply(const vault::Vault& vault, vault::Draft& draft) const {
+  if (write_->key) return apply_to_row(vault, draft);
+  const vault::Retention retention = retention_of(collection());
+  const bool is_blind = write_->op == WriteOp::put && write_->precondition.expect.kind == Expected::anything;
+  Result<vault::Record> record;
+  if (!is_blind) {
+    HF_TRY(const auto held, if_held(vault.read(draft, retention)));
+    record = changed(held);
+    HF_CHECK(record);
+  }
+  HF_TRY(const auto outcome, vault.put(draft, retention, is_blind ? received_ : *record));
+  return Deposit{static_cast<Deposit::Outcome>(outcome.kind), outcome.version};
+}
+
+}  // namespace holdfast::trustee

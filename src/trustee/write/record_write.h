@@ -1,0 +1,40 @@
+// One write to one record: what it requires, and what it does to a draft.
+#pragma once
+
+#include "trustee/impl.h"
+#include "trustee/write/writes.h"
+
+namespace holdfast::trustee {
+
+/// A write that has been checked against the agreement. It borrows the plan and the write.
+class RecordWrite {
+ public:
+  /// Errors: invalid "collection.append_only", "collection.single", "record.increment", "request.precondition"; those
+  /// of check_key, record_from_json and check_findable.
+  static Result<RecordWrite> check(const agreement::Plan& plan, agreement::CollectionIndex collection,
+                                   const Write& write);
+
+  const agreement::Collection& collection() const { return plan_->collections[collection_]; }
+  /// What makes the write this one, besides its collection and its JSON. It is part of stored idempotency digests.
+  std::string fingerprint() const;
+  /// The error if the subject has no records. Nothing if the write then creates the subject.
+  std::optional<Error> if_unknown() const;
+  evidence::Event event(const Pseudonym& subject) const;
+  /// The result has no receipt. After an error the draft must be dropped.
+  Result<Deposit> apply(const vault::Vault& vault, vault::Draft& draft) const;
+
+ private:
+  RecordWrite(const agreement::Plan& plan, agreement::CollectionIndex collection, const Write& write)
+      : plan_(&plan), collection_(collection), write_(&write) {}
+  /// Evaluates the precondition against the record that is held, and returns what the write makes of that record.
+  Result<vault::Record> changed(const std::optional<vault::StoredRecord>& held) const;
+  Result<Deposit> create_row(const vault::Vault& vault, vault::Draft& draft, vault::Record record) const;
+  Result<Deposit> apply_to_row(const vault::Vault& vault, vault::Draft& draft) const;
+
+  const agreement::Plan* plan_;
+  agreement::CollectionIndex collection_;
+  const Write* write_;
+  vault::Record received_;
+};
+
+}  // namespace holdfast::trustee

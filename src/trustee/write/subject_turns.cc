@@ -1,0 +1,35 @@
+#include "trustee/write/subject_turns.h"
+
+namespace holdfast::trustee {
+
+SubjectTurns::Turn SubjectTurns::turn_of(const LockerId& locker) {
+  return {this, [locker](SubjectTurns* turns) { turns->pass_on(locker); }};
+}
+
+SubjectTurns::Turn SubjectTurns::try_take(const LockerId& locker) {
+  const std::lock_guard lock(mutex_);
+  return waiting_.try_emplace(locker).second ? turn_of(locker) : nullptr;
+}
+
+void SubjectTurns::wait(const LockerId& locker, std::function<void(Turn)> granted) {
+  {
+    const std::lock_guard lock(mutex_);
+    const auto [queue, is_free] = waiting_.try_emplace(locker);
+    if (!is_free) return queue->second.push_back(std::move(granted));
+  }
+  granted(turn_of(locker));
+}
+
+void SubjectTurns::pass_on(const LockerId& locker) {
+  std::function<void(Turn)> next;
+  {
+    const std::lock_guard lock(mutex_);
+    const auto queue = waiting_.find(locker);
+    if (queue->second.empty()) return void(waiting_.erase(queue));
+    next = std::move(queue->second.front());
+    queue->second.pop_front();
+  }
+  next(turn_of(locker));
+}
+
+}  // namespace holdfast::trustee

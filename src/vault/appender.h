@@ -1,0 +1,34 @@
+// Adds rows at the end of one collection in a draft.
+#pragma once
+
+#include "vault/vault_impl.h"
+
+namespace holdfast::vault {
+
+class Vault::Impl::Appender {
+ public:
+  /// Borrows `vault` and `draft`.
+  Appender(const Vault::Impl& vault, Draft& draft, CollectionId collection)
+      : vault_(vault), draft_(draft), collection_(collection) {}
+
+  /// Reads the newest chunk as the draft has it. Call it first, and again after any other change to the collection.
+  Result<void> load_tail();
+  const Chunk& tail() const { return tail_; }
+  /// `stored` is an encoded record in its stored form. `deposited` must not be before that of the newest row.
+  Result<void> add(ByteView key, UnixMillis deposited, ByteView stored);
+  /// Puts the newest chunk into the draft. Until then, reads of the draft may miss the added rows.
+  Result<void> finish();
+
+ private:
+  Result<void> close_tail();
+
+  const Vault::Impl& vault_;
+  Draft& draft_;
+  CollectionId collection_;
+  Chunk tail_;
+  bool was_stored_ = false, has_added_ = false;
+  std::optional<bool> is_directory_whole_;  ///< read when the first chunk is closed
+  Bytes lower_max_;                         ///< the largest key before the tail, from then on
+};
+
+}  // namespace holdfast::vault
