@@ -1,17 +1,22 @@
 import { randomUUID } from "node:crypto";
 
 import { type Credentials, Files } from "./credentials.js";
-import { type HoldfastError, Invalid, NotFound, Refused, errorOf, noAnswer } from "./errors.js";
+import { type HoldfastError, Invalid, NotFound, Refused, errorOf } from "./errors.js";
 import type { SubjectExport } from "./export.js";
 import { isImplied, mayBeComputed } from "./fields.js";
-import { idText, parsed, recordFields, recordText, requireText, whyNoText } from "./json.js";
+import { idText, parsed, recordFields, recordText, requireText, selectionText, whyNoText } from "./json.js";
 import { requireOptions } from "./options.js";
 import { Lines, idsOf } from "./pieces.js";
 import { Route } from "./proxy.js";
+import type { Counted, IndexName, Indexed, QueryAllOptions, QueryOptions, QueryPage, QueryResult, Where } from "./queries.js";
+import { queryPageOf, queryText } from "./queries.js";
 import { type Entry, type Notice, type Receipt, withPrivate } from "./receipts.js";
+import { type Line, type Release, releaseIn, releaseOf } from "./release.js";
 import { RowSource, type Several, requireSeveral } from "./source.js";
 import { type Ticket, type TicketRequest, neverOpens } from "./tickets.js";
 import { type Answer, type Call, type CallOptions, Transport, rest } from "./transport.js";
+import type { Amounts, Changes, Conditions, UntypedWrite, Write, WriteResult, Written } from "./writes.js";
+import { preconditionOf, writesText, writtenOf } from "./writes.js";
 
 /** Of a client that was not told what its data looks like: anything goes. */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- so that `data.profile.email` reads without a cast
@@ -27,33 +32,21 @@ export interface Options extends Credentials {
   proxy?: string | URL | null | undefined;
 }
 
-/** What left Holdfast, with what proves it. */
-export interface Release<Data> {
-  data: Data;
-  /** Index of the entry in the evidence. */
-  receipt: number;
-  /** 16 bytes in hex. The entry has SHA-256 of these bytes and `body`. */
-  salt: string;
-  /** `data` in the exact bytes that came. */
-  body: string;
-  /**
-   * Of the record, where the flow gives just one: for `ifVersion`. A text where the flow does not show all of it; the server
-   * then lets nobody replace what was not shown.
-   */
-  version?: number | string;
-  /** Of a flow with `erase-within`: keep it with your copy, since `notices` names by it who was erased. */
-  pseudonym?: string;
-}
-
 /** Whom a value belongs to, and what the flow gives on them. */
 export interface Found<Data> extends Release<Data> {
   /** Only for those who deposit what people are found by. */
   subject?: string;
 }
 
-/** Some of many records. `key` and `deposited` are only for those who deposit them. */
+/** One of many records. `key` and `deposited` are only for those who deposit them. */
+export interface KeyedRecord<Fields> {
+  key?: string;
+  deposited?: string;
+  fields: Fields;
+}
+
 export interface RecordPage<Fields> {
-  records: { key?: string; deposited?: string; fields: Fields }[];
+  records: KeyedRecord<Fields>[];
 }
 
 /** Of a flow that gives many records of `Collection`: the fields of one, as they come back. Of others, as they are deposited. */
@@ -108,16 +101,7 @@ export interface Deposit {
   receipt?: number;
 }
 
-export interface DepositOptions extends CallOptions {
-  /** Deposit only if the record still has this version; otherwise `Conflict`. */
-  ifVersion?: number | string | undefined;
-  /** Deposit only if there is no record yet; otherwise `Conflict`. */
-  ifNew?: boolean;
-  /**
-   * Deposit only if there is a record, or of `append` only if anything is held on the subject, so that nobody comes back who was
-   * erased meanwhile; otherwise `Conflict`.
-   */
-  ifExists?: boolean;
+export interface DepositOptions extends CallOptions, Conditions {
   /** Made anew for each call. Give your own, such as an order's number, to have a call of another process count as a retry. */
   idempotencyKey?: string;
 }
@@ -147,9 +131,6 @@ export interface ChangesOfSubjects {
   cursor: string;
 }
 
-/** Fields to set, and null for those that are to go. */
-export type Changes<Fields> = { [Name in keyof Fields]?: Fields[Name] | null };
-
 /** A subject's id, the collection's key if it has one, and fields. */
 export type Row<Fields> = { subject: string } & Partial<Fields> & Record<string, unknown>;
 
@@ -163,6 +144,25 @@ export type Choice = "objected" | "consented";
 export interface ConsoleLink {
   url: string;
   until: string;
+}
+
+/** Records of one collection that outlast an erasure under a legal hold. Tell the person. */
+export interface Kept {
+  collection: string;
+  records: number;
+  until: string;
+  /** The exception of GDPR 17(3). */
+  basis: string;
+  reason: string;
+  /** Works in place of a subject's id to read, correct or remove the held records. */
+  hold: string;
+}
+
+export interface Erasure {
+  asked: number;
+  done: number;
+  /** Absent if nothing was kept, and if `done` is 0. */
+  kept?: Kept[];
 }
 
 export interface ImportSummary {
@@ -203,24 +203,12 @@ function recordPath(collection: string, subject: string, key: string): string {
   return `/v1/collections/${segment("collection", collection)}/subjects/${segment("subject", subject)}/records/${segment("key", key)}`;
 }
 
-function requireTicket(ticket: number): void {
-  if (!Number.isSafeInteger(ticket)) throw new Invalid({ status: 0, code: "client.ticket", detail: "give the ticket's number, as `askTicket` answered it" });
+function flowRecordsPath(flow: string, subject: string, collection: string): string {
+  return `/v1/flows/${segment("flow", flow)}/subjects/${segment("subject", subject)}/records/${segment("collection", collection)}`;
 }
 
-function releaseOf<Data>(answer: Answer): Release<Data> {
-  const body = answer.body.toString();
-  const data = parsed<Data>(body);
-  if (answer.headers["holdfast-receipt"] === undefined) throw noAnswer(answer.status);
-  const version = /^"([^"]+)"$/.exec(answer.headers.etag ?? "")?.[1];
-  const pseudonym = answer.headers["holdfast-pseudonym"];
-  return {
-    data,
-    receipt: Number(answer.headers["holdfast-receipt"]),
-    salt: String(answer.headers["holdfast-salt"]),
-    body,
-    ...(version !== undefined && { version: /^\d+$/.test(version) && Number.isSafeInteger(Number(version)) ? Number(version) : version }),
-    ...(pseudonym !== undefined && { pseudonym }),
-  };
+function requireTicket(ticket: number): void {
+  if (!Number.isSafeInteger(ticket)) throw new Invalid({ status: 0, code: "client.ticket", detail: "give the ticket's number, as `askTicket` answered it" });
 }
 
 /** null is left out too: a database or a URL answers it where there is no cursor or key yet. */
@@ -233,21 +221,6 @@ function query(parameters: Record<string, string | number | Date | null | undefi
     return [`${name}=${encodeURIComponent(value instanceof Date ? value.toISOString() : value)}`];
   });
   return given.length > 0 ? `?${given.join("&")}` : "";
-}
-
-interface Line {
-  pseudonym?: string;
-  subject?: string;
-  receipt: number;
-  salt: string;
-  data: unknown;
-  error?: { status: number; code: string; detail: string; retry_after?: number };
-}
-
-function releaseIn<Data>(line: Line, text: string): Release<Data> {
-  // A quote within a text is escaped, so this is where the member begins. It is the last.
-  const body = text.slice(text.indexOf(',"data":') + 8, text.lastIndexOf("}"));
-  return { data: line.data as Data, receipt: line.receipt, salt: line.salt, body, ...(line.pseudonym !== undefined && { pseudonym: line.pseudonym }) };
 }
 
 function batchLineOf<Data>(subject: string, text: string): BatchLine<Data> {
@@ -311,12 +284,7 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
     options?: CallOptions,
   ): Promise<Found<Flows[Flow]>> {
     const path = `/v1/flows/${segment("flow", flow)}/find`;
-    const fields = recordFields(values);
-    const body = recordText(fields);
-    // JSON leaves it out, and somebody would be found by fewer values than were meant.
-    const where = Object.keys(fields).find((name) => fields[name] === undefined);
-    if (where !== undefined) throw new Invalid({ status: 0, code: "client.value", detail: "this is undefined: give a value, or leave the field out", where });
-    const answer = await this.#transport.send({ method: "POST", path, headers: JSON_TYPE, body }, options);
+    const answer = await this.#transport.send({ method: "POST", path, headers: JSON_TYPE, body: selectionText(values) }, options);
     const text = answer.body.toString();
     const line = parsed<Line>(text);
     return { ...releaseIn<Flows[Flow]>(line, text), ...(line.subject !== undefined && { subject: line.subject }) };
@@ -332,7 +300,7 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
     requireOptions("records", options);
     const { after, before, since, until } = options;
     const [newest, pageSize] = [options.newest ?? Infinity, options.pageSize ?? 100];
-    const path = `/v1/flows/${segment("flow", flow)}/subjects/${segment("subject", subject)}/records/${segment("collection", collection)}`;
+    const path = flowRecordsPath(flow, subject, collection);
     if (newest === 0) return;
     const asked = { newest: Math.min(newest, pageSize), after, before, since, until };
     let left = newest;
@@ -342,6 +310,58 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
       if (left <= 0) return;
       asked.newest = Math.min(left, pageSize);
     }
+  }
+
+  /** One of many records, by its key. A depositor also gets its `version`. `NotFound` if there is none. */
+  async getRecord<Collection extends keyof Collections & string, Flow extends keyof Flows & string = keyof Flows & string>(
+    flow: Flow,
+    subject: string,
+    collection: Collection,
+    key: string,
+    options?: CallOptions,
+  ): Promise<Release<KeyedRecord<Given<Flows[Flow], Collection, Collections[Collection]>>>> {
+    const path = `${flowRecordsPath(flow, subject, collection)}/${segment("key", key)}`;
+    return releaseOf(await this.#transport.send({ method: "GET", path }, options));
+  }
+
+  /** One page of records across subjects, by an index such as "comments.by-video". */
+  async query<Flow extends keyof Flows & string, Index extends IndexName<Flows[Flow]>>(
+    flow: Flow,
+    index: Index,
+    where: Where = {},
+    options: QueryOptions = {},
+  ): Promise<QueryPage<Indexed<Flows[Flow], Index>>> {
+    requireOptions("query", options);
+    const call = { method: "POST", path: `/v1/flows/${segment("flow", flow)}/query`, headers: JSON_TYPE, body: queryText(index, where, options) };
+    return queryPageOf((await this.#transport.send(call, options)).body.toString());
+  }
+
+  /** The records of all pages of a query. A whole page is released and logged at once, so give a `limit` if you need only some. */
+  async *queryAll<Flow extends keyof Flows & string, Index extends IndexName<Flows[Flow]>>(
+    flow: Flow,
+    index: Index,
+    where: Where = {},
+    options: QueryAllOptions = {},
+  ): AsyncGenerator<QueryResult<Indexed<Flows[Flow], Index>>, void, undefined> {
+    requireOptions("queryAll", options);
+    const { limit, pageSize, ...common } = options;
+    for (let left = limit ?? Infinity, cursor = options.cursor; left !== 0; ) {
+      const page = await this.query(flow, index, where, { ...common, cursor, limit: Math.min(left, pageSize ?? 100) });
+      yield* page.records;
+      if (page.next === undefined) return;
+      [left, cursor] = [left - page.records.length, page.next];
+    }
+  }
+
+  /** How many records a query would return: `data.count`, or `data.counts` if a value of `where` is an array. */
+  async count<Flow extends keyof Flows & string, Terms extends Where = Record<never, never>>(
+    flow: Flow,
+    index: IndexName<Flows[Flow]>,
+    where?: Terms,
+    options?: CallOptions,
+  ): Promise<Release<Counted<Terms>>> {
+    const call = { method: "POST", path: `/v1/flows/${segment("flow", flow)}/count`, headers: JSON_TYPE, body: queryText(index, where ?? {}) };
+    return releaseOf(await this.#transport.send(call, options));
   }
 
   /** On whom a collection holds something, page by page, for those who deposit there. */
@@ -454,13 +474,24 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
     return this.#write("POST", recordPath(collection, subject, key), record, options);
   }
 
+  /** Creates the record under this key, or replaces the whole record that has it. */
+  async upsert<Collection extends keyof Collections & string>(
+    collection: Collection,
+    subject: string,
+    key: string,
+    record: Collections[Collection],
+    options: DepositOptions = {},
+  ): Promise<Deposit> {
+    return this.#write("PUT", recordPath(collection, subject, key), record, options);
+  }
+
   /** Changes some fields of one of many records, as `patch` does. */
   async correct<Collection extends keyof Collections & string>(
     collection: Collection,
     subject: string,
     key: string,
     fields: Changes<Collections[Collection]>,
-    options: Omit<DepositOptions, "ifVersion" | "ifNew" | "ifExists"> = {},
+    options: Omit<DepositOptions, "ifNew"> = {},
   ): Promise<Deposit> {
     return this.#write("PATCH", recordPath(collection, subject, key), fields, options);
   }
@@ -470,9 +501,35 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
     collection: keyof Collections & string,
     subject: string,
     key: string,
-    options: Omit<DepositOptions, "ifVersion" | "ifNew" | "ifExists"> = {},
+    options: Omit<DepositOptions, "ifNew"> = {},
   ): Promise<Deposit> {
     return this.#deposit({ method: "DELETE", path: recordPath(collection, subject, key) }, options);
+  }
+
+  /**
+   * Adds to numeric fields atomically. A missing record or field counts as 0. The sum is not returned: read it through a flow.
+   *
+   * @param key null for a collection without a key
+   */
+  async increment<Collection extends keyof Collections & string>(
+    collection: Collection,
+    subject: string,
+    key: string | null,
+    amounts: Amounts<Collections[Collection]>,
+    options: DepositOptions = {},
+  ): Promise<WriteResult & { receipt: number }> {
+    requireOptions("deposit", options);
+    const { ifVersion, ifNew = false, ifExists = false } = options;
+    const conditions = { ifNew, ifExists, ...("ifVersion" in options && { ifVersion }) };
+    const write = { op: "increment", collection, ...(key !== null && { key }), fields: amounts, ...conditions };
+    const { results, receipt } = await this.#writeAll(subject, [write], options);
+    return { ...(results[0] as WriteResult), receipt };
+  }
+
+  /** Applies up to 100 writes to one subject, in order. Either all apply or none does. */
+  async write(subject: string, writes: readonly Write<Collections>[], options: Omit<DepositOptions, keyof Conditions> = {}): Promise<Written> {
+    requireOptions("writes", options);
+    return this.#writeAll(subject, writes, options);
   }
 
   /**
@@ -548,10 +605,10 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
   }
 
   /**
-   * Erases a subject (GDPR 17). When it answers, nothing of them can be read any more. Both numbers are indices of
-   * entries; 0 where a try before had done it and its answer was lost.
+   * Erases a subject (GDPR 17). When it answers, nothing of them can be read any more, except what is `kept`. Both numbers are
+   * indices of entries; 0 where a try before had done it and its answer was lost.
    */
-  async erase(subject: string, options?: CallOptions): Promise<{ asked: number; done: number }> {
+  async erase(subject: string, options?: CallOptions): Promise<Erasure> {
     const call: Call = { method: "DELETE", path: `/v1/subjects/${segment("subject", subject)}`, headers: { "Idempotency-Key": randomUUID() } };
     let lost = false;
     const onRetry = (error: HoldfastError) => (lost ||= error.status === 0 && error.code !== "client.refused");
@@ -640,16 +697,15 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
   async #deposit(call: Call, options: DepositOptions): Promise<Deposit> {
     requireOptions("deposit", options);
     const headers: Record<string, string> = { ...call.headers, "Idempotency-Key": options.idempotencyKey ?? randomUUID() };
-    if ("ifVersion" in options && options.ifVersion === undefined) {
-      // It would look like a guard, and guard nothing.
-      const detail =
-        "this release has no version, since its flow gives more than the one record: change fields with `patch`, or read the record by " +
-        "a flow that gives it alone";
-      throw new Invalid({ status: 0, code: "client.version", detail });
-    }
-    if (options.ifVersion !== undefined) headers["If-Match"] = `"${options.ifVersion}"`;
-    else if (options.ifExists) headers["If-Match"] = "*"; // A record that has the version exists.
-    if (options.ifNew) headers["If-None-Match"] = "*";
+    const { match, noneMatch } = preconditionOf(options);
+    if (match !== undefined) headers["If-Match"] = match;
+    if (noneMatch !== undefined) headers["If-None-Match"] = noneMatch;
     return this.#json({ ...call, headers }, options);
+  }
+
+  async #writeAll(subject: string, writes: readonly UntypedWrite[], options: DepositOptions): Promise<Written> {
+    const headers = { ...JSON_TYPE, "Idempotency-Key": options.idempotencyKey ?? randomUUID() };
+    const call = { method: "POST", path: `/v1/subjects/${segment("subject", subject)}/writes`, headers, body: writesText(writes) };
+    return writtenOf((await this.#transport.send(call, options)).body.toString());
   }
 }

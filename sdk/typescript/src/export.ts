@@ -14,6 +14,10 @@ export interface ExportRecipient {
   gives: Record<string, Record<string, string>>;
   /** The fields by which the party found the person. */
   "found-by"?: string[];
+  /** The index that led to the person's records, such as "comments.by-video". */
+  query?: string;
+  /** The field by which another subject's record named the person, such as "messages.sender". */
+  "referenced-by"?: string;
   /** What it received besides fields and keys, such as the subject id. */
   also?: string[];
   times: number;
@@ -42,7 +46,19 @@ export interface ExportChannel {
 export interface ExportCollection {
   categories: Record<string, string>;
   "kept-for-seconds"?: number;
+  /** For each reference field, what the erasure of the person in it does. */
+  "on-erasure"?: Record<string, "remove" | "blank" | "keep">;
+  /** What this export leaves out, and why. */
+  withheld?: { fields: string[]; reason: string }[];
+  /** The terms under which the records would outlast an erasure. */
+  "legal-hold"?: { basis: string; "for-seconds": number; reason: string };
   records: { key?: string; deposited: string; fields: Record<string, unknown> }[];
+}
+
+/** Other subjects' records that name the person. */
+export interface ExportReferences extends ExportCollection {
+  /** `as` has the fields that name the person. `subject` is the id of the record's subject, unless it is withheld. */
+  records: (ExportCollection["records"][number] & { as: string[]; subject?: string })[];
 }
 
 export interface SubjectExport {
@@ -54,6 +70,7 @@ export interface SubjectExport {
   restricted: boolean;
   choices: { use: string; choice: "objected" | "consented"; since: string }[];
   collections: Record<string, ExportCollection>;
+  "referenced-in"?: Record<string, ExportReferences>;
   recipients: ExportRecipient[];
   channels?: ExportChannel[];
   /** The private parts of the log entries about this person. Anybody who has them can link those entries. */

@@ -4,27 +4,31 @@ export type {
   AnyCollections,
   AnyFlows,
   BatchLine,
-  Changes,
   ChangesOfSubjects,
   Choice,
   ConsoleLink,
   Deposit,
   DepositOptions,
+  Erasure,
   Found,
   Groups,
   ImportOptions,
   ImportSummary,
+  Kept,
+  KeyedRecord,
   Options,
   ReceiptOptions,
   RecordPage,
   RecordsOptions,
-  Release,
   Row,
   Rows,
   SubjectChange,
   SubjectPage,
 } from "./client.js";
 export type { Credentials } from "./credentials.js";
+export type { Count, Counted, Counts, Indexed, IndexName, QueryAllOptions, QueryOptions, QueryPage, QueryResult, Where, WhereValue } from "./queries.js";
+export type { Release } from "./release.js";
+export type { Amounts, Changes, Conditions, Write, WriteResult, Written } from "./writes.js";
 export type { Ticket, TicketRequest } from "./tickets.js";
 export type { CallOptions } from "./transport.js";
 export {
@@ -41,7 +45,7 @@ export {
   Unavailable,
 } from "./errors.js";
 export type { Problem } from "./errors.js";
-export type { ExportChannel, ExportCollection, ExportRecipient, SubjectExport } from "./export.js";
+export type { ExportChannel, ExportCollection, ExportRecipient, ExportReferences, SubjectExport } from "./export.js";
 export { checkNotice, checkReceipt } from "./receipts.js";
 export type { Entry, Notice, Receipt } from "./receipts.js";
 export type { WitnessGroup, Witnesses } from "./witnesses.js";

@@ -5,6 +5,8 @@ import { fieldsOf } from "./fields.js";
 const HALF_CHARACTER = /\p{Surrogate}/u;
 /** Where JSON may have another value than was given: null, a half of a character, a whole number of more than 15 digits. */
 const SUSPECT = /null|\\ud|\d{16}|\de\+/;
+/** Only a float or json field takes a number this large, so it cannot be stored as a rounded integer. */
+const BEYOND_INTEGERS = 2 ** 63;
 
 function invalid(where: string, what: string, row?: number): Invalid {
   const detail = row === undefined ? what : `row ${row}: ${what}`;
@@ -20,7 +22,7 @@ function whyChanged(given: unknown, made: unknown): string | undefined {
   }
   if (typeof made !== "number" || Number.isSafeInteger(made)) return undefined;
   if (!Number.isFinite(made)) return `this is ${made}, ${removed}`;
-  if (!Number.isInteger(made)) return undefined;
+  if (!Number.isInteger(made) || Math.abs(made) >= BEYOND_INTEGERS) return undefined;
   return "JavaScript rounds whole numbers as large as this one: give it as a text of digits, or as a BigInt";
 }
 
@@ -66,6 +68,26 @@ export function recordText(given: unknown, row?: number): string {
     return writeWithCare(record, row); // It may have a BigInt.
   }
   return SUSPECT.test(text) ? writeWithCare(record, row) : text;
+}
+
+/** Values that select people or records. JSON would leave out an undefined one, and fewer values would select more. */
+export function selectionText(values: unknown): string {
+  const fields = recordFields(values);
+  const text = recordText(fields);
+  const missing = Object.keys(fields).find((name) => fields[name] === undefined);
+  if (missing !== undefined) throw invalid(missing, "this is undefined: give a value, or leave the field out");
+  return text;
+}
+
+/** The exact text of each object in the arrays of an object, such as `{"records":[{…},{…}]}`. A receipt covers exact bytes. */
+export function itemTexts(text: string): string[] {
+  const items: string[] = [];
+  let [depth, start] = [0, 0];
+  for (const { 0: token, index = 0 } of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{}]/g)) {
+    if ((token === "{" || token === "[") && ++depth === 3) start = index;
+    if ((token === "}" || token === "]") && depth-- === 3) items.push(text.slice(start, index + 1));
+  }
+  return items;
 }
 
 /** An id as JSON has it. What is wrong with one is told in its line of the answer. */

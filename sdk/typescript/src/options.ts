@@ -7,6 +7,10 @@ const CALL = ["signal", "timeoutMs", "retryForMs", "traceparent", "ticket"];
 /** The names of the options that each kind of call takes. */
 const OPTIONS = {
   deposit: ["ifVersion", "ifNew", "ifExists", "idempotencyKey", ...CALL],
+  writes: ["idempotencyKey", ...CALL],
+  write: ["op", "collection", "key", "fields", "ifVersion", "ifNew", "ifExists"],
+  query: ["order", "limit", "cursor", ...CALL],
+  queryAll: ["order", "limit", "pageSize", "cursor", ...CALL],
   import: ["merge", "ifExists", "idempotencyKey", ...CALL],
   records: ["newest", "pageSize", "after", "before", "since", "until", ...CALL],
   changes: ["cursor", "keepAlives", ...CALL],
