@@ -121,6 +121,7 @@ const calls = {
   check_receipt: sdk.checkReceipt,
   check_notice: sdk.checkNotice,
   ask_ticket: (flow, purpose, { lasts, ...others } = {}) => client.askTicket(flow, { purpose, for: lasts, ...others }),
+  write: (subject, writes, options = {}) => client.write(subject, writes.map(optionsOf), optionsOf(options)),
   async changes(collection, take, { end_after: seconds, ...options } = {}) {
     const out = [];
     if (seconds) options.signal = AbortSignal.timeout(seconds * 1000);

@@ -145,9 +145,13 @@ class Calls:
         return holdfast.check_notice(holdfast.Notice(**notice), key, witnesses)
 
     def receipt(self, of, **options):
-        kinds = {"subject": holdfast.Found, "data": holdfast.Release, "outcome": holdfast.Deposit}
+        kinds = {"key": holdfast.QueryResult, "subject": holdfast.Found, "data": holdfast.Release, "outcome": holdfast.Deposit,
+                 "results": holdfast.Written}
         kind = next((kinds[name] for name in kinds if isinstance(of, dict) and name in of), lambda **_: of)
         return self.client.receipt(kind(**of) if isinstance(of, dict) else of, **options)
+
+    def write(self, subject, writes, **options):
+        return self.client.write(subject, [holdfast.Write(**each) for each in writes], **options)
 
     def changes(self, collection, take, **options):
         return [dataclasses.asdict(one) for one in itertools.islice(self.client.changes(collection, **options), take)]

@@ -34,12 +34,14 @@ def refused(call, *args, **options):
 def test_what_json_cannot_write_removes_nothing(client):
     me = f"odd-{client.language}"
     client.put("profile", me, {**ADA, "zip": 7})
-    for odd in ("nan", "infinite", "2^60", "1e21", *(["date", "function", "symbol"] if client.language == "typescript" else ["2^53", "decimal nan"])):
+    for odd in ("nan", "infinite", "2^60", *(["date", "function", "symbol"] if client.language == "typescript" else ["2^53", "decimal nan"])):
         for call in (client.put, client.patch):
             error = refused(call, "profile", me, {"name": "Ada", "zip": {"odd": odd}})
             assert (error.kind, error.status, error.where) == ("Invalid", 0, "zip"), odd
         error = refused(client.import_rows, "profile", [{"subject": me}, {"subject": me, "zip": {"odd": odd}}], merge=True)
         assert (error.kind, error.where) == ("Invalid", "zip") and "row 2" in error.detail
+    error = refused(client.put, "profile", me, {"zip": {"odd": "1e21"}})  # A float field would take it, so the server decides.
+    assert (error.kind, error.status, error.where) == ("Invalid", 400, "zip")
     assert client.get("account", me)["data"]["profile"]["zip"] == 7
 
 

@@ -15,7 +15,7 @@ import { type Line, type Release, releaseIn, releaseOf } from "./release.js";
 import { RowSource, type Several, requireSeveral } from "./source.js";
 import { type Ticket, type TicketRequest, neverOpens } from "./tickets.js";
 import { type Answer, type Call, type CallOptions, Transport, rest } from "./transport.js";
-import type { Amounts, Changes, Conditions, UntypedWrite, Write, WriteResult, Written } from "./writes.js";
+import type { Amounts, Changes, Conditions, UntypedWrite, Write, Written } from "./writes.js";
 import { preconditionOf, writesText, writtenOf } from "./writes.js";
 
 /** Of a client that was not told what its data looks like: anything goes. */
@@ -517,13 +517,13 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
     key: string | null,
     amounts: Amounts<Collections[Collection]>,
     options: DepositOptions = {},
-  ): Promise<WriteResult & { receipt: number }> {
+  ): Promise<Deposit> {
     requireOptions("deposit", options);
     const { ifVersion, ifNew = false, ifExists = false } = options;
     const conditions = { ifNew, ifExists, ...("ifVersion" in options && { ifVersion }) };
     const write = { op: "increment", collection, ...(key !== null && { key }), fields: amounts, ...conditions };
     const { results, receipt } = await this.#writeAll(subject, [write], options);
-    return { ...(results[0] as WriteResult), receipt };
+    return { ...(results[0] as Deposit), receipt };
   }
 
   /** Applies up to 100 writes to one subject, in order. Either all apply or none does. */

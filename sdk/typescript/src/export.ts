@@ -56,9 +56,9 @@ export interface ExportCollection {
 }
 
 /** Other subjects' records that name the person. */
-export interface ExportReferences extends ExportCollection {
-  /** `as` has the fields that name the person. `subject` is the id of the record's subject, unless it is withheld. */
-  records: (ExportCollection["records"][number] & { as: string[]; subject?: string })[];
+export interface ExportReferences extends Omit<ExportCollection, "records"> {
+  /** `as` has the fields that name the person. `subject` is the id of the record's subject. If it is withheld, so is `deposited`. */
+  records: { as: string[]; subject?: string; key?: string; deposited?: string; fields: Record<string, unknown> }[];
 }
 
 export interface SubjectExport {

@@ -33,7 +33,7 @@ export interface QueryResult<Fields> extends Release<Fields> {
   deposited?: string;
   /** The former id of the erased person, for a record under a legal hold. */
   erasedSubject?: string;
-  /** When the legal hold ends. */
+  /** When the legal hold ends, if the record's subject or a person whom it references was erased. */
   heldUntil?: string;
 }
 

@@ -1,10 +1,14 @@
 """Client of Holdfast, an open data trustee. Start with `Holdfast`."""
-from .client import Aggregate, BatchLine, Changes, ConsoleLink, Deposit, Erasure, Found, Holdfast, ImportSummary, Release
+from .client import Aggregate, BatchLine, Changes, ConsoleLink, Deposit, Erasure, Found, Holdfast, ImportSummary, Kept
 from .errors import (Conflict, Failed, Forged, HoldfastError, Invalid, LimitSpent, Misconfigured, NotFound, Refused,
                      Unauthenticated, Unavailable)
+from .queries import QueryPage, QueryResult
 from .receipts import Notice, Receipt, check_notice, check_receipt
+from .release import Release
 from .tickets import Ticket
+from .writes import Write, WriteResult, Written
 
 __all__ = ["Aggregate", "BatchLine", "Changes", "Conflict", "ConsoleLink", "Deposit", "Erasure", "Failed", "Forged", "Found", "Holdfast",
-           "HoldfastError", "ImportSummary", "Invalid", "LimitSpent", "Misconfigured", "NotFound", "Notice", "Receipt", "Refused", "Release",
-           "Ticket", "Unauthenticated", "Unavailable", "check_notice", "check_receipt"]
+           "HoldfastError", "ImportSummary", "Invalid", "Kept", "LimitSpent", "Misconfigured", "NotFound", "Notice", "QueryPage", "QueryResult",
+           "Receipt", "Refused", "Release", "Ticket", "Unauthenticated", "Unavailable", "Write", "WriteResult", "Written", "check_notice",
+           "check_receipt"]

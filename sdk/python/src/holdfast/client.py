@@ -4,39 +4,30 @@ from __future__ import annotations
 import copy
 import datetime
 import decimal
-import enum
 import json
-import math
 import re
 import time
 import urllib.parse
 import uuid
 from dataclasses import dataclass, field, fields
 from types import TracebackType
-from typing import Any, Callable, Dict, Iterable, Iterator, List, Mapping, Optional, Tuple, Type, TypeVar, Union, cast
+from typing import Any, Callable, Dict, Iterable, Iterator, List, Mapping, Optional, Sequence, Tuple, Type, TypeVar, Union, cast
 
 from .credentials import Files, Place
 from .errors import Failed, HoldfastError, Invalid, NotFound, Refused, error_of, no_answer
 from .lines import row_of
 from .proxy import Default, Route
+from .queries import QueryPage, QueryResult, query_page_of
 from .receipts import Notice, Receipt, with_private
+from .release import Release, Version, data_in, version_in
 from .replay import Replay
 from .tickets import Ticket, never_opens, require_ticket
 from .transport import Answer, Call, Transport
+from .writes import UNSAID, Unsaid, Write, WriteResult, Written, precondition_of
 
 Record = Mapping[str, Any]
 #: Rows, or a function that begins them anew: what can be begun anew is sent again whole when the connection breaks.
 Rows = Union[Iterable[Record], Callable[[], Iterable[Record]]]
-
-
-class _Unsaid(enum.Enum):
-    """Tells an argument that was left out from None."""
-    UNSAID = 0
-
-
-UNSAID = _Unsaid.UNSAID
-#: Of a record, as it was answered: for `if_version`, and nothing to count with.
-Version = Union[int, str]
 
 JSON_TYPE = {"Content-Type": "application/json"}
 NDJSON_TYPE = {"Content-Type": "application/x-ndjson"}
@@ -52,26 +43,9 @@ PIECE_SUBJECTS, PIECE_BYTES = 256, 16_384
 PIECE_WAIT_S = 0.02
 #: From here on a float stands for several whole numbers.
 EXACT_FLOATS = 2 ** 53
+#: Only a float or json field takes a number this large, so it cannot be stored as a rounded integer.
+BEYOND_INTEGERS = 2 ** 63
 NOT_FINITE = "this number is infinite or none (NaN): give None to remove what is held"
-
-
-@dataclass(frozen=True)
-class Release:
-    """What left Holdfast, with what proves it.
-
-    receipt: index of the entry in the evidence.
-    salt: 16 bytes in hex. The entry has SHA-256 of these bytes and `body`.
-    body: `data` in the exact text that came.
-    version: of the record, where the flow gives just one: for `if_version`. A text where the flow does not show all of it; the
-        server then lets nobody replace what was not shown.
-    pseudonym: of a flow with `erase-within`. Keep it with your copy, since `notices` names by it who was erased.
-    """
-    data: Any
-    receipt: int
-    salt: str
-    body: str
-    version: Optional[Version] = None
-    pseudonym: Optional[str] = None
 
 
 @dataclass(frozen=True)
@@ -132,10 +106,26 @@ class Deposit:
 
 
 @dataclass(frozen=True)
+class Kept:
+    """Records of one collection that outlast an erasure under a legal hold. Tell the person.
+
+    basis: the exception of GDPR 17(3).
+    hold: works in place of a subject's id to read, correct or remove the held records.
+    """
+    collection: str
+    records: int
+    until: str
+    basis: str
+    reason: str
+    hold: str
+
+
+@dataclass(frozen=True)
 class Erasure:
-    """Indices of entries; 0 where a try before had done it and its answer was lost."""
+    """asked, done: indices of entries; 0 where a try before had done it and its answer was lost. `kept` is then unknown, and empty."""
     asked: int = 0
     done: int = 0
+    kept: List[Kept] = field(default_factory=list, hash=False)
 
 
 @dataclass(frozen=True)
@@ -206,7 +196,7 @@ def _moment(value: Union[datetime.datetime, str, None]) -> object:
 
 def _json(record: Record) -> bytes:
     found = _fields(record)
-    if any(isinstance(value, float) and EXACT_FLOATS <= abs(value) < math.inf for value in found.values()):
+    if any(isinstance(value, float) and EXACT_FLOATS <= abs(value) < BEYOND_INTEGERS for value in found.values()):
         raise ValueError("a float rounds whole numbers as large as this one: give it as an int, a Decimal or a text of digits")
     return json.dumps(found, default=_plain, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode()
 
@@ -277,9 +267,8 @@ def _release(answer: Answer) -> Release:
     data = answer.said()
     if "Holdfast-Receipt" not in answer.headers:
         raise no_answer(answer.status)
-    version = re.fullmatch(r'"([^"]+)"', answer.headers.get("ETag", ""))
     return Release(data, int(answer.headers["Holdfast-Receipt"]), answer.headers["Holdfast-Salt"], body,
-                   (int(version[1]) if version[1].isdigit() else version[1]) if version else None, answer.headers.get("Holdfast-Pseudonym"))
+                   version_in(answer.headers.get("ETag")), answer.headers.get("Holdfast-Pseudonym"))
 
 
 def _record_path(collection: str, subject: str, key: str) -> str:
@@ -290,9 +279,28 @@ def _subject_path(collection: str, subject: str) -> str:
     return f"/v1/collections/{_segment('collection', collection)}/subjects/{_segment('subject', subject)}"
 
 
-def _data_in(line: str) -> str:
-    """The exact text of `data`. A quote within a text is escaped, so this is where the member begins; it is the last."""
-    return line[line.index(',"data":') + 8:line.rindex("}")]
+def _flow_records_path(flow: str, subject: str, collection: str) -> str:
+    return f"/v1/flows/{_segment('flow', flow)}/subjects/{_segment('subject', subject)}/records/{_segment('collection', collection)}"
+
+
+def _json_of(members: Record, **records: object) -> bytes:
+    """An object of the members that are not None, and of records. Each record is written apart, so that an error names its field."""
+    parts = [_record_json({name: value})[1:-1] for name, value in members.items() if value is not None]
+    parts += [b'"%b":%b' % (name.encode(), _record_json(record)) for name, record in records.items()]
+    return b"{%b}" % b",".join(parts)
+
+
+def _write_json(write: object) -> bytes:
+    if not isinstance(write, Write):
+        raise Invalid(0, "client.value", f'this is {_kind(write)}: give a list of writes, such as [Write("put", collection, key, fields)]')
+    why = _why_no_text("collection", write.collection) or (None if write.key is None else _why_no_text("key", write.key))
+    if why:
+        raise Invalid(0, "client.path", why)
+    match, none_match = precondition_of(write.if_version, write.if_new, write.if_exists)
+    members = {"op": write.op, "collection": write.collection, "key": write.key, "if_match": match, "if_none_match": none_match}
+    if write.op == "remove" and write.fields is None:
+        return _json_of(members)
+    return _json_of(members, fields=write.fields)
 
 
 def _pieces(subjects: Iterable[str]) -> Iterator[List[bytes]]:
@@ -319,7 +327,7 @@ def _batch_line(subject: bytes, line: bytes) -> BatchLine:
             return BatchLine(name, error=Invalid(0, "client.path", why))
         return BatchLine(name, error=error_of(error["status"], error["code"], error["detail"],
                                               retry_after=error.get("retry_after")))
-    return BatchLine(name, said["data"], said["receipt"], said["salt"], _data_in(line.decode()), pseudonym=said.get("pseudonym"))
+    return BatchLine(name, said["data"], said["receipt"], said["salt"], data_in(line.decode()), pseudonym=said.get("pseudonym"))
 
 
 class Holdfast:
@@ -403,7 +411,7 @@ class Holdfast:
         answer = self._send(Call("POST", f"/v1/flows/{_segment('flow', flow)}/find", dict(JSON_TYPE), _record_json(values)))
         text = answer.body.decode()
         said = answer.said()
-        return Found(said["data"], said["receipt"], said["salt"], _data_in(text), pseudonym=said.get("pseudonym"), subject=said.get("subject"))
+        return Found(said["data"], said["receipt"], said["salt"], data_in(text), pseudonym=said.get("pseudonym"), subject=said.get("subject"))
 
     def records(self, flow: str, subject: str, collection: str, *, newest: Optional[int] = None, after: Optional[str] = None,
                 before: Optional[str] = None, since: Union[datetime.datetime, str, None] = None,
@@ -417,8 +425,7 @@ class Holdfast:
         since, until: only what was deposited from then on, and before that.
         page_size: 1 to 1000.
         """
-        path = (f"/v1/flows/{_segment('flow', flow)}/subjects/{_segment('subject', subject)}"
-                f"/records/{_segment('collection', collection)}")
+        path = _flow_records_path(flow, subject, collection)
         if newest == 0:
             return
         asked: Dict[str, object] = {"newest": page_size if newest is None else min(page_size, newest), "after": after, "before": before,
@@ -430,6 +437,50 @@ class Holdfast:
                 if newest == 0:
                     return
                 asked["newest"] = min(page_size, newest)
+
+    def get_record(self, flow: str, subject: str, collection: str, key: str) -> Release:
+        """One of many records, by its key. NotFound if there is none.
+
+        `data` has `fields`. A depositor also gets `key` and `deposited` there, and the release's `version`.
+        """
+        return _release(self._send(Call("GET", f"{_flow_records_path(flow, subject, collection)}/{_segment('key', key)}")))
+
+    def query(self, flow: str, index: str, where: Optional[Record] = None, *, order: Optional[str] = None, limit: Optional[int] = None,
+              cursor: Optional[str] = None) -> QueryPage:
+        """One page of records across subjects, by an index such as "comments.by-video".
+
+        where: a value for each term of the index's `by`. One of them can be a list, which matches any of its values.
+        order: "newest" or "oldest". The default is the order that the index declares, and "newest" if it declares both.
+        limit: the page size: 1 to 200, and 20 by default.
+        cursor: the `next` of the previous page.
+        """
+        answer = self._ask_index(flow, "query", {"index": index, "order": order, "limit": limit, "cursor": cursor}, where)
+        return query_page_of(answer.said(), answer.body.decode())
+
+    def query_all(self, flow: str, index: str, where: Optional[Record] = None, *, order: Optional[str] = None, limit: Optional[int] = None,
+                  page_size: int = 100, cursor: Optional[str] = None) -> Iterator[QueryResult]:
+        """The records of all pages of a query. A whole page is released and logged at once, so give a `limit` if you need only some.
+
+        limit: the most records over all pages.
+        page_size: 1 to 200.
+        """
+        while limit != 0:
+            page = self.query(flow, index, where, order=order, limit=page_size if limit is None else min(limit, page_size), cursor=cursor)
+            yield from page.records
+            if page.next is None:
+                return
+            limit, cursor = None if limit is None else limit - len(page.records), page.next
+
+    def count(self, flow: str, index: str, where: Optional[Record] = None) -> Release:
+        """How many records a query would return: `data["count"]`, or `data["counts"]` if a value of `where` is a list.
+
+        `data` also has `capped` if counting stopped at 1,000,000.
+        """
+        return _release(self._ask_index(flow, "count", {"index": index}, where))
+
+    def _ask_index(self, flow: str, route: str, members: Record, where: Optional[Record]) -> Answer:
+        body = _json_of(members, where={} if where is None else where)
+        return self._send(Call("POST", f"/v1/flows/{_segment('flow', flow)}/{route}", dict(JSON_TYPE), body))
 
     def subjects(self, collection: str) -> Iterator[Release]:
         """On whom a collection holds something, page by page, for those who deposit there.
@@ -515,7 +566,7 @@ class Holdfast:
             if all(each.ticket != ticket for each in self.tickets()):
                 raise
 
-    def put(self, collection: str, subject: str, record: Record, *, if_version: Union[Version, None, _Unsaid] = UNSAID,
+    def put(self, collection: str, subject: str, record: Record, *, if_version: Union[Version, None, Unsaid] = UNSAID,
             if_new: bool = False, if_exists: bool = False, idempotency_key: Optional[str] = None) -> Deposit:
         """Deposits the one record that a collection holds on a subject. It replaces the whole record that was there.
 
@@ -526,7 +577,7 @@ class Holdfast:
         """
         return self._deposit("PUT", _subject_path(collection, subject), record, idempotency_key, if_version, if_new, if_exists)
 
-    def patch(self, collection: str, subject: str, changes: Record, *, if_version: Union[Version, None, _Unsaid] = UNSAID,
+    def patch(self, collection: str, subject: str, changes: Record, *, if_version: Union[Version, None, Unsaid] = UNSAID,
               if_new: bool = False, if_exists: bool = False, idempotency_key: Optional[str] = None) -> Deposit:
         """Changes some fields of that record: those with None go, and those that are left out stay."""
         return self._deposit("PATCH", _subject_path(collection, subject), changes, idempotency_key, if_version, if_new, if_exists)
@@ -539,29 +590,49 @@ class Holdfast:
         """
         return self._deposit("POST", _record_path(collection, subject, key), record, idempotency_key, if_exists=if_exists)
 
-    def correct(self, collection: str, subject: str, key: str, changes: Record, *, idempotency_key: Optional[str] = None) -> Deposit:
+    def upsert(self, collection: str, subject: str, key: str, record: Record, *, if_version: Union[Version, None, Unsaid] = UNSAID,
+               if_new: bool = False, if_exists: bool = False, idempotency_key: Optional[str] = None) -> Deposit:
+        """Creates the record under this key, or replaces the whole record that has it. The options are those of `put`."""
+        return self._deposit("PUT", _record_path(collection, subject, key), record, idempotency_key, if_version, if_new, if_exists)
+
+    def correct(self, collection: str, subject: str, key: str, changes: Record, *, if_version: Union[Version, None, Unsaid] = UNSAID,
+                if_exists: bool = False, idempotency_key: Optional[str] = None) -> Deposit:
         """Changes some fields of one of many records, as `patch` does."""
-        return self._deposit("PATCH", _record_path(collection, subject, key), changes, idempotency_key)
+        return self._deposit("PATCH", _record_path(collection, subject, key), changes, idempotency_key, if_version, if_exists=if_exists)
 
-    def remove(self, collection: str, subject: str, key: str, *, idempotency_key: Optional[str] = None) -> Deposit:
+    def remove(self, collection: str, subject: str, key: str, *, if_version: Union[Version, None, Unsaid] = UNSAID, if_exists: bool = False,
+               idempotency_key: Optional[str] = None) -> Deposit:
         """Removes one of many records."""
-        return self._deposit("DELETE", _record_path(collection, subject, key), UNSAID, idempotency_key)
+        return self._deposit("DELETE", _record_path(collection, subject, key), UNSAID, idempotency_key, if_version, if_exists=if_exists)
 
-    def _deposit(self, method: str, path: str, record: Union[Record, _Unsaid], idempotency_key: Optional[str],
-                 if_version: Union[Version, None, _Unsaid] = UNSAID, if_new: bool = False, if_exists: bool = False) -> Deposit:
-        if if_version is None:  # It would look like a guard, and guard nothing.
-            raise Invalid(0, "client.version", "this release has no version, since its flow gives more than the one record: change fields "
-                          "with `patch`, or read the record by a flow that gives it alone")
+    def increment(self, collection: str, subject: str, key: Optional[str], amounts: Record, *, if_version: Union[Version, None, Unsaid] = UNSAID,
+                  if_new: bool = False, if_exists: bool = False, idempotency_key: Optional[str] = None) -> Deposit:
+        """Adds to numeric fields atomically. A missing record or field counts as 0. The sum is not returned: read it through a flow.
+
+        key: None for a collection without a key.
+        """
+        written = self.write(subject, [Write("increment", collection, key, amounts, if_version, if_new, if_exists)], idempotency_key=idempotency_key)
+        return Deposit(written.results[0].outcome, cast("Optional[int]", written.results[0].version), written.receipt)
+
+    def write(self, subject: str, writes: Sequence[Write], *, idempotency_key: Optional[str] = None) -> Written:
+        """Applies up to 100 writes to one subject, in order. Either all apply or none does."""
+        _require_several("writes", writes, (str, bytes, Mapping))
+        headers = {**JSON_TYPE, "Idempotency-Key": str(idempotency_key or uuid.uuid4())}
+        body = b'{"writes":[%b]}' % b",".join(map(_write_json, writes))
+        said = self._send(Call("POST", f"/v1/subjects/{_segment('subject', subject)}/writes", headers, body)).said()
+        return Written([WriteResult(each["outcome"], version_in(each.get("etag"))) for each in said["results"]], said["receipt"])
+
+    def _deposit(self, method: str, path: str, record: Union[Record, Unsaid], idempotency_key: Optional[str],
+                 if_version: Union[Version, None, Unsaid] = UNSAID, if_new: bool = False, if_exists: bool = False) -> Deposit:
+        match, none_match = precondition_of(if_version, if_new, if_exists)
         headers = {"Idempotency-Key": str(idempotency_key or uuid.uuid4())}
         body = None if record is UNSAID else _record_json(record)
         if body is not None:
             headers.update(JSON_TYPE)
-        if if_version is not UNSAID:
-            headers["If-Match"] = f'"{if_version}"'
-        elif if_exists:  # A record that has the version exists.
-            headers["If-Match"] = "*"
-        if if_new:
-            headers["If-None-Match"] = "*"
+        if match:
+            headers["If-Match"] = match
+        if none_match:
+            headers["If-None-Match"] = none_match
         return _made(Deposit, self._send(Call(method, path, headers, body)))
 
     def import_rows(self, collection: str, rows: Rows, *, merge: bool = False, if_exists: bool = False,
@@ -598,7 +669,8 @@ class Holdfast:
         """Everything that is held on a subject, and who received what and when (GDPR 15 and 20).
 
         `data` has `collections`, `choices` and `recipients`; `channels`, the standing channels that leave no entry for each person; and
-        `entries`, each with the `index` and the `private` part of a log entry about them.
+        `entries`, each with the `index` and the `private` part of a log entry about them. `referenced-in` has other subjects' records that name
+        them, if there are any. A collection states what is `withheld`, its `legal-hold` and each reference's `on-erasure`.
         """
         return _release(self._send(Call("GET", f"/v1/subjects/{_segment('subject', subject)}/export")))
 
@@ -644,7 +716,7 @@ class Holdfast:
         return cast("Dict[str, str]", answer.said()["choices"])
 
     def erase(self, subject: str) -> Erasure:
-        """Erases a subject (GDPR 17). When it answers, nothing of them can be read any more."""
+        """Erases a subject (GDPR 17). When it answers, nothing of them can be read any more, except what is `kept`."""
         lost: List[HoldfastError] = []
 
         def on_retry(error: HoldfastError) -> None:
@@ -653,7 +725,8 @@ class Holdfast:
 
         try:
             call = Call("DELETE", f"/v1/subjects/{_segment('subject', subject)}", {"Idempotency-Key": str(uuid.uuid4())}, on_retry=on_retry)
-            return _made(Erasure, self._send(call, LONG_S))
+            said = self._send(call, LONG_S).said()
+            return _made_of(Erasure, {**said, "kept": [_made_of(Kept, each) for each in said.get("kept", [])]})
         except NotFound as error:
             if lost and error.code == "vault.subject.unknown":
                 return Erasure()
@@ -667,7 +740,7 @@ class Holdfast:
         """Says on record that your copies are erased, for this notice and all before it. Answers how many of them still waited."""
         return int(self._send(Call("POST", f"/v1/notices/{_segment('notice', str(notice))}/acknowledgement")).said()["acknowledged"])
 
-    def receipt(self, of: Union[int, Release, BatchLine, Deposit], *, private: bool = False) -> Receipt:
+    def receipt(self, of: Union[int, Release, BatchLine, Deposit, Written], *, private: bool = False) -> Receipt:
         """Fetches the proof of what was deposited or received, for `check_receipt` and to be kept: it holds without the server.
 
         of: what another call answered, or the index of an entry.
