@@ -63,8 +63,8 @@ paths:
       responses:
         '200':
           description: |
-            Each collection of the flow, with its fields in the agreed form (clear, masked, generalised or tokenised). Append-only
-            collections are arrays.
+            Each collection of the flow, with its fields in the agreed form (clear, masked, generalised or tokenised). Collections
+            with a key are arrays.
           headers:
             Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
             Holdfast-Salt: {$ref: '#/components/headers/Salt'}
@@ -176,6 +176,145 @@ paths:
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
         '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Exhausted'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/flows/{flow}/subjects/{subject}/records/{collection}/{key}:
+    parameters:
+      - {$ref: '#/components/parameters/flow'}
+      - {$ref: '#/components/parameters/subject'}
+      - {$ref: '#/components/parameters/collection'}
+      - {$ref: '#/components/parameters/key'}
+      - {$ref: '#/components/parameters/SubjectIds'}
+      - {$ref: '#/components/parameters/Ticket'}
+    get:
+      tags: [flows]
+      operationId: discloseRecord
+      summary: Read one record by its key through a flow
+      description: |
+        The read confirms the key, so the recipient must be a depositor of the collection, or the flow must give the key in the clear.
+        Otherwise the response is 403 `flow.range`. A record that does not exist, or that the flow leaves out because of a person whom it
+        references, gets 404 `vault.record.unknown`.
+      responses:
+        '200':
+          description: The record. Only a depositor gets `key`, `deposited` and the `ETag`.
+          headers:
+            Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
+            Holdfast-Salt: {$ref: '#/components/headers/Salt'}
+            Holdfast-Pseudonym: {$ref: '#/components/headers/Pseudonym'}
+            ETag: {$ref: '#/components/headers/ETag'}
+            traceparent: {$ref: '#/components/headers/Traceparent'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/KeyedRecord'}
+              example: {key: '17', deposited: '2026-11-23T22:42:00.007Z', fields: {video: v81}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Exhausted'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/flows/{flow}/query:
+    parameters: [{$ref: '#/components/parameters/flow'}, {$ref: '#/components/parameters/Ticket'}]
+    post:
+      tags: [flows]
+      operationId: query
+      summary: Read a page of records across subjects by an index
+      description: |
+        The flow must list the index under `queries` (403 `flow.index`). Each record is a release with its own log entry, whose digest is
+        SHA-256(salt || `data`), over `data` exactly as sent. People whom the flow may not use are left out. An empty page is logged as
+        `query.answered` and counts against the flow's limit on misses. Once that limit is reached, every query returns 429.
+
+        Invalid requests get 400 `query.malformed`, `query.large` (too many alternatives) or `page.cursor` (the cursor of another query).
+        An index that is still being built returns 503 `vault.index.incomplete`.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [index]
+              additionalProperties: false
+              properties:
+                index: {$ref: '#/components/schemas/IndexName'}
+                where: {$ref: '#/components/schemas/Where'}
+                order: {enum: [newest, oldest], description: 'The index must declare this order. The default is its order, and `newest` if it has both'}
+                limit: {type: integer, minimum: 1, maximum: 200, default: 20}
+                cursor: {type: [string, 'null'], description: 'The `next` value of the previous page. Keep `index`, `where` and `order` unchanged'}
+            example: {index: comments.by-video, where: {video: v-1}, order: newest, limit: 20}
+      responses:
+        '200':
+          description: A page of records. It can be short or empty and still have a `next` cursor. Only the absence of `next` marks the end.
+          headers: {traceparent: {$ref: '#/components/headers/Traceparent'}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [records]
+                properties:
+                  records: {type: array, items: {$ref: '#/components/schemas/QueryResult'}}
+                  next: {type: string, description: The cursor of the next page}
+              example:
+                records:
+                  - {subject: person-1, key: c-2, deposited: '2026-11-23T22:42:00.007Z', etag: '"930417"', receipt: 41,
+                     salt: 000102030405060708090a0b0c0d0e0f, data: {text: Nice}}
+                next: 9JZk3…
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '429': {$ref: '#/components/responses/Exhausted'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/flows/{flow}/count:
+    parameters: [{$ref: '#/components/parameters/flow'}, {$ref: '#/components/parameters/Ticket'}]
+    post:
+      tags: [flows]
+      operationId: count
+      summary: Count the records that a query would return
+      description: |
+        The flow must list the index under `counts` (403 `flow.index`). Counts below 10,000 are current, and larger ones can be up to 60
+        seconds old. Each request is logged as `query.answered` with the digest SHA-256(salt || body), and counts against the flow's limit on
+        misses. The errors are those of a query.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [index]
+              additionalProperties: false
+              properties:
+                index: {$ref: '#/components/schemas/IndexName'}
+                where: {$ref: '#/components/schemas/Where'}
+            example: {index: comments.by-video, where: {video: [v-1, v-2]}}
+      responses:
+        '200':
+          description: '`counts` if a value of `where` is an array, and `count` otherwise.'
+          headers:
+            Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
+            Holdfast-Salt: {$ref: '#/components/headers/Salt'}
+            traceparent: {$ref: '#/components/headers/Traceparent'}
+          content:
+            application/json:
+              schema:
+                type: object
+                properties:
+                  count: {type: integer}
+                  counts: {type: array, items: {type: integer}, description: 'One count for each value of the array, in its order'}
+                  capped: {type: boolean, description: 'Present and true if counting stopped at 1,000,000'}
+              examples:
+                one: {value: {count: 3}}
+                alternatives: {value: {counts: [3, 0]}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
         '429': {$ref: '#/components/responses/Exhausted'}
         '500': {$ref: '#/components/responses/Failed'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -434,11 +573,11 @@ paths:
     parameters:
       - {$ref: '#/components/parameters/collection'}
       - {$ref: '#/components/parameters/subject'}
-      - {name: key, in: path, required: true, description: 'The key that identifies the record, percent-encoded.', schema: {type: string, minLength: 1, maxLength: 512}, example: '17'}
+      - {$ref: '#/components/parameters/key'}
     post:
       tags: [collections]
       operationId: appendRecord
-      summary: Append a record to an append-only collection
+      summary: Append a record to a collection with a key
       parameters: [{$ref: '#/components/parameters/IfHeld'}, {$ref: '#/components/parameters/IdempotencyKey'}]
       description: |
         Sending the same record again returns 200 and changes nothing. A different record with the same key is a conflict. Preconditions
@@ -461,14 +600,42 @@ paths:
         '413': {$ref: '#/components/responses/Large'}
         '415': {$ref: '#/components/responses/Media'}
         '503': {$ref: '#/components/responses/Unavailable'}
+    put:
+      tags: [collections]
+      operationId: putKeyedRecord
+      summary: Create or replace the record with this key
+      description: A replaced record keeps its first deposit time, and so its expiry time.
+      parameters:
+        - {$ref: '#/components/parameters/IfMatch'}
+        - {$ref: '#/components/parameters/IfNoneMatch'}
+        - {$ref: '#/components/parameters/IdempotencyKey'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {type: object, additionalProperties: true, description: The collection's fields}
+            example: {video: v81}
+      responses:
+        '200': {$ref: '#/components/responses/Deposited'}
+        '201': {$ref: '#/components/responses/Deposited'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
     patch:
       tags: [collections]
       operationId: mergeAppendedRecord
-      summary: Correct a record in an append-only collection
+      summary: Correct a record in a collection with a key
       description: |
         Applies a JSON Merge Patch (RFC 7396), as for a single record. The record keeps its position and its expiry time. The correction is
-        logged as `record.corrected`. Preconditions are refused.
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+        logged as `record.corrected`. `If-None-Match` is refused.
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content:
@@ -485,6 +652,7 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         '408': {$ref: '#/components/responses/Timeout'}
         '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
         '413': {$ref: '#/components/responses/Large'}
         '415': {$ref: '#/components/responses/Media'}
         '500': {$ref: '#/components/responses/Failed'}
@@ -492,9 +660,9 @@ paths:
     delete:
       tags: [collections]
       operationId: removeAppendedRecord
-      summary: Remove a record from an append-only collection
-      description: The removal is logged as `record.removed`. Preconditions are refused.
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Remove a record from a collection with a key
+      description: The removal is logged as `record.removed`. `If-None-Match` is refused.
+      parameters: [{$ref: '#/components/parameters/IfMatch'}, {$ref: '#/components/parameters/IdempotencyKey'}]
       responses:
         '200': {$ref: '#/components/responses/Deposited'}
         '400': {$ref: '#/components/responses/Invalid'}
@@ -502,6 +670,68 @@ paths:
         '403': {$ref: '#/components/responses/Refused'}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/subjects/{subject}/writes:
+    parameters: [{$ref: '#/components/parameters/subject'}]
+    post:
+      tags: [collections]
+      operationId: writeRecords
+      summary: Apply several writes to one subject atomically
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      description: |
+        The writes apply in order. Either all apply or none does. Give conditions in each write, because the headers `If-Match` and
+        `If-None-Match` are refused. A failed condition returns 409 `vault.record.version`, and a malformed list 400 `request.writes`.
+
+        `increment` adds to integer, decimal and float fields. An amount's magnitude is 0.000001 to 1,000,000,000. Other fields and amounts
+        get 400 `record.increment`. A missing record or field counts as 0. A sum that does not fit the field's type returns 409
+        `record.overflow`. The sum is not returned. Send an `Idempotency-Key`, so that a retry does not add twice.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [writes]
+              additionalProperties: false
+              properties:
+                writes: {type: array, minItems: 1, maxItems: 100, items: {$ref: '#/components/schemas/Write'}}
+            example:
+              writes:
+                - {op: create, collection: comments, key: c-2, fields: {video: v-1, text: Nice}}
+                - {op: increment, collection: comments, key: c-1, fields: {likes: 1}, if_match: '*'}
+      responses:
+        '200':
+          description: All writes were applied.
+          headers:
+            Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
+            traceparent: {$ref: '#/components/headers/Traceparent'}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [results, receipt]
+                properties:
+                  results:
+                    type: array
+                    description: One result for each write, in their order
+                    items:
+                      type: object
+                      required: [outcome]
+                      properties:
+                        outcome: {enum: [created, replaced, unchanged, removed]}
+                        etag: {type: string, description: Absent after `create` and `remove`}
+                  receipt: {type: integer}
+              example: {results: [{outcome: created}, {outcome: replaced, etag: '"930417"'}], receipt: 12}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
         '500': {$ref: '#/components/responses/Failed'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/collections/{collection}/import:
@@ -612,7 +842,9 @@ paths:
       operationId: erase
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       summary: Erase a subject (GDPR Art. 17)
-      description: Returns once the subject's data cannot be read from any of the server's files.
+      description: |
+        Returns once the subject's data cannot be read from any of the server's files, except for the records that are `kept`
+        under a legal hold. The id of a hold is refused with 403 `subject.hold`.
       responses:
         '200':
           description: The subject was erased.
@@ -628,6 +860,7 @@ paths:
                   asked: {type: integer, description: The receipt number of the erasure request. Both `asked` and `done` are 0 if the erasure was already logged and an old copy of the keys had restored the subject}
                   done: {type: integer, description: The receipt number of the completed erasure}
                   held: {type: boolean, description: 'Present and false if the subject had no records, only choices or a restriction'}
+                  kept: {$ref: '#/components/schemas/Kept'}
                   replayed: {type: boolean, description: Present and true if the receipt numbers are those of an earlier request with the same idempotency key}
                   doubt: {$ref: '#/components/schemas/IdDoubt'}
               example: {asked: 90, done: 91}
@@ -672,6 +905,7 @@ paths:
                   asked: {type: integer, description: The receipt number of the erasure request}
                   done: {type: integer, description: The receipt number of the completed erasure}
                   held: {type: boolean, description: 'Present and false if the subject had no records, only choices or a restriction'}
+                  kept: {$ref: '#/components/schemas/Kept'}
                   replayed: {type: boolean, description: Present and true if the receipt numbers are those of an earlier request with the same idempotency key}
                   doubt: {$ref: '#/components/schemas/IdDoubt'}
                   error:
@@ -748,13 +982,26 @@ paths:
             leave no entry about an individual, each with the names of what it `carries`. `entries` contains the private parts of the
             subject's log entries. If any version of the agreement had a confined workload, `workloads` lists each one with the
             `destinations` that may have received the subject's data.
+
+            A recipient has `query` if an index led to the subject's records, and `referenced-by` if another subject's record named them.
           headers:
             Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
             Holdfast-Salt: {$ref: '#/components/headers/Salt'}
             Holdfast-Other-Spellings:
               description: With `as-written` ids, the number of other spellings of this id that have data. The export does not include that data
               schema: {type: integer}
-          content: {application/json: {schema: {type: object, additionalProperties: true}}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [collections]
+                additionalProperties: true
+                properties:
+                  collections: {type: object, description: The subject's own records, additionalProperties: {$ref: '#/components/schemas/ExportedCollection'}}
+                  referenced-in:
+                    type: object
+                    description: Other subjects' records that name the subject. Absent if there are none
+                    additionalProperties: {$ref: '#/components/schemas/ExportedCollection'}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
@@ -1552,7 +1799,8 @@ paths:
         '200':
           description: |
             The agreement, expiry dates, log size, remaining limits, unfinished erasures and storage. It also shows when the server
-            certificate and the client CA certificate expire, with `warnings` if one expires within 30 days.
+            certificate and the client CA certificate expire, with `warnings` if one expires within 30 days. `indexes` has the `state`
+            of each declared index, which is `ready` once it can be queried.
           content: {application/json: {schema: {type: object, additionalProperties: true}}}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
@@ -2170,6 +2418,7 @@ components:
     collection: {name: collection, in: path, required: true, description: The name of a collection in the agreement, schema: {type: string}, example: profile}
     subject:
       {name: subject, in: path, required: true, description: 'The subject''s id, percent-encoded.', schema: {type: string, minLength: 1, maxLength: 512}, example: person-1}
+    key: {name: key, in: path, required: true, description: 'The key that identifies the record, percent-encoded.', schema: {type: string, minLength: 1, maxLength: 512}, example: '17'}
     cursor: {name: cursor, in: query, description: The `next` value of the previous page. Keep the other parameters unchanged, schema: {type: string}}
     proposal: {name: id, in: path, required: true, description: The SHA-256 of the proposed document., schema: {type: string, pattern: '^[0-9a-f]{64}$'}}
     module: {name: hash, in: path, required: true, description: 'The SHA-256 of the module''s file, or the hash of a workload''s release.', schema: {type: string, pattern: '^[0-9a-f]{64}$'}}
@@ -2499,21 +2748,97 @@ components:
       required: [outcome]
       properties:
         outcome: {enum: [created, replaced, unchanged, removed]}
-        version: {type: integer, format: int64, description: Increases in steps of any size and stays below 2^53. Absent for append-only collections}
+        version: {type: integer, format: int64, description: 'Below 2^53. A single record''s version increases in steps of any size, and a keyed record''s depends on its content. Absent after POST and DELETE'}
         receipt: {type: integer, description: The receipt number. A deposit that changes nothing is also logged}
-    RecordPage:
+    Write:
       type: object
-      required: [records]
+      required: [op, collection]
+      additionalProperties: false
       properties:
+        op: {enum: [create, put, merge, remove, increment], description: '`create` and `remove` need a collection with a key'}
+        collection: {type: string}
+        key: {type: string, minLength: 1, maxLength: 512, description: Omit it for a collection without a key}
+        fields: {type: object, additionalProperties: true, description: 'The record, its changes, or the amounts to add. Required, except that `remove` takes none'}
+        if_match: {type: string, description: A value of the If-Match header}
+        if_none_match: {type: string, const: '*'}
+    IndexName: {type: string, description: 'A collection and its index, joined by a dot'}
+    Where:
+      type: object
+      description: |
+        A value for each term of the index's `by`. One of them can be an array, which matches any of its values: at most 1,000 in a query,
+        and 200 in a count.
+      additionalProperties: {type: [string, number, boolean, array], items: {type: [string, number, boolean]}}
+    QueryResult:
+      type: object
+      description: Only a depositor of the collection gets `subject`, `key`, `deposited`, `erased_subject` and `etag`.
+      required: [receipt, salt, data]
+      properties:
+        subject: {type: string, description: 'The id of the record''s subject, or of the legal hold if that person was erased'}
+        key: {type: string}
+        deposited: {type: string, format: date-time}
+        erased_subject: {type: string, description: 'The former id of the erased person, for a record under a legal hold'}
+        held_until: {type: string, format: date-time, description: 'When the legal hold ends, if the record''s subject or a person whom it references was erased'}
+        etag: {type: string, description: For If-Match}
+        pseudonym: {type: string, description: The same value as the Holdfast-Pseudonym header}
+        receipt: {type: integer}
+        salt: {type: string}
+        data: {type: object, additionalProperties: true, description: 'The fields, in the forms that the flow specifies. It is the last member'}
+    Kept:
+      type: array
+      description: The records that outlast the erasure under a legal hold, by collection. Absent if there are none
+      items:
+        type: object
+        required: [collection, records, until, basis, reason, hold]
+        properties:
+          collection: {type: string}
+          records: {type: integer}
+          until: {type: string, format: date-time}
+          basis: {$ref: '#/components/schemas/HoldBasis'}
+          reason: {type: string}
+          hold: {type: string, description: 'Works in place of a subject''s id to read, correct or remove the held records'}
+    HoldBasis: {enum: [freedom of expression, legal obligation, public health, archiving or research, legal claims], description: An exception of GDPR Art. 17(3)}
+    ExportedCollection:
+      type: object
+      required: [categories, records]
+      properties:
+        categories: {type: object, additionalProperties: {type: string}, description: The data category of each field}
+        kept-for-seconds: {type: integer}
+        on-erasure: {type: object, additionalProperties: {enum: [remove, blank, keep]}, description: 'For each reference field, what the erasure of the person in it does'}
+        withheld:
+          type: array
+          description: What this export leaves out, and why
+          items:
+            type: object
+            required: [fields, reason]
+            properties: {fields: {type: array, items: {type: string}}, reason: {type: string}}
+        legal-hold:
+          type: object
+          description: The terms under which the records would outlast an erasure
+          required: [basis, for-seconds, reason]
+          properties: {basis: {$ref: '#/components/schemas/HoldBasis'}, for-seconds: {type: integer}, reason: {type: string}}
         records:
           type: array
           items:
             type: object
             required: [fields]
             properties:
+              as: {type: array, items: {type: string}, description: 'In `referenced-in`, the fields that name the person'}
+              subject: {type: string, description: 'In `referenced-in`, the id of the record''s subject, unless it is withheld'}
               key: {type: string}
-              deposited: {type: string, format: date-time}
-              fields: {type: object, additionalProperties: true, description: 'The fields, in the forms that the flow specifies'}
+              deposited: {type: string, format: date-time, description: Absent if `subject` is withheld}
+              fields: {type: object, additionalProperties: true}
+    KeyedRecord:
+      type: object
+      required: [fields]
+      properties:
+        key: {type: string}
+        deposited: {type: string, format: date-time}
+        fields: {type: object, additionalProperties: true, description: 'The fields, in the forms that the flow specifies'}
+    RecordPage:
+      type: object
+      required: [records]
+      properties:
+        records: {type: array, items: {$ref: '#/components/schemas/KeyedRecord'}}
         next: {type: string, description: The cursor of the next page}
     SubjectPage:
       type: object
@@ -2595,7 +2920,9 @@ components:
         WWW-Authenticate: {description: Always `ClientCertificate`. The server authenticates the caller by the certificate of the TLS connection, schema: {type: string}}
       content: *problem
     Refused:
-      description: The agreement does not allow this caller to make the request.
+      description: |
+        The agreement does not allow this caller to make the request. A record cannot be added to a legal hold (vault.hold.closed), and one
+        release can name at most 5,000 other people (release.references.many).
       content: *problem
     NotFound:
       description: The resource does not exist. The code is vault.subject.unknown for a subject with no stored data.
@@ -2607,7 +2934,8 @@ components:
       description: |
         The request conflicts with the current state. For example, different content already exists, the idempotency key was used for
         another request (idempotency.reused), the data sent with the key was erased (idempotency.erased), data loss was not confirmed
-        (agreement.unconfirmed), or the job has ended (job.ended).
+        (agreement.unconfirmed), or the job has ended (job.ended). A write also conflicts if another record has a value that must be unique
+        (vault.find.taken), or if it references a person who has no record (vault.reference.unknown).
       content: *problem
     PreconditionFailed:
       description: |

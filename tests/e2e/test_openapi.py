@@ -4,10 +4,12 @@ import hashlib
 import json
 import re
 
+import jsonschema
 import pytest
 import yaml
 
 from holdfast import BINARY, ROOT, SMALLEST_MODULE, Holdfast, run
+from social import start_social
 from workload_api import Gateway, Release, with_workload
 
 DOCUMENT = yaml.safe_load((ROOT / "docs/openapi.yaml").read_text())
@@ -35,20 +37,41 @@ def changing():
                 yield method.upper(), re.sub(r"\{[^}]+\}", "1", path), operations[method].get("parameters", [])
 
 
+def template_of(path):
+    # The path of a tile has as many segments as its number needs.
+    fitting = [each for each in DOCUMENT["paths"]
+               if re.fullmatch(re.sub(r"\{[^}]+\}", ".+" if "{path}" in each else "[^/]+", each), path.split("?")[0])]
+    return min(fitting, key=lambda each: each.count("{"))
+
+
 @pytest.fixture(scope="module")
-def answers(tmp_path_factory):
+def social_exchanges(tmp_path_factory):
+    """The calls of `exercise_social`, each as method, path template, request body and answer."""
+    one, made = start_social(tmp_path_factory.mktemp("openapi-social"), with_limited_flow), []
+
+    def call(client, method, path, body=None, headers=None):
+        made.append((method, template_of(path), body, client.call(method, path, body, headers)))
+        return made[-1][-1]
+
+    try:
+        exercise_social(call, one.client("app-us"), one.client("bytedance"), one.client())
+    finally:
+        one.stop()
+    return made
+
+
+@pytest.fixture(scope="module")
+def answers(tmp_path_factory, social_exchanges):
     """Every call of the table below, made once; answers what came, by (method, path template)."""
     one = Holdfast(tmp_path_factory.mktemp("openapi"), limit="1 subjects per day")
     one.start(adopt=False)
     seen = {}
-    # The path of a tile has as many segments as its number needs.
-    templates = [(re.compile("^" + re.sub(r"\{[^}]+\}", ".+" if "{path}" in path else "[^/]+", path) + "$"), path)
-                 for path in DOCUMENT["paths"]]
+    for method, template, _, answer in social_exchanges:
+        seen.setdefault((method, template), {}).setdefault(str(answer.status), answer)
 
     def call(client, method, path, body=None, headers=None):
         answer = client.call(method, path, body, headers)
-        template = min((t for pattern, t in templates if pattern.match(path.split("?")[0])), key=lambda t: t.count("{"))
-        seen.setdefault((method, template), {}).setdefault(str(answer.status), answer)
+        seen.setdefault((method, template_of(path)), {}).setdefault(str(answer.status), answer)
         return answer
 
     everyone = {name: one.client(name) for name in ("app-us", "oracle", "treasury", "bytedance")}
@@ -227,6 +250,65 @@ def exercise(call, one, app, oracle, operator, nobody):
     exercise_guards(call, one, app, operator, nobody)
     exercise_private_parts(call, one, one.client())
     exercise_workloads(call, one, one.client())
+
+
+def exercise_social(call, app, operator, nobody):
+    def send(method, path, value, client=app, **headers):
+        return call(client, method, path, json.dumps(value), {**JSON, **headers})
+
+    def send_wrongly(method, path, value):
+        body = json.dumps(value)
+        for client, sent, headers in ((nobody, body, JSON), (operator, body, JSON), (app, "{", JSON), (app, body, NDJSON),
+                                      (app, None, {**JSON, **LARGE})):
+            call(client, method, path, sent, headers)
+
+    post = "/v1/collections/posts/subjects/{}/records/{}".format
+    for subject in "abcd":
+        send("PUT", post(subject, subject), {"tags": ["x"]})
+    send("PUT", post("a", "a"), {"tags": ["x"], "likes": 1})
+    send("PUT", post("b", "a"), {})  # The key is in a unique index.
+    for method in ("PUT", "PATCH", "DELETE"):
+        call(app, method, post("a", "a"), None if method == "DELETE" else "{}", {**JSON, "If-Match": '"1"'})
+    send_wrongly("PUT", post("a", "a"), {})
+
+    report = {"op": "create", "collection": "reports", "key": "r", "fields": {"accused": "b", "text": "spam"}}
+    like = {"op": "increment", "collection": "posts", "key": "a", "fields": {"likes": 1}, "if_match": "*"}
+    follow = {"op": "put", "collection": "follows", "key": "f", "fields": {"followed": "b"}, "if_none_match": "*"}
+    for writes in ([report, like, follow], [follow], [{"op": "remove", "collection": "posts", "key": "none"}]):
+        send("POST", "/v1/subjects/a/writes", {"writes": writes})
+    send("POST", "/v1/subjects/c/writes", {"writes": [report]})
+    send_wrongly("POST", "/v1/subjects/a/writes", {"writes": [like]})
+
+    tagged = {"index": "posts.by-tag", "where": {"tags": "x"}}
+    cursor = send("POST", "/v1/flows/social/query", {**tagged, "order": "newest", "limit": 1}).json()["next"]
+    send("POST", "/v1/flows/social/query", {**tagged, "cursor": cursor})
+    for tags in ("x", ["x", "y"]):
+        send("POST", "/v1/flows/social/count", {**tagged, "where": {"tags": tags}})
+    for route in ("query", "count"):
+        send_wrongly("POST", f"/v1/flows/social/{route}", tagged)
+    for client, subject, key in ((app, "a", "a"), (app, "a", "none"), (app, "x" * 600, "a"), (nobody, "a", "a"), (operator, "a", "a")):
+        call(client, "GET", f"/v1/flows/social/subjects/{subject}/records/posts/{key}")
+
+    call(app, "GET", "/v1/subjects/a/export")
+    call(app, "GET", "/v1/subjects/b/export")
+    call(app, "DELETE", "/v1/subjects/a")
+    send("POST", "/v1/flows/moderation/query", {"index": "reports.queue"})
+    for subject in "bc":  # The second round is over the flow's limit.
+        call(operator, "GET", f"/v1/flows/limited/subjects/{subject}/records/posts/{subject}")
+    for route in ("count", "count", "query"):
+        send("POST", f"/v1/flows/limited/{route}", tagged, operator)
+
+
+def with_limited_flow(text):
+    return text.replace("flows:\n", """flows:
+  limited:
+    to: bytedance
+    use: functional.service.improve
+    gives: {posts: {slug: clear}}
+    queries: [posts.by-tag]
+    counts: [posts.by-tag]
+    limit: [1 subjects per day, 1 misses per day]
+""", 1)
 
 
 def exercise_workloads(call, one, nobody):
@@ -441,6 +523,35 @@ def test_every_answer_is_documented(answers):
                for status, answer in statuses.items()
                if (method, path, status) not in known and (method, path, "default") not in known]
     assert not unknown, unknown
+
+
+def resolved(node):
+    """A part of the document without references. An object that lists its members allows no others, unless it says so."""
+    if isinstance(node, list):
+        return [resolved(each) for each in node]
+    if not isinstance(node, dict):
+        return node
+    if "$ref" in node:
+        _, _, kind, name = node["$ref"].split("/")
+        return resolved(DOCUMENT["components"][kind][name])
+    closed = {"additionalProperties": False} if "properties" in node else {}
+    return {**closed, **{name: resolved(each) for name, each in node.items()}}
+
+
+def test_the_bodies_of_the_data_model_match_their_schemas(social_exchanges):
+    members = set()
+    for method, template, body, answer in social_exchanges:
+        if answer.status >= 400:
+            continue
+        operation = resolved(DOCUMENT["paths"][template][method.lower()])
+        response = operation["responses"][str(answer.status)]
+        jsonschema.validate(answer.json(), response["content"]["application/json"]["schema"])
+        assert {name for name in ("ETag", "Holdfast-Receipt", "Holdfast-Salt", "Holdfast-Pseudonym") if name in answer.headers} <= set(
+            response["headers"]), (method, template)
+        if body:
+            jsonschema.validate(json.loads(body), operation["requestBody"]["content"]["application/json"]["schema"])
+        members.update(re.findall(r'"([a-z_-]+)":', answer.body.decode()))
+    assert members >= {"results", "etag", "next", "count", "counts", "kept", "erased_subject", "held_until", "referenced-in", "withheld"}
 
 
 def test_every_error_is_a_problem_with_a_code(answers):
