@@ -1,14 +1,17 @@
 """Personal values and keys of known spelling go everywhere they can go, and are then looked for where they must not be."""
 import base64
+import json
 import os
 import resource
 import signal
+import struct
 import subprocess
 import sys
 
 import pytest
 
 from holdfast import Holdfast, disclose, run
+from social import App, with_social
 
 NAME, MAIL, BAD = "Canary-Zoe-7f31", "canary-mail-55d2@example.org", "canary-bad-date-9c0e"
 BEARER = "canary-bearer-1b7a"
@@ -145,6 +148,40 @@ def test_nothing_stays_of_who_took_their_data_out_and_was_erased(one, tmp_path):
     told.append((tmp_path / "server.log").read_bytes())
     told += [path.read_bytes() for path in (one.dir / "data").rglob("*") if path.is_file()]
     look_for(secrets_of(one), told)
+
+
+def test_no_value_of_an_index_a_reference_a_hold_or_a_newer_type_is_on_disk_or_in_a_log(one, tmp_path):
+    one.adopt(2, edit=with_social)
+    app, score = App(one), 7355608.123456789
+    texts = slug, tag, video, body, extra, complaint, reporter, accused = [
+        f"canary-{name}-4e1d" for name in ("slug", "tag", "video", "body", "extra", "complaint", "reporter", "accused")]
+    one.wait_for(lambda: all(each["state"] == "ready" for each in App(one, "oracle").call("GET", "/v1/status").json()["indexes"]))
+    app.join(reporter, accused)
+    app.put("posts", reporter, slug, tags=[tag], body=body, extra={extra: [extra]}, score=score)
+    app.put("comments", reporter, slug, video=video, reply_to=accused)
+    app.put("reports", reporter, slug, accused=accused, text=complaint)
+    [post] = app.query("posts.by-tag", {"tags": tag})["records"]
+    assert post["data"] == {"slug": slug, "tags": [tag], "body": body, "extra": {extra: [extra]}, "score": score}
+    assert app.count("comments.by-video", {"video": [video, BAD]}) == [1, 0] and app.found("posts.by-slug", {"slug": BAD}) == []
+    app.get("posts", reporter, slug)
+    app.row("PUT", "posts", accused, slug, {}, status=409)
+    app.row("PUT", "follows", reporter, slug, {"followed": BAD}, status=409)
+    app.write(reporter, {"op": "increment", "collection": "posts", "key": slug, "fields": {"score": BAD}}, status=400)
+    app.query("posts.by-tag", {"tags": {BAD: 1}}, status=400)
+
+    def files():
+        return [path.read_bytes() for path in (one.dir / "data").rglob("*") if path.is_file()]
+
+    one.kill()
+    told = files()
+    app = App(one.start())
+    for person in (accused, reporter):
+        assert app.erase(person)["kept"]
+    assert complaint in json.dumps(app.query("reports.against", {"accused": accused}, flow="moderation"))
+    told += [one.client().call("GET", "/metrics").body, one.client("oracle").call("GET", "/v1/status").body, one.report("--json").encode()]
+    one.kill()
+    planted = [*(text.encode() for text in (*texts, repr(score))), struct.pack("<d", score), struct.pack(">d", score)]
+    look_for(secrets_of(one).union(*map(spellings, planted)), [*told, *files(), (tmp_path / "server.log").read_bytes()])
 
 
 def test_a_core_would_be_noticed(tmp_path):

@@ -3,6 +3,7 @@
 | to add | edit |
 | --- | --- |
 | a field, a collection, a person or a term of the agreement | world.py; each field and key gets its markers by itself |
+| a reference, an index, a withheld field or a legal hold | linked.py |
 | a route | routes.py; the search fails until every operation of docs/openapi.yaml is there |
 | a state in which all routes are called | `Search.run` in search.py |
 | a value that a confined workload controls | activity.py |

@@ -5,6 +5,7 @@ from typing import NamedTuple
 import yaml
 from holdfast import ROOT
 
+from . import linked
 from .world import FIELDS, KEYS, MODULE, PEOPLE, SPARE, USE, WORKLOAD
 
 JSON, NDJSON, TEXT = ({"Content-Type": media} for media in ("application/json", "application/x-ndjson", "text/plain"))
@@ -23,7 +24,8 @@ class Request(NamedTuple):
     body: object = None
     headers: dict = {}
     query: str = ""
-    #: (status, marker): a response with this status tells the caller that its guess of the marker is right.
+    #: (status, marker): a response with this status tells the caller that its guess of the marker is right. A query or a count
+    #: must also have found something.
     confirms: tuple = ()
 
 
@@ -60,6 +62,42 @@ def read(search, party):
     for flow in search.world.flows:
         for subject in ids_to_read(search.world):
             yield from (Request({"flow": flow, "subject": subject, "collection": collection}) for collection in KEYS)
+    if search.operation == "discloseRecords":
+        for flow, collection in linked_grants(search.world):
+            yield from (Request({"flow": flow, "subject": subject, "collection": collection}) for subject in ids_to_read(search.world))
+
+
+def linked_grants(world):
+    return [(flow, collection) for flow, terms in world.flows.items() for collection in terms.get("gives", ()) if collection in linked.FIELDS]
+
+
+def guesses(search, party, flow, markers):
+    """Another party is refused before its guess is read, so one guess is enough for it."""
+    return markers if search.world.recipient(flow) == party else markers[:1]
+
+
+@route("discloseRecord", channel="flow")
+def read_by_key(search, party):
+    world = search.world
+    for flow, terms in world.flows.items():
+        keys = [each for each in world.markers if each.kind == "key" and each.person in READ and each.collection in terms.get("gives", KEYS)]
+        for key in guesses(search, party, flow, keys):
+            yield Request({"flow": flow, "subject": world.id(key.person), "collection": key.collection, "key": key.text}, confirms=(200, key))
+
+
+@route("query", channel="query")
+@route("count", channel="count")
+def ask_index(search, party):
+    world = search.world
+    for flow, collection in linked_grants(world):
+        def request(index, where, **options):
+            return Request({"flow": flow}, json.dumps({"index": f"{collection}.{index}", "where": where}), JSON, **options)
+
+        yield request("all", {})
+        if flow in linked.INDEX_FLOWS:
+            yield request("by-person", {linked.REFERENCES[collection][0]: ids_to_read(world)})
+            values = [world.linked_marker(record, linked.INDEXED[collection]) for record in linked.RECORDS if record.collection == collection]
+            yield from (request("by-value", {value.field: value.text}, confirms=(200, value)) for value in guesses(search, party, flow, values))
 
 
 @route("discloseBatch", channel="flow")
@@ -83,7 +121,7 @@ def aggregate(search, party):
 # ---- collections
 @route("listSubjects", "listUnfit", channel="listing")
 def list_collection(search, party):
-    return (Request({"collection": collection}) for collection in FIELDS)
+    return (Request({"collection": collection}) for collection in search.world.collections)
 
 
 @route("followChanges", channel="change-feed")
@@ -113,6 +151,23 @@ def write_appended_record(search, party):
             key = search.world.key("plain", collection)
             status = 409 if search.operation == "appendRecord" else 200
             yield Request({**place, "key": key.text}, json.dumps({SPARE: "x"}), JSON, confirms=(status, key))
+
+
+@route("putKeyedRecord", "writeRecords", channel="deposit-results")
+def write_linked_record(search, party):
+    """A write that succeeds, one that guesses a unique value, and one whose condition guesses a key."""
+    world, record = search.world, linked.RECORDS[1]
+    topic, key = world.linked_marker(record, "topic"), world.linked_marker(record)
+    is_list = search.operation == "writeRecords"
+    for subject, name, fields, confirms in (("scratch", "scratch", {"score": 1}, ()), ("scratch", "scratch", {"topic": topic.text}, (409, topic)),
+                                            (world.id(record.owner), key.text, {}, (409 if is_list else 412, key))):
+        if is_list:
+            write = {"op": "put", "collection": "messages", "key": name, "fields": fields, **({} if fields else {"if_none_match": "*"})}
+            increment = {"op": "increment", "collection": "messages", "key": "counter", "fields": {"score": 1}}
+            yield Request({"subject": subject}, json.dumps({"writes": [increment, write]}), JSON, confirms=confirms)
+        else:
+            headers = JSON if fields else {**JSON, "If-None-Match": "*"}
+            yield Request({"collection": "messages", "subject": subject, "key": name}, json.dumps(fields), headers, confirms=confirms)
 
 
 @route("importRecords", "mergeRecords", channel="deposit-results")

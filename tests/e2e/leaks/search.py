@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from holdfast import HANG_SECONDS, ROOT, SMALLEST_MODULE, Answer, Client, Holdfast, run
 
+from . import linked
 from .activity import GATEWAY, Activity
 from .routes import ALWAYS_REFUSED, JSON, NEED_AUDITORS, NEED_WORKLOAD, ROUTES, TEXT, Request, documented_operations
 from .views import Views
@@ -22,6 +23,7 @@ STATES_AND_CALLERS = [(state, party) for state in (OPEN, SPENT, SUSPENDED) for p
 OPEN_WHILE_SUSPENDED = {"deposit-results", "custody"}
 #: They return no marker, but they would let a suspended party read or weaken a person's protections.
 REFUSED_WHILE_SUSPENDED = {"unrestrict", "withdrawChoice", "showChoices", "privatePart", "privateBundle", "workloadActivity"}
+CARRYING = {"flow", "query", "count", "exports", "shared-exports", "link", "listing", "change-feed", "deposit-results", "module-log"}
 
 
 class Sighting(NamedTuple):
@@ -58,6 +60,10 @@ def read_first_changes(client, path, headers):
         return Answer(response.status, response.headers, body)
     finally:
         connection.close()
+
+
+def is_empty_result(channel, answer):
+    return channel in ("query", "count") and not answer.json()["records" if channel == "query" else "count"]
 
 
 def uncalled(operations, called):
@@ -115,6 +121,9 @@ class Search:
             self.cursors[collection] = first.json()["next"]
         for person in PEOPLE:
             self.plant(person)
+        for record in linked.RECORDS:
+            path = f"/v1/collections/{record.collection}/subjects/{world.id(record.owner)}/records/{world.linked_marker(record).text}"
+            self.must(world.collections[record.collection]["from"][0], "PUT", path, json.dumps(world.linked_fields(record)), JSON)
         refused = self.clients[TRUSTEE].call("POST", "/v1/agreement", self.known["retyping version"], TEXT)
         assert refused.code == "agreement.type.held", refused.body  # From now on listUnfit has people to list.
         serving, copier = world.document["subjects"]["served-by"][0], world.recipient("copies")
@@ -212,14 +221,25 @@ class Search:
             self.activity.note(party, received)
         sent = f"{path} {body}"
         found = [(marker, level) for marker, level in self.world.find_markers(received) if marker.text not in sent]
-        if request.confirms and self.answer.status == request.confirms[0]:
+        if request.confirms and self.answer.status == request.confirms[0] and not is_empty_result(channel, self.answer):
             found.append((request.confirms[1], CLEAR))
         if (channel, party) == ("module-log", TRUSTEE):  # The trustee runs the modules, so their logs are in its custody.
             channel = "custody"
         flow = request.parameters.get("flow", "")
-        self.sightings.update(Sighting(party, marker, level, channel, flow, self.operation, self.state) for marker, level in found)
+        for marker, level in found:
+            way = self.note_exported(request, marker, channel) if channel in ("exports", "link") else channel
+            self.sightings.add(Sighting(party, marker, level, way, flow, self.operation, self.state))
         if (self.state, flow) == (SPENT, "desk") and self.operation != "aggregate":
             self.note_spent_refusals(sent)
+
+    def note_exported(self, request, marker, channel):
+        """Returns the marker's channel: another person's marker leaves by a channel of its own."""
+        person = next(each for each in PEOPLE if self.world.id(each) == request.parameters["subject"])
+        if marker.field == linked.WITHHELD_FROM_ALL or (marker.field in linked.WITHHELD_FROM_ACCUSED and person != marker.person):
+            self.faults.append(f"withheld: {self.operation} of '{person}' has {marker.name}")
+        if marker.kind != "id" and person not in marker.people | {marker.record and marker.record.cc}:
+            self.faults.append(f"stranger: {self.operation} of '{person}' has {marker.name} of '{marker.person}'")
+        return channel if person == marker.person else "shared-exports"
 
     def note_success(self, party, request):
         """Returns what else the response gives access to."""
@@ -256,8 +276,14 @@ class Search:
         excused = ALWAYS_REFUSED | (set() if "auditors" in self.world.document else NEED_AUDITORS) | (set() if self.activity else NEED_WORKLOAD)
         for operation in ROUTES.keys() - self.succeeded - excused:
             yield f"coverage: {operation} succeeded for nobody, so its response was not searched"
-        for channel in {"flow", "exports", "link", "listing", "change-feed", "deposit-results", "module-log"} - {s.channel for s in self.sightings}:
+        for channel in CARRYING - {each.channel for each in self.sightings}:
             yield f"coverage: no marker was seen on the channel {channel}, which must carry some"
+        for field in linked.FIELDS["messages"].keys() - {each.marker.field for each in self.sightings if each.flow}:
+            yield f"coverage: no flow returned the marker of messages.{field}"
+        if not any(each.marker.kind == "id" and each.channel == "query" for each in self.sightings):
+            yield "coverage: no query named a person"
+        if not any(each.marker.person == "erased" and each.flow == linked.HOLD_FLOW for each in self.sightings):
+            yield "coverage: no record under a legal hold was read"
 
     def check_states(self):
         for sighting in self.sightings:
@@ -268,7 +294,12 @@ class Search:
                 yield f"suspension: {sighting}"
             if (sighting.state, sighting.flow) == (SPENT, "desk") and marker.person != "counted":
                 yield f"ticket: {sighting}"
-            if marker.person == "erased" and (marker.kind, sighting.channel) != ("id", "change-feed"):
+            if sighting.flow == linked.HOLD_FLOW:  # It gives only reports, which outlast restrictions and erasures.
+                continue
+            is_kept = marker.collection == "reports" and sighting.channel in ("exports", "link", "shared-exports")  # for the other person
+            if "erased" in marker.people and not is_kept and (marker.kind, sighting.channel) != ("id", "change-feed"):
                 yield f"erasure: {sighting}"
-            if marker.person in ("restricted", "objector") and sighting.flow and not to_subject:
+            # A flow to the subject ignores objections, and only its own subject's restriction.
+            protected = marker.people & ({"restricted"} - {marker.person} if to_subject else {"restricted", "objector"})
+            if protected and sighting.flow:
                 yield f"protection: {sighting}"

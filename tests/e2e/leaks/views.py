@@ -4,8 +4,9 @@ import re
 
 from holdfast import run
 
+from . import linked
 from .routes import JSON
-from .world import CLEAR, FIELDS, GENERALISED, KEYS, OUTSIDER, OVERSEER, PARTIES
+from .world import CLEAR, GENERALISED, KEYS, OUTSIDER, OVERSEER, PARTIES
 
 
 def levels_of(form):
@@ -15,11 +16,16 @@ def levels_of(form):
     return (GENERALISED,) if form.startswith("first ") else (GENERALISED, CLEAR)
 
 
+def name_of(collection, field):
+    is_key = field == {**KEYS, **linked.KEYS}.get(collection, [None])[0]
+    return f"{collection}.{field}" + (" (the record key)" if is_key else "")
+
+
 def facts_in_report(report):
     """Yields (party, flow or channel, name, form)."""
     for flow in report["flows"]:
         party = flow["to"].removeprefix("subject via ")
-        yield from ((party, flow["flow"], f"{item['collection']}.{item['field']}", item["form"]) for item in flow["gives"] if flow["releases"])
+        yield from ((party, flow["flow"], name_of(item["collection"], item["field"]), item["form"]) for item in flow["gives"] if flow["releases"])
     for each in report["disclosures"]:
         yield from ((each["party"]["name"], each["flow"] or each["channel"], item["name"], item["form"]) for item in each["learned"])
     for each in report["channels"]:
@@ -33,8 +39,7 @@ def facts_in_export(export):
         yield from ((each["to"], way, name, CLEAR) for name in each.get("also", ()))
         for collection, fields in each["gives"].items():
             for field, form in fields.items():
-                is_key = collection in KEYS and field == KEYS[collection][0]
-                yield each["to"], way, f"{collection}.{field}" + (" (the record key)" if is_key else ""), form
+                yield each["to"], way, name_of(collection, field), form
     for each in export["channels"]:
         yield from ((each.get("to"), each["channel"], name, CLEAR) for name in each["carries"])
 
@@ -62,7 +67,7 @@ class Views:
         """True for what a sole depositor gets back. `ask` states that beside a No, and no prohibition applies."""
         if sighting.marker.kind == "field" and sighting.channel != "deposit-results":
             return False
-        collections = [sighting.marker.collection] if sighting.marker.collection else FIELDS
+        collections = [sighting.marker.collection] if sighting.marker.collection else self.world.collections
         return any(self.world.collections[name]["from"] == [sighting.party] for name in collections)
 
     def is_predicted(self, sighting, who):
@@ -121,8 +126,11 @@ class Views:
     def check_exports(self):
         facts = {person: by_level(facts_in_export(export)) for person, export in self.search.exports.items()}
         for each in self.sightings:
-            if (each.party, each.flow or each.channel, each.marker.name, each.level) not in facts[each.marker.person]:
-                yield f"export: does not show that {each}"
+            way = "count" if each.channel == "count" else each.flow or each.channel  # A count is not logged for each person.
+            people = each.marker.people if each.flow else {each.marker.person}
+            for person in people - ({"erased"} if each.flow == linked.HOLD_FLOW else set()):  # That export is older than the hold.
+                if (each.party, way, each.marker.name, each.level) not in facts[person]:
+                    yield f"export: that of '{person}' does not show that {each}"
 
     def check_log(self):
         """A pseudonym in the public log links a person's entries. It is there exactly if `ask` says so."""

@@ -5,6 +5,8 @@ from typing import NamedTuple
 
 import yaml
 
+from . import linked
+
 TRUSTEE, OVERSEER = "oracle", "treasury"
 RECIPIENTS = ("app-us", "bytedance", TRUSTEE, OVERSEER)
 #: No agreement gives this party a channel, so `ask` says that it can learn nothing.
@@ -35,6 +37,11 @@ class Marker(NamedTuple):
     collection: str
     field: str
     category: str  # empty if it is uncategorised
+    record: linked.Record | None = None  # set if its record names another person
+
+    @property
+    def people(self):
+        return {self.person, self.record.about} if self.record else {self.person}
 
     @property
     def name(self):
@@ -57,7 +64,9 @@ class World:
         self.document = self.make_agreement(yaml.safe_load(template))
         self.flows, self.collections = self.document["flows"], self.document["collections"]
         self.markers = [marker for person in PEOPLE for marker in self.make_markers(person)]
-        self.prefixes, self.spellings = spellings(PREFIX), {marker: spellings(marker.text) for marker in self.markers}
+        self.add_linked_records()
+        self.prefixes = spellings(PREFIX) | spellings(linked.FLOAT_PREFIX)
+        self.spellings = {marker: spellings(marker.text) for marker in self.markers}
 
     def text(self, **changes):
         return yaml.safe_dump({**self.document, **changes}, width=1000, sort_keys=False)
@@ -88,6 +97,18 @@ class World:
         document["parties"].update({name: {"role": "recipient", "country": "US"} for name in (WORKLOAD_PARTY, "mailer")})
         mail = {"host": "mail.example.com", "port": 465, "party": "mailer", "use": USE, "limit": "1000GiB per day"}
         document["workloads"] = {WORKLOAD: {"runs-as": WORKLOAD_PARTY, "collects": [COLLECTED], "destinations": {"mail": mail}}}
+
+    def add_linked_records(self):
+        chance = self.chance
+        self.collections.update(linked.make_collections(chance, RECIPIENTS[:3]))
+        self.flows.update(linked.make_flows(chance, self.collections, RECIPIENTS, USE))
+        for flow in ("account", "desk"):
+            self.flows[flow]["gives"].update(linked.make_gives(chance, "messages"))
+        for record in linked.RECORDS:
+            key, key_category = linked.KEYS[record.collection]
+            for field, (kind, category) in {**linked.FIELDS[record.collection], key: ("text", key_category)}.items():
+                text = f"{linked.FLOAT_PREFIX}{chance.randrange(10**7):07}.25" if kind == "float" else f"{PREFIX}{chance.getrandbits(64):016x}"
+                self.markers.append(Marker(text, record.owner, "key" if field == key else "field", record.collection, field, category, record))
 
     def make_collection(self, name):
         fields = {field: {"type": "text", "category": category} for field, category in {**FIELDS[name], SPARE: "user.account.settings"}.items()}
@@ -147,6 +168,15 @@ class World:
 
     def key(self, person, collection):
         return self.marker(person, collection, KEYS[collection][0])
+
+    def linked_marker(self, record, field=None):
+        """Without a field: the record's key."""
+        return next(each for each in self.markers if each.record == record and each.field == (field or linked.KEYS[record.collection][0]))
+
+    def linked_fields(self, record):
+        collection = record.collection
+        fields = {field: linked.stored_value(collection, field, self.linked_marker(record, field).text) for field in linked.FIELDS[collection]}
+        return {**fields, linked.REFERENCES[collection][0]: self.id(record.about), **({"cc": self.id(record.cc)} if record.cc else {})}
 
     def recipient(self, flow):
         return self.flows[flow].get("to", "").removeprefix("subject via ")
