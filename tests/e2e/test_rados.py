@@ -1,5 +1,6 @@
 """The server with its store in a Ceph cluster: a real one, which tests/rados/cluster.py starts."""
 import json
+import random
 import select
 import shutil
 import signal
@@ -12,6 +13,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from holdfast import BINARY, HANG_SECONDS, ROOT, TRUST_DOMAIN, Holdfast, bring_in, disclose, run
 from raw import Wire
+from social import with_social
+from social_model import Change, Circle, caller
 from test_orders import is_shut_out
 from test_private_log import PRIVATE, commits_to
 from test_runs import built
@@ -252,6 +255,29 @@ def test_a_follower_serves_lookups_and_forwards_misses(servers):
     assert [find(email).status for email in ("una@example.org", "new@example.org")] == [404, 200]
     leader.cli("erase", "una", "--yes")
     assert find("new@example.org").code == "vault.find.none"
+    assert leader.verify().returncode == 0
+
+
+def test_references_indexes_and_holds_agree_with_the_model_on_every_server_and_after_a_restart(servers):
+    del servers[2]
+    leader, follower = servers.settle()
+    leader.adopt(2, edit=with_social)
+    circle, there, here = Circle("c", random.Random(1)), caller(leader.client("app-us")), caller(follower.client("app-us"))
+    for change in circle.populating_changes():
+        circle.apply(here, change)
+    leader.wait_for(lambda: all(each["state"] == "ready" for each in leader.client("oracle").call("GET", "/v1/status").json()["indexes"]))
+    for change in (Change("restrict", circle.ids[2]), Change("erase", circle.ids[0])):
+        circle.apply(there, change)
+        circle.check(here)
+    assert follower.client("app-us").call("GET", f"/v1/flows/social/subjects/{circle.ids[3]}").json()["follows"] == []
+    follower.stop()
+    leader.kill()
+    there = caller(leader.start().client("app-us"))
+    leader.wait_for(lambda: leader.client().call("GET", "/readyz").status == 200)
+    circle.check(there)
+    for _ in range(15):
+        circle.apply(there, circle.choose_change(erasures=2))
+    circle.check(there)
     assert leader.verify().returncode == 0
 
 

@@ -22,7 +22,10 @@ import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "e2e"))
+from circles import Circles  # noqa: E402
 from holdfast import Client, Holdfast, disclose  # noqa: E402
+from social import with_social  # noqa: E402
+from social_model import caller  # noqa: E402
 
 LIMITS = {"support": ("subjects", 40), "oversight": ("records", 500)}  # per day (UTC), of agreement.yaml.in
 # Flows that go by what people chose: for which use, and which choices let them give.
@@ -33,7 +36,7 @@ CUT = (OSError, http.client.HTTPException)  # what a client sees of a server tha
 
 def agreement(holdfast, version):
     """That of these tests."""
-    text = (HERE / "agreement.yaml.in").read_text().replace("@version@", str(version))
+    text = with_social((HERE / "agreement.yaml.in").read_text()).replace("@version@", str(version))
     for name, key in holdfast.vkeys.items():
         text = text.replace(f"@{name}.vkey@", key)
     return text.replace("@log.vkey@", (holdfast.dir / "keys/log.vkey").read_text().strip())
@@ -70,6 +73,7 @@ class Memory:
     def __init__(self):
         self.lock = threading.Lock()
         self.subjects = collections.defaultdict(Subject)
+        self.circles = Circles()
         self.releases = {}      # index -> (digest, flow, subject)
         self.sums = {}          # index -> digest of what the flow sums told
         self.receipts = {}      # index of what was acknowledged -> kinds of entry that may stand there
@@ -124,7 +128,7 @@ class Load(threading.Thread):
         self.holdfast, self.memory, self.name = holdfast, memory, str(name)
         self.choose, self.operations, self.stop = random.Random(f"{seed}/{name}"), operations, threading.Event()
         self.own, self.count, self.refused = [], 0, collections.Counter()
-        self.error = None
+        self.error = self.circle = None
 
     def run(self):
         try:
@@ -161,8 +165,9 @@ class Load(threading.Thread):
             self.put(name, one)
         doing = self.choose.choices(
             (self.put, self.append, self.visit, self.read, self.support, self.oversee, self.history, self.batch,
-             self.export, self.restrict, self.erase, self.checkpoint, self.bring_in, self.add_up, self.decide, self.as_chosen),
-            (2, 2, 1, 3, 3, 2, 1, 1, 0.5, 0.5, 0.5, 1, 0.5, 0.5, 1, 1))[0]
+             self.export, self.restrict, self.erase, self.checkpoint, self.bring_in, self.add_up, self.decide, self.as_chosen,
+             self.change_circle),
+            (2, 2, 1, 3, 3, 2, 1, 1, 0.5, 0.5, 0.5, 1, 0.5, 0.5, 1, 1, 12))[0]
         doing(name, one)
 
     # ---- what changes something: uncertain until the answer is there
@@ -259,6 +264,13 @@ class Load(threading.Thread):
         answer = self.call(self.app, "DELETE", f"/v1/subjects/{name}")
         if answer.status == 200:
             self.forget(name, one)
+
+    def change_circle(self, *_):
+        self.circle = self.circle or self.memory.circles.take(self.choose)
+        if self.circle.pending:
+            return
+        if finding := self.circle.step(lambda *request: self.call(self.app, *request, headers={"Content-Type": "application/json"})):
+            self.memory.wrong(finding)
 
     def forget(self, name, one):
         """After an erasure all begins anew: also the pseudonym, and so the tokens."""
@@ -658,6 +670,8 @@ def judge(holdfast, memory, subjects=None, retention=False):
             judge_subject(memory, app, name, memory.subjects[name])
             if retention and memory.subjects[name].visits:
                 judge_retention(memory, app, name, until)
+        for finding in memory.circles.judge(caller(app)):
+            memory.wrong(finding)
         judge_sums(memory, app)
         app.close()
         judge_log(memory, read_log(holdfast, memory))

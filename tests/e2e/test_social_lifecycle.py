@@ -1,0 +1,149 @@
+"""References, indexes and legal holds under suspension, backup and restore, a copy of the store and key rotation.
+
+Expiry needs a clock that the test sets, so it is in tests/fault/test_social_faults.py.
+"""
+import pathlib
+import random
+import shutil
+from typing import Callable, Iterator
+
+import pytest
+
+from holdfast import Holdfast, run
+from social import App, start_social
+from social_model import Change, Circle, caller
+
+Start = Callable[..., Holdfast]
+
+
+@pytest.fixture
+def start(tmp_path: pathlib.Path) -> Iterator[Start]:
+    """Starts the test's server. Its log must verify at the end."""
+    servers: list[Holdfast] = []
+
+    def start_one(edit: Callable[[str], str] = lambda text: text) -> Holdfast:
+        servers.append(start_social(tmp_path, edit))
+        return servers[0]
+
+    yield start_one
+    for server in servers:
+        verdict = server.verify()
+        server.stop()
+        assert verdict.returncode == 0, verdict.stdout
+
+
+def populated(server: Holdfast) -> Circle:
+    circle = Circle("c", random.Random(1))
+    apply(server, circle, *circle.populating_changes())
+    return circle
+
+
+def apply(server: Holdfast, circle: Circle, *changes: Change) -> None:
+    call = caller(server.client("app-us"))
+    for change in changes:
+        circle.apply(call, change)
+    circle.check(call)
+
+
+def keeps_working(server: Holdfast, circle: Circle) -> None:
+    """Reads do not use back-pointers and unique entries as changes do."""
+    call = caller(server.client("app-us"))
+    circle.check(call)
+    for _ in range(20):
+        circle.apply(call, circle.choose_change(erasures=0))
+    apply(server, circle, Change("erase", min(circle.state.people)))
+
+
+def back_up(server: Holdfast, name: str) -> pathlib.Path:
+    folder = server.folder / name
+    server.cli("backup", folder, "--keys", f"{folder}-keys", profile="oracle")
+    return folder
+
+
+def restore(server: Holdfast, records: pathlib.Path, keys: pathlib.Path) -> None:
+    server.stop()
+    shutil.rmtree(server.dir / "data")
+    run("restore", records, "--keys", f"{keys}-keys", "--to", server.dir / "data")
+    server.start()
+
+
+def test_a_suspended_party_cannot_query_count_or_read_a_hold_but_can_write_and_erase(start: Start) -> None:
+    server = start(lambda text: text + "  suspend: {signed-by: overseer}\n")
+    circle, app = populated(server), App(server)
+    first, second = circle.ids[:2]
+    [kept] = app.erase(first)["kept"]
+    circle.state.erase(first)
+    where = {"video": circle.keys}
+    cursor = app.query("comments.by-video", where, limit=1)["next"]
+    order = ("app-us", "--key", server.folder / "treasury.key", "--dir", server.dir)
+    run("suspend", *order)
+    app = App(server)
+    refusals = [app.query("comments.by-video", where, status=403), app.query("comments.by-video", where, cursor=cursor, status=403),
+                app.query("comments.by-video", {"video": "none"}, status=403), app.query("reports.queue", flow="moderation", status=403),
+                app.call("POST", "/v1/flows/social/count", {"index": "comments.by-video", "where": where}, status=403).json(),
+                app.get("comments", second, circle.keys[0], status=403).json(),
+                app.get("reports", kept["hold"], circle.keys[0], flow="moderation", status=403).json(),
+                app.call("GET", f"/v1/subjects/{second}/export", status=403).json()]
+    assert {each["code"] for each in refusals} == {"party.suspended"}
+    for change in (circle.choose_change(erasures=0), Change("erase", second)):
+        circle.apply(caller(app.client), change)
+    run("resume", *order)
+    apply(server, circle)
+
+
+def test_a_restore_keeps_indexes_references_and_holds(start: Start) -> None:
+    server = start()
+    circle = populated(server)
+    apply(server, circle, Change("erase", circle.ids[0]), Change("restrict", circle.ids[1]))
+    backup, backed_up = back_up(server, "backup"), circle.state
+    keeps_working(server, circle)
+    restore(server, backup, backup)
+    circle.state = backed_up
+    keeps_working(server, circle)
+
+
+def test_a_person_who_was_erased_after_the_backup_stays_gone_and_an_older_hold_survives(start: Start) -> None:
+    server = start()
+    circle = populated(server)
+    early, late = circle.ids[0], circle.ids[2]
+    apply(server, circle, Change("erase", early))
+    records = back_up(server, "monday")
+    # The hold of the later erasure is in no backup of records, so its reports are lost, as docs/data-model.md states.
+    lost = [each for each in circle.state.records if each.belongs_to(late) or each.referenced == late]
+    expected = circle.state.after(Change("erase", late))
+    places = {(each.owner, each.key) for each in lost if each.collection == "reports"}
+    expected.records = [each for each in expected.records if each.collection != "reports" or (each.owner, each.key) not in places]
+    assert any(each.is_owner_erased for each in expected.records) and any(each.is_accused_erased for each in expected.records)
+    apply(server, circle, Change("erase", late), Change("join", late))
+    restore(server, records, keys=back_up(server, "tuesday"))
+    circle.state = expected
+    apply(server, circle)
+    apply(server, circle, Change("join", late))
+    keeps_working(server, circle)
+
+
+def test_a_copy_of_the_store_has_the_same_indexes_references_and_holds(start: Start) -> None:
+    server = start()
+    circle = populated(server)
+    apply(server, circle, Change("erase", circle.ids[0]))
+    server.stop()
+    run("store", "copy", "--from", server.dir, "--to", server.folder / "copy")
+    shutil.rmtree(server.dir / "data")
+    shutil.move(server.folder / "copy", server.dir / "data")
+    keeps_working(server.start(), circle)
+
+
+def test_indexes_references_holds_cursors_and_etags_outlast_a_rotation_of_the_root_key(start: Start) -> None:
+    server = start()
+    circle, app = populated(server), App(server)
+    apply(server, circle, Change("erase", circle.ids[0]))
+    where, place = {"video": circle.keys}, ("comments", circle.ids[1], circle.keys[0])
+    found, cursor = app.found("comments.by-video", where), app.query("comments.by-video", where, limit=1)["next"]
+    tag = app.get(*place).headers["ETag"]
+    server.cli("key", "rotate-root", profile="oracle")
+    apply(server, circle)
+    server.stop()
+    app = App(server.start())
+    assert [(each["subject"], each["key"]) for each in app.query("comments.by-video", where, cursor=cursor)["records"]] == found[1:]
+    app.row("PATCH", *place, {}, headers={"If-Match": tag})
+    keeps_working(server, circle)
