@@ -36,7 +36,7 @@ const matching = (catalogue, pattern) => textsIn(catalogue).filter(([, text]) =>
 
 test("a count of one takes the singular", () => {
   const plurals = {
-    en: /\b1 (?:(?:new|more|full|module|unchanged) )?(?:people|(?!(?:is|was|has|its|as|stores|holds|approves|chooses|loses|shares|closes|stops|releases data|matches|goes)\b)[a-z]+s)\b/,
+    en: /\b1 (?:(?:new|more|full|module|unchanged) )?(?:people|(?!(?:is|was|has|its|as|stores|holds|approves|chooses|loses|shares|closes|stops|releases data|matches|goes|shows)\b)[a-z]+s)\b/,
     fr: /\b1 (?:(?:premiers|dernières|autres|nouvelles) )?(?:entrée|personne|fiche|enregistrement|valeur|envoi|remise|copie|ligne|jour|an|octet|caractère|trouvée|suite)s\b/,
   };
   for (const [language, catalogue] of Object.entries(catalogues)) assert.deepEqual(matching(catalogue, plurals[language]), []);

@@ -72,7 +72,7 @@ check("the auditor reads bytes and blocked attempts, then reviews, signs and rel
   await go(page, "#/workloads");
   assert.match(await row(page, "dns telemetry.example").textContent(), /^Lookups of a name that is not in the agreement.*example3/);
   await row(page, given.markup).getByText("Asked an agreed server for a different site").waitFor();
-  await page.getByText(/“Sent” is a lower bound.*never reports its last minute.*“Reserved” is the upper bound/).waitFor();
+  await page.getByText(/“Sent” is a lower bound.*does not report its last minute.*“Reserved” is the upper bound/).waitFor();
   await page.locator('[data-label="Reserved in this window"]').getByText("8.8 KiB").waitFor();
   await looksGood(page);
   await page.getByRole("link", { name: /^Review.*site, version 2$/ }).click();

@@ -1,6 +1,7 @@
 // What can reach a workload, and whom the workload can pass it to (src/agreement/workload_channels.cc).
 import { carried, tellsId } from "./carried";
 import { findSpread } from "./control";
+import { categoryOf, countedFields, givesRecordIds, indexedBy, isKey, queriedFields } from "./data-model";
 import type { Field, Plan } from "./plan";
 import type { Workload } from "./workloads";
 
@@ -35,10 +36,10 @@ function upstreamOf(plan: Plan, target: string): Set<string> {
 /** What the vault's channels carry to `party`, and what a workload that runs as it deposits or collects. */
 function knownTo(plan: Plan, party: string): Holding[] {
   const clear = (kind: Holding["kind"], category: string): Holding => ({ kind, category, form: "clear" });
-  const ofField = ({ collection, field, form }: Field): Holding => ({
-    kind: "field",
-    category: plan.collections.find(({ name }) => name === collection)?.fields.find(({ name }) => name === field)?.category ?? "",
-    form: form === "read" ? "clear" : form,
+  const ofField = (given: Field): Holding => ({
+    kind: isKey(plan, given) ? "key" : "field",
+    category: categoryOf(plan, given),
+    form: given.form === "read" ? "clear" : given.form,
   });
   const role = plan.parties.find(({ name }) => name === party)?.role;
   const workload = plan.workloads.find((one) => one.party === party);
@@ -47,18 +48,20 @@ function knownTo(plan: Plan, party: string): Holding[] {
   const out = (workload?.collects ?? []).map((category) => clear("collected", category));
   if (seesAll) out.push(id, clear("time", ACTIVITY));
   if (plan.auditors.includes(party)) out.push({ kind: "time", category: ACTIVITY, form: "token" });
-  for (const { from, fields, keyCategory, unique } of plan.collections) {
+  for (const { from, fields, keyCategory, unique, indexes } of plan.collections) {
     if (!seesAll && !from.includes(party)) continue;
     // A depositor lists ids and keys and follows changes. A refused deposit confirms a unique value.
-    const known = fields.filter(({ name }) => seesAll || workload || unique.includes(name));
+    const confirmed = [...unique, ...indexes.filter(({ isUnique }) => isUnique).flatMap(indexedBy)];
+    const known = fields.filter(({ name }) => seesAll || workload || confirmed.includes(name));
     out.push(id, clear("key", keyCategory), clear("time", ACTIVITY), ...known.map(({ category }) => clear("field", category)));
   }
   const hasOtherDepositor = plan.collections.some(({ from }) => from.some((depositor) => depositor !== party));
   for (const flow of plan.flows) {
     const receives = flow.to === party && !flow.makes;
     if (receives || (flow.kind === "run" && role === "overseer")) out.push(...[...carried(plan, flow), ...flow.finds].map(ofField));
+    if (receives) out.push(...[...queriedFields(plan, flow), ...countedFields(plan, flow)].map(ofField));
     // A read by id confirms an id that the recipient has guessed.
-    if (receives && flow.kind !== "aggregate" && (hasOtherDepositor || tellsId(plan, flow))) out.push(id);
+    if (receives && flow.kind !== "aggregate" && (hasOtherDepositor || tellsId(plan, flow) || givesRecordIds(plan, flow))) out.push(id);
   }
   return out;
 }

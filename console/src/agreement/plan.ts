@@ -1,6 +1,8 @@
+import { type Collection, readCollections } from "./collections";
 import { findCountries } from "./control";
 import type { Party, Role } from "./party";
 import { countriesOf } from "./regions";
+import { hoursOf } from "./span";
 import { readWorkloads, type Workload } from "./workloads";
 import { at, listAt, membersAt, type Node, readYaml, textAt } from "./yaml";
 
@@ -11,6 +13,15 @@ export interface Field {
   field: string;
   /** "clear", "first 3"; of what is read "clear" or "aggregate". */
   form: string;
+  line: number;
+}
+
+/** An index that a flow's recipient may query or count. */
+export interface Grant {
+  /** "comments.by-video". */
+  name: string;
+  collection: string;
+  index: string;
   line: number;
 }
 
@@ -32,8 +43,13 @@ export interface Flow {
   use: string;
   /** What makes it lawful, if it says so: "consent". */
   basis: string;
+  /** A record key that the flow gives is among them. */
   fields: Field[];
   finds: Field[];
+  queries: Grant[];
+  counts: Grant[];
+  /** True if it also reads restricted people, and the records that a legal hold keeps after an erasure. */
+  readsHolds: boolean;
   module: string;
   /** The product that its module makes, or runs with. */
   makes: string;
@@ -89,8 +105,7 @@ export interface Plan {
   logKey: string;
   witnesses: WitnessPolicy;
   parties: Party[];
-  /** `key`: of many records a person; "" where there is one. `unique`: the fields whose values two people cannot share. */
-  collections: { name: string; line: number; from: string[]; key: string; keyCategory: string; keep: string; unique: string[]; fields: { name: string; type: string; category: string }[] }[];
+  collections: Collection[];
   flows: Flow[];
   workloads: Workload[];
   prohibitions: Prohibition[];
@@ -125,10 +140,8 @@ function readParty(name: string, line: number, value: Node): Party {
   };
 }
 
-type Collections = Plan["collections"];
-
 /** What the flow lets out or has read, field by field, in the document's order. */
-function readFields(value: Node, kind: Flow["kind"], collections: Collections): Field[] {
+function readFields(value: Node, kind: Flow["kind"], collections: Collection[]): Field[] {
   switch (kind) {
     case "gives":
       return membersAt(value, "gives").flatMap(({ name: collection, value: fields }) =>
@@ -159,7 +172,13 @@ function spellGives(fields: Field[]): string {
   return JSON.stringify(sorted);
 }
 
-function readFlow(name: string, line: number, value: Node, trustee: string, parties: Party[], collections: Collections): Flow {
+const readGrants = (node: Node | undefined): Grant[] =>
+  listAt(node).map(({ text: name = "", line }) => {
+    const [collection = "", index = ""] = name.split(".");
+    return { name, collection, index, line };
+  });
+
+function readFlow(name: string, line: number, value: Node, trustee: string, parties: Party[], collections: Collection[]): Flow {
   const kind = at(value, "gives") ? "gives" : at(value, "run") ? "run" : "aggregate";
   const [, via, to] = /^(subject via )?(.*)$/.exec(textAt(value, "to")) ?? [];
   const fields = readFields(value, kind, collections);
@@ -174,6 +193,7 @@ function readFlow(name: string, line: number, value: Node, trustee: string, part
       const [collection = "", field = ""] = (found.text ?? "").split(".");
       return { collection, field, form: "clear", line: found.line };
     }),
+    queries: readGrants(at(value, "queries")), counts: readGrants(at(value, "counts")), readsHolds: textAt(value, "legal-hold") === "true",
     module: textAt(value, "run"), makes: textAt(value, "makes"), runsWith: textAt(value, "with"),
     limits: [...listAt(value, "limit").map((limit) => limit.text ?? ""), ...(at(value, "output") ? [`${textAt(value, "output")} per release`] : [])],
     until: textAt(value, "until"), givesJson: spellGives(fields),
@@ -205,12 +225,6 @@ function readWitnesses(node: Node | undefined): WitnessPolicy {
   return { keys: membersAt(node, "keys").map(({ name, value }) => ({ name, key: value.text ?? "" })), groups };
 }
 
-const HOURS: Record<string, number> = { h: 1, d: 24, w: 7 * 24, y: 365 * 24 };
-function hoursOf(span: string): number {
-  const [, count = 0, unit = ""] = /^(\d+)([hdwy])$/.exec(span) ?? [];
-  return Number(count) * (HOURS[unit] ?? 0);
-}
-
 /** Nothing for a document that is no agreement. */
 export function readPlan(document: string): Plan | undefined {
   const root = readYaml(document);
@@ -218,12 +232,7 @@ export function readPlan(document: string): Plan | undefined {
   const trustee = parties.find(({ role }) => role === "trustee")?.name;
   if (!root || !trustee) return undefined;
   findCountries(parties);
-  const collections = membersAt(root, "collections").map(({ name, line, value }) => ({
-    name, line, from: listAt(value, "from").map((item) => item.text ?? ""), keep: textAt(value, "keep"),
-    key: textAt(value, "key") || textAt(value, "key", "name"), keyCategory: textAt(value, "key", "category"),
-    unique: membersAt(value, "find-by").filter((field) => textAt(field.value, "unique") === "true").map((field) => field.name),
-    fields: membersAt(value, "fields").map((field) => ({ name: field.name, type: textAt(field.value, "type"), category: textAt(field.value, "category") })),
-  }));
+  const collections = readCollections(root);
   const region = listAt(root, "subjects", "region").map((item) => item.text ?? "");
   return {
     region: region.length === 1 && countriesOf(region[0]!).length > 1 ? region[0]! : "", home: [...new Set([textAt(root, "subjects", "country"), ...region.flatMap(countriesOf)])],

@@ -1,4 +1,5 @@
 import { findConcerned, findSpread } from "./control";
+import { categoryOf, countedFields, givesRecordIds, isKey, queriedFields, revealedKeys } from "./data-model";
 import { holdingsOf, receiversOf } from "./holdings";
 import type { Flow, Plan, Prohibition } from "./plan";
 
@@ -34,22 +35,23 @@ function makersOf({ flows }: Plan, flow: Flow): Flow[] {
 }
 
 function outletsOf(plan: Plan): Outlet[] {
-  const categories = new Map(plan.collections.flatMap(({ name, fields }) => fields.map((field) => [`${name}.${field.name}`, field.category])));
+  const categories = plan.collections.flatMap(({ fields }) => fields.map(({ category }) => category));
   const overseers = plan.parties.filter(({ role }) => role === "overseer"),
     out: Outlet[] = [];
   const add = (to: string, fields: Flow["fields"], isCounted: boolean): void => {
-    for (const { collection, field, form } of fields)
-      out.push({ to, category: categories.get(`${collection}.${field}`) ?? "", level: levelOf(form), isCounted });
+    for (const given of fields) out.push({ to, category: categoryOf(plan, given), level: levelOf(given.form), isCounted });
   };
   // A party that serves subjects passes on their exports.
-  for (const { party } of plan.servedBy)
-    for (const category of categories.values()) out.push({ to: party, category, level: CLEAR, isCounted: false });
+  for (const { party } of plan.servedBy) for (const category of categories) out.push({ to: party, category, level: CLEAR, isCounted: false });
   for (const flow of plan.flows) {
     const inProduct = makersOf(plan, flow).flatMap(({ fields }) => fields);
     // Overseers read what a module writes to its log.
     if (flow.kind === "run") for (const { name } of overseers) add(name, [...flow.fields, ...inProduct], false);
     if (flow.makes) continue; // A product stays in custody.
-    add(flow.to, [...flow.fields, ...flow.finds], true);
+    const keys = revealedKeys(plan, flow).filter((key) => flow.fields.some((given) => given.collection === key.collection && isKey(plan, given)));
+    add(flow.to, [...flow.fields.filter((given) => !isKey(plan, given)), ...keys, ...flow.finds, ...queriedFields(plan, flow)], true);
+    add(flow.to, countedFields(plan, flow), false);
+    if (givesRecordIds(plan, flow)) out.push({ to: flow.to, category: plan.idCategory, level: CLEAR, isCounted: true });
     // As in the program, a field that the flow also reads itself is counted with the flow.
     add(
       flow.to,
@@ -65,9 +67,9 @@ function outletsOf(plan: Plan): Outlet[] {
 }
 
 /**
- * The first prohibition that a field breaks by leaving through a flow, an export, a module's log or a workload
- * (src/agreement/static_check.cc). The program also checks record keys, subject ids, deposit times, custody and the audit;
- * log/not-checked.ts lists that gap.
+ * The first prohibition that a field breaks by leaving through a flow, a query, a count, an export, a module's log or a workload
+ * (src/agreement/static_check.cc). The program also checks the other channels of record keys and subject ids, deposit times, custody
+ * and the audit; log/not-checked.ts lists that gap.
  */
 export function findBrokenProhibition(plan: Plan): Prohibition | undefined {
   if (plan.prohibitions.length === 0) return undefined;

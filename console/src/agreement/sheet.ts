@@ -1,8 +1,9 @@
 import { carried, tellsId } from "./carried";
 import { findSpread } from "./control";
+import { carriedByCount, carriedByQuery, categoryOf, givesRecordIds, isKey, revealedKeys } from "./data-model";
 import { hasEnded, lastDayOf } from "./ends";
 import { holdingsOf } from "./holdings";
-import type { By, Flow, Party, Plan } from "./plan";
+import type { By, Field, Flow, Party, Plan } from "./plan";
 import type { Endpoint } from "./workloads";
 
 /** How much of a value arrives; the last reveals most. */
@@ -32,6 +33,8 @@ export interface Cell {
   log: boolean;
   /** People are found by it. */
   finds: boolean;
+  /** The index whose queries or counts disclose it. */
+  index?: { name: string; access: "query" | "count" };
   /** What opens the flow, as of Flow. */
   by: By;
   /** The flow's last day has passed, and the category arrives in no other way. */
@@ -60,12 +63,6 @@ interface Source extends Cell {
 const LEVELS = ["aggregate", "token", "generalised", "clear"];
 const levelOf = (mark: Mark): number => (mark === "sealed" || mark === "asked" ? LEVELS.indexOf("clear") : LEVELS.indexOf(mark));
 
-/** The categories of the ids and record keys that the flow reveals. Keys that its recipient alone deposits are no news to it. */
-function identifiersOf(plan: Plan, flow: Flow): string[] {
-  const paged = plan.collections.filter(({ name, from }) => from.length > 1 && from.includes(flow.to) && flow.fields.some(({ collection }) => collection === name));
-  return flow.kind === "gives" ? [tellsId(plan, flow) ? plan.idCategory : "", ...paged.map(({ keyCategory }) => keyCategory)].filter(Boolean) : [];
-}
-
 function sourcesOf(plan: Plan, at: number): Source[] {
   const categories = new Map(plan.collections.flatMap(({ name, fields }) => fields.map((field) => [`${name}.${field.name}`, field.category])));
   const out: Source[] = [];
@@ -85,12 +82,21 @@ function sourcesOf(plan: Plan, at: number): Source[] {
       if (!flow.makes) for (const read of all) add(flow.to, flow, `${read.collection}.${read.field}`, "sealed", flow.module, read.line);
       continue;
     }
-    for (const given of flow.fields) {
-      const mark = markOf(given.form);
-      if (mark) add(flow.to, flow, `${given.collection}.${given.field}`, mark, given.form, given.line);
-    }
-    for (const found of flow.finds) add(flow.to, flow, `${found.collection}.${found.field}`, "clear", "clear", found.line, { finds: true });
-    for (const category of identifiersOf(plan, flow)) add(flow.to, flow, category, "clear", "clear", flow.line);
+    const addAll = (fields: Field[], how: Partial<Cell> = {}): void => {
+      for (const given of fields) {
+        const mark = markOf(given.form), category = categoryOf(plan, given);
+        if (mark && category) add(flow.to, flow, category, mark, given.form, given.line, how);
+      }
+    };
+    const addIds = (isGiven: boolean): void => void (isGiven && plan.idCategory && add(flow.to, flow, plan.idCategory, "clear", "clear", flow.line));
+    // The order is that of the program's channels, because the first of two equal sources fills the cell.
+    addAll(flow.fields.filter((given) => !isKey(plan, given)));
+    addAll(flow.finds, { finds: true });
+    addIds(tellsId(plan, flow));
+    addAll(revealedKeys(plan, flow));
+    addIds(givesRecordIds(plan, flow));
+    for (const grant of flow.queries) addAll(carriedByQuery(plan, grant), { index: { name: grant.name, access: "query" } });
+    for (const grant of flow.counts) addAll(carriedByCount(plan, grant), { index: { name: grant.name, access: "count" } });
   }
   return [...out, ...sourcesOfWorkloads(plan, at)];
 }

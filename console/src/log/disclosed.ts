@@ -1,5 +1,7 @@
 import { tellsId } from "../agreement/carried";
-import type { Plan } from "../agreement/plan";
+import type { Collection } from "../agreement/collections";
+import { carriedByCount, carriedByQuery, isDepositor, isReferenceOf } from "../agreement/data-model";
+import type { Field, Flow, Grant, Plan } from "../agreement/plan";
 import { isAbroad } from "../agreement/sheet";
 import type { Entry } from "./entry";
 
@@ -15,12 +17,34 @@ export function handoverOf({ kind, how, party }: Entry): Handover | undefined {
   return kind === "subject.exported" ? "exports" : kind === "session.opened" && how === "link" ? "link" : undefined;
 }
 
-/** The entry's `gives`, with the fields of a lookup and the record keys, which the recipient learns in the clear. */
+/** The flow's grant for the query or count that the entry records. */
+export function grantOf(flow: Flow, { kind, query, result }: Entry): Grant | undefined {
+  const grants = kind === "released" || result === "none" ? flow.queries : result === "count" ? flow.counts : [];
+  return grants.find(({ name }) => name === query);
+}
+
+/** What the entry's query or count disclosed by itself. */
+export function indexedFieldsOf(plan: Plan | undefined, entry: Entry): Field[] {
+  const flow = plan?.flows.find(({ name }) => name === entry.flow), grant = flow && grantOf(flow, entry);
+  return plan && grant ? (entry.result === "count" ? carriedByCount : carriedByQuery)(plan, grant) : [];
+}
+
+/** True if the release gave the person's id: by a reference in the clear, or with a query result for a depositor. */
+function givesId(plan: Plan, flow: Flow, entry: Entry): boolean {
+  const { kind, reference = "" } = entry, grant = grantOf(flow, entry);
+  if (isReferenceOf(plan, flow, reference)) return flow.fields.some(({ collection, field, form }) => `${collection}.${field}` === reference && form === "clear");
+  return kind === "released" && grant !== undefined && isDepositor(plan, flow.to, grant.collection);
+}
+
+/** The entry's `gives`, with the fields of a lookup or a query and the record keys, which the recipient learns in the clear. */
 export function disclosedBy(plan: Plan | undefined, entry: Entry): Gives {
-  const out = new Map(Object.entries(entry.gives ?? {}).map(([collection, fields]) => [collection, { ...fields }]));
+  // A query releases records of one collection, and a reference names the person in one.
+  const only = (entry.reference ?? entry.query)?.split(".")[0];
+  const out = new Map(Object.entries(entry.gives ?? {}).filter(([collection]) => collection === (only ?? collection)).map(([collection, fields]) => [collection, { ...fields }]));
   const add = (collection = "", field = ""): void => void out.set(collection, { ...out.get(collection), [field]: "clear" });
   const isWhole = handoverOf(entry) !== undefined;
   for (const found of entry.lookup ?? []) add(...(found.split(".") as [string, string]));
+  for (const { collection, field } of indexedFieldsOf(plan, entry)) add(collection, field);
   for (const { name, key, from, fields } of plan?.collections ?? []) {
     if (isWhole) for (const field of fields) add(name, field.name);
     if (key && (isWhole || (name === entry.collection && from.includes(entry.to ?? "")))) add(name, key);
@@ -40,14 +64,13 @@ export interface Learned {
 
 /** The times at which a person acts are behavioural data. */
 const ACTIVITY = "user.behavior";
-type Collection = Plan["collections"][number];
 
 /** What the recipient learned beyond the entry's `gives`. Of a handover that is everything. */
 export function learnedBy(plan: Plan, entry: Entry): Learned[] {
   const other = (name: string, category: string): Learned => ({ name, category, form: "clear" });
   const fieldsOf = ({ name: collection, fields }: Collection): Learned[] => fields.map(({ name, category }) => ({ ...other(`${collection}.${name}`, category), collection, field: name }));
-  const keyAndTimesOf = ({ name, key, keyCategory }: Collection): Learned[] =>
-    [...(key ? [{ ...other(`${name}.${key} (the record key)`, keyCategory), collection: name, field: key }] : []), other(`the deposit times of ${name}`, ACTIVITY)];
+  const keyOf = ({ name, key, keyCategory }: Collection): Learned[] => (key ? [{ ...other(`${name}.${key} (the record key)`, keyCategory), collection: name, field: key }] : []);
+  const keyAndTimesOf = (one: Collection): Learned[] => [...keyOf(one), other(`the deposit times of ${one.name}`, ACTIVITY)];
   const ids = other("subject ids", plan.idCategory);
   if (handoverOf(entry)) {
     return [...plan.collections.flatMap((one) => [...fieldsOf(one), ...keyAndTimesOf(one)]), ids,
@@ -56,8 +79,12 @@ export function learnedBy(plan: Plan, entry: Entry): Learned[] {
   const flow = plan.flows.find(({ name }) => name === entry.flow), fields = plan.collections.flatMap(fieldsOf);
   if (!flow) return [];
   const found = flow.finds.map(({ collection, field }) => `${collection}.${field}`).filter((name) => entry.lookup?.includes(name));
-  return [...found.flatMap((name) => fields.filter((one) => one.name === name)), ...(entry.lookup && tellsId(plan, flow) ? [ids] : []),
-          ...plan.collections.filter(({ name, key, from }) => name === entry.collection && key && from.includes(flow.to)).flatMap(keyAndTimesOf)];
+  const indexable = [...fields, ...plan.collections.flatMap(keyOf)];
+  const all = [...found.flatMap((name) => fields.filter((one) => one.name === name)), ...(entry.lookup && tellsId(plan, flow) ? [ids] : []),
+               ...plan.collections.filter(({ name, key, from }) => name === entry.collection && key && from.includes(flow.to)).flatMap(keyAndTimesOf),
+               ...indexedFieldsOf(plan, entry).flatMap(({ collection, field }) => indexable.filter((one) => one.collection === collection && one.field === field)),
+               ...(givesId(plan, flow, entry) ? [ids] : [])];
+  return all.filter((one, i) => all.findIndex(({ name }) => name === one.name) === i);
 }
 
 export interface Place {

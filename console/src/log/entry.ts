@@ -18,6 +18,13 @@ export interface Entry {
   use?: string;
   operation?: string;
   lookup?: string[];
+  /** The index that was queried or counted: "comments.by-video". */
+  query?: string;
+  /** Set if the record is another person's, and names the entry's subject in this field: "messages.sender". */
+  reference?: string;
+  /** Of `query.answered`: "count", or "none" for a query without results. */
+  result?: string;
+  until?: string;
   document?: string;
   name?: string;
   version?: number;
@@ -54,9 +61,9 @@ export interface Entry {
 }
 
 export const KINDS = [
-  "released", "aggregate.released", "refused", "deposited", "lookup.missed", "run.failed", "agreement.adopted", "order.given", "emergency.ended", "ticket.asked", "ticket.ended", "subject.exported",
+  "released", "aggregate.released", "refused", "deposited", "lookup.missed", "query.answered", "run.failed", "agreement.adopted", "order.given", "emergency.ended", "ticket.asked", "ticket.ended", "subject.exported",
   "subject.restricted", "subject.unrestricted", "subject.objected", "subject.consented", "choice.withdrawn", "erasure.asked", "erasure.done",
-  "notices.acknowledged", "record.corrected", "record.removed", "subjects.listed",
+  "hold.placed", "notices.acknowledged", "record.corrected", "record.removed", "subjects.listed",
   "retention.swept", "module.submitted", "module.shown", "module.released", "module.withdrawn", "module.log-read", "job.started",
   "job.finished", "job.failed", "job.cancelled", "server.started", "session.opened", "root-key.rotated", "backup.taken",
   "workload.started", "workload.stopped", "workload.connected", "workload.reserved", "workload.traffic", "workload.blocked", "workload.log-read",

@@ -36,8 +36,8 @@ export class Passages {
         passage.bytes += entry.size ?? 0;
         if (entry.subject) passage.met.add(entry.subject);
         for (const fields of Object.values(entry.gives ?? {})) for (const form of Object.values(fields)) passage.given.add(form);
-        // A lookup, a page with its record keys and a handover reveal more than `gives`.
-        const besides = entry.collection ? Object.keys(disclosedBy(this.planOf(entry), { ...entry, gives: {} })) : [];
+        // A lookup, a query, a page with its record keys and a handover reveal more than `gives`.
+        const besides = entry.collection || entry.query ? Object.keys(disclosedBy(this.planOf(entry), { ...entry, gives: {} })) : [];
         if (handover || entry.lookup || besides.length > 0) passage.given.add("clear");
         const part = Math.floor(((Date.parse(entry.at) - this.since) / (this.until - this.since)) * TREND);
         passage.trend[Math.min(Math.max(part, 0), TREND - 1)]!++;

@@ -1,3 +1,4 @@
+import { categoryOf } from "../agreement/data-model";
 import { type End, endsOf } from "../agreement/ends";
 import { MARKS, markOf } from "../agreement/sheet";
 import type { Party, Plan } from "../agreement/plan";
@@ -58,7 +59,7 @@ export interface FlowTold {
   contained_from: Trace;
 }
 
-/** What a party learned beyond the fields of a flow: by lookups, pages of records, exports or links. */
+/** What a party learned beyond the fields of a flow: by lookups, queries, counts, references, pages of records, exports or links. */
 export interface DisclosureTold {
   channel: string;
   party: PartyTold;
@@ -308,12 +309,14 @@ export class Reporter {
         const flow = this.flowOf(entry, entry.flow ?? "", entry.to ?? "", JSON.stringify(entry.gives ?? {}));
         return this.release(flow, index, entry);
       }
-      case "run.failed": {
+      case "run.failed":
+      case "query.answered": {
         const declared = this.planOf(entry.agreement)?.flows.find(({ name }) => name === entry.flow);
         if (!declared) return;
         const flow = this.flowOf(entry, declared.name, declared.to, declared.givesJson);
         if (flow.told.releases === 0) flow.first = flow.last = at;
-        return flow.contained.add(index);
+        if (kind === "run.failed") return flow.contained.add(index);
+        return this.discloseByFlow(index, entry, entry.result === "count" ? "count" : "empty-query", flow);
       }
       case "refused":
         return this.refuse(index, entry, entry.operation ?? "", entry.reason ?? "", entry.count ?? 1);
@@ -327,6 +330,8 @@ export class Reporter {
         return this.handle(index, entry, "corrected", 1);
       case "record.removed":
         return this.handle(index, entry, "removed", 1);
+      case "hold.placed":
+        return this.handle(index, entry, "held", entry.records ?? 0);
       case "subjects.listed":
         return this.handle(index, entry, "listed", entry.subjects ?? 0);
       case "retention.swept": {
@@ -499,9 +504,12 @@ export class Reporter {
     flow.told.groups += entry.groups ?? 0;
     if (entry.subject) flow.people.add(entry.subject);
     if (isWithheld(entry)) flow.isPartial = true;
-    if (!entry.lookup && !entry.collection) return;
-    const channel = entry.lookup ? "lookup" : "page";
-    const figure = [flow.trace.figure.replace("flow", channel), entry.lookup?.join("+"), entry.collection].filter(Boolean).join(":");
+    const channel = entry.reference ? "reference" : entry.query ? "query" : entry.lookup ? "lookup" : entry.collection && "page";
+    if (channel) this.discloseByFlow(index, entry, channel, flow);
+  }
+
+  private discloseByFlow(index: number, entry: Entry, channel: string, flow: FlowRow): void {
+    const figure = [flow.trace.figure.replace("flow", channel), entry.lookup?.join("+"), entry.collection, entry.query, entry.reference].filter(Boolean).join(":");
     this.disclose(index, entry, channel, figure, flow);
   }
 
@@ -526,8 +534,7 @@ export class Reporter {
     const figure = `${name}@${entry.agreement}${same ? `#${same + 1}` : ""}`;
     const plan = this.planOf(entry.agreement), declared = plan?.flows.find((flow) => flow.name === name);
     const gives = Object.entries(JSON.parse(givesJson) as Record<string, Record<string, string>>).flatMap(([collection, fields]) =>
-      Object.entries(fields).map(([field, form]) => ({ collection, field, form,
-        category: plan?.collections.find((one) => one.name === collection)?.fields.find((one) => one.name === field)?.category ?? "" })));
+      Object.entries(fields).map(([field, form]) => ({ collection, field, form, category: plan ? categoryOf(plan, { collection, field }) : "" })));
     const fresh: FlowRow = {
       ...row(`flow:${figure}`), givesJson, people: new Set(), contained: new Tracer(`contained:${figure}`),
       told: { flow: name, to, agreement: entry.agreement, use: declared?.use ?? "", gives, limits: declared?.limits ?? [], releases: 0, records: 0, groups: 0, bytes: 0 },
@@ -541,8 +548,7 @@ export class Reporter {
     let refusal = this.refusals.get(figure);
     if (!refusal) {
       const plan = this.planOf(agreement), declared = flow ? plan?.flows.find(({ name }) => name === flow) : undefined;
-      const categories = new Set(declared?.fields.map(({ collection, field }) =>
-        plan!.collections.find(({ name }) => name === collection)?.fields.find(({ name }) => name === field)?.category ?? ""));
+      const categories = new Set(declared?.fields.map((given) => categoryOf(plan!, given)));
       refusal = { ...row(figure), requests: 0,
                   told: { party: this.partyOf(party, agreement), operation, flow, use: declared?.use ?? "", categories: [...categories].sort(order), reason } };
       this.refusals.set(figure, refusal);
@@ -558,7 +564,7 @@ export class Reporter {
     this.handled.set(figure, handled);
     count(handled, index, at, amount);
     handled.count += amount;
-    if (what === "deposited" && isWithheld(entry)) handled.isPartial = true;
+    if ((what === "deposited" || what === "held") && isWithheld(entry)) handled.isPartial = true;
   }
 
   private recipients(): RecipientTold[] {

@@ -1,5 +1,7 @@
+import { collectionNamed, isReferenceOf } from "../agreement/data-model";
 import { hasEnded, lastDayOf } from "../agreement/ends";
 import type { Flow, Plan } from "../agreement/plan";
+import { grantOf } from "./disclosed";
 import type { Entry, Kind } from "./entry";
 import { isAboutPerson, isWithheld } from "./private";
 import { Subjects } from "./subjects";
@@ -28,6 +30,7 @@ const MAY_CARRY_OLDER_VERSION: ReadonlySet<string> = new Set<Kind>([
   "ticket.ended",
   "notices.acknowledged",
 ]);
+const USES_OF_FLOW = new Set<Kind>(["released", "aggregate.released", "lookup.missed", "query.answered", "run.failed"]);
 const UNIT_BYTES: Record<string, number> = { B: 1, KiB: 1 << 10, MiB: 1 << 20 };
 
 const flowNamed = (plan: Plan, name: string | undefined): Flow | undefined => plan.flows.find((flow) => flow.name === name);
@@ -49,20 +52,30 @@ function judgeDeposit(plan: Plan, { kind, collection, party }: Entry): Code {
   return kind.startsWith("record.") && !hasManyRecords(plan, collection) ? "collection" : undefined;
 }
 
-/** Judges a release, an aggregate, a missed lookup or a failed run. Each rule applies only to the kinds that have its member. */
+function judgeHold(plan: Plan, { collection = "", at, until = "" }: Entry): Code {
+  const hold = collectionNamed(plan, collection)?.legalHold;
+  return hold && Date.parse(until) <= Date.parse(at) + hold.hours * 3_600_000 ? undefined : "hold";
+}
+
+function judgeQueryAndReference(plan: Plan, flow: Flow, entry: Entry): Code {
+  if (entry.query !== undefined && !grantOf(flow, entry)) return "query";
+  return entry.reference !== undefined && !isReferenceOf(plan, flow, entry.reference) ? "reference" : undefined;
+}
+
+/** Judges a release, an aggregate, a missed lookup, a count, an empty query or a failed run. Each rule applies only to the kinds that have its member. */
 function judgeUseOfFlow(plan: Plan, entry: Entry): Code {
   const { kind, party, to = party, collection, lookup, run } = entry,
     flow = flowNamed(plan, entry.flow);
   if (!flow || flow.makes) return "flow";
   if (flow.to !== to || party !== to) return "recipient";
   const flowKind = kind === "aggregate.released" ? "aggregate" : run ? "run" : "gives";
-  if (kind !== "lookup.missed" && flow.kind !== flowKind) return "flow-kind";
+  if (kind !== "lookup.missed" && kind !== "query.answered" && flow.kind !== flowKind) return "flow-kind";
   if (collection !== undefined && !(hasManyRecords(plan, collection) && flow.fields.some((given) => given.collection === collection)))
     return "collection";
   if (lookup && !(lookup.length > 0 && lookup.every((name) => flow.finds.some((found) => name === `${found.collection}.${found.field}`))))
     return "lookup";
   if (kind === "released" && isTooLarge(flow, entry.size)) return "size";
-  return judgeForm(flow, entry) ?? judgeTerm(plan, flow, entry);
+  return judgeForm(flow, entry) ?? judgeTerm(plan, flow, entry) ?? judgeQueryAndReference(plan, flow, entry);
 }
 
 /** The rules of src/ledger/rules.cc for every entry except adoptions, without those that not-checked.ts lists. */
@@ -115,6 +128,7 @@ export class Rules {
       case "root-key.rotated":
       case "backup.taken":
       case "erasure.done":
+      case "hold.placed":
       case "emergency.ended":
       case "job.started":
       case "job.finished":
@@ -152,6 +166,7 @@ export class Rules {
       case "released":
       case "aggregate.released":
       case "lookup.missed":
+      case "query.answered":
       case "run.failed":
       case "ticket.asked":
       case "deposited":
@@ -176,7 +191,8 @@ export class Rules {
   }
 
   private judgeContent(kind: Kind, entry: Entry, plan: Plan): Code {
-    if (kind === "released" || kind === "aggregate.released" || kind === "lookup.missed" || kind === "run.failed") return judgeUseOfFlow(plan, entry);
+    if (USES_OF_FLOW.has(kind)) return judgeUseOfFlow(plan, entry);
+    if (kind === "hold.placed") return judgeHold(plan, entry);
     if (kind === "deposited" || kind === "subjects.listed" || kind.startsWith("record.")) return judgeDeposit(plan, entry);
     if (kind.startsWith("workload.")) return this.workloads.judge(entry, plan);
     if (kind === "module.log-read") return hasEnded(plan.until, Date.parse(entry.at)) ? "ended" : undefined;

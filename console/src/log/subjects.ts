@@ -15,21 +15,23 @@ export class Subjects {
   private readonly choices = new Map<string, Map<string, "objected" | "consented">>();
 
   /** The code of the finding, if the entry goes against what its subject asked for. `flow` is the one that the entry names. */
-  judge({ kind, subject }: Entry, flow: Flow | undefined): string | undefined {
-    if (subject === undefined || kind === "subject.unrestricted") return undefined;
+  judge({ kind, subject, reference }: Entry, flow: Flow | undefined): string | undefined {
+    if (subject === undefined || kind === "subject.unrestricted" || kind === "hold.placed") return undefined;
     const erasure = this.erasures.get(subject);
     if (kind === "erasure.done") return erasure === "asked" ? undefined : "erasure-unasked";
     if (kind === "erasure.asked") return erasure === "done" ? "erased" : undefined;
     if (erasure) return "erased";
     if (!flow) return undefined;
-    if (this.restricted.has(subject) && !showsOwnData(flow)) return "restricted";
+    // A person who is only referenced is not the one who looks. A legal hold is an exception of GDPR 18(2).
+    const ignoresRestriction = (showsOwnData(flow) && reference === undefined) || flow.readsHolds;
+    if (this.restricted.has(subject) && !ignoresRestriction) return "restricted";
     const choice = this.choiceAbout(subject, flow.use);
     if (flow.basis === "consent") return choice === "consented" ? undefined : "unconsented";
     return choice === "objected" && yieldsToObjection(flow) ? "objected" : undefined;
   }
 
   apply({ kind, subject = "", use = "" }: Entry): void {
-    if (kind === "subject.restricted") this.restricted.add(subject);
+    if (kind === "subject.restricted" || kind === "hold.placed") this.restricted.add(subject);
     else if (kind === "subject.unrestricted") this.restricted.delete(subject);
     else if (kind === "erasure.asked" && !this.erasures.has(subject)) this.erasures.set(subject, "asked");
     else if (kind === "erasure.done") this.erasures.set(subject, "done");

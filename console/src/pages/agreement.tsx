@@ -12,6 +12,7 @@ import { plain } from "../parts/plain";
 import { WithLog } from "../parts/states";
 import { useSession } from "../session/session";
 import { linkTo, type Open, replaceRoute, useRoute, useWords } from "../state";
+import { DataModel } from "./data-model";
 import { useStanding } from "./orders/standing";
 import { Stopped } from "./orders/stopped";
 import { AgreedWorkloads } from "./workloads/terms";
@@ -49,6 +50,8 @@ function Reason({ chosen, plan, show, close }: { chosen: Chosen; plan: Plan; sho
       {eraseHours > 0 && <p>{t.notices.terms(duration(eraseHours * 3600))}</p>}
       {cell.mark === "sealed" && <p>{cell.log ? because.log(plain(cell.form)) : because.sealed(plain(cell.form))}</p>}
       {cell.finds && <p>{because.finds}</p>}
+      {cell.index && <p>{t.dataModel.indexes.because[cell.index.access](plain(cell.index.name))}</p>}
+      {flow?.readsHolds && <p>{t.dataModel.holds.because}</p>}
       {cell.passedOn && <p>{because.passed(plain(cell.passedOn), plain(party.name))}</p>}
       <button type="button" onClick={() => show(cell.line)}>{t.agreement.showLine(cell.line)}</button>
     </section>
@@ -83,6 +86,7 @@ function Matrix({ plan, sheet, choose, chosen }: { plan: Plan; sheet: Sheet; cho
                     <button type="button" aria-pressed={chosen?.cell === cell} onClick={(event) => choose({ category, party, cell }, event.currentTarget)}>
                       <MarkSign mark={cell.mark} /> {t.marks[cell.mark]![0]}
                       {cell.mark === "generalised" && <small>{form(cell.form)}</small>}
+                      {cell.index && <small>{t.dataModel.indexes.cell[cell.index.access]}</small>}
                       {cell.by && <small>{t.agreement.because.alone[cell.by]}</small>}
                       {cell.endpoint && <small>{plain(cell.endpoint.workload)} → {plain(cell.endpoint.name)}</small>}
                       {cell.isExpired && <small class="refused">{t.ends.expired(plain(cell.endpoint?.name ?? cell.flow))}</small>}
@@ -170,6 +174,7 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
       {plan.workloads.length > 0 && plan.auditors.length > 0 && <p class="soft">{t.workloads.matrixAuditors(list(plan.auditors.map(plain)))}</p>}
       <AgreedWorkloads plan={plan} standing={isInForce ? orders.standing : undefined} />
       {isInForce && session.phase === "in" && session.who.party && <Ask />}
+      <DataModel plan={plan} show={show} />
       <Ends ends={endsOf(plan, Date.now())} />
       {plan.prohibitions.length > 0 && (
         <>

@@ -1,7 +1,7 @@
 import type { ComponentChildren, VNode } from "preact";
 
 import type { Plan } from "../agreement/plan";
-import { disclosedBy } from "../log/disclosed";
+import { disclosedBy, indexedFieldsOf } from "../log/disclosed";
 import type { Entry } from "../log/entry";
 import { isWithheld, PRIVATE_MEMBERS } from "../log/private";
 import { Gives } from "../parts/gives";
@@ -16,16 +16,20 @@ export function EntryDetail({ index, raw, plans, close }: { index: number; raw: 
   const entry = JSON.parse(raw) as Entry;
   const members = Object.entries(entry), isPrivate = ([name]: [string, unknown]): boolean => entry.salt !== undefined && PRIVATE_MEMBERS.includes(name);
   const asJson = (some: typeof members): string => JSON.stringify(Object.fromEntries(some), null, 1).split("\n").map(plain).join("\n");
-  const facts = t.evidence.facts;
+  const facts = t.evidence.facts, own = t.dataModel.entries, isHold = entry.kind === "hold.placed";
+  const revealed = indexedFieldsOf(plans.find(({ version }) => version === entry.agreement), entry);
   const rows: [string, ComponentChildren][] = [
     [facts.time, moment(entry.at)],
     [facts.who, party(entry.party)],
     [facts.to, plain(entry.to ?? "")],
     [facts.flow, entry.flow && plain(entry.flow)],
     [t.tickets.one, entry.ticket !== undefined && <a href={linkTo("evidence", { entry: entry.ticket })}>{entry.ticket}</a>],
-    [facts.person, entry.subject && <code>{plain(entry.subject)}</code>],
-    [facts.records, entry.records !== undefined && number(entry.records)],
-    [facts.size, entry.size !== undefined && t.evidence.bytes(number(entry.size))],
+    [t.dataModel.indexes.index, entry.query && plain(entry.query)],
+    [isHold ? own.hold : facts.person, entry.subject && <><code>{plain(entry.subject)}</code>{isHold && <small>{own.holdText}</small>}</>],
+    [own.reference, entry.reference && <>{plain(entry.reference)}<small>{own.referenceText}</small></>],
+    [own.until, isHold && moment(entry.until ?? "")],
+    [facts.records, entry.records !== undefined && !entry.reference && number(entry.records)],
+    [facts.size, entry.size !== undefined && !entry.reference && t.evidence.bytes(number(entry.size))],
     [facts.reason, entry.reason && <>{reason(entry.reason)} <code>{plain(entry.reason)}</code></>],
     [facts.agreement, <a href={linkTo("agreement", { version: entry.agreement })}>{t.version(entry.agreement)}</a>],
   ];
@@ -43,6 +47,7 @@ export function EntryDetail({ index, raw, plans, close }: { index: number; raw: 
           <Gives fields={Object.entries(disclosedBy(undefined, entry)).flatMap(([collection, fields]) => Object.entries(fields).map(([field, form]) => ({ collection, field, form })))} />
         </>
       )}
+      {revealed.length > 0 && <><h3>{own.revealed}</h3><Gives fields={revealed} /></>}
       <p class="good small">✓ {t.evidence.proved}</p>
       <h3>{t.evidence.raw}</h3>
       <pre tabIndex={0} aria-label={t.evidence.raw}>{asJson(members.filter((member) => !isPrivate(member)))}</pre>

@@ -1,3 +1,4 @@
+import { countedFields, queriedFields } from "../agreement/data-model";
 import { holdingsOf } from "../agreement/holdings";
 import type { Flow, Plan } from "../agreement/plan";
 import { type Mark, markOf, MARKS } from "../agreement/sheet";
@@ -60,7 +61,7 @@ export function lanesOf(plans: [Plan, ...Plan[]], passages: Passage[]): Recipien
     const { flow, party } = passage;
     const declared = declaredFor(flow, party);
     const agreed = plans.flatMap(endpointsOf).find(({ name, to }) => name === flow && to === party);
-    const may = (agreed ? holdingsOf(agreed.plan, agreed.workload) : isInForce && declared ? [...declared.fields, ...declared.finds] : []).map(({ form }) => form);
+    const may = (agreed ? holdingsOf(agreed.plan, agreed.workload) : isInForce && declared ? [...declared.fields, ...declared.finds, ...queriedFields(plans[0], declared), ...countedFields(plans[0], declared)] : []).map(({ form }) => form);
     const place = passage.place ?? newestPlace(party);
     return { flow, party, key: `${party} ${flow} ${keyOf(place)}`, place, isEarlier: isEarlier(passage),
              ...(declared && { declared }), ...(agreed && { endpoint: agreed.endpoint }), isInForce, marks: marksOf(passage.releases ? passage.forms : may), passage, refused: sum(passage.refused) };

@@ -3,7 +3,7 @@ import type { Entry, Kind } from "../log/entry";
 import { isKind, isRestore } from "../log/entry";
 import { minutesOf } from "../log/lasts";
 import { isAboutPerson, isWithheld } from "../log/private";
-import { plain } from "../parts/plain";
+import { capital, plain } from "../parts/plain";
 import type { Words } from "../text";
 
 /** What an order did, by all who signed it. */
@@ -61,12 +61,23 @@ function ofWorkload(entry: Entry, { t }: Words): string | undefined {
   }
 }
 
+/** Queries, counts, references and holds. Their sentences need no private part. */
+function ofDataModel({ kind, party, to = party, flow = "", query, reference, result, collection = "", until = "" }: Entry, { t, day }: Words): string | undefined {
+  const says = t.dataModel.entries;
+  if (kind === "hold.placed") return says.held(plain(collection), day(until));
+  if (reference !== undefined) return says.referenced(plain(to), plain(reference), plain(flow));
+  if (query === undefined) return undefined;
+  return (kind === "released" ? says.queried : result === "count" ? says.counted : says.empty)(plain(to), plain(query), plain(flow));
+}
+
 /** An entry in one plain sentence. `plans`: the versions of the agreement. */
 export function sentence(entry: Entry, words: Words, plans: Plan[] = []): string {
   const { t, number, list, term, party: nameOf } = words;
   const party = entry.party === "subject" ? capital(t.somebody) : plain(entry.party);
   const flow = plain(entry.flow ?? ""), records = entry.records ?? 0;
   if (isRestore(entry)) return t.restored.entry;
+  const special = ofDataModel(entry, words);
+  if (special) return special;
   if (isWithheld(entry)) {
     if (entry.kind === "released") return t.partial.released(plain(entry.to ?? ""), flow);
     if (entry.kind === "deposited") return t.partial.deposited(party, plain(entry.collection ?? ""));
@@ -109,5 +120,3 @@ export function sentence(entry: Entry, words: Words, plans: Plan[] = []): string
       return ofWorkload(entry, words) ?? t.says.by(kindOf(entry, words, plans), nameOf(entry.party));
   }
 }
-
-const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);

@@ -5,3 +5,5 @@
 export function plain(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\u2028\u2029]/gu, (c) => `\\u${(c.codePointAt(0) ?? 0).toString(16).padStart(4, "0")}`);
 }
+
+export const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);

@@ -4,7 +4,7 @@ import type { GapName } from "../log/not-checked";
 export const notChecked = {
   title: "Not checked here:",
   gaps: {
-    limits: "that releases stay within the limits and legal thresholds on people, devices, records and lookups",
+    limits: "that releases stay within the limits and legal thresholds on people, devices, records, lookups and counts",
     budgets: "that aggregates stay within their privacy budgets",
     suspensions: "that a suspended party, flow or module is not used, also by a workload",
     orders: "that each order is authentic, valid and signed by the required parties",
@@ -31,6 +31,9 @@ export const ruleFindings = {
   "flow-kind": "Its flow is of another kind: a flow gives fields, runs a module or releases aggregates.",
   collection: "It is about individual records of a collection for which that was not agreed.",
   lookup: "Its flow may not look people up by these fields.",
+  query: "Its flow may not use this index in this way.",
+  reference: "Its flow gives no collection with this reference to another person.",
+  hold: "The agreement in force has no legal hold on this collection, or a shorter one.",
   size: "It is larger than its flow allows.",
   erased: "It is about a person who had already asked to be erased.",
   "erasure-unasked": "It completes an erasure that was not requested, or that was already complete.",

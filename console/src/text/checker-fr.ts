@@ -3,7 +3,7 @@ import type * as english from "./checker-en";
 export const notChecked: typeof english.notChecked = {
   title: "Non vérifié ici :",
   gaps: {
-    limits: "que les envois respectent les limites et les seuils légaux de personnes, d’appareils, d’enregistrements et de recherches",
+    limits: "que les envois respectent les limites et les seuils légaux de personnes, d’appareils, d’enregistrements, de recherches et de comptages",
     budgets: "que les agrégats respectent leur budget de confidentialité",
     suspensions: "qu’aucune partie, aucun flux et aucun module suspendu n’est utilisé, y compris par un service confiné",
     orders: "que chaque ordre est authentique, valide et signé par les parties requises",
@@ -32,6 +32,9 @@ export const ruleFindings: typeof english.ruleFindings = {
   "flow-kind": "Son flux est d’un autre type : un flux donne des champs, exécute un module ou remet des agrégats.",
   collection: "Elle porte sur des enregistrements isolés d’une collection pour laquelle cela n’a pas été convenu.",
   lookup: "Son flux ne peut pas rechercher des personnes par ces champs.",
+  query: "Son flux ne peut pas utiliser cet index de cette manière.",
+  reference: "Son flux ne donne aucune collection qui ait cette référence à une autre personne.",
+  hold: "L’accord en vigueur ne prévoit pas de conservation légale pour cette collection, ou en prévoit une plus courte.",
   size: "Sa taille dépasse ce que permet son flux.",
   erased: "Elle concerne une personne qui avait déjà demandé son effacement.",
   "erasure-unasked": "Elle achève un effacement que personne n’a demandé, ou qui était déjà achevé.",

@@ -1,5 +1,6 @@
 import type { Wish } from "../pages/orders/order";
 import { notChecked, ruleFindings } from "./checker-en";
+import { dataModel } from "./data-model-en";
 import { workloads } from "./workloads-en";
 
 /**
@@ -563,6 +564,7 @@ export const en = {
     "workload.started": "Workload started", "workload.stopped": "Workload stopped", "workload.connected": "Outbound connection", "workload.reserved": "Bytes reserved",
     "workload.traffic": "Traffic totals", "workload.blocked": "Attempts blocked", "workload.log-read": "Workload output read",
     released: "Data released", "aggregate.released": "Aggregate released", refused: "Refused", deposited: "Data deposited", "lookup.missed": "Lookup without a match",
+    "query.answered": "Count or empty query", "hold.placed": "Legal hold placed",
     "run.failed": "Sealed module failed", "agreement.adopted": "Agreement adopted", "order.given": "Order issued", "emergency.ended": "Emergency access ended", "ticket.asked": "Ticket requested", "ticket.ended": "Ticket ended", "subject.exported": "Personal data exported",
     "subject.restricted": "Use restricted", "subject.unrestricted": "Restriction lifted",
     "subject.objected": "Objection recorded", "subject.consented": "Consent recorded", "choice.withdrawn": "Choice withdrawn", "erasure.asked": "Erasure requested", "erasure.done": "Erasure completed",
@@ -629,6 +631,8 @@ export const en = {
     "caller.auditor": "only the agreement’s auditors can read the private parts of others’ entries",
     "caller.trustee": "only the trustee can do that", "collection.party": "the agreement does not allow this party to deposit in that collection",
     "collection.unknown": "the agreement has no such collection", "flow.finds": "the flow does not allow lookups by that field",
+    "flow.index": "the flow does not allow that use of the index", "release.references.many": "the release would have referred to too many people",
+    "subject.hold": "the id named a legal hold, not a person",
     "flow.job": "the flow runs as a job and cannot be read directly", "flow.kind": "the request does not match the kind of flow",
     "agreement.ended": "the agreement had expired", "flow.ended": "the flow had expired", "flow.shut": "the flow needs emergency access, which was not open",
     note: "a signature was invalid", order: "the order was invalid", module: "the operation on a module or workload was not allowed", other: "another reason (see the code in the entry)", "certificate.revoked": "the certificate was revoked", "certificate.suspended": "the certificate was suspended",
@@ -733,6 +737,7 @@ export const en = {
   },
 
   workloads,
+  dataModel,
 
   modules: {
     title: "Sealed modules",
@@ -822,6 +827,7 @@ export const en = {
       does: {
         aggregate: "Receives statistics about many people", "module-log": "Reads the log of a sealed program, which may include your data",
         "flow-errors": "Can tell from error messages whether you have data here, paused it or objected", listing: "Can list the ids of the people whose data is stored",
+        count: "Receives exact counts that include your records", "shared-exports": "Passes on other people’s exports, with the records that you share with them",
         "change-feed": "Can see whose data changes, and when", "deposit-results": "Can tell, when it adds data, whether an id, a key or a unique value already exists",
         choices: "Can read and change your choices, and end a pause", "request-results": "Can tell, when it forwards a request, whether you have data here",
         notices: "Is notified when your data is deleted, if it received any", custody: "Stores your data and its encryption keys", receipts: "Reads the private parts of its own log entries",
@@ -1040,6 +1046,7 @@ export const en = {
     undeclared: "not declared",
     operations: {
       disclose: "reading a person’s data", aggregate: "an aggregate", deposit: "a deposit", lookup: "a lookup", export: "an export of a person’s data", erase: "an erasure",
+      query: "a query", count: "a count",
       "module-submit": "submitting a module", "module-show": "viewing a module", "module-release": "releasing a module", "module-withdraw": "withdrawing a module", "module-log": "reading a module’s log",
       ticket: "a ticket", workload: "a workload operation",
     } as Record<string, string>,
@@ -1064,6 +1071,7 @@ export const en = {
     collection: "Collection",
     did: {
       deposited: (party: string) => `deposited by ${party}`, corrected: (party: string) => `corrected by ${party}`, removed: (party: string) => `removed by ${party}`,
+      held: "kept under a legal hold after an erasure",
       listed: (party: string) => `subject ids listed by ${party}`, swept: "deleted at the end of the retention period",
     } as Record<string, string | ((party: string) => string)>,
     sources: "Source of each figure", figure: "Figure", place: "No.", which: "Entry numbers",

@@ -1,4 +1,5 @@
 import { notChecked, ruleFindings } from "./checker-fr";
+import { dataModel } from "./data-model-fr";
 import type { Texts } from "./en";
 import { workloads } from "./workloads-fr";
 
@@ -556,6 +557,7 @@ const texts: Texts = {
     "workload.started": "Service démarré", "workload.stopped": "Service arrêté", "workload.connected": "Connexion sortante", "workload.reserved": "Octets réservés",
     "workload.traffic": "Totaux de trafic", "workload.blocked": "Tentatives bloquées", "workload.log-read": "Sortie d’un service lue",
     released: "Données envoyées", "aggregate.released": "Totaux envoyés", refused: "Refusé", deposited: "Mis en garde", "lookup.missed": "Aucune personne trouvée",
+    "query.answered": "Comptage ou requête vide", "hold.placed": "Conservation légale",
     "run.failed": "Échec d’un programme scellé", "agreement.adopted": "Accord adopté", "order.given": "Ordre donné", "emergency.ended": "Urgence terminée", "ticket.asked": "Ticket demandé", "ticket.ended": "Ticket terminé", "subject.exported": "Propres données emportées",
     "subject.restricted": "Usage restreint", "subject.unrestricted": "Restriction levée",
     "subject.objected": "Opposition à un usage", "subject.consented": "Consentement à un usage", "choice.withdrawn": "Choix retiré", "erasure.asked": "Effacement demandé", "erasure.done": "Effacé",
@@ -619,6 +621,8 @@ const texts: Texts = {
     "caller.auditor": "seuls les auditeurs de l’accord peuvent lire les parties privées des entrées des autres",
     "caller.trustee": "seul le tiers de confiance peut le faire", "collection.party": "l’accord ne permet pas à cette partie d’y déposer",
     "collection.unknown": "l’accord n’a pas cette collection", "flow.finds": "l’accord ne permet pas au flux de trouver des gens ainsi",
+    "flow.index": "le flux ne permet pas cet usage de l’index", "release.references.many": "l’envoi aurait désigné trop de personnes",
+    "subject.hold": "l’identifiant désignait une conservation légale, et non une personne",
     "flow.job": "le flux fabrique un produit, et ne donne rien", "flow.kind": "le flux ne donne que des totaux, ou aucun",
     "agreement.ended": "le dernier jour de l’accord était passé", "flow.ended": "le dernier jour du flux était passé", "flow.shut": "le flux ne donne qu’en cas d’urgence, et aucune n’était déclarée",
     note: "une signature n’était pas valable", order: "l’ordre ne pouvait pas compter", module: "le programme ne pouvait pas servir ainsi", other: "une autre raison, dont le code est dans l’entrée", "certificate.revoked": "le certificat était révoqué", "certificate.suspended": "le certificat était arrêté pour le moment",
@@ -722,6 +726,7 @@ const texts: Texts = {
   },
 
   workloads,
+  dataModel,
 
   modules: {
     title: "Programmes scellés",
@@ -809,6 +814,7 @@ const texts: Texts = {
       does: {
         aggregate: "Reçoit des totaux sur de nombreuses personnes", "module-log": "Lit le journal d’un programme scellé, qui peut mentionner vos données",
         "flow-errors": "Voit aux erreurs si l’on vous connaît, si vos données sont en pause ou si vous avez dit non", listing: "Peut lister les identifiants des personnes dont les données sont gardées",
+        count: "Reçoit des comptages exacts qui incluent vos fiches", "shared-exports": "Transmet les exports d’autres personnes, avec les fiches que vous avez en commun",
         "change-feed": "Peut suivre quelles personnes ont des données qui changent, et quand", "deposit-results": "Voit, en déposant des données, si un identifiant, une clé ou une valeur unique existe",
         choices: "Peut lire et modifier vos choix, et mettre fin à une pause", "request-results": "Voit, en transmettant une demande, si l’on vous connaît",
         notices: "Apprend que vos données sont supprimées, s’il en a reçu", custody: "Garde vos données et leurs clés", receipts: "Lit les parties privées de ses propres entrées",
@@ -900,7 +906,7 @@ const texts: Texts = {
       going: "Suppression. Cela prend quelques secondes …",
       done: "Vos données sont supprimées",
       doneText: (time) => `Vos fiches et leur clé de chiffrement ont été supprimées le ${time}. Vous êtes déconnecté.`,
-      receipt: (index) => `C’est écrit dans les preuves publiques, entrée ${index}. L’entrée ne vous nomme pas, mais qui connaît votre pseudonyme ou l’heure de votre demande peut la relier à vous.`,
+      receipt: (index) => `La suppression est inscrite dans les preuves publiques, entrée ${index}. L’entrée ne vous nomme pas, mais qui connaît votre pseudonyme ou l’heure de votre demande peut la relier à vous.`,
       saveReceipt: "Enregistrer le reçu",
       saveEntry: "Enregistrer son entrée",
       receiptText: "Gardez les deux fichiers. Ensemble ils prouvent que le tiers de confiance a inscrit la suppression, même sans ce serveur.",
@@ -1027,6 +1033,7 @@ const texts: Texts = {
     operations: {
       workload: "une opération sur un service confiné",
       disclose: "données d’une personne", aggregate: "totaux", deposit: "dépôt de données", lookup: "recherche d’une personne", export: "copie des données de quelqu’un", erase: "effacement",
+      query: "requête", count: "comptage",
       "module-submit": "nouveau programme", "module-show": "examen d’un programme", "module-release": "mise en marche d’un programme", "module-withdraw": "retrait d’un programme", "module-log": "journal d’un programme",
       ticket: "un ticket",
     },
@@ -1051,6 +1058,7 @@ const texts: Texts = {
     collection: "Collection",
     did: {
       deposited: (party: string) => `mis en garde par ${party}`, corrected: (party: string) => `corrigés par ${party}`, removed: (party: string) => `retirés par ${party}`,
+      held: "placés sous conservation légale après un effacement",
       listed: (party: string) => `personnes listées pour ${party}`, swept: "supprimés, leur temps écoulé",
     },
     sources: "D’où vient chaque chiffre", figure: "Chiffre", place: "N°", which: "Lesquelles",

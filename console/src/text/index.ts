@@ -93,6 +93,9 @@ export class Words {
     return parts.join(" ");
   };
 
+  holdBasis = (basis: string): string => this.t.dataModel.holds.bases[basis] ?? plain(basis);
+  holdDuration = (seconds: number): string => (seconds % 86_400 === 0 ? this.t.dataModel.holds.days(this.number(seconds / 86_400)) : this.duration(seconds));
+
   /** "first 3", as agreements write forms. */
   form = (text: string): string => {
     const [, words = "", count = ""] = /^([a-z ]+?)(?: (\d+).*)?$/.exec(text) ?? [];

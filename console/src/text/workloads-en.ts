@@ -50,7 +50,7 @@ export const workloads = {
   trafficBelow: "Workloads had traffic, which is listed below.",
   trafficPrivate: "Byte counts and inbound connections are in the private parts of entries.",
   trafficTotals:
-    "Byte counts and inbound connections are the totals that gateways reported. They are lower bounds: gateways report once a minute, and an instance that crashes never reports its last minute.",
+    "Byte counts and inbound connections are the totals that gateways reported. They are lower bounds: gateways report once a minute, and an instance that crashes does not report its last minute.",
 
   rests: {
     title: "What the assurances rest on",
@@ -95,7 +95,7 @@ export const workloads = {
   activityPrivate: "Only auditors and the trustee see byte counts and blocked attempts, because a workload could spell data in them.",
   totals: "Traffic so far",
   totalsText:
-    "Totals of all instances. “Sent” is a lower bound: gateways report once a minute, and an instance that crashes never reports its last minute. “Reserved” is the upper bound for a destination in its limit’s current window, because a gateway reserves bytes before it sends them.",
+    "Totals of all instances. “Sent” is a lower bound: gateways report once a minute, and an instance that crashes does not report its last minute. “Reserved” is the upper bound for a destination in its limit’s current window, because a gateway reserves bytes before it sends them.",
   blocked: "Blocked attempts",
   noneBlocked: "No blocked attempts have been reported.",
   blockedText: "The gateway refused these attempts. The workload chooses the names and addresses, so they may contain personal data.",

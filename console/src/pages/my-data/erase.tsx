@@ -10,21 +10,39 @@ import type { Refusal } from "../../session/api";
 import { callJson, leave, refusalOf, signOut } from "../../session/session";
 import { Shared } from "../../shared";
 import { refresh, useLog, useWords } from "../../state";
+import { forecastErasure, type Hold } from "./erasure";
 import type { Held } from "./held";
+import { Holds } from "./holds";
 
-/** The entry that says that the erasure is done. It outlives the session of who was erased. */
-const erased = new Shared<{ index: number; at: string } | undefined>(undefined);
-export const useErased = (): { index: number; at: string } | undefined => erased.use();
+interface Done {
+  /** The entry that says that the erasure is done. */
+  index: number;
+  at: string;
+  holds: Hold[];
+  keptReferences: string[];
+}
 
-export function Erased({ index, at }: { index: number; at: string }): VNode {
-  const { t: { myData: { erase: t } }, moment, number } = useWords();
+/** It outlives the session of who was erased. */
+const erased = new Shared<Done | undefined>(undefined);
+export const useErased = (): Done | undefined => erased.use();
+
+export function Erased({ index, at, holds, keptReferences }: Done): VNode {
+  const { t: { myData: { erase: t }, dataModel: { mine } }, moment, number } = useWords();
   const log = useLog(), heading = useRef<HTMLHeadingElement>(null);
-  useEffect(() => { heading.current?.focus(); void refresh(); }, []);
+  useEffect(() => { heading.current?.focus(); scrollTo(0, 0); void refresh(); }, []);
   const isThere = log.phase === "open" && log.opened.size > index;
   return (
     <section class="panel empty">
       <h1 ref={heading} tabIndex={-1}>{t.done}</h1>
       <p>{t.doneText(moment(at))}</p>
+      {holds.length > 0 && (
+        <>
+          <h2>{mine.erase.kept}</h2>
+          <Holds holds={holds} keptReferences={keptReferences} />
+          <p>{mine.erase.keptText}</p>
+          <p><button type="button" onClick={() => save("kept.json", "application/json", JSON.stringify({ done: index, kept: holds }, null, 1))}>{mine.erase.save}</button></p>
+        </>
+      )}
       <p>{t.receipt(number(index))}</p>
       <p class="buttons">
         <button type="button" class="main" disabled={!isThere} onClick={() => void ask("proof", { index }).then((proof) => save(`${index}.tlog-proof`, "text/plain", proof))}>{t.saveReceipt}</button>
@@ -36,12 +54,12 @@ export function Erased({ index, at }: { index: number; at: string }): VNode {
 }
 
 function Sure({ held, close, saveAll }: { held: Held; close: () => void; saveAll: () => void }): VNode {
-  const { t: { myData: all, workloads }, list, called } = useWords();
+  const { t: { myData: all, workloads, dataModel: { mine } }, list, called } = useWords();
   const t = all.erase;
   const [isUnderstood, setUnderstood] = useState(false);
   const [isGoing, setGoing] = useState(false);
   const [refusal, setRefusal] = useState<Refusal>();
-  const names = Object.entries(held.collections).filter(([, { records }]) => records.length > 0).map(([name]) => called(name));
+  const { deleted, removed, blanked, keptReferences, holds } = forecastErasure(held, Date.now());
   const log = useLog(), flows = log.phase === "open" ? log.adoptions.flatMap(({ plan }) => plan.flows) : [];
   // The page promises a notice only where every version of the flow had one.
   const isTold = ({ flow }: Held["recipients"][number]): boolean => flows.some(({ name }) => name === flow) && flows.every(({ name, eraseHours }) => name !== flow || eraseHours > 0);
@@ -51,8 +69,8 @@ function Sure({ held, close, saveAll }: { held: Held; close: () => void; saveAll
     setGoing(true);
     setRefusal(undefined);
     try {
-      const { done } = await callJson<{ done: number }>(`v1/subjects/${encodeURIComponent(held.subject)}`, { method: "DELETE" });
-      erased.set({ index: done, at: new Date().toISOString() });
+      const { done, kept = [] } = await callJson<{ done: number; kept?: Hold[] }>(`v1/subjects/${encodeURIComponent(held.subject)}`, { method: "DELETE" });
+      erased.set({ index: done, at: new Date().toISOString(), holds: kept, keptReferences });
       await signOut().catch(() => leave()); // there is nobody left to be signed in
     } catch (error) {
       setGoing(false);
@@ -62,12 +80,15 @@ function Sure({ held, close, saveAll }: { held: Held; close: () => void; saveAll
   return (
     <Dialog title={t.sure} close={close} isBusy={isGoing}>
       <ul class="warnings">
-        {names.length > 0 && <li>{t.gone(list(names))}</li>}
+        {deleted.length > 0 && <li>{t.gone(list(deleted.map(called)))}</li>}
+        {removed.length > 0 && <li>{mine.erase.removed(list(removed.map(called)))}</li>}
+        {blanked.length > 0 && <li>{mine.erase.blanked(list(blanked.map(called)))}</li>}
         <li>{t.app}</li>
         {told.length > 0 && <li>{t.told(list(told))}</li>}
         {receivers.length > 0 && <li>{t.stays(list(receivers))}</li>}
         {held.workloads && <li>{workloads.mine.erasure}</li>}
       </ul>
+      {holds.length > 0 && <><h3>{mine.erase.willKeep}</h3><Holds holds={holds} keptReferences={keptReferences} /></>}
       <p>{t.save} <button type="button" class="quiet" onClick={saveAll}>{all.take.json}</button></p>
       <label class="check"><input type="checkbox" checked={isUnderstood} disabled={isGoing} onChange={(event) => setUnderstood(event.currentTarget.checked)} /><span>{t.understood}</span></label>
       <p class="buttons">
@@ -81,12 +102,13 @@ function Sure({ held, close, saveAll }: { held: Held; close: () => void; saveAll
 }
 
 export function Erase({ held, saveAll }: { held: Held; saveAll: () => void }): VNode {
-  const t = useWords().t.myData.erase;
+  const { myData: { erase: t }, dataModel: { mine } } = useWords().t;
   const [isOpen, setOpen] = useState(false);
   return (
     <section class="panel apart" aria-labelledby="erase">
       <h2 id="erase">{t.title}</h2>
       <p>{t.text}</p>
+      {forecastErasure(held, Date.now()).holds.length > 0 && <p>{mine.erase.exceptions}</p>}
       <button type="button" class="danger" onClick={() => setOpen(true)}>{t.open}</button>
       {isOpen && <Sure held={held} close={() => setOpen(false)} saveAll={saveAll} />}
     </section>

@@ -1,17 +1,27 @@
 import { isLosslessNumber, LosslessNumber, parse, stringify } from "lossless-json";
 
+import type { OnErasure } from "../../agreement/collections";
+
 /** What `GET /v1/subjects/{id}/export` answers. A number that JavaScript would write in other digits keeps those that it came in. */
 export type Value = string | number | LosslessNumber | boolean | null | Value[] | { [name: string]: Value };
 
 export interface Kept {
+  /** Of another person's record: the fields that name this person. */
+  as?: string[];
+  /** Of another person's record: their id, unless it is withheld. */
+  subject?: string;
   key?: string;
-  deposited: string;
+  /** Absent if the record is another person's whose id is withheld, because the time could identify them. */
+  deposited?: string;
   fields: Record<string, Value>;
 }
 
 export interface Collection {
   categories: Record<string, string>;
   "kept-for-seconds"?: number;
+  "on-erasure"?: Record<string, OnErasure>;
+  withheld?: { fields: string[]; reason: string }[];
+  "legal-hold"?: { basis: string; "for-seconds": number; reason: string };
   records: Kept[];
 }
 
@@ -25,6 +35,10 @@ export interface Received {
   abroad?: boolean;
   /** The fields by which the recipient found the person: "profile.email". */
   "found-by"?: string[];
+  /** The index by which the recipient found the record: "comments.by-video". */
+  query?: string;
+  /** Set if the records were other people's, and name this person in this field: "messages.sender". */
+  "referenced-by"?: string;
   /** What it learned besides fields, in the server's words. */
   also?: string[];
   use?: string;
@@ -67,6 +81,8 @@ export interface Held {
   restricted: boolean;
   choices?: Choice[];
   collections: Record<string, Collection>;
+  /** Other people's records that reference this person. */
+  "referenced-in"?: Record<string, Collection>;
   recipients: Received[];
   channels?: Standing[];
   workloads?: HeldWorkload[];
@@ -80,10 +96,15 @@ export const readHeld = (text: string): Held => parse(text, undefined, toNumber)
 export const toText = (value: Value | undefined, yes: string, no: string): string => {
   if (value === undefined || value === null) return "";
   if (typeof value === "boolean") return value ? yes : no;
-  if (Array.isArray(value)) return value.map((item) => toText(item, yes, no)).join(", ");
+  // Any other array is a `json` value, whose structure must stay visible.
+  if (Array.isArray(value) && value.every((item) => typeof item === "string")) return value.join(", ");
   if (isLosslessNumber(value)) return value.value;
   return typeof value === "object" ? stringify(value) ?? "" : String(value);
 };
+
+/** The fields in which other people's records name the person. If the records are withheld entirely, it may be any reference. */
+export const rolesIn = ({ records, "on-erasure": onErasure = {} }: Collection): string[][] =>
+  records.length > 0 ? records.map((record) => record.as ?? []) : Object.keys(onErasure).map((role) => [role]);
 
 export const fieldsOf = ({ categories, records }: Collection): string[] =>
   [...new Set([...Object.keys(categories), ...records.flatMap(({ fields }) => Object.keys(fields))])].filter((name) => records.some(({ fields }) => name in fields));
@@ -107,7 +128,8 @@ const cell = (text: string): string => {
 /** RFC 4180, with the mark by which Excel knows UTF-8. */
 export function toCsv(collection: Collection): string {
   const names = fieldsOf(collection), hasKeys = collection.records.some(({ key }) => key !== undefined);
-  const rows = collection.records.map(({ key, deposited, fields }) =>
-    [...(hasKeys ? [key ?? ""] : []), deposited, ...names.map((name) => toText(fields[name], "true", "false"))]);
-  return `\ufeff${[[...(hasKeys ? ["key"] : []), "deposited", ...names], ...rows].map((row) => `${row.map(cell).join(",")}\r\n`).join("")}`;
+  const isOthers = collection.records.some((record) => record.as);
+  const rows = collection.records.map(({ subject = "", as: roles = [], key, deposited = "", fields }) =>
+    [...(isOthers ? [subject, roles.join(", ")] : []), ...(hasKeys ? [key ?? ""] : []), deposited, ...names.map((name) => toText(fields[name], "true", "false"))]);
+  return `\ufeff${[[...(isOthers ? ["subject", "as"] : []), ...(hasKeys ? ["key"] : []), "deposited", ...names], ...rows].map((row) => `${row.map(cell).join(",")}\r\n`).join("")}`;
 }

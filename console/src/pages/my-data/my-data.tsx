@@ -1,5 +1,6 @@
 import type { VNode } from "preact";
 
+import { collectionNamed } from "../../agreement/data-model";
 import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import { save } from "../../parts/save";
@@ -11,7 +12,7 @@ import { Channels } from "./channels";
 import { CollectionCard } from "./collection";
 import { Destinations } from "./destinations";
 import { Erase, Erased, useErased } from "./erase";
-import { type Held, readHeld, toCsv } from "./held";
+import { type Collection, type Held, readHeld, toCsv } from "./held";
 import { OwnVerdict, useOwnEntries } from "./own-entries";
 import { ReceivedCard } from "./received";
 import { Says } from "./says";
@@ -32,7 +33,7 @@ async function fetchCopy(who: Who): Promise<Copy> {
 }
 
 function Take({ copy, saveAll }: { copy: Copy; saveAll: () => void }): VNode {
-  const { t: { myData: { take: t } }, called } = useWords();
+  const { t: { myData: { take: t }, dataModel: { mine } }, called } = useWords();
   const collections = Object.entries(copy.held.collections).filter(([, { records }]) => records.length > 0);
   return (
     <>
@@ -44,19 +45,27 @@ function Take({ copy, saveAll }: { copy: Copy; saveAll: () => void }): VNode {
         {collections.map(([name, collection]) => (
           <button key={name} type="button" onClick={() => save(`${name}.csv`, "text/csv;charset=utf-8", toCsv(collection))}>{t.csv(called(name))}</button>
         ))}
+        {Object.entries(copy.held["referenced-in"] ?? {}).filter(([, { records }]) => records.length > 0).map(([name, collection]) => (
+          <button key={`referenced ${name}`} type="button" onClick={() => save(`referenced-in-${name}.csv`, "text/csv;charset=utf-8", toCsv(collection))}>{mine.csv(called(name))}</button>
+        ))}
       </p>
     </>
   );
 }
 
 function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => void }): VNode {
-  const { t: { myData: t, workloads }, term, called } = useWords();
+  const { t: { myData: t, workloads, dataModel: { mine } }, term, called } = useWords();
   const { held } = copy, { plan } = log.adoptions[0]!, own = useOwnEntries(held, log.opened.size);
   const collections = Object.entries(held.collections).filter(([, { records }]) => records.length > 0);
+  const others = Object.entries(held["referenced-in"] ?? {});
+  const card = ([name, collection]: [string, Collection]): VNode => (
+    <CollectionCard key={name} name={name} collection={collection}
+      types={Object.fromEntries(collectionNamed(plan, name)?.fields.map((field) => [field.name, field.type]) ?? [])} />
+  );
   const saveAll = (): void => save("my-data.json", "application/json", copy.text);
   const trustee = plan.parties.find(({ role }) => role === "trustee")?.name ?? "";
   const nameOf = (collection: string, field: string): string => {
-    const category = held.collections[collection]?.categories[field];
+    const category = (held.collections[collection] ?? held["referenced-in"]?.[collection])?.categories[field];
     return category ? term(category) : called(field);
   };
   return (
@@ -66,10 +75,8 @@ function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => 
       {held.restricted && <p class="panel off" role="status">{t.paused}</p>}
       <h2>{t.held.title}</h2>
       {collections.length === 0 && <p class="panel">{t.held.nothing}</p>}
-      {collections.map(([name, collection]) => (
-        <CollectionCard key={name} name={name} collection={collection}
-          types={Object.fromEntries(plan.collections.find((one) => one.name === name)?.fields.map((field) => [field.name, field.type]) ?? [])} />
-      ))}
+      {collections.map(card)}
+      {others.length > 0 && <><h2>{mine.title}</h2><p class="soft">{mine.text}</p>{others.map(card)}</>}
       <h2>{t.got.title}</h2>
       {held.recipients.length === 0 ? <p class="panel">{t.got.nothing}</p> : (
         <>

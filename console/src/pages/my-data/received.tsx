@@ -25,6 +25,7 @@ function isOf(received: Received, entry: Entry, adoptions: Adoption[]): boolean 
   return isSameWay && entry.party === received.to && entry.at >= received.first && entry.at <= received.last
     && place?.countries.join() === received.countries?.join() && place?.abroad === received.abroad
     && plan?.flows.find(({ name }) => name === entry.flow)?.use === received.use
+    && entry.query === received.query && entry.reference === received["referenced-by"]
     && entry.lookup?.join() === received["found-by"]?.join() && spell(disclosedBy(plan, entry)) === spell(received.gives);
 }
 
@@ -96,7 +97,7 @@ function Times(properties: Properties): VNode {
 }
 
 export function ReceivedCard({ held, received, own, isAbroad, nameOf }: Properties & { isAbroad: boolean; nameOf: (collection: string, field: string) => string }): VNode {
-  const { t: common, language, countries, term, list, day, number, form: inWords } = useWords();
+  const { t: common, language, countries, term, called, list, day, number, form: inWords } = useWords();
   const t = common.myData;
   const [isOpen, setOpen] = useState(false);
   const { to, gives, use, times, last } = received;
@@ -104,9 +105,11 @@ export function ReceivedCard({ held, received, own, isAbroad, nameOf }: Properti
   const by = then?.plan.flows.find(({ name }) => name === received.flow)?.by;
   const keyOf = (collection: string): string | undefined => then?.plan.collections.find(({ name }) => name === collection)?.key;
   const foundBy = (received["found-by"] ?? []).map((name) => nameOf(...(name.split(".") as [string, string])));
+  const [searched] = received.query?.split(".") ?? [], [referring, role = ""] = received["referenced-by"]?.split(".") ?? [];
+  const stored = referring ? held["referenced-in"] : held.collections;
   const all = typeof gives === "string" ? [] : Object.entries(gives).flatMap(([collection, fields]) =>
     typeof fields === "string" ? [] : Object.entries(fields).map(([field, form]) =>
-      ({ name: nameOf(collection, field), form, mark: markOf(form), isHeld: held.collections[collection]?.records.some((record) => field in record.fields || field === keyOf(collection)) })));
+      ({ name: nameOf(collection, field), form, mark: markOf(form), isHeld: stored?.[collection]?.records.some((record) => field in record.fields || field === keyOf(collection)) })));
   // Several fields can be of one kind: what is said of one is not said again.
   const items = all.filter(({ name, form, isHeld }, i) => isHeld && all.findIndex((other) => other.isHeld && other.name === name && other.form === form) === i);
   // What is not kept now may have been then: entries tell what a flow may give, not what there was to give.
@@ -117,6 +120,7 @@ export function ReceivedCard({ held, received, own, isAbroad, nameOf }: Properti
       {received.countries && <p class="place">{countries(received.countries)}{isAbroad && `, ${common.agreement.abroad}`}</p>}
       {!received.flow && <p>{received.channel === "link" ? t.got.link : t.got.exported}</p>}
       {foundBy.length > 0 && <p>{t.got.foundBy(list(foundBy))}</p>}
+      {referring ? <p>{common.dataModel.mine.referenced(called(referring), called(role))}</p> : searched && <p>{common.dataModel.mine.queried(called(searched))}</p>}
       {use && <p><span class="soft">{t.got.for}</span> {term(use)}</p>}
       {by && <p>{t.got.by[by]}</p>}
       <p class="soft">{t.got.what}</p>

@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
+import { hasEnded, lastDayOf } from "../../agreement/ends";
 import type { Plan } from "../../agreement/plan";
 import { closeDialog, Dialog } from "../../parts/dialog";
 import { plain } from "../../parts/plain";
@@ -74,7 +75,9 @@ function UseRow({ of, held: { subject, restricted }, again }: { of: Use; held: H
 }
 
 export function Says({ held, plan, again }: { held: Held; plan: Plan; again: () => void }): VNode {
-  const t = useWords().t.myData;
+  const { t: { myData: t, dataModel: { mine } }, list, called } = useWords();
+  const unpaused = plan.flows.filter((flow) => flow.readsHolds && !hasEnded(lastDayOf(plan, flow), Date.now()));
+  const parties = new Set(unpaused.map(({ to }) => plain(to))), collections = new Set(unpaused.flatMap(({ fields }) => fields.map(({ collection }) => called(collection))));
   const pause = useChange(again);
   const path = `v1/subjects/${encodeURIComponent(held.subject)}/restriction`;
   return (
@@ -87,6 +90,7 @@ export function Says({ held, plan, again }: { held: Held; plan: Plan; again: () 
       <section class="panel apart" aria-labelledby="pause">
         <h2 id="pause">{t.pause.title}</h2>
         <p>{held.restricted ? <b>{t.pause.isOn}</b> : t.pause.text}</p>
+        {unpaused.length > 0 && <p>{mine.pause(list([...parties]), list([...collections]))}</p>}
         <button type="button" disabled={pause.isBusy} onClick={() => pause.change(() => call(path, { method: held.restricted ? "DELETE" : "PUT" }))}>
           {held.restricted ? t.pause.end : t.pause.start}
         </button>

@@ -42,15 +42,21 @@ function Source({ of, all }: { of: Trace; all: Trace[] }): VNode {
   return <span class="form">{of.entries === 0 ? "–" : `[${all.indexOf(of) + 1}]`}</span>;
 }
 
+/** The entries of these channels name no person. */
+const isUnnamed = (channel: string): boolean => channel === "count" || channel === "empty-query";
+/** The index or reference that ends the name of a figure, such as "count:social@1:follows.followers". */
+const detailOf = ({ figure }: Trace): string => figure.split(":").slice(2).filter((part) => part.includes(".")).join(", ");
+
 function Disclosures({ label, all, sources }: { label: string; all: DisclosureTold[]; sources: Trace[] }): VNode {
-  const { t: { report: t, partial, handovers, colon }, number, day } = useWords();
+  const { t: { report: t, partial, handovers, colon, dataModel: { report: { channels } } }, number, day } = useWords();
   return (
     <Table name={label + colon + t.besides.title} heads={[[t.besides.title], [t.besides.learned], [t.number, true], [t.people, true], [t.first], [t.last], [t.entries]]}>
       {all.map(({ channel, flow, agreement, learned, subjects, first, last, from }) => (
         <tr key={from.figure}>
-          <th scope="row">{handovers[channel] ?? (channel === "lookup" ? t.besides.lookup : t.besides.page)(plain(flow))}<small>{t.version(agreement)}</small></th>
+          <th scope="row" class="channel">{handovers[channel] ?? (channels[channel] ?? (channel === "lookup" ? t.besides.lookup : t.besides.page))(plain(flow))}
+            {channel in channels && <small>{plain(detailOf(from))}</small>}<small>{t.version(agreement)}</small></th>
           <td>{flow ? <span lang="en">{learned.map(({ name }) => plain(name)).join(", ")}</span> : t.besides.everything}</td>
-          <td class="n">{number(from.entries)}</td><td class="n">{subjects === null ? partial.unknown : number(subjects)}</td>
+          <td class="n">{number(from.entries)}</td><td class="n">{isUnnamed(channel) ? "–" : subjects === null ? partial.unknown : number(subjects)}</td>
           <td class="form">{day(first)}</td><td class="form">{day(last)}</td><td><Source of={from} all={sources} /></td>
         </tr>
       ))}
@@ -92,6 +98,7 @@ function Recipient({ of, told, sources }: { of: RecipientTold; told: Told; sourc
         ))}
       </Table>}
       {disclosures.length > 0 && <Disclosures label={label} all={disclosures} sources={sources} />}
+      {disclosures.some(({ channel }) => isUnnamed(channel)) && <p class="soft small">{common.dataModel.report.unnamed}</p>}
     </section>
   );
 }

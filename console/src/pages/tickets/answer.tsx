@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 
+import { countedFields, queriedFields } from "../../agreement/data-model";
 import type { Plan } from "../../agreement/plan";
 import { minutesOf, toLasts } from "../../log/lasts";
 import { Dialog } from "../../parts/dialog";
@@ -26,7 +27,7 @@ interface Properties {
 
 /** The approver answers by a signed order, for what was asked or for less. The page shows what would leave, and the text that is signed. */
 export default function Answer({ plan, party, does, ticket, close, done }: Properties): VNode {
-  const { t: { tickets: t, orders, says }, number } = useWords();
+  const { t: { tickets: t, orders, says, dataModel }, number } = useWords();
   const most = { minutes: minutesOf(ticket.for), subjects: ticket.subjects }, approves = does === "approve";
   const [extent, setExtent] = useState({ minutes: most.minutes, subjects: String(most.subjects) });
   const [reason, setReason] = useState("");
@@ -38,6 +39,8 @@ export default function Answer({ plan, party, does, ticket, close, done }: Prope
   }, [extent, reason]);
   const flow = plan.flows.find(({ name }) => name === ticket.flow), finds = flow?.finds ?? [];
   const notFound = flow?.fields.filter((given) => !finds.some(({ collection, field }) => collection === given.collection && field === given.field)) ?? [];
+  const indexed = (flow ? [...queriedFields(plan, flow), ...countedFields(plan, flow)] : [])
+    .filter((one, i, all) => all.findIndex(({ collection, field }) => collection === one.collection && field === one.field) === i);
   // Without these options the command would approve all that was asked for.
   const lowered = (Number(extent.subjects) < most.subjects ? ` --subjects ${Number(extent.subjects)}` : "") + (extent.minutes < most.minutes ? ` --for ${toLasts(extent.minutes)}` : "");
   const sign = async (_: string, signer: Signer): Promise<void> => {
@@ -52,6 +55,7 @@ export default function Answer({ plan, party, does, ticket, close, done }: Prope
           <p>{t.gives(plain(ticket.party))}</p>
           <Gives fields={notFound} />
           {finds.length > 0 && <><p>{t.finds(plain(ticket.party))}</p><Gives fields={finds} /></>}
+          {indexed.length > 0 && <><p>{dataModel.entries.revealed}</p><Gives fields={indexed} /></>}
           <ExtentFields extent={extent} most={most} change={setExtent} />
         </>
       )}

@@ -1,0 +1,109 @@
+// The collections of an agreement, with their references, indexes, withheld fields and legal holds (docs/data-model.md).
+import { hoursOf } from "./span";
+import { at, listAt, membersAt, type Node, textAt } from "./yaml";
+
+/** What the erasure of a referenced person does to the record. */
+export type OnErasure = "remove" | "blank" | "keep";
+
+/** In an index or a withholding, this name stands for the record's own subject. */
+export const OWNER = "subject";
+
+export interface DeclaredField {
+  name: string;
+  type: string;
+  category: string;
+  line: number;
+  /** Set exactly if the field references another person. */
+  onErasure?: OnErasure;
+}
+
+export interface Index {
+  name: string;
+  line: number;
+  /** Fields, the key's name, or OWNER. Empty if the index has all records. */
+  by: string[];
+  /** "" for the deposit time. */
+  sort: string;
+  order: "newest" | "oldest" | "both";
+  isUnique: boolean;
+}
+
+export interface Withholding {
+  line: number;
+  /** Fields, the key's name, or OWNER. */
+  fields: string[];
+  /** References, or OWNER. Empty if it applies to every export. */
+  from: string[];
+  reason: string;
+}
+
+export interface LegalHold {
+  line: number;
+  basis: string;
+  hours: number;
+  reason: string;
+}
+
+export interface Collection {
+  name: string;
+  line: number;
+  from: string[];
+  /** "" if the collection has one record for each person. */
+  key: string;
+  keyCategory: string;
+  keep: string;
+  /** The fields of `find-by` whose values two people cannot share. */
+  unique: string[];
+  fields: DeclaredField[];
+  indexes: Index[];
+  withholdings: Withholding[];
+  legalHold: LegalHold | undefined;
+}
+
+const textsAt = (node: Node, name: string): string[] => listAt(node, name).map((item) => item.text ?? "");
+
+function readField(name: string, line: number, value: Node): DeclaredField {
+  const type = textAt(value, "type");
+  return {
+    name,
+    line,
+    type,
+    category: textAt(value, "category"),
+    ...(type === "subject" && { onErasure: textAt(value, "on-erasure") as OnErasure }),
+  };
+}
+
+function readIndex(name: string, line: number, value: Node): Index {
+  const order = (textAt(value, "order") || "newest") as Index["order"];
+  return { name, line, by: textsAt(value, "by"), sort: textAt(value, "sort"), order, isUnique: textAt(value, "unique") === "true" };
+}
+
+/** `withhold` is a list, or one entry without the list. */
+function readWithholdings(node: Node | undefined): Withholding[] {
+  return (node ? (node.items ?? [node]) : []).map((item) => ({
+    line: item.line,
+    fields: textsAt(item, "fields"),
+    from: textsAt(item, "from"),
+    reason: textAt(item, "reason").trimEnd(),
+  }));
+}
+
+const readLegalHold = (node: Node | undefined): LegalHold | undefined =>
+  node && { line: node.line, basis: textAt(node, "basis"), hours: hoursOf(textAt(node, "for")), reason: textAt(node, "reason").trimEnd() };
+
+export const readCollections = (root: Node): Collection[] =>
+  membersAt(root, "collections").map(({ name, line, value }) => ({
+    name,
+    line,
+    from: textsAt(value, "from"),
+    keep: textAt(value, "keep"),
+    key: textAt(value, "key") || textAt(value, "key", "name"),
+    keyCategory: textAt(value, "key", "category"),
+    unique: membersAt(value, "find-by")
+      .filter((field) => textAt(field.value, "unique") === "true")
+      .map((field) => field.name),
+    fields: membersAt(value, "fields").map((field) => readField(field.name, field.line, field.value)),
+    indexes: membersAt(value, "indexes").map((index) => readIndex(index.name, index.line, index.value)),
+    withholdings: readWithholdings(at(value, "withhold")),
+    legalHold: readLegalHold(at(value, "legal-hold")),
+  }));
