@@ -178,7 +178,7 @@ def test_a_person_comes_and_goes(browser, demo):
     browser.shows("e-mail address (as a code)")
     taken = json.loads(browser.run("const get = new XMLHttpRequest(); get.open('GET', '/me/data.json', false); get.send(); return get.responseText"))
     (profile,) = taken["collections"]["profile"]["records"]
-    assert profile["fields"]["email"] == "wren@example.com" and profile["fields"]["password"].startswith("scrypt$")
+    assert profile["fields"]["email"] == "wren@example.com" and "password" not in profile["fields"]
     assert feed[0] in [record["fields"]["video"] for record in taken["collections"]["views"]["records"]]
     assert [record["key"] for record in taken["collections"]["likes"]["records"]] == [feed[0]]
 

@@ -32,6 +32,9 @@ collections:
       language:  {type: text, category: user.demographic.language}
       joined:    {type: date, category: user.account}
       password:  {type: text, category: user.authorization.password}      # hashed by the app
+      role:      {type: text, category: user.account}                     # "moderator", or absent
+    withhold:
+      - {fields: [password], reason: A copy of your password's hash would endanger your account.}
   views:                                           # many a person, under the time at which each began
     from: [app-us]
     key: event
@@ -47,6 +50,84 @@ collections:
     fields:
       at: {type: time, category: user.behavior}
 
+  # Each record below belongs to the person who wrote it. A `subject` field names the other person, whose erasure then applies to it too.
+  posts:
+    from: [app-us]
+    key: {name: id, category: user.content.public}
+    keep: 5y
+    fields:
+      video:   {type: text,         category: user.content.public}
+      caption: {type: text,         category: user.content.public}
+      tags:    {type: list of text, category: user.content.public}
+      at:      {type: time,         category: user.content.public}
+    indexes:                                       # sorted by a field, because imported records share a deposit time
+      by-id:     {by: [id], unique: true}          # a post's URL does not contain its author's id
+      newest:    {sort: at}
+      by-tag:    {by: [tags], sort: at}
+      by-author: {by: [subject], sort: at}         # one author for a profile, many for a timeline
+  comments:
+    from: [app-us]
+    key: id
+    keep: 5y
+    fields:
+      post:        {type: text,    category: user.content.public}
+      post-author: {type: subject, category: user.content.public, on-erasure: remove}      # comments go with the post
+      text:        {type: text,    category: user.content.public}
+      at:          {type: time,    category: user.content.public}
+    indexes:
+      by-post: {by: [post], sort: at}
+  follows:
+    from: [app-us]
+    key: id                                        # random: the followed person's id as a key would outlive them in backups
+    keep: 5y
+    fields:
+      followed: {type: subject, category: user.social, on-erasure: remove}
+    indexes:
+      followers: {by: [followed]}
+      following: {by: [subject]}
+      pair:      {by: [subject, followed], unique: true}
+  messages:                                        # stored once, with the sender
+    from: [app-us]
+    key: id
+    keep: 5y
+    fields:
+      conversation: {type: text,    category: user.content.private}
+      recipient:    {type: subject, category: user.content.private, on-erasure: remove}
+      text:         {type: text,    category: user.content.private}
+      at:           {type: time,    category: user.content.private}
+    indexes:
+      by-conversation: {by: [conversation], sort: at}
+  last-messages:                                   # the sender's newest message in each conversation, for the inbox
+    from: [app-us]
+    key: conversation
+    keep: 5y
+    fields:
+      recipient: {type: subject, category: user.content.private, on-erasure: remove}
+      text:      {type: text,    category: user.content.private}
+      at:        {type: time,    category: user.content.private}
+    indexes:
+      sent:     {by: [subject], sort: at}
+      received: {by: [recipient], sort: at}
+  reports:                                         # stored with the reporter
+    from: [app-us]
+    key: {name: id, category: user.content.private}
+    keep: 2y
+    fields:
+      accused: {type: subject, category: user.content.private, on-erasure: keep}
+      post:    {type: text,    category: user.content.private}
+      handle:  {type: text,    category: user.account.username}           # copies, because profile and post are not under the hold
+      caption: {type: text,    category: user.content.public}
+      reason:  {type: text,    category: user.content.private}
+      status:  {type: text,    category: user.content.private}            # "open" or "upheld"; a dismissed report is removed
+      at:      {type: time,    category: user.content.private}
+    indexes:
+      by-id: {by: [id], unique: true}
+      queue: {by: [status], sort: at, order: both}
+      once:  {by: [subject, post], unique: true}
+    withhold:
+      - {fields: [subject, id, reason, at], from: [accused], reason: This protects the person who made the report.}
+    legal-hold: {basis: legal claims, for: 180d, reason: Reports of abuse are kept as evidence.}
+
 flows:
   login:                                           # who has this e-mail address, and the hash to hold a password against;
     to: subject via app-us                         # to the subject, so that it goes on when they pause the use of their data
@@ -58,12 +139,48 @@ flows:
   account:                                         # people see and edit their own account
     to: subject via app-us
     use: essential.service
-    gives: {profile: {handle: clear, name: clear, email: clear, phone: clear, birthdate: clear, language: clear, joined: clear}}
+    gives: {profile: {handle: clear, name: clear, email: clear, phone: clear, birthdate: clear, language: clear, joined: clear, role: clear}}
 
   history:                                         # and what they watched and liked
     to: subject via app-us
     use: essential.service
     gives: {views: {video: clear, watched: clear, at: clear}, likes: {at: clear}}
+
+  directory:                                       # what members see of each other
+    to: app-us
+    use: essential.service
+    basis: contract
+    gives: {profile: {handle: clear, name: clear}}
+    finds: profile.handle
+    limit: 100000 misses per hour
+
+  social:
+    to: app-us
+    use: essential.service
+    basis: contract
+    gives:
+      posts:    {id: clear, video: clear, caption: clear, tags: clear, at: clear}
+      comments: {post: clear, text: clear, at: clear}
+      follows:  {followed: clear}
+    queries: [posts.by-id, posts.newest, posts.by-tag, posts.by-author, comments.by-post, follows.followers, follows.following, follows.pair]
+    counts: [comments.by-post, follows.followers, follows.following]
+
+  messaging:                                       # the app asks only for conversations of the person who is logged in
+    to: app-us
+    use: essential.service
+    basis: contract
+    gives:
+      messages:      {conversation: clear, text: clear, at: clear}
+      last-messages: {recipient: clear, text: clear, at: clear}
+    queries: [messages.by-conversation, last-messages.sent, last-messages.received]
+
+  moderation:                                      # also reads reports by or about people who are restricted or erased
+    to: app-us
+    use: essential.service.security
+    basis: legal obligation
+    legal-hold: true
+    gives: {reports: {id: clear, accused: clear, post: clear, handle: clear, caption: clear, reason: clear, status: clear, at: clear}}
+    queries: [reports.by-id, reports.queue]
 
   train:                                           # a sealed module learns from all views; its model stays in custody
     use: personalize.content
@@ -97,6 +214,8 @@ prohibitions:
   - {never: user.name,          to: {country: CN}}
   - {never: user.contact,       to: {country: CN}, unless: token}
   - {never: user.behavior,      to: {country: CN}, unless: aggregate}
+  - {never: user.content,       to: {country: CN}}
+  - {never: user.social,        to: {country: CN}}
   - {never: user.authorization, to: {country: CN}}
 
 changes:

@@ -20,6 +20,7 @@ export interface Flows {
       language?: string;
       /** as "1990-04-01" */
       joined?: string;
+      role?: string;
     };
   };
   /** To the subject via app-us, for essential.service. */
@@ -32,6 +33,65 @@ export interface Flows {
       at?: string;
     }[];
     likes: {
+      /** as "2026-01-31T12:00:00.000Z" */
+      at?: string;
+    }[];
+  };
+  /** To app-us, for essential.service. */
+  directory: {
+    profile: {
+      handle?: string;
+      name?: string;
+    };
+  };
+  /** To app-us, for essential.service. */
+  social: {
+    posts: {
+      id?: string;
+      video?: string;
+      caption?: string;
+      tags?: string[];
+      /** as "2026-01-31T12:00:00.000Z" */
+      at?: string;
+    }[];
+    comments: {
+      post?: string;
+      text?: string;
+      /** as "2026-01-31T12:00:00.000Z" */
+      at?: string;
+    }[];
+    follows: {
+      /** a subject's id */
+      followed?: string;
+    }[];
+  };
+  /** To app-us, for essential.service. */
+  messaging: {
+    messages: {
+      conversation?: string;
+      text?: string;
+      /** as "2026-01-31T12:00:00.000Z" */
+      at?: string;
+    }[];
+    "last-messages": {
+      /** a subject's id */
+      recipient?: string;
+      text?: string;
+      /** as "2026-01-31T12:00:00.000Z" */
+      at?: string;
+    }[];
+  };
+  /** To app-us, for essential.service.security. */
+  moderation: {
+    reports: {
+      id?: string;
+      /** a subject's id */
+      accused?: string;
+      post?: string;
+      handle?: string;
+      caption?: string;
+      reason?: string;
+      status?: string;
       /** as "2026-01-31T12:00:00.000Z" */
       at?: string;
     }[];
@@ -66,6 +126,7 @@ export interface Collections {
     /** as "1990-04-01" */
     joined?: string | null;
     password?: string | null;
+    role?: string | null;
   };
   views: {
     video?: string | null;
@@ -75,6 +136,51 @@ export interface Collections {
     at?: Date | string | null;
   };
   likes: {
+    /** as "2026-01-31T12:00:00Z" */
+    at?: Date | string | null;
+  };
+  posts: {
+    video?: string | null;
+    caption?: string | null;
+    tags?: string[] | null;
+    /** as "2026-01-31T12:00:00Z" */
+    at?: Date | string | null;
+  };
+  comments: {
+    post?: string | null;
+    /** a subject's id */
+    "post-author"?: string | null;
+    text?: string | null;
+    /** as "2026-01-31T12:00:00Z" */
+    at?: Date | string | null;
+  };
+  follows: {
+    /** a subject's id */
+    followed?: string | null;
+  };
+  messages: {
+    conversation?: string | null;
+    /** a subject's id */
+    recipient?: string | null;
+    text?: string | null;
+    /** as "2026-01-31T12:00:00Z" */
+    at?: Date | string | null;
+  };
+  "last-messages": {
+    /** a subject's id */
+    recipient?: string | null;
+    text?: string | null;
+    /** as "2026-01-31T12:00:00Z" */
+    at?: Date | string | null;
+  };
+  reports: {
+    /** a subject's id */
+    accused?: string | null;
+    post?: string | null;
+    handle?: string | null;
+    caption?: string | null;
+    reason?: string | null;
+    status?: string | null;
     /** as "2026-01-31T12:00:00Z" */
     at?: Date | string | null;
   };

@@ -5,13 +5,19 @@
 
 import { Conflict, NotFound, Refused, Unavailable } from "holdfast";
 
-import { type Clip, clipOf, isVideo, popularVideos } from "./clips.js";
+import { type Clip, clipOf, popularVideos, videoIn } from "./clips.js";
 import {
   type Errors, LANGUAGES, clipPage, dataPage, deletePage, editPage, feedPage, goodbyePage, logInPage, pausedPage, profilePage, signUpPage, watchedPage, welcomePage,
 } from "./pages.js";
 import { type Account, type Changes, FieldError, People, TooManyTries } from "./people.js";
 import { Secrets } from "./secrets.js";
-import { HttpError, type Reply, type Request, redirect, serve } from "./server.js";
+import { HttpError, type Reply, type Request, type Routes, redirect, serve } from "./server.js";
+import type { MemberRoutes } from "./social/routes/input.js";
+import { memberRoutes } from "./social/routes/members.js";
+import { messageRoutes } from "./social/routes/messages.js";
+import { postRoutes } from "./social/routes/posts.js";
+import { reportRoutes } from "./social/routes/reports.js";
+import { isRestricted, memberById } from "./social/store/members.js";
 import { troublePage } from "./troubles.js";
 
 const origin = process.env.APP_ORIGIN;
@@ -34,6 +40,18 @@ function member(route: (request: Request, subject: string) => Promise<Reply> | R
     if (subject !== undefined) return route(request, subject);
     return request.byScript ? { status: 401 } : redirect("/login");
   };
+}
+
+/** Social pages first read the viewer's own entry in the directory. That fails if they are erased or have paused the use of their data. */
+function social(routes: MemberRoutes): Routes {
+  const withViewer = (route: MemberRoutes[string]) =>
+    member(async (request, subject) => {
+      const viewer = await memberById(subject).catch((error: unknown) => {
+        if (!isRestricted(error)) throw error;
+      });
+      return viewer ? route(request, viewer) : pausedPage();
+    });
+  return Object.fromEntries(Object.entries(routes).map(([name, route]) => [name, withViewer(route)]));
 }
 
 function text(form: URLSearchParams, name: string): string {
@@ -75,7 +93,7 @@ async function home({ cookies }: Request): Promise<Reply> {
     return feedPage((feed ?? popularVideos()).map(clipOf), new Set(liked), feed !== undefined);
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
-    if (error.code === "subject.restricted") return pausedPage();
+    if (isRestricted(error)) return pausedPage();
     // No ranker is released, or it has no model yet.
     throw new HttpError(503, "Your feed is being prepared. Try again in a minute.");
   }
@@ -142,12 +160,6 @@ async function watched({ query }: Request, subject: string): Promise<Reply> {
   return watchedPage(clips, rows.length === PAGE ? rows.at(-1)?.key : undefined);
 }
 
-function videoIn(given: URLSearchParams): string {
-  const video = given.get("video") ?? "";
-  if (!isVideo(video)) throw new HttpError(404, "There is no such clip.");
-  return video;
-}
-
 async function watch({ form }: Request, subject: string): Promise<Reply> {
   const seconds = Number(form.get("seconds"));
   if (!(seconds > 0 && seconds < 3600)) throw new HttpError(400, "For how long was it watched?");
@@ -178,7 +190,8 @@ async function pause({ form }: Request, subject: string): Promise<Reply> {
 
 async function remove({ form }: Request, subject: string): Promise<Reply> {
   try {
-    if (await people.delete(subject, form.get("password") ?? "")) return goodbyePage(secrets.noSession());
+    const erasure = await people.delete(subject, form.get("password") ?? "");
+    if (erasure) return goodbyePage(erasure.kept ?? [], secrets.noSession());
     return deletePage("This is not your password. Nothing was deleted.", 401);
   } catch (error) {
     if (!(error instanceof TooManyTries)) throw error;
@@ -221,5 +234,6 @@ serve({
     "GET /me/my-data": member(async (_, subject) => redirect(await people.myDataLink(subject))),
     "GET /me/delete": member(() => deletePage()),
     "POST /me/delete": member(remove),
+    ...social({ ...postRoutes, ...memberRoutes, ...messageRoutes, ...reportRoutes }),
   },
 });

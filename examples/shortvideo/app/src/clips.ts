@@ -1,5 +1,7 @@
 // The app has no films: a clip is a scene that the browser draws, and all about it follows from the video's name.
 
+import { HttpError } from "./server.js";
+
 export interface Clip {
   video: string;
   /** What browser/scenes.ts draws. */
@@ -49,7 +51,9 @@ export function popularVideos(): string[] {
   return [...videos];
 }
 
-/** What the browser sends as a video's name. */
-export function isVideo(name: string): boolean {
-  return /^v\d{6}$/.test(name);
+/** The video that a form or query names. */
+export function videoIn(given: URLSearchParams): string {
+  const video = given.get("video") ?? "";
+  if (!/^v\d{6}$/.test(video)) throw new HttpError(404, "There is no such clip.");
+  return video;
 }

@@ -14,7 +14,8 @@ import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 
 import { releaseBackend, waitForBackend } from "./confined.js";
-import { MEMBER, peopleAsCsv } from "./made-up.js";
+import { madeUpActivity } from "./made-up-activity.js";
+import { MEMBER, SECOND_MEMBER, peopleAsCsv } from "./made-up.js";
 import { Secrets } from "./secrets.js";
 
 const run = promisify(execFile);
@@ -126,13 +127,18 @@ async function startConfined(directory: string, wantedPort: string): Promise<str
 
 async function main(): Promise<void> {
   process.once("SIGINT", () => void end(0)).once("SIGTERM", () => void end(0)).once("SIGHUP", () => void end(0));
-  console.log("Made-up people and what they watched …");
+  console.log("Made-up people and what they watched and wrote …");
   const [people, views] = [join(folder, "people.csv"), join(folder, "views.csv")];
   writeFileSync(people, await peopleAsCsv(new Secrets(secret, false)));
   await run(join(bin, "shortvideo_views"), ["--people", people, "--views", "60000", "--until", new Date().toISOString().slice(0, 10), "--out", views]);
 
   console.log("A throwaway Holdfast with keys for all parties, and two witnesses …");
   const data = ["--data", `profile=${people}`, "--data", `views=${views}`];
+  for (const [collection, rows] of Object.entries(madeUpActivity())) {
+    const file = join(folder, `${collection}.ndjson`);
+    writeFileSync(file, rows.map((row) => JSON.stringify(row) + "\n").join(""));
+    data.push("--data", `${collection}=${file}`);
+  }
   const agreement = join(confined ? folder : join(example, "app"), "agreement.yaml");
   if (confined) cpSync(join(example, "app/agreement.yaml"), agreement);
   const dev = ["dev", agreement, ...data, "--json", "--listen", "127.0.0.1:0"];
@@ -170,6 +176,7 @@ The workload        ${join(bin, "holdfast")} workload list --as treasury --dir $
   console.log(`
 The app             ${app}
                     sign up, or log in as ${MEMBER.email} with the password ${MEMBER.password}
+                    she is a moderator; ${SECOND_MEMBER.email} has the same password, and was reported
 The support desk    ${desk}
                     ask for a ticket; once it is approved, find ${MEMBER.handle}
 The trustee         ${approvals}

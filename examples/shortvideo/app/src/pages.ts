@@ -1,4 +1,4 @@
-import type { ExportRecipient, SubjectExport } from "holdfast";
+import type { ExportRecipient, Kept, SubjectExport } from "holdfast";
 
 import type { Clip } from "./clips.js";
 import { type Markup, type Piece, html } from "./html.js";
@@ -16,22 +16,27 @@ export const LANGUAGES: Record<string, string> = {
 const FIELDS: Record<string, string> = {
   handle: "user name", name: "name", email: "e-mail address", phone: "phone number", birthdate: "date of birth", language: "language",
   joined: "the day you joined", password: "password (scrambled)", video: "clips", watched: "how long you watched", at: "when",
+  "post-author": "whose post", followed: "who follows whom", accused: "who was reported", id: "reference number",
 };
 const USES: Record<string, string> = {
   login: "to log you in", account: "to show you your profile", history: "to show you what you watched and liked",
   feed: "to choose your clips", train: "to learn what people like", support: "to help you on the phone",
+  directory: "to show other members who you are", social: "to show posts, comments and follows", messaging: "to deliver messages",
+  moderation: "to review reports of abuse",
 };
 const COLLECTIONS: Record<string, [string, string]> = {
   profile: ["profile", "profiles"], views: ["clip watched", "clips watched"], likes: ["clip liked", "clips liked"],
+  posts: ["post", "posts"], comments: ["comment", "comments"], follows: ["follow", "follows"], messages: ["message", "messages"],
+  "last-messages": ["inbox preview", "inbox previews"], reports: ["report", "reports"],
 };
 export type Errors = Record<string, string | undefined>;
 
-const MEMBER = html`<a href="/">Feed</a><a href="/me">You</a>`;
+export const MEMBER = html`<a href="/">Feed</a><a href="/posts">Posts</a><a href="/messages">Messages</a><a href="/me">You</a>`;
 const GUEST = html`<a href="/login">Log in</a>`;
 const myData = (text: string) => html`<a href="/me/my-data">${text}</a>`;
-const day = (date: string | undefined) => (date ? new Date(date).toLocaleDateString("en", { dateStyle: "long", timeZone: "UTC" }) : "");
+export const day = (date: string | undefined) => (date ? new Date(date).toLocaleDateString("en", { dateStyle: "long", timeZone: "UTC" }) : "");
 
-function canvas({ scene, seed, title }: Clip, still = false): Markup {
+export function canvas({ scene, seed, title }: Clip, still = false): Markup {
   return html`<canvas${still && html` class="still"`} data-scene="${scene}" data-seed="${seed}" role="img" aria-label="${title}"></canvas>`;
 }
 
@@ -103,7 +108,8 @@ export function profilePage(account: Account, watched: Clip[], liked: Clip[], sa
   const body = html`<main>${saved && html`<p class="done" role="status">Your profile is saved.</p>`}
 <h1>${account.name ?? account.handle}</h1><p class="under">@${account.handle} · here since ${day(account.joined)}</p>
 <dl>${facts.filter(([, value]) => value).map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>
-<p class="actions"><a class="button quiet" href="/me/edit">Edit profile</a></p>
+<p class="actions"><a class="button quiet" href="/me/edit">Edit profile</a><a class="button quiet" href="/person?handle=${encodeURIComponent(account.handle ?? "")}">Public profile</a>
+${account.role === "moderator" && html`<a class="button quiet" href="/moderation">Moderation</a>`}</p>
 <section><h2>Watched last</h2>${shelf(watched, "Nothing yet. Your feed is waiting.")}${watched.length > 0 && html`<p><a href="/me/watched">Everything you watched</a></p>`}</section>
 <section><h2>Liked</h2>${shelf(liked, "Tap the heart on a clip, and it is kept here.")}</section>
 <section><h2>Your account</h2><ul class="list"><li><a href="/me/data">Your data, and who has seen it</a></li><li>${myData("My data, at the trustee")}</li>
@@ -146,23 +152,31 @@ function recipientRow({ to, flow, channel, countries = [], gives, times, last }:
 }
 
 export function pausedPage(): Reply {
-  const body = html`<main><h1>Your feed is paused</h1><p>You have asked us not to use your data. Choosing clips for you takes it.</p>
+  const body = html`<main><h1>Your feed is paused</h1><p>You have asked us not to use your data. Your feed, posts and messages need it.</p>
 <form method="post" action="/me/data"><input type="hidden" name="paused" value="no"><input type="hidden" name="to" value="feed"><button class="button">Go on</button></form></main>`;
   return page({ title: "Paused", links: MEMBER, body });
 }
 
-export function dataPage({ collections, recipients, restricted }: SubjectExport): Reply {
-  const held = Object.entries(collections).map(([name, { records }]) => {
-    const [one, many] = COLLECTIONS[name] ?? [name, name];
-    return html`<div><dt>${records.length === 1 ? one : many}</dt><dd>${records.length}</dd></div>`;
-  });
+function recordNoun(collection: string, count: number): string {
+  return COLLECTIONS[collection]?.[count === 1 ? 0 : 1] ?? collection;
+}
+
+function recordCounts(collections: Record<string, { records: unknown[] }>): Markup {
+  return html`<dl class="counts">${Object.entries(collections).map(([name, { records }]) =>
+    html`<div><dt>${recordNoun(name, records.length)}</dt><dd>${records.length}</dd></div>`)}</dl>`;
+}
+
+export function dataPage({ collections, "referenced-in": referenced, recipients, restricted }: SubjectExport): Reply {
+  const withheld = [...Object.values(collections), ...Object.values(referenced ?? {})].flatMap((each) => each.withheld ?? []);
   const othersFirst = [...recipients].sort((one, other) => Number(one.to === "app-us") - Number(other.to === "app-us")); // The others are what people look for.
   const body = html`<main><h1>Your data</h1><p>A trustee keeps it, apart from the people who make this app. This is all there is:</p>
-<dl class="counts">${held}</dl><p class="actions"><a class="button" href="/me/data.json" download>Download everything</a></p>
+${recordCounts(collections)}${referenced && html`<section><h2>From others, about you or to you</h2>${recordCounts(referenced)}</section>`}
+<p class="actions"><a class="button" href="/me/data.json" download>Download everything</a></p>
+${withheld.map(({ reason }) => html`<p class="under">The download leaves something out. ${reason}</p>`)}
 <section><h2>Say yes or no to a use</h2><p>On the trustee's own page you can turn personalisation off or on, and see the proof of who got what.</p>
 <p class="actions"><a class="button quiet" href="/me/my-data">Open My data</a></p></section>
 <section><h2>${restricted ? "Its use is paused" : "Pause its use"}</h2>
-<p>${restricted ? "It is kept, and only you see it. There is no feed, and support cannot find you." : "It is kept, but only you see it: no feed, and no support on the phone until you go on."}</p>
+<p>${restricted ? "It is kept, and only you see it. There is no feed, others do not see your posts or messages, and support cannot find you." : "It is kept, but only you see it: no feed, no posts or messages, and no support on the phone until you go on."}</p>
 <form method="post" action="/me/data"><input type="hidden" name="paused" value="${restricted ? "no" : "yes"}"><button class="button quiet">${restricted ? "Go on" : "Pause"}</button></form></section>
 <section><h2>Who has seen it</h2><ul class="seen">${othersFirst.map(recipientRow)}</ul></section></main>`;
   return page({ title: "Your data", links: MEMBER, body });
@@ -170,13 +184,19 @@ export function dataPage({ collections, recipients, restricted }: SubjectExport)
 
 export function deletePage(error?: string, status = 200): Reply {
   const body = html`<main><h1>Delete your account</h1>${alert(error)}
-<p>Your profile, what you watched and what you liked are erased at once, and nobody can bring them back. You may want to <a href="/me/data">take your data out</a> first.</p>
+<p>Your profile, posts, comments, follows and messages, and what you watched and liked, are erased at once. Nobody can bring them back.
+You may want to <a href="/me/data">take your data out</a> first.</p>
+<p>Reports of abuse by you or about you are kept for a limited time. The next page lists them.</p>
 <form method="post" action="/me/delete">${field({ name: "password", label: "Your password", type: "password", autocomplete: "current-password", required: true })}
 <p class="actions"><button class="button danger">Delete for good</button><a class="button quiet" href="/me">Keep my account</a></p></form></main>`;
   return page({ title: "Delete your account", links: MEMBER, body }, status);
 }
 
-export function goodbyePage(headers: Record<string, string>): Reply {
-  const body = html`<main><h1>Your account is deleted</h1><p>Nothing of you is left here. Thank you for watching.</p><p class="actions"><a class="button" href="/">To the start</a></p></main>`;
+export function goodbyePage(kept: Kept[], headers: Record<string, string>): Reply {
+  const rows = kept.map(({ collection, records, until, basis, reason }) => html`<li><h3>${records} ${recordNoun(collection, records)}, until ${day(until)}</h3>
+<p>${reason}</p><p class="under">Legal basis: ${basis} (GDPR Article 17(3))</p></li>`);
+  const left = kept.length === 0 ? html`<p>Nothing of you is left here. Thank you for watching.</p>`
+    : html`<p>Everything is erased except the following, which only moderators can see.</p><ul class="seen">${rows}</ul>`;
+  const body = html`<main><h1>Your account is deleted</h1>${left}<p class="actions"><a class="button" href="/">To the start</a></p></main>`;
   return page({ title: "Deleted", links: GUEST, body }, 200, headers);
 }

@@ -1,12 +1,13 @@
 import { randomUUID } from "node:crypto";
 
-import { Conflict, Holdfast, Invalid, NotFound, Refused, type Release, type SubjectExport } from "holdfast";
+import { Conflict, type Erasure, Invalid, NotFound, Refused, type Release, type SubjectExport } from "holdfast";
 
 import type { Collections, Flows } from "./agreement.js";
+import { hf } from "./client.js";
 import type { Secrets } from "./secrets.js";
 
 export type Account = Flows["account"]["profile"];
-export type Changes = Omit<Collections["profile"], "password" | "joined">;
+export type Changes = Omit<Collections["profile"], "password" | "joined" | "role">;
 
 export interface Watched {
   key: string;
@@ -37,10 +38,8 @@ function fieldErrorOf(error: unknown): unknown {
   return new FieldError(error.where.replace("profile.", ""), error instanceof Conflict);
 }
 
-/** Everything that the app asks of Holdfast, and all that it knows about people. */
+/** A person's own account, history and rights. What people share with each other is in social/store. */
 export class People {
-  // People wait for a page: after a few seconds they are better told that something is away.
-  readonly #hf = new Holdfast<Flows, Collections>({ timeoutMs: 5_000, retryForMs: 2_000 });
   readonly #secrets: Secrets;
   readonly #tried = new Map<string, { wrong: number; until: number }>();
 
@@ -53,7 +52,7 @@ export class People {
     const subject = randomUUID();
     const record = { ...details, joined: new Date().toISOString().slice(0, 10), password: await this.#secrets.hash(password) };
     try {
-      await this.#hf.put("profile", subject, record, { ifNew: true });
+      await hf.put("profile", subject, record, { ifNew: true });
     } catch (error) {
       throw fieldErrorOf(error);
     }
@@ -64,7 +63,7 @@ export class People {
   async logIn(email: string, password: string): Promise<string | undefined> {
     let found;
     try {
-      found = await this.#hf.find("login", { "profile.email": email });
+      found = await hf.find("login", { "profile.email": email });
     } catch (error) {
       if (!(error instanceof NotFound || error instanceof Invalid)) throw error;
       await this.#secrets.hash(password); // It takes as long as if there were somebody.
@@ -75,13 +74,13 @@ export class People {
   }
 
   async account(subject: string): Promise<Release<Flows["account"]>> {
-    return this.#hf.get("account", subject);
+    return hf.get("account", subject);
   }
 
   /** Changes what is given and leaves the rest, unless somebody changed the profile since that version of it. */
   async edit(subject: string, changes: Changes, version: string): Promise<void> {
     try {
-      await this.#hf.patch("profile", subject, changes, { ifVersion: version });
+      await hf.patch("profile", subject, changes, { ifVersion: version });
     } catch (error) {
       throw fieldErrorOf(error);
     }
@@ -90,7 +89,7 @@ export class People {
   /** What the sealed ranker chose for this person, in custody. Undefined if they do not want their data used for that. */
   async feed(subject: string): Promise<string[] | undefined> {
     try {
-      const { data } = await this.#hf.get("feed", subject);
+      const { data } = await hf.get("feed", subject);
       return (data.feed ?? []).map((row) => String(row.video));
     } catch (error) {
       if (error instanceof Refused && ["subject.objected", "subject.unconsented"].includes(error.code)) return undefined;
@@ -100,7 +99,7 @@ export class People {
 
   /** The newest first; further ones are before the last one's key. */
   async watched(subject: string, newest: number, before?: string): Promise<Watched[]> {
-    const pages = this.#hf.records("history", subject, "views", { newest, ...(before && { before }) });
+    const pages = hf.records("history", subject, "views", { newest, ...(before && { before }) });
     const page = (await pages.next()).value;
     return (page?.data.records ?? []).map(({ key, fields }) => ({ key: key ?? "", video: fields.video ?? "", at: fields.at ?? "" }));
   }
@@ -108,7 +107,7 @@ export class People {
   /** The last one first. Their keys are the clips, so the order of time is made here. */
   async liked(subject: string): Promise<string[]> {
     const likes = [];
-    for await (const page of this.#hf.records("history", subject, "likes", { pageSize: 1000 })) likes.push(...page.data.records);
+    for await (const page of hf.records("history", subject, "likes", { pageSize: 1000 })) likes.push(...page.data.records);
     return likes.sort((one, other) => Date.parse(other.fields.at ?? "") - Date.parse(one.fields.at ?? "")).map(({ key }) => key ?? "");
   }
 
@@ -116,12 +115,12 @@ export class People {
   async watch(subject: string, video: string, seconds: number): Promise<void> {
     const now = new Date();
     const key = `t${now.getTime()}${String(process.hrtime()[1] % 1000).padStart(3, "0")}`; // Keys are ordered, so the newest is last.
-    await this.#hf.append("views", subject, key, { video, watched: seconds, at: now.toISOString() }, { ifExists: true });
+    await hf.append("views", subject, key, { video, watched: seconds, at: now.toISOString() }, { ifExists: true });
   }
 
   async like(subject: string, video: string): Promise<void> {
     try {
-      await this.#hf.append("likes", subject, video, { at: new Date().toISOString() }, { ifExists: true });
+      await hf.append("likes", subject, video, { at: new Date().toISOString() }, { ifExists: true });
     } catch (error) {
       if (!(error instanceof Conflict && error.code === "vault.record.exists")) throw error;
     }
@@ -129,7 +128,7 @@ export class People {
 
   async unlike(subject: string, video: string): Promise<void> {
     try {
-      await this.#hf.remove("likes", subject, video);
+      await hf.remove("likes", subject, video);
     } catch (error) {
       if (!(error instanceof NotFound)) throw error;
     }
@@ -137,25 +136,24 @@ export class People {
 
   /** All that is held on somebody and who received what of it; `body` is the file to give to them. */
   async takeOut(subject: string): Promise<Release<SubjectExport>> {
-    return this.#hf.export(subject);
+    return hf.export(subject);
   }
 
   /** Opens the trustee's page My data for this person: once, and within ten minutes. */
   async myDataLink(subject: string): Promise<string> {
-    return (await this.#hf.link(subject)).url;
+    return (await hf.link(subject)).url;
   }
 
   /** Until it is lifted, no flow uses what is held on them (GDPR 18): no feed, and the desk finds nobody. They still see their own account. */
   async pause(subject: string, paused: boolean): Promise<void> {
-    await (paused ? this.#hf.restrict(subject) : this.#hf.unrestrict(subject));
+    await (paused ? hf.restrict(subject) : hf.unrestrict(subject));
   }
 
-  /** Answers false where the password is wrong. When it answers true, nothing of this person can be read any more. */
-  async delete(subject: string, password: string): Promise<boolean> {
-    const { data } = await this.#hf.get("login", subject);
-    if (!(await this.#check(subject, data.profile.password, password))) return false;
-    await this.#hf.erase(subject);
-    return true;
+  /** Returns undefined if the password is wrong. Otherwise the person is erased, except for what the result lists under `kept`. */
+  async delete(subject: string, password: string): Promise<Erasure | undefined> {
+    const { data } = await hf.get("login", subject);
+    if (!(await this.#check(subject, data.profile.password, password))) return undefined;
+    return hf.erase(subject);
   }
 
   async #check(subject: string, hash: string | undefined, password: string): Promise<boolean> {

@@ -18,6 +18,10 @@ export function troublePage(error: unknown, request: Request, brand?: string): R
     [status, title, text, after] = [429, "Too much at once", `This is not possible just now. Try again ${wait(error.retryAfter)}.`, error.retryAfter];
   } else if (error instanceof NotFound && error.code === "ticket.unknown") {
     [status, title, text] = [404, "Not found", "There is no such ticket."];
+  } else if (error instanceof HoldfastError && error.code === "vault.reference.unknown") {
+    [status, title, text] = [404, "Not found", "This person has deleted their account."];
+  } else if (error instanceof HoldfastError && error.code === "page.cursor") {
+    [status, title, text] = [404, "Not found", "This link to a further page is not valid any more."];
   } else if (error instanceof HoldfastError && error.code === "session.off") {
     [status, title, text] = [503, "My data is not available", "The trustee has not turned this page on."];
   } else if (error instanceof Refused) {

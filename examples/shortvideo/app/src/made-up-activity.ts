@@ -1,0 +1,78 @@
+// Posts, comments, follows, messages and reports of the made-up people, so that the demo has something to show.
+
+import type { Row } from "holdfast";
+
+import type { Collections } from "./agreement.js";
+import { clipOf } from "./clips.js";
+import { SECOND_MEMBER } from "./made-up.js";
+import { conversationId } from "./social/conversation-id.js";
+import { tagsIn } from "./social/text.js";
+
+const [MIRA, BEN] = ["p-0", "p-1"];
+const AUTHORS = 16;
+const POSTS = 48;
+const SPAM = { id: "post-spam", video: "v000007", caption: "Get 10,000 followers overnight! Message me for the price. #night" };
+
+/** By the scene of the clip. */
+const CAPTIONS: Record<string, string[]> = {
+  tide: ["Could not sleep, so I walked to the harbour. #night #water", "The tide came in faster than I could pack up. #water"],
+  dunes: ["Two hours of walking for twelve seconds. Worth it. #outdoors", "No filter, just sand. #outdoors #slow"],
+  aurora: ["Minus twenty, and nobody wanted to go inside. #night #sky", "Third night of waiting, and then this. #sky #outdoors"],
+  orbits: ["Made this for my niece's homework. #sky", "I have watched this loop forty times. #slow"],
+  koi: ["They know exactly when lunch is. #water #slow", "My favourite bench in the whole city. #city #water"],
+  sparks: ["View from our roof last night. #night #city", "The dog disagrees, but I loved it. #sky"],
+  rain: ["Missed my stop filming this. #city #night", "Best weather for staying on the bus. #city #slow"],
+};
+const COMMENTS = ["Beautiful.", "Where is this?", "I needed this today.", "Those colours!", "Saved for later.", "More of these, please.", "So calm."];
+const CHATS: [string, string, string][] = [
+  ["p-2", MIRA, "Are you coming to the harbour on Friday?"],
+  [BEN, MIRA, "Hi Mira! How did you film the last one?"],
+  [MIRA, BEN, "Phone on a railing, and a lot of patience."],
+  [BEN, MIRA, "I will try that tonight. Thanks!"],
+];
+
+type Activity = { [Name in "posts" | "comments" | "follows" | "messages" | "last-messages" | "reports"]: Row<Collections[Name]>[] };
+
+const person = (number: number) => `p-${number}`;
+const minutesAgo = (minutes: number) => new Date(Date.now() - minutes * 60_000);
+const range = (length: number) => Array.from({ length }, (_, index) => index);
+
+function postsAndComments(): Pick<Activity, "posts" | "comments"> {
+  const posts: Activity["posts"] = [{ subject: BEN, ...SPAM, tags: tagsIn(SPAM.caption), at: minutesAgo(400) }];
+  const comments: Activity["comments"] = [];
+  for (const n of range(POSTS)) {
+    const [subject, id, age] = [person((n * 7 + 2) % AUTHORS), `post-${n}`, 45 + n * 97];
+    const { video, scene } = clipOf(`v${String(n + 10).padStart(6, "0")}`);
+    const caption = CAPTIONS[scene]?.[n % 2] ?? "";
+    posts.push({ subject, id, video, caption, tags: tagsIn(caption), at: minutesAgo(age) });
+    // The newest post has more than one page of comments.
+    for (const k of range(n === 0 ? 26 : (n * 3) % 5)) {
+      const text = COMMENTS[(n + k) % COMMENTS.length] ?? "";
+      comments.push({ subject: person((n + k * 11) % 60), id: `${id}-${k}`, post: id, "post-author": subject, text, at: minutesAgo(age - k - 1) });
+    }
+  }
+  return { posts, comments };
+}
+
+function follows(): Activity["follows"] {
+  return range(60).flatMap((follower) =>
+    range(AUTHORS)
+      .filter((followed) => followed !== follower && (follower + 1) % ((followed % 5) + 2) !== 0 && (follower + followed) % 3 !== 0)
+      .map((followed) => ({ subject: person(follower), id: `follow-${follower * AUTHORS + followed}`, followed: person(followed) })),
+  );
+}
+
+function messages(): Pick<Activity, "messages" | "last-messages"> {
+  const rows = CHATS.map(([subject, recipient, text], n) => {
+    return { subject, recipient, text, conversation: conversationId(subject, recipient), at: minutesAgo(180 - n * 25) };
+  });
+  const last = new Map(rows.map((row) => [`${row.subject} ${row.recipient}`, row]));
+  return { messages: rows.map((row, n) => ({ ...row, id: `message-${n}` })), "last-messages": [...last.values()] };
+}
+
+/** The rows of each collection, as `holdfast import` takes them. */
+export function madeUpActivity(): Activity {
+  const evidence = { accused: BEN, post: SPAM.id, handle: SECOND_MEMBER.handle, caption: SPAM.caption };
+  const reports = [{ subject: person(3), id: "report-0", ...evidence, reason: "spam", status: "open", at: minutesAgo(300) }];
+  return { ...postsAndComments(), follows: follows(), ...messages(), reports };
+}
