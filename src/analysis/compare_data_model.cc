@@ -44,10 +44,19 @@ Statements withholding_statements(const agreement::Collection& collection) {
   return out;
 }
 
-Statements hold_statements(const agreement::Collection& collection) {
-  if (!collection.legal_hold) return {};
-  return {{fmt::format("records of '{}' are {}", collection.name, describe(*collection.legal_hold)),
-           collection.legal_hold->line}};
+void compare_holds(const agreement::Collection& old, const agreement::Collection& collection,
+                   std::vector<Change>& out) {
+  const auto &was = old.legal_hold, &now = collection.legal_hold;
+  if (was && !now) {
+    out.push_back(term(Change::Kind::tightens,
+                       fmt::format("this ends: records of '{}' are {}", old.name, describe(*was)), 0, was->line));
+  }
+  if (!now || (was && describe(*was) == describe(*now))) return;
+  const bool is_only_shorter = was && was->basis == now->basis && now->duration < was->duration;
+  out.push_back(term(is_only_shorter ? Change::Kind::tightens : Change::Kind::loosens,
+                     fmt::format("records of '{}' are {}{}", collection.name, describe(*now),
+                                 was ? fmt::format(" (before: {})", describe(*was)) : ""),
+                     now->line, was ? was->line : 0));
 }
 
 Statements access_statements(const agreement::Plan& plan, const agreement::Flow& flow) {
@@ -75,8 +84,7 @@ void compare_data_model(const agreement::Collection& old, const agreement::Colle
   // A new withholding limits a person's right of access, and ending one reveals the field, so neither only closes.
   compare_statements(withholding_statements(old), withholding_statements(collection), Change::Kind::alters,
                      Change::Kind::loosens, out);
-  compare_statements(hold_statements(old), hold_statements(collection), Change::Kind::loosens, Change::Kind::tightens,
-                     out);
+  compare_holds(old, collection, out);
   for (const agreement::Field& field : collection.fields) {
     if (!field.is_reference()) continue;
     const auto was = std::ranges::find(old.fields, field.name, &agreement::Field::name);

@@ -32,6 +32,7 @@ std::string what_leaves(const Plan& plan, const Source& source) {
       return "sums of " + field;
     case Source::Kind::finds:
       if (source.channel->kind == Channel::Kind::count) return "exact counts by " + field;
+      if (source.channel->kind == Channel::Kind::query) return field + " in the clear, by queries that confirm it";
       return "whose " + field + " it is, of a value that it has";
     case Source::Kind::gives:
     case Source::Kind::logs:

@@ -51,6 +51,8 @@ TEST(Program, has_the_commands_that_the_manual_lists) {
                            "get",
                            "batch",
                            "find",
+                           "query",
+                           "count",
                            "export",
                            "erase",
                            "restrict",

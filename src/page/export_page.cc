@@ -80,12 +80,13 @@ json::object many_records(const json::array& records, const json::object& catego
   json::array columns, rows;
   for (const std::string& name : names) columns.push_back(json::object{{"name", name}});
   for (const json::value& record : records) {
+    const json::value* const deposited = record.as_object().if_contains("deposited");
     json::array cells;
     for (const std::string& name : names) {
       const json::value* value = record.at("fields").as_object().if_contains(name);
       cells.push_back(json::object{{"value", value ? value_text(*value) : ""}});
     }
-    rows.push_back(json::object{{"cells", std::move(cells)}, {"deposited", minute(record.at("deposited"))}});
+    rows.push_back(json::object{{"cells", std::move(cells)}, {"deposited", deposited ? minute(*deposited) : ""}});
   }
   return {{"columns", std::move(columns)},
           {"rows", std::move(rows)},
@@ -136,19 +137,52 @@ json::array export_workload_rows(const json::object& held) {
   return out;
 }
 
-json::object view_of(const json::object& held) {
-  json::array collections, recipients;
-  for (const auto& [name, collection] : held.at("collections").as_object()) {
-    const json::array& records = collection.at("records").as_array();
+/// What the agreement withholds of a collection, and what it keeps after an erasure.
+json::array collection_notes(const json::object& collection) {
+  json::array out;
+  if (const json::value* const withheld = collection.if_contains("withheld")) {
+    for (const json::value& each : withheld->as_array()) {
+      const std::string text =
+          fmt::format("Not shown: {}. {}", value_text(each.at("fields")), value_text(each.at("reason")));
+      out.push_back(json::object{{"text", text}});
+    }
+  }
+  if (const json::value* const hold = collection.if_contains("legal-hold")) {
+    const std::string text = fmt::format("After an erasure, these records are kept for up to {} (basis: {}). {}",
+                                         agreement::span_text(std::chrono::seconds(hold->at("for-seconds").as_int64())),
+                                         value_text(hold->at("basis")), value_text(hold->at("reason")));
+    out.push_back(json::object{{"text", text}});
+  }
+  return out;
+}
+
+/// The person's own collections, or with `of_others` the records of other people that name the person.
+void add_collections(json::array& out, const json::object& collections, bool of_others) {
+  for (const auto& [name, collection] : collections) {
+    json::array records = collection.at("records").as_array();
     const json::object& categories = collection.at("categories").as_object();
     const json::value* kept = collection.as_object().if_contains("kept-for-seconds");
     if (records.empty()) continue;
-    json::object one{{"name", name}, {"count", counted(records.size(), "record", "records")}};
-    const bool single = records.size() == 1 && !records.front().as_object().contains("key");
+    for (json::value& record : records) {
+      const std::string owner = member_text(record.as_object(), "subject");
+      if (!owner.empty()) record.at("fields").as_object()["whose record"] = owner;
+    }
+    json::object one{{"name", name},
+                     {"count", counted(records.size(), "record", "records")},
+                     {"of_others", of_others},
+                     {"notes", collection_notes(collection.as_object())}};
+    const bool single = !of_others && records.size() == 1 && !records.front().as_object().contains("key");
     one[single ? "one" : "many"] =
         single ? one_record(records.front().as_object(), categories, kept) : many_records(records, categories, kept);
-    collections.push_back(std::move(one));
+    out.push_back(std::move(one));
   }
+}
+
+json::object view_of(const json::object& held) {
+  json::array collections, recipients;
+  add_collections(collections, held.at("collections").as_object(), false);
+  if (const json::value* const others = held.if_contains("referenced-in"))
+    add_collections(collections, others->as_object(), true);
   for (const json::value& each : held.at("recipients").as_array()) {
     const json::object& said = each.as_object();
     const json::value *countries = said.if_contains("countries"), *use = said.if_contains("use");
@@ -156,6 +190,8 @@ json::object view_of(const json::object& held) {
                                       {"countries", countries ? value_text(*countries) : ""},
                                       {"gives", gives_text(said.at("gives"))},
                                       {"also", member_text(said, "also")},
+                                      {"query", member_text(said, "query")},
+                                      {"referenced_by", member_text(said, "referenced-by")},
                                       {"is_export", member_text(said, "channel") == "exports"},
                                       {"is_link", member_text(said, "channel") == "link"},
                                       {"use", use ? breakable(std::string_view(use->as_string())) : ""},

@@ -409,7 +409,8 @@ json::object report_json(const Report& report) {
                          return json::object{{"what", one.what},
                                              {"collection", one.collection},
                                              {"party", party_json(one.party)},
-                                             {one.what == "listed" ? "subjects" : "records", one.records},
+                                             {one.what == "listed" ? "subjects" : "records",
+                                              unless_withheld(one.is_withheld(), one.records)},
                                              {"first", to_rfc3339(one.first)},
                                              {"last", to_rfc3339(one.last)},
                                              {"from", traced(one.trace)}};

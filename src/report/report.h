@@ -281,7 +281,7 @@ struct Deposit {
   std::string what = "deposited";
 
   /// A correction or a removal is always of one record, so its leaf is enough.
-  bool is_withheld() const { return trace.withheld && what == "deposited"; }
+  bool is_withheld() const { return trace.withheld && (what == "deposited" || what == "held"); }
 };
 
 struct Sweep {

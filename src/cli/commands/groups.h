@@ -11,6 +11,7 @@ void add_serve(CLI::App& program, Session& session);
 void add_import(CLI::App& program, Session& session);
 void add_get(CLI::App& program, Session& session);
 void add_find(CLI::App& program, Session& session);
+void add_index_calls(CLI::App& program, Session& session);
 void add_subject(CLI::App& program, Session& session);
 void add_choices(CLI::App& program, Session& session);
 void add_verify(CLI::App& program, Session& session);

@@ -235,6 +235,7 @@ std::string given_text(const Plan& plan, const agreement::Flow& flow) {
   for (const auto& given : flow.gives) {
     const auto& collection = plan.collections[given.collection];
     std::vector<std::string> fields;
+    if (given.key) fields.push_back(fmt::format("{} {}", collection.key.value_or(""), given.key->form.text()));
     for (const auto& each : given.fields) {
       fields.push_back(fmt::format("{} {}", collection.fields[each.field].name, each.form.text()));
     }

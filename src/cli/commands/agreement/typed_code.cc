@@ -93,12 +93,13 @@ std::pair<TypeNames, Notes> deposited(FieldType type) {
       return {{"string", "Union[str, _date]"}, {"as \"1990-04-01\""}};
     case FieldType::duration:
       return {{"number | string", "Union[float, str, _timedelta]"}, {"seconds, or as \"90s\" or \"250ms\""}};
+    case FieldType::float_:
+      return {{"number | string", "Union[float, str]"}, {"from 2^53 up to 2^63 as a text"}};
     case FieldType::text:
     case FieldType::boolean:
     case FieldType::bytes:
     case FieldType::text_list:
     case FieldType::json:
-    case FieldType::float_:
     case FieldType::raw_text:
     case FieldType::subject:
       break;

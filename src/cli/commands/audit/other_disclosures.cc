@@ -30,6 +30,16 @@ std::string disclosure_shape(const evidence::Entry& entry) {
   return std::holds_alternative<evidence::SubjectExported>(entry.event) ? "export" : "";
 }
 
+/// Tells rows apart that disclose the same data through one flow.
+std::string occasion_of(const evidence::Entry& entry) {
+  if (const auto* answered = std::get_if<evidence::QueryAnswered>(&entry.event))
+    return (answered->result == "count" ? ", count of " : ", empty result of ") + answered->query;
+  const auto* released = std::get_if<evidence::Released>(&entry.event);
+  if (!released) return {};
+  return (released->query ? ", query " + *released->query : "") +
+         (released->reference ? ", the person in " + *released->reference : "");
+}
+
 }  // namespace
 
 void OtherDisclosures::on_entry(std::uint64_t /*index*/, const evidence::Entry& entry, const ledger::Ledger& before) {
@@ -48,6 +58,7 @@ void OtherDisclosures::on_entry(std::uint64_t /*index*/, const evidence::Entry& 
   row.to = plan.parties[disclosed->to].name;
   row.channel = to_string(disclosed->channel);
   if (disclosed->flow) row.flow = plan.flows[*disclosed->flow].name;
+  row.occasion = occasion_of(entry);
   row.agreement = plan.version;
   for (const agreement::Datum& datum : disclosed->besides) row.learned.push_back(name_of(plan, datum));
   row.times = 1;
@@ -74,8 +85,8 @@ void OtherDisclosures::print() const {
     if (std::exchange(is_first, false)) print_line("\nAlso disclosed, in the entries that this run checked:");
     const std::string what = row.flow.empty()
                                  ? fmt::format("everything about a person ({})", row.channel)
-                                 : fmt::format("{}{} (flow {})", row.channel == "count" ? "exact counts by " : "",
-                                               fmt::join(row.learned, ", "), row.flow);
+                                 : fmt::format("{}{} (flow {}{})", row.channel == "count" ? "exact counts by " : "",
+                                               fmt::join(row.learned, ", "), row.flow, row.occasion);
     print_line(to_plain(fmt::format("    to {}, {} under version {}: {}", row.to, counted(row.times, "time", "times"),
                                     row.agreement, what)));
   }

@@ -24,7 +24,7 @@ class OtherDisclosures final : public verify::Listener {
 
  private:
   struct Row {
-    std::string to, channel, flow;
+    std::string to, channel, flow, occasion;
     std::uint32_t agreement = 0;
     std::vector<std::string> learned;  ///< empty if entries of this kind disclose nothing more
     std::uint64_t times = 0;

@@ -312,6 +312,11 @@ Result<int> import(ImportOptions& options, bool as_json) {
   sum.whole_records = options.replace;
   sum.dry_run = options.dry_run;
   auto transferred = transfer(options, collection, clients, send, sum);
+  if (options.dry_run && (std::ranges::any_of(collection.fields, &agreement::Field::is_reference) ||
+                          std::ranges::any_of(collection.indexes, &agreement::Index::unique))) {
+    sum.read.remarks.notes.emplace_back(
+        "a dry run checks neither that referenced people exist nor unique indexes, so the import can reject more rows");
+  }
   // What came before a break is in custody, and is told as if the file had ended there; then the break.
   const bool begun = sum.read.broken || sum.rows > 0 || sum.cut_off;
   if (!transferred && !begun) return tl::unexpected<Error>(transferred.error());

@@ -156,6 +156,24 @@ Result<fetch::Response> erase_one(const SubjectOptions& options) {
   return answer;
 }
 
+/// Lists the records that an erasure's response says are under a legal hold.
+void print_kept(const std::string& response) {
+  boost::system::error_code wrong;
+  const boost::json::value receipt = boost::json::parse(response, wrong);
+  const boost::json::value* const kept = receipt.find_pointer("/kept", wrong);
+  if (!kept || !kept->is_array()) return;
+  print_line("Not erased, because the agreement keeps them under a legal hold:");
+  for (const boost::json::value& hold : kept->get_array()) {
+    const auto member = [&](std::string_view pointer) {
+      const boost::json::value* const value = hold.find_pointer(pointer, wrong);
+      return !value ? "?" : value->is_string() ? to_plain(value->get_string()) : boost::json::serialize(*value);
+    };
+    print_line(fmt::format("  {}: {} {}, until {} (basis: {}). {}", member("/collection"), member("/records"),
+                           member("/records") == "1" ? "record" : "records", member("/until").substr(0, 10),
+                           member("/basis"), member("/reason")));
+  }
+}
+
 Result<int> erase(const SubjectOptions& options, bool as_json) {
   if (options.subject.empty() == options.from.empty()) {
     return fail(Code::invalid, "cli.erase.whom", "",
@@ -177,6 +195,7 @@ Result<int> erase(const SubjectOptions& options, bool as_json) {
                     "affect data already released, trained models, older key backups or the disks of offline servers. "
                     "An export before an erasure lists who received what.",
                     entry));
+    print_kept(answer.body);
   }
   warn_of_unreached(answer.header("holdfast-workloads"));
   return exit_ok;

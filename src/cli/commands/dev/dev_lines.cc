@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <sstream>
 
+#include "agreement/indexes.h"
 #include "agreement/lookups.h"
 #include "base/plain.h"
 #include "cli/workdir/certificates.h"
@@ -40,13 +41,12 @@ json::value made_up(const agreement::Field& field) {
   switch (field.type) {
     case FieldType::text:
     case FieldType::raw_text:
+    case FieldType::subject:
       return "example";
     case FieldType::json:
       return json::object{{"example", true}};
     case FieldType::float_:
       return 0.25;
-    case FieldType::subject:  // A reference needs a person who exists.
-      return nullptr;
     case FieldType::integer:
       return 42;
     case FieldType::decimal:
@@ -65,6 +65,20 @@ json::value made_up(const agreement::Field& field) {
       break;
   }
   return json::array{"one", "two"};
+}
+
+/// A `where` that matches the record which DevLines::deposit makes.
+json::object made_up(const agreement::Collection& collection, const agreement::Index& index,
+                     const std::string& subject) {
+  using Kind = agreement::Index::Term::Kind;
+  json::object out;
+  for (const agreement::Index::Term& term : index.by) {
+    const agreement::Field* const field = term.kind == Kind::field ? &collection.fields[term.field] : nullptr;
+    const json::value value =
+        field && !field->is_reference() ? made_up(*field) : json::value(term.kind == Kind::key ? "1" : subject);
+    out[term.name] = value.is_array() ? value.at(0) : value;
+  }
+  return out;
 }
 
 }  // namespace
@@ -135,6 +149,21 @@ std::string DevLines::get(const agreement::Plan& plan, const agreement::Flow& fl
   return fmt::format("{} {} {}", command, shell_word(subject), options);
 }
 
+std::string DevLines::index_calls(const agreement::Plan& plan, const agreement::Flow& flow,
+                                  const std::string& subject) const {
+  std::string out;
+  for (const auto& [verb, grants] : {std::pair("query", &flow.queries), {"count", &flow.counts}}) {
+    for (const agreement::IndexGrant& grant : *grants) {
+      const json::object where = made_up(plan.collections[grant.collection], index_of(plan, grant), subject);
+      out += fmt::format("\n  {0}       {1} {0} {2} {3}{4} --as {5} --dir {6}{7}", verb, program_word(), flow.name,
+                         grant.name, where.empty() ? "" : " --where " + shell_word(json::serialize(where)),
+                         plan.parties[flow.to].name, shell_word(folder_.dir().path()),
+                         flow.request ? " --ticket $TICKET" : "");
+    }
+  }
+  return out;
+}
+
 std::string DevLines::verify(const agreement::Plan& plan, const std::string& evidence_url) const {
   std::string out = fmt::format("{} verify {} --log-key {}", program_word(), shell_word(evidence_url),
                                 shell_word(folder_.dir().log_verifier_key()));
@@ -157,7 +186,10 @@ CallLines DevLines::find(const agreement::Plan& plan, const agreement::Flow& flo
 std::string DevLines::deposit(const agreement::Plan& plan, const agreement::Collection& collection,
                               const std::string& subject) const {
   json::object record;
-  for (const auto& field : collection.fields) record[field.name] = made_up(field);
+  for (const auto& field : collection.fields) {
+    // A reference needs a person who exists, and the only one known to exist is this subject.
+    record[field.name] = field.is_reference() ? json::value(subject) : made_up(field);
+  }
   const std::string path = fmt::format("/v1/collections/{}/subjects/{}{}", collection.name, percent_encode(subject),
                                        collection.key ? "/records/1" : "");
   return fmt::format("{} -X {} -H 'Content-Type: application/json' -d {}",
@@ -212,7 +244,7 @@ std::string DevLines::describe(const agreement::Plan& plan, const agreement::Flo
   if (flow.by == agreement::Flow::By::emergency) out += "\n  emergency   " + emergency(plan, flow);
   out += "\n  command     " + get(plan, flow, subject);
   out += fmt::format(kLines, lines.curl, lines.typescript, lines.python);
-  if (flow.finds.empty()) return out;
+  if (flow.finds.empty()) return out + index_calls(plan, flow, subject);
   const CallLines found = find(plan, flow, person);
   out += fmt::format("\n  and whoever has a {}:", agreement::name_of(plan, flow.finds.front()));
   return out + fmt::format(kLines, found.curl, found.typescript, found.python);

@@ -46,6 +46,8 @@ class DevLines {
                        const std::optional<std::string>& why_not, const FirstRow& person) const;
 
  private:
+  /// A command for each index that the flow may query or count, each on a new line.
+  std::string index_calls(const agreement::Plan& plan, const agreement::Flow& flow, const std::string& subject) const;
   /// `body`: of a POST, in JSON; empty: a GET. `by_ticket`: it names the one in $TICKET.
   CallLines call(const std::string& party, const std::string& path, const std::string& body = {},
                  bool by_ticket = false) const;
