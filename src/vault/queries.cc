@@ -205,7 +205,8 @@ Result<void> Vault::visit_referencing(const Subject& subject,
   const Bytes prefix = record_entries::pointer_prefix(impl_->index_key, subject.locker());
   return impl_->visit_entries(prefix,
                               [&](const storage::Item&, const record_entries::EntryPayload& entry) -> Result<bool> {
-                                if (entry.locker == subject.locker()) return true;
+                                const bool has_ended = entry.not_after != 0 && entry.not_after <= impl_->clock.now();
+                                if (has_ended || entry.locker == subject.locker()) return true;
                                 HF_TRY(const auto found, impl_->read_named(entry, references_subject));
                                 if (found) visit(*found);
                                 return true;

@@ -131,7 +131,9 @@ Result<bool> Vault::Impl::is_value_taken(const Draft& draft, const RecordIndex& 
                                          ByteView record) const {
   if (const auto claim = draft.claims_.find(Bytes(prefix));
       claim != draft.claims_.end() && claim->second.record != record) {
-    if (has_value(draft.indexed_.at(claim->second.record).entries, prefix)) return true;
+    // A record without a key is its subject's only one, so that claim is an earlier state of this record.
+    const IndexedRecord& claimant = draft.indexed_.at(claim->second.record);
+    if (!claimant.key.empty() && has_value(claimant.entries, prefix)) return true;
   }
   bool is_taken = false;
   HF_CHECK(

@@ -165,14 +165,16 @@ Result<bool> Vault::Impl::clean_references_to(Vault& vault, const LockerId& targ
                                               const OnChanged& changed) {
   bool is_complete = true;
   std::map<LockerId, Draft> drafts;
+  // A record whose reference is kept is not rewritten, but it has changed for the flows that can no longer give it.
+  std::map<LockerId, std::set<CollectionId>> affected;
   const auto commit_all = [&]() -> Result<void> {
     std::vector<Draft> all;
     std::vector<std::pair<LockerId, std::set<CollectionId>>> owners;
     for (auto& [locker, draft] : std::exchange(drafts, {})) {
-      auto& collections = owners.emplace_back(locker, std::set<CollectionId>()).second;
-      for (const auto& [prefix, record] : draft.indexed_) collections.insert(record.collection);
+      owners.emplace_back(locker, std::move(affected[locker]));
       all.push_back(std::move(draft));
     }
+    affected.clear();
     const auto results = vault.commit(std::move(all));
     for (std::size_t i = 0; i < results.size(); ++i) {
       if (!results[i] && !is_overtaken(results[i].error()) && !is_being_erased(results[i].error())) return results[i];
@@ -195,6 +197,7 @@ Result<bool> Vault::Impl::clean_references_to(Vault& vault, const LockerId& targ
                              HF_TRY(Draft draft, vault.begin(*std::move(subject)));
                              drafts.emplace(entry.locker, std::move(draft));
                            }
+                           affected[entry.locker].insert(entry.collection);
                            const auto dropped = drop_lost_references(drafts.at(entry.locker), entry.name());
                            if (!dropped && !is_erased_since(dropped.error()))
                              return tl::unexpected<Error>(dropped.error());

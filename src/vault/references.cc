@@ -59,7 +59,17 @@ Result<std::optional<Link>> Vault::Impl::follow(CollectionId collection, const R
 }
 
 Result<OpenedRecord> Vault::Impl::open_stored(CollectionId collection, Record stored) const {
-  return open_references(std::move(stored), [&](const Referenced& target) { return follow(collection, target); });
+  HF_TRY(OpenedRecord out,
+         open_references(std::move(stored), [&](const Referenced& target) { return follow(collection, target); }));
+  if (out.lost.empty() || out.is_removed) return out;
+  // A stricter policy applies from its adoption, also to a record that has not been rewritten with it yet.
+  const auto now = schema.load();
+  const CollectionSchema* const declared = now ? now->find(collection) : nullptr;
+  const auto removes = [&](const ReferenceField& field) {
+    return field.on_erasure != OnErasure::blank && std::ranges::count(out.lost, field.field, &Referenced::field) > 0;
+  };
+  if (declared && std::ranges::any_of(declared->references, removes)) return OpenedRecord{{}, {}, out.lost, true};
+  return out;
 }
 
 Result<OpenedRecord> Vault::Impl::link_references(Draft& draft, CollectionId collection, Record record,

@@ -5,7 +5,7 @@ import random
 
 import pytest
 
-from holdfast import Holdfast, bring_in
+from holdfast import Holdfast, bring_in, run
 from social import App, start_social, with_social
 
 
@@ -60,7 +60,10 @@ def test_concurrent_increments_all_count(common, app):
         list(pool.map(add, range(12)))
     assert app.get("posts", "lee", "counted").json()["fields"] == {"slug": "counted", "likes": 300, "score": 150.0, "price": "30"}
     assert app.call("GET", "/v1/flows/social/subjects/lee").json()["login"] == {"visits": -300}
-    too_much = {"op": "increment", "collection": "posts", "key": "counted", "fields": {"likes": 2**63 - 1}}
+    too_much = {"op": "increment", "collection": "posts", "key": "counted", "fields": {"likes": 10**9}}
+    for probe in ({"likes": 2**62}, {"price": "0.0000001"}, {"score": 1e-30}):
+        assert app.write("lee", {**too_much, "fields": probe}, status=400).code == "record.increment"
+    app.row("PATCH", "posts", "lee", "counted", {"likes": 2**63 - 2})
     assert app.write("lee", too_much, status=409).code == "record.overflow"
     assert app.write("lee", {**too_much, "fields": {"title": "x"}}, status=400).code == "record.increment"
 
@@ -203,6 +206,7 @@ def test_limits_count_referenced_people_and_end_a_page(server):
     assert operator.get("posts", "e", "e", flow="research", status=403).code == "flow.range"
     assert operator.query("posts.by-tag", {"tags": "guess"}, flow="research", status=429)["code"] == "limit.exceeded"
     app.count("posts.by-tag", {"tags": "x"})
+    app.rows("follows", "e")
     assert {each["channel"] for each in json.loads(server.report("--json"))["disclosures"]} >= {"query", "empty-query", "count", "reference"}
 
 
@@ -220,8 +224,12 @@ def test_a_legal_hold_outlasts_restriction_and_both_erasures(server):
     app.join("troll", "victim")
     app.put("reports", "victim", "r1", accused="troll", text="insults")
     report = app.export("troll")["referenced-in"]["reports"]
-    assert set(report["records"][0]) == {"as", "deposited", "fields"} and report["records"][0]["fields"] == {"accused": "troll"}
+    assert set(report["records"][0]) == {"as", "fields"} and report["records"][0]["fields"] == {"accused": "troll"}
     assert report["legal-hold"]["basis"] == "legal claims"
+
+    page = run("export", "troll", "--html", "--dir", server.dir, "--as", "app-us").stdout
+    assert "of other people, naming you" in page and "This protects the person" in page and "kept for up to" in page
+    assert "victim" not in page and "insults" not in page
 
     def queue(index="reports.queue", where=None):
         return app.query(index, where, flow="moderation")["records"]
@@ -248,7 +256,69 @@ def test_a_legal_hold_outlasts_restriction_and_both_erasures(server):
     app.row("DELETE", "reports", hold, "r1")
     server.stop()
     server.start()  # A start sweeps, and the sweep ends empty holds.
-    server.wait_for(lambda: json.loads(server.report("--json"))["rights"]["erasure_done"]["count"] == 4)
+    server.wait_for(lambda: json.loads(server.report("--json"))["rights"]["erasures_done"]["from"]["entries"] == 4)
+
+
+def test_the_erase_command_says_what_is_kept(common, app):
+    app.join("reported")
+    app.put("reports", "reporter", "1", accused="reported")
+    told = run("erase", "reported", "--yes", "--dir", common.dir, "--as", "app-us").stdout
+    assert "legal hold" in told and "reports: 1 record, until 20" in told and "(basis: legal claims)" in told
+
+
+def test_a_conditional_put_keeps_a_reference_that_the_read_left_out(app):
+    app.join("quiet")
+    app.put("comments", "editor", "1", text="one", reply_to="quiet")
+    app.restrict("quiet")
+    read = app.get("comments", "editor", "1")
+    assert read.json()["fields"] == {"text": "one"}
+    app.row("PUT", "comments", "editor", "1", {"text": "two"}, headers={"If-Match": read.headers["ETag"]})
+    app.restrict("quiet", False)
+    assert app.rows("comments", "editor") == [{"text": "two", "reply-to": "quiet"}]
+
+
+def test_oversized_records_repeated_writes_and_a_dropped_reference(tmp_path):
+    def first(text):
+        text = text.replace("    erase-within: 14d\n", "    erase-within: 14d\n    limit: 1KiB per release\n", 1)
+        return text.replace("category: user.name}\n", "category: user.name}\n    indexes: {by-name: {by: [name], unique: true}}\n", 1)
+
+    def without_accused(text):
+        lines = [line for line in with_social(text).splitlines(True) if "from: [accused]" not in line and "accused: {type" not in line]
+        text = "".join(lines).replace("      against: {by: [accused]}\n    withhold:\n", "")
+        return text.replace("accused: clear, ", "").replace(", reports.against", "")
+
+    server = start_social(tmp_path, first)
+    try:
+        app = App(server)
+        for key, text in (("1", "short"), ("2", "long" * 500), ("3", "short")):
+            app.put("comments", "a", key, video="v", text=text)
+        assert app.found("comments.by-video", {"video": "v"}, limit=1) == [("a", "3"), ("a", "1")]
+        app.write("b", *({"op": op, "collection": "members", "fields": {"name": name}} for op, name in (("put", "x"), ("put", "y"), ("put", "x"))))
+        app.put("reports", "reporter", "r", accused="b", text="secret")
+        server.adopt(2, edit=without_accused)
+        assert app.export("b")["referenced-in"]["reports"]["records"] == [{"as": ["accused"], "fields": {"accused": "b"}}]
+    finally:
+        server.stop()
+
+
+def test_the_commands_query_and_count(common, app):
+    for n in range(3):
+        app.put("comments", "typist", str(n), video="typed")
+
+    def command(verb, *more, where='{"video": "typed"}', **options):
+        return run(verb, "social", "comments.by-video", "--where", where, *more, "--dir", common.dir, "--as", "app-us", **options)
+
+    first = json.loads(command("query", "--order", "oldest", "--limit", "2").stdout)
+    rest = json.loads(command("query", "--order", "oldest", "--cursor", first["next"]).stdout)
+    assert [each["key"] for each in first["records"] + rest["records"]] == ["0", "1", "2"]
+    assert json.loads(command("count").stdout)["count"] == 3
+    assert "--where" in command("count", where="video=typed", check=False).stderr
+
+
+def test_an_import_may_reference_the_people_that_it_creates(app):
+    rows = [{"subject": f"invited-{n}", "visits": n, **({"invited-by": f"invited-{n - 1}"} if n else {})} for n in range(30)]
+    bring_in(app.client, "login", rows)
+    assert app.call("GET", "/v1/flows/social/subjects/invited-29").json()["login"] == {"visits": 29, "invited-by": "invited-28"}
 
 
 def test_an_import_refuses_single_rows_and_finds_unordered_keys(app):

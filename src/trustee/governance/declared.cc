@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agreement/withholding.h"
 #include "ledger/document.h"
 
 namespace holdfast::trustee {
@@ -34,6 +35,9 @@ Declared read_declared(const std::vector<ledger::Ledger::Adoption>& adoptions,
         known->fields.push_back(field);
         // The field's values may still be stored, so they stay withheld.
         for (agreement::Withholding each : collection.withholdings) {
+          // Stored references still lead to the people whom they name, so the terms for those people stay too.
+          if (field.is_reference() && applies_to(each, field.name))
+            known->withholdings.push_back({each.names, {field.name}, each.reason, each.line});
           std::erase_if(each.names, [&](const std::string& name) { return name != field.name; });
           if (!each.names.empty()) known->withholdings.push_back(std::move(each));
         }

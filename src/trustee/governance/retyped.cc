@@ -158,12 +158,13 @@ Result<void> convert_held(storage::Store& store, vault::Vault& vault, const agre
   if (collections.empty()) return done.empty() ? Result<void>() : store.delete_blobs(done);
   const storage::Blob marker{marker_of(collections), "1"};
   if (std::ranges::count(done, marker.name) > 0) return {};
+  // An earlier marker stops being true with the first rewritten record, and a later version may return to its terms.
+  if (!done.empty()) HF_CHECK(store.delete_blobs(done));
   HF_CHECK(visit_subjects(vault, stopping, [&](vault::Subject subject) -> Result<void> {
     if (!in_force()) return fail(Code::conflict, "agreement.version.stale", plan.agreement, "another is in force now");
     return convert_subject(vault, std::move(subject), collections);
   }));
-  HF_CHECK(store.put_blobs({&marker, 1}));
-  return done.empty() ? Result<void>() : store.delete_blobs(done);
+  return store.put_blobs({&marker, 1});
 }
 
 }  // namespace holdfast::trustee

@@ -93,6 +93,17 @@ void Trustee::Impl::note_deposit(const agreement::Collection& collection, std::s
 
 void Trustee::Impl::note_subject(const vault::Subject& subject, Change::Kind kind, std::string_view subject_id) {
   for (const std::uint32_t collection : followed_with(subject)) changes.add(collection, kind, subject_id);
+  const auto now = active();
+  const auto is_affected = [&](const agreement::Collection& collection) {
+    return collection.has_references() && changes.followed(collection.tag);
+  };
+  if (!changes.followed() || !now || std::ranges::none_of((*now)->plan->collections, is_affected)) return;
+  // Other people's records that reference this person leave differently from now on.
+  const auto visited = vault->visit_referencing(subject, [&](const vault::FoundRecord& found) {
+    if (changes.followed(found.collection) && readable(found.subject.pseudonym()))
+      changes.add(found.collection, Change::Kind::changed, found.subject_id);
+  });
+  if (!visited) changes.invalidate();
 }
 
 void Trustee::Impl::note_choice(const vault::Subject& subject, std::string_view subject_id) {

@@ -92,6 +92,10 @@ Result<PreparedResult> prepare_result(const Trustee::Impl& self, const Caller& c
     out.result.held_until = hold.until;
     if (is_depositor) out.result.erased_subject = std::move(hold.subject_id);
   }
+  for (const vault::Referenced& person : found.stored.referenced) {
+    if (person.is_held())
+      out.result.held_until = std::min(person.held_until, out.result.held_until.value_or(person.held_until));
+  }
   HF_CHECK(self.clock.may_leave(found.stored.deposited, collection.keep));
   const Asked asked{read.active, read.flow_index, found.subject_id, std::move(found.subject), read.now, read.ticket};
   const auto given =
@@ -125,8 +129,7 @@ struct PreparedPage {
 };
 
 /// Steps 4 to 6. A failure after the first record ends the page there, and the next page reports it.
-Result<PreparedPage> prepare_page(const Trustee::Impl& self, const Caller& caller, const IndexRead& read,
-                                  ByteView after) {
+Result<PreparedPage> prepare_page(Trustee::Impl& self, const Caller& caller, const IndexRead& read, ByteView after) {
   HF_TRY(vault::QueryPage page,
          self.vault->query(selection_of(self, read, read.request.values), after, read.request.limit));
   PreparedPage out{{}, std::move(page.next)};
@@ -135,6 +138,11 @@ Result<PreparedPage> prepare_page(const Trustee::Impl& self, const Caller& calle
     if (found.key.empty() == read.collection().append_only()) continue;
     auto prepared = prepare_result(self, caller, read, std::move(found));
     if (!prepared && prepared.error().code == Code::not_found) continue;
+    // Such a record can never leave, and it must not block the pages behind it.
+    if (!prepared && (prepared.error().slug == "limit.size" || prepared.error().slug == "release.devices.many")) {
+      self.refuse(caller, "query", read.flow().name, prepared.error());
+      continue;
+    }
     if (!prepared && out.results.empty()) return tl::unexpected<Error>(prepared.error());
     if (!prepared) {
       out.next = out.results.back().position;

@@ -128,6 +128,12 @@ Result<QueryRequest> parse_query(const agreement::Plan& plan, const agreement::F
   out.oldest_first = !index.newest_first;
   HF_CHECK(read_where(plan.collections[out.grant->collection], index, where,
                       is_count ? kCountValuesMax : kQueryValuesMax, out));
+  // One request spends at most one miss, so alternatives would multiply the guesses that the agreement allows.
+  if (out.values.size() > 1 && !plan.collections[out.grant->collection].has_depositor(flow.to)) {
+    return fail(Code::invalid, "query.large", "where",
+                "only a party that may deposit into this collection can select several values at once; send one "
+                "request for each value");
+  }
   HF_CHECK(read_paging(index, *request, out));
   if (json_members(body) != request->size() + terms)
     return malformed_query(json_repeated_member(body), "a member is given twice");

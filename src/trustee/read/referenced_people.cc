@@ -23,7 +23,7 @@ bool gives_field(const disclosure::RecordFormer& former, vault::FieldTag tag) {
 /// The caller must not learn that a referenced person is restricted, so the release is prepared again without them.
 Error hide_reason(const Error& error) {
   if (!error.slug.starts_with("subject.")) return error;
-  return {Code::unavailable, kReferenceChanged, "", "the records changed while they were read; try again", 1};
+  return {Code::unavailable, "release.reference.changed", "", "the records changed while they were read; try again", 1};
 }
 
 }  // namespace

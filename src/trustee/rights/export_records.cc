@@ -37,11 +37,16 @@ class ExportedCollection {
         !is_own && row.key.empty() && std::ranges::none_of(row.referenced, [&](const vault::Referenced& each) {
           return each.on_erasure != vault::OnErasure::blank && std::ranges::count(roles, name_of(each.field)) > 0;
         });
+    // The time of a report or a block, or their number, would identify the person whose id is withheld.
+    const bool is_anonymous = !is_own && !is_shown(kOwnerRole, roles);
+    const auto is_visible = [&](const vault::FieldValue& value) { return is_shown(name_of(value.tag), roles); };
+    if (is_anonymous && std::ranges::none_of(row.record.values, is_visible)) return;
     records_ += records_.empty() ? "{" : ",{";
     if (!is_own) records_ += "\"as\":" + boost::json::serialize(boost::json::array(roles.begin(), roles.end())) + ",";
     if (!owner.empty() && !is_only_named && is_shown(kOwnerRole, roles)) add_text("subject", owner);
     if (!row.key.empty() && is_shown(collection_ ? collection_->key.value_or("") : "", roles)) add_text("key", row.key);
-    records_ += R"("deposited":")" + to_rfc3339(row.deposited) + R"(","fields":{)";
+    if (!is_anonymous) add_text("deposited", to_rfc3339(row.deposited));
+    records_ += R"("fields":{)";
     for (const vault::FieldValue& value : row.record.values) {
       const std::string name = name_of(value.tag);
       const auto reference = std::ranges::find(row.referenced, value.tag, &vault::Referenced::field);

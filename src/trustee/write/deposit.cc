@@ -110,6 +110,16 @@ Result<DepositRequest> check_writes(Trustee::Impl& self, const Caller& caller, c
     auto checked =
         index ? RecordWrite::check(*out.active->plan, *index, writes[i]) : tl::unexpected<Error>(index.error());
     if (!checked) return of_write(std::move(checked).error(), i, writes.size());
+    // A tag depends on the record's content, so it would confirm that an earlier write had guessed a stored value.
+    const auto is_same_record = [&](const Write& earlier) {
+      return earlier.collection == writes[i].collection && earlier.key == writes[i].key;
+    };
+    if (writes[i].precondition.expect.kind == vault::Expect::Kind::version &&
+        std::ranges::any_of(writes.first(i), is_same_record)) {
+      return of_write(
+          {Code::invalid, "request.precondition", "if_match", "an ETag belongs on the first write to a record"}, i,
+          writes.size());
+    }
     if (i > 0) digest.add(ByteView("\0", 1));
     digest.add(writes[i].collection)
         .add("\n")
@@ -147,8 +157,29 @@ Task<vault::Subject> open_for_deposit(Trustee::Impl& self, const DepositRequest&
   co_return co_await await_job(self.jobs, [&] { return self.vault->open_or_create(request.subject); });
 }
 
+/// True if a flow of this collection to the writing party leaves out the reference to `person`.
+bool is_hidden_from_party(const Trustee::Impl& self, const DepositRequest& request,
+                          const agreement::Collection& collection, const vault::Referenced& person) {
+  const agreement::Plan& plan = *request.active->plan;
+  return std::ranges::any_of(plan.flows, [&](const agreement::Flow& flow) {
+    const auto is_given = [&](const auto& given) { return &plan.collections[given.collection] == &collection; };
+    return plan.parties[flow.to].name == request.party && std::ranges::any_of(flow.gives, is_given) &&
+           !self.state->ledger(
+               [&](const ledger::Ledger& ledger) { return ledger.may_use(flow, person.pseudonym, true); });
+  });
+}
+
+/// A failure that depends on a sum or on earlier writes can confirm a guess, so it is logged although nothing changed.
+void note_failed_write(Trustee::Impl& self, const DepositRequest& request, std::size_t index, const Error& error) {
+  const bool depends_on_records = error.code == Code::conflict || error.code == Code::not_found ||
+                                  error.code == Code::invalid || error.code == Code::refused;
+  // note_taken logs the refusal of a unique value.
+  if (!depends_on_records || vault::is_taken(error) || (index == 0 && error.slug != "record.overflow")) return;
+  self.role.leader().refusals->note(request.party, "deposit", {}, {Code::refused, error.slug, error.where, error.what});
+}
+
 /// `draft` stays empty if the request is a retry, whose stored result is returned.
-Result<Deposit> draft_writes(const Trustee::Impl& self, const DepositRequest& request, vault::Subject subject,
+Result<Deposit> draft_writes(Trustee::Impl& self, const DepositRequest& request, vault::Subject subject,
                              std::optional<vault::Draft>& draft) {
   // The draft comes first: if a twin of this request commits behind the look for its answer, it is overtaken.
   std::vector<Result<vault::Subject>> one;
@@ -165,8 +196,14 @@ Result<Deposit> draft_writes(const Trustee::Impl& self, const DepositRequest& re
   }
   Deposit out;
   for (std::size_t i = 0; i < request.writes.size(); ++i) {
-    auto applied = request.writes[i].apply(*self.vault, begun);
-    if (!applied) return of_write(std::move(applied).error(), i, request.writes.size());
+    const auto is_hidden = [&](const vault::Referenced& person) {
+      return is_hidden_from_party(self, request, request.writes[i].collection(), person);
+    };
+    auto applied = request.writes[i].apply(*self.vault, begun, is_hidden);
+    if (!applied) {
+      note_failed_write(self, request, i, applied.error());
+      return of_write(std::move(applied).error(), i, request.writes.size());
+    }
     if (i == 0) out = *std::move(applied);
     if (i > 0) out.further.emplace_back(applied->outcome, applied->version);
   }
@@ -213,6 +250,8 @@ Task<Deposit> deposit(Trustee::Impl& self, const DepositRequest& request) {
     const auto make_draft = [&] { return draft_writes(self, request, std::move(subject), draft); };
     HF_CO_TRY(Deposit out, co_await self.readers.run(make_draft));
     if (!draft) co_return out;
+    // A draft under another agreement's schema must not be committed. The ledger refuses the entries then.
+    if (tries > 0 && self.state->active() != request.active) recorded.reset();
     if (recorded != pseudonym) {
       HF_CO_TRY(receipt, co_await record_writes(self, request, pseudonym));
       recorded = pseudonym;

@@ -487,7 +487,8 @@ class ImportStream final : public Import {
   /// Of one subject alone, as that it is being erased: then the others' rows go on. What else is wrong ends the stream.
   Result<void> reject(const Group& group, const Error& error) {
     if (error.code == Code::unavailable && !vault::is_being_erased(error)) return tl::unexpected<Error>(error);
-    if (vault::is_taken(error) && !in_turn_) {
+    // Another row of this batch can give up the value, or create the person whom this one references.
+    if ((vault::is_taken(error) || vault::is_unknown_reference(error)) && !in_turn_) {
       rivals_.push_back(group);
       return {};
     }

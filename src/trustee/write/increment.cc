@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 
 #include "disclosure/value.h"
 #include "trustee/held.h"
@@ -31,6 +32,18 @@ std::optional<std::string> sum_of(ByteView held, ByteView amount) {
   return a->text();
 }
 
+/// Whether a sum overflows, or absorbs the amount, tells something about the stored value. With amounts of any size,
+/// a depositor could read the value by bisection.
+bool is_moderate(ByteView amount) {
+  constexpr double kLargest = 1e9, kSmallest = 1e-6;
+  constexpr int kDecimalsMax = 6;
+  const auto exact = exact_of(amount);
+  if (exact && exact->scale > kDecimalsMax) return false;
+  const double size = std::abs(exact ? static_cast<double>(exact->mantissa) / std::pow(10.0, exact->scale)
+                                     : disclosure::float_of(amount).value_or(0));
+  return size <= kLargest && (exact || size == 0 || size >= kSmallest);
+}
+
 }  // namespace
 
 Result<void> check_increment(const agreement::Collection& collection, const vault::Record& amounts) {
@@ -39,7 +52,12 @@ Result<void> check_increment(const agreement::Collection& collection, const vaul
                 R"(expected the amount for at least one field, as in {"likes": 1})");
   for (const agreement::Field& field : collection.fields) {
     const Bytes* const amount = amounts.find(field.tag);
-    if (!amount || exact_of(*amount) || disclosure::float_of(*amount)) continue;
+    if (!amount) continue;
+    if (exact_of(*amount) || disclosure::float_of(*amount)) {
+      if (is_moderate(*amount)) continue;
+      return fail(Code::invalid, "record.increment", field.name,
+                  "expected an amount from 0.000001 to 1000000000, or its negative; a decimal has at most six places");
+    }
     return fail(Code::invalid, "record.increment", field.name,
                 fmt::format("this field is {}; only an integer, a decimal or a float can be incremented",
                             to_string(field.type)));

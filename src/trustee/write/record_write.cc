@@ -47,7 +47,10 @@ Result<std::optional<PartialView>> evaluate(const Precondition& given, const std
     return fail(Code::conflict, "vault.record.version", "",
                 "there is a record already, and this was to be deposited only where there is none");
   }
-  if (expects_record(given.expect) && !held) return vault::wrong_version();
+  if (expects_record(given.expect) && !held) {
+    return fail(Code::conflict, "vault.record.version", "",
+                "the condition requires a record, and there is none; nothing was changed");
+  }
   if (given.expect.kind != Expected::version || !held) return given.seen;
   std::vector<KnownVersion> tags = given.alternatives;
   tags.insert(tags.begin(), {given.expect.version, given.seen});
@@ -130,13 +133,22 @@ evidence::Event RecordWrite::event(const Pseudonym& subject) const {
   return evidence::Deposited{name, subject, 1, 1, salted(write_->json).digest};
 }
 
-Result<vault::Record> RecordWrite::changed(const std::optional<vault::StoredRecord>& held) const {
+Result<vault::Record> RecordWrite::changed(const std::optional<vault::StoredRecord>& held,
+                                           const IsHidden& is_hidden) const {
   if (write_->op == WriteOp::merge && !held && !says_anything(received_))
     return tl::unexpected<Error>(nothing_to_change(write_->precondition.expect));
   HF_TRY(const auto seen, evaluate(write_->precondition, held));
   if (write_->op == WriteOp::put) {
     if (held && seen) HF_CHECK(check_seen(*plan_, collection_, *seen, held->record));
-    return received_;
+    vault::Record out = received_;
+    if (!held || write_->precondition.expect.kind != Expected::version) return out;
+    // The writer has read the record without these references, so leaving them out is no request to remove them.
+    for (const vault::Referenced& person : held->referenced) {
+      const Bytes* const value = held->record.find(person.field);
+      if (value && person.on_erasure == vault::OnErasure::blank && !out.find(person.field) && is_hidden(person))
+        out.set(person.field, *value);
+    }
+    return out;
   }
   vault::Record out = held ? held->record : vault::Record();
   if (write_->op == WriteOp::merge) merge(received_, out);
@@ -155,7 +167,8 @@ Result<Deposit> RecordWrite::create_row(const vault::Vault& vault, vault::Draft&
                                                                     : Deposit::Outcome::unchanged};
 }
 
-Result<Deposit> RecordWrite::apply_to_row(const vault::Vault& vault, vault::Draft& draft) const {
+Result<Deposit> RecordWrite::apply_to_row(const vault::Vault& vault, vault::Draft& draft,
+                                          const IsHidden& is_hidden) const {
   if (write_->op == WriteOp::create) return create_row(vault, draft, received_);
   const vault::Retention retention = retention_of(collection());
   const std::string key = write_->key.value_or("");
@@ -165,7 +178,7 @@ Result<Deposit> RecordWrite::apply_to_row(const vault::Vault& vault, vault::Draf
     if (write_->precondition.expect.kind == Expected::version) return vault::wrong_version();
     return fail(Code::not_found, "vault.record.unknown", "", "no record is held on this subject under this key");
   }
-  HF_TRY(vault::Record record, changed(held));
+  HF_TRY(vault::Record record, changed(held, is_hidden));
   if (!held) {
     HF_TRY(Deposit out, create_row(vault, draft, std::move(record)));
     HF_TRY(const vault::StoredRecord created, vault.read_row(draft, retention, key));
@@ -181,14 +194,14 @@ Result<Deposit> RecordWrite::apply_to_row(const vault::Vault& vault, vault::Draf
                  vault::Vault::row_version(draft.subject(), retention.collection, key, held->deposited, record)};
 }
 
-Result<Deposit> RecordWrite::apply(const vault::Vault& vault, vault::Draft& draft) const {
-  if (write_->key) return apply_to_row(vault, draft);
+Result<Deposit> RecordWrite::apply(const vault::Vault& vault, vault::Draft& draft, const IsHidden& is_hidden) const {
+  if (write_->key) return apply_to_row(vault, draft, is_hidden);
   const vault::Retention retention = retention_of(collection());
   const bool is_blind = write_->op == WriteOp::put && write_->precondition.expect.kind == Expected::anything;
   Result<vault::Record> record;
   if (!is_blind) {
     HF_TRY(const auto held, if_held(vault.read(draft, retention)));
-    record = changed(held);
+    record = changed(held, is_hidden);
     HF_CHECK(record);
   }
   HF_TRY(const auto outcome, vault.put(draft, retention, is_blind ? received_ : *record));

@@ -20,16 +20,18 @@ class RecordWrite {
   /// The error if the subject has no records. Nothing if the write then creates the subject.
   std::optional<Error> if_unknown() const;
   evidence::Event event(const Pseudonym& subject) const;
+  /// True for a referenced person whom the writer's reads leave out.
+  using IsHidden = std::function<bool(const vault::Referenced&)>;
   /// The result has no receipt. After an error the draft must be dropped.
-  Result<Deposit> apply(const vault::Vault& vault, vault::Draft& draft) const;
+  Result<Deposit> apply(const vault::Vault& vault, vault::Draft& draft, const IsHidden& is_hidden) const;
 
  private:
   RecordWrite(const agreement::Plan& plan, agreement::CollectionIndex collection, const Write& write)
       : plan_(&plan), collection_(collection), write_(&write) {}
   /// Evaluates the precondition against the record that is held, and returns what the write makes of that record.
-  Result<vault::Record> changed(const std::optional<vault::StoredRecord>& held) const;
+  Result<vault::Record> changed(const std::optional<vault::StoredRecord>& held, const IsHidden& is_hidden) const;
   Result<Deposit> create_row(const vault::Vault& vault, vault::Draft& draft, vault::Record record) const;
-  Result<Deposit> apply_to_row(const vault::Vault& vault, vault::Draft& draft) const;
+  Result<Deposit> apply_to_row(const vault::Vault& vault, vault::Draft& draft, const IsHidden& is_hidden) const;
 
   const agreement::Plan* plan_;
   agreement::CollectionIndex collection_;
