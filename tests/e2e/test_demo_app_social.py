@@ -8,7 +8,7 @@ import uuid
 import pytest
 
 from holdfast import ROOT
-from test_demo_app import MEMBER, browser, demo, log_in, pytestmark, sign_up  # noqa: F401
+from test_demo_app import MEMBER, browser, demo, pytestmark  # noqa: F401
 
 PASSWORD = "a few long words"
 
@@ -61,7 +61,7 @@ def report_id(moderator, caption):
     return re.search(r'name="id" value="([^"]+)"', report)[1]
 
 
-def test_an_erased_person_leaves_every_page_and_the_report_stays(browser, demo):  # noqa: F811
+def test_an_erased_person_leaves_every_page_and_the_report_stays(browser, demo, join, moderator):  # noqa: F811
     def visit(path):
         browser.open(demo.app + path)
         return browser.text()
@@ -71,15 +71,18 @@ def test_an_erased_person_leaves_every_page_and_the_report_stays(browser, demo):
         browser.follow(button)
         browser.shows(text)
 
-    def become(email, password):
-        log_in(browser, demo, email, password)
-        browser.find(".clip")
+    def become(person):
+        """Skips the login, whose feed takes long to draw without a GPU."""
+        visit("/login")
+        name, _, value = person.cookie.partition("=")
+        browser.call("POST", "/cookie", {"cookie": {"name": name, "value": value}})
+        visit("/messages")
 
     def followers():
         return int(re.search(r"(\d+) followers", visit("/person?handle=mira.lind"))[1])
 
-    sign_up(browser, demo, "rook", "rook@example.com")
-    browser.find(".clip")
+    rook = join("rook")
+    become(rook)
     browser.follow("Posts")
     browser.follow("New post")
     write("Caption", "You are all <b>fools</b> #Rant", "Post")
@@ -92,8 +95,7 @@ def test_an_erased_person_leaves_every_page_and_the_report_stays(browser, demo):
     assert "26 comments" in visit("/post?id=post-0")
     write("Your comment", "Dullest clip ever", "Comment")
 
-    become(**MEMBER)
-    browser.follow("Messages")
+    become(moderator)
     browser.follow("rook")
     write("Your message", "Please stop writing", "Send")
     visit("/person?handle=rook")
@@ -113,7 +115,7 @@ def test_an_erased_person_leaves_every_page_and_the_report_stays(browser, demo):
     assert "27 comments" in visit("/posts")
 
     # The accused sees that there is a report, but not who made it.
-    become("rook@example.com", PASSWORD)
+    become(rook)
     assert "This protects the person who made the report." in visit("/me/data")
     export = browser.run("return fetch('/me/data.json').then(response => response.json())")
     (report,) = export["referenced-in"]["reports"]["records"]
@@ -125,7 +127,7 @@ def test_an_erased_person_leaves_every_page_and_the_report_stays(browser, demo):
     assert re.search(r"1 report, until \w+ \d+, \d{4}\s+Reports of abuse are kept as evidence.\s+Legal basis: legal claims", browser.text())
 
     # Counts below 10,000 have no lag, so nothing is waited for.
-    become(**MEMBER)
+    become(moderator)
     for path, trace in traces.items():
         text = visit(path)
         assert trace not in text and "rook" not in text and "did not work" not in text, path
@@ -135,7 +137,7 @@ def test_an_erased_person_leaves_every_page_and_the_report_stays(browser, demo):
     browser.follow("You")
     browser.follow("Moderation")
     browser.shows("post by @rook")
-    assert re.search(r"You are all <b>fools</b> #Rant.*reported by @mira.lind.*stays under legal hold", browser.text(), re.S)
+    assert re.search(r"You are all <b>fools</b> #Rant.*reported by @mira.lind.*account is deleted", browser.text(), re.S)
     for folder in (demo.temporary, ROOT / "build/app"):
         assert subprocess.run(["grep", "-rlF", "-e", "Answer me, Mira", "-e", "<b>fools", folder], capture_output=True).stdout == b""
 
@@ -147,7 +149,7 @@ def test_a_report_outlasts_its_reporter_and_is_decided(join, moderator):
     for post in (bad, bad, fine):
         reporter.send("/report", id=post, reason="harassment")
     assert "2 reports, until" in reporter.send("/me/delete", 200, password=PASSWORD).text
-    assert "The legal hold ends on" in moderator.page("/moderation")
+    assert "Under legal hold until" in moderator.page("/moderation")
     upheld, dismissed = report_id(moderator, "A real threat"), report_id(moderator, "Harmless words")
     author.page("/moderation", 403)
     author.send("/moderation/dismiss", 403, id=upheld)

@@ -4,7 +4,7 @@ import type { Row } from "holdfast";
 
 import type { Collections } from "./agreement.js";
 import { clipOf } from "./clips.js";
-import { SECOND_MEMBER } from "./made-up.js";
+import { PEOPLE_COUNT, SECOND_MEMBER } from "./made-up.js";
 import { conversationId } from "./social/conversation-id.js";
 import { tagsIn } from "./social/text.js";
 
@@ -25,7 +25,7 @@ const CAPTIONS: Record<string, string[]> = {
 };
 const COMMENTS = ["Beautiful.", "Where is this?", "I needed this today.", "Those colours!", "Saved for later.", "More of these, please.", "So calm."];
 const CHATS: [string, string, string][] = [
-  ["p-2", MIRA, "Are you coming to the harbour on Friday?"],
+  ["p-82", MIRA, "Are you coming to the harbour on Friday?"],
   [BEN, MIRA, "Hi Mira! How did you film the last one?"],
   [MIRA, BEN, "Phone on a railing, and a lot of patience."],
   [BEN, MIRA, "I will try that tonight. Thanks!"],
@@ -33,7 +33,8 @@ const CHATS: [string, string, string][] = [
 
 type Activity = { [Name in "posts" | "comments" | "follows" | "messages" | "last-messages" | "reports"]: Row<Collections[Name]>[] };
 
-const person = (number: number) => `p-${number}`;
+/** Neighbouring ids share a surname, so the active people are spread over all of them. */
+const person = (number: number) => [MIRA, BEN][number] ?? `p-${(number * 41) % PEOPLE_COUNT}`;
 const minutesAgo = (minutes: number) => new Date(Date.now() - minutes * 60_000);
 const range = (length: number) => Array.from({ length }, (_, index) => index);
 
@@ -57,7 +58,7 @@ function postsAndComments(): Pick<Activity, "posts" | "comments"> {
 function follows(): Activity["follows"] {
   return range(60).flatMap((follower) =>
     range(AUTHORS)
-      .filter((followed) => followed !== follower && (follower + 1) % ((followed % 5) + 2) !== 0 && (follower + followed) % 3 !== 0)
+      .filter((followed) => followed !== follower && (follower + 2) % ((followed % 5) + 2) !== 0 && (follower + followed) % 3 !== 0)
       .map((followed) => ({ subject: person(follower), id: `follow-${follower * AUTHORS + followed}`, followed: person(followed) })),
   );
 }

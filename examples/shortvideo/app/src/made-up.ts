@@ -6,7 +6,7 @@ import type { Secrets } from "./secrets.js";
 export const MEMBER = { handle: "mira.lind", email: "mira@example.com", password: "twelve seconds" };
 export const SECOND_MEMBER = { handle: "ben.abara", email: "ben.abara@example.com" };
 
-const COUNT = 300;
+export const PEOPLE_COUNT = 300;
 const FIRST = ["Ada", "Ben", "Carmen", "Dilan", "Emi", "Farid", "Greta", "Hugo", "Ines", "Jun", "Kaya", "Leo", "Mina", "Noor", "Otis", "Pia", "Rosa", "Sami", "Tess", "Umar"];
 const LAST = ["Abara", "Berg", "Castillo", "Dunn", "Eriksen", "Fontaine", "Gupta", "Haddad", "Ito", "Jansen", "Kowalski", "Larsen", "Moreau", "Novak", "Okafor"];
 const SPOKEN = ["en", "en", "en", "es", "es", "zh-Hans", "de", "fr", "pt", "ja", "ko"];
@@ -17,7 +17,7 @@ export async function peopleAsCsv(secrets: Secrets): Promise<string> {
     "subject,handle,name,email,phone,birthdate,language,joined,password,role",
     `p-0,${MEMBER.handle},Mira Lind,${MEMBER.email},+1 415 555 0100,1994-05-17,en,2025-03-02,${await secrets.hash(MEMBER.password)},moderator`,
   ];
-  for (let i = 1; i < COUNT; ++i) {
+  for (let i = 1; i < PEOPLE_COUNT; ++i) {
     const [first, last] = [FIRST[i % FIRST.length] ?? "", LAST[Math.floor(i / FIRST.length)] ?? ""];
     const two = (number: number) => String(number + 1).padStart(2, "0");
     const handle = `${first}.${last}`.toLowerCase();

@@ -151,6 +151,19 @@ function recipientRow({ to, flow, channel, countries = [], gives, times, last }:
 <p class="under">${times === 1 ? "once" : `${times} times`}, last on ${day(last)}</p></li>`;
 }
 
+/** The export has a row for each index and reference. People want one for each party and purpose. */
+function byPurpose(recipients: ExportRecipient[]): ExportRecipient[] {
+  const merged = new Map<string, ExportRecipient>();
+  for (const row of recipients) {
+    const purpose = JSON.stringify([row.to, row.countries, row.flow, WITHOUT_FLOW[row.channel ?? ""]]);
+    const before = merged.get(purpose) ?? { ...row, gives: {}, times: 0 };
+    // The prefix keeps both forms of a field that was given in two.
+    const gives = Object.fromEntries(Object.entries(row.gives).map(([collection, fields]) => [`${before.times} ${collection}`, fields]));
+    merged.set(purpose, { ...before, gives: { ...before.gives, ...gives }, times: before.times + row.times, last: row.last > before.last ? row.last : before.last });
+  }
+  return [...merged.values()];
+}
+
 export function pausedPage(): Reply {
   const body = html`<main><h1>Your feed is paused</h1><p>You have asked us not to use your data. Your feed, posts and messages need it.</p>
 <form method="post" action="/me/data"><input type="hidden" name="paused" value="no"><input type="hidden" name="to" value="feed"><button class="button">Go on</button></form></main>`;
@@ -168,7 +181,7 @@ function recordCounts(collections: Record<string, { records: unknown[] }>): Mark
 
 export function dataPage({ collections, "referenced-in": referenced, recipients, restricted }: SubjectExport): Reply {
   const withheld = [...Object.values(collections), ...Object.values(referenced ?? {})].flatMap((each) => each.withheld ?? []);
-  const othersFirst = [...recipients].sort((one, other) => Number(one.to === "app-us") - Number(other.to === "app-us")); // The others are what people look for.
+  const othersFirst = byPurpose(recipients).sort((one, other) => Number(one.to === "app-us") - Number(other.to === "app-us")); // The others are what people look for.
   const body = html`<main><h1>Your data</h1><p>A trustee keeps it, apart from the people who make this app. This is all there is:</p>
 ${recordCounts(collections)}${referenced && html`<section><h2>From others, about you or to you</h2>${recordCounts(referenced)}</section>`}
 <p class="actions"><a class="button" href="/me/data.json" download>Download everything</a></p>

@@ -36,8 +36,8 @@ export function moderationPage(status: Status, { items, next }: Page<Report>): R
         ${moment(at)}<span>reported by ${reporter ? `@${reporter.handle}` : "a deleted or paused account"}</span>
         ${accused && status === "open" && html`<a href="${url("/post", { id: post })}">Open the post</a>`}
       </div>
-      ${!accused && html`<p class="hold">The author's account is deleted or paused. The report stays under legal hold.</p>`}
-      ${heldUntil !== undefined && html`<p class="hold">The reporter's account is deleted. The legal hold ends on ${day(heldUntil)}.</p>`}
+      ${!accused && html`<p class="hold">The author's account is deleted or paused.</p>`}
+      ${heldUntil !== undefined && html`<p class="hold">Under legal hold until ${day(heldUntil)}.</p>`}
       ${
         status === "open" &&
         html`<div class="actions">

@@ -21,7 +21,7 @@ export interface Report {
   /** Undefined for a person who is erased or restricted. */
   reporter: Member | undefined;
   accused: Member | undefined;
-  /** Set once the reporter is erased. */
+  /** Set once the reporter or the author is erased. */
   heldUntil: string | undefined;
 }
 
