@@ -197,6 +197,7 @@ def test_limits_count_referenced_people_and_end_a_page(server):
     app.put("follows", "e", "1", followed="d")
     assert operator.query("posts.by-tag", {"tags": "guess"}, flow="research") == {"records": []}
     assert operator.call("GET", "/v1/flows/research/subjects/e").json()["follows"][0]["followed"].startswith("tok_")
+    assert operator.query("posts.by-tag", {"tags": ["x", "guess"]}, flow="research", status=400)["code"] == "query.large"
     page = operator.query("posts.by-tag", {"tags": "x"}, flow="research")
     assert [each["data"]["likes"] for each in page["records"]] == [4, 3, 2]
     assert set(page["records"][0]) == {"receipt", "salt", "data"} and page["records"][0]["data"]["slug"].startswith("tok_")
