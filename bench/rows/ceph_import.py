@@ -50,7 +50,7 @@ def calculated_keys(people: int, lookups: int) -> int:
 
 
 def measure(bench: Any) -> None:
-    ceph = bench.once("ceph of one OSD", lambda: cluster.Cluster(disk_bytes=32 << 30))
+    ceph = bench.once("ceph of one OSD", lambda: cluster.Cluster(disk_bytes=32 << 30, cache_bytes=3 << 30))
     ours = bench.once("ceph import", lambda: Ours(bench.folder / "ceph-import", bench.build, 0, with_lookup, harness.store_lines(ceph, NAMESPACE)))
     rates, step = [], PEOPLE // bench.round_count
     try:

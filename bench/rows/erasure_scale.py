@@ -37,7 +37,7 @@ def measure_engine(bench: Any, engine: str, setting: str, configs: list[str]) ->
 
 def measure(bench: Any) -> None:
     measure_engine(bench, "RocksDB", "PEOPLE", ["", ""])
-    ceph = Cluster(disk_bytes=32 << 30)
+    ceph = Cluster(disk_bytes=32 << 30, cache_bytes=3 << 30)
     try:
         measure_engine(bench, "Ceph", "CEPH_PEOPLE", [harness.store_lines(ceph, name) for name in ("small", "large")])
     finally:
