@@ -97,12 +97,14 @@ class State:
             raise Refusal(404)
         if op == "create" and old:
             raise Refusal(409)
-        if reference and reference not in self.people:
+        # A write that repeats a held reference keeps it, so it does not come to mean a later person with that id.
+        is_held = bool(old and old.is_accused_erased and reference == old.fields["accused"])
+        if reference and reference not in self.people and not is_held:
             raise Refusal(409)
         self.records = [each for each in self.records if each is not old]
         if op == "remove":
             return
-        new = old if old and op in ("merge", "increment") else Record(collection, person, key, {})
+        new = old if old and op in ("merge", "increment") else Record(collection, person, key, {}, is_accused_erased=is_held)
         new.fields.update({name: new.fields.get(name, 0) + value for name, value in given.items()} if op == "increment" else given)
         for other in self.records:
             is_same_follow = collection == "follows" and (other.owner, other.fields) == (person, new.fields)

@@ -95,7 +95,9 @@ def ask_index(search, party):
 
         yield request("all", {})
         if flow in linked.INDEX_FLOWS:
-            yield request("by-person", {linked.REFERENCES[collection][0]: ids_to_read(world)})
+            people = ids_to_read(world)
+            for wanted in guesses(search, party, flow, [people, *people]):
+                yield request("by-person", {linked.REFERENCES[collection][0]: wanted})
             values = [world.linked_marker(record, linked.INDEXED[collection]) for record in linked.RECORDS if record.collection == collection]
             yield from (request("by-value", {value.field: value.text}, confirms=(200, value)) for value in guesses(search, party, flow, values))
 
