@@ -137,7 +137,7 @@ def test_an_erased_person_leaves_every_page_and_the_report_stays(browser, demo, 
     browser.follow("You")
     browser.follow("Moderation")
     browser.shows("post by @rook")
-    assert re.search(r"You are all <b>fools</b> #Rant.*reported by @mira.lind.*account is deleted", browser.text(), re.S)
+    assert re.search(r"You are all <b>fools</b> #Rant.*reported by @mira.lind.*account is deleted.*Under legal hold until", browser.text(), re.S)
     for folder in (demo.temporary, ROOT / "build/app"):
         assert subprocess.run(["grep", "-rlF", "-e", "Answer me, Mira", "-e", "<b>fools", folder], capture_output=True).stdout == b""
 
