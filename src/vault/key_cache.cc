@@ -38,6 +38,17 @@ void KeyCache::keep(const Key& key, std::uint64_t generation) {
   *place = key;
 }
 
+void KeyCache::keep_id(const LockerId& locker, std::string_view id) {
+  if (!places_) return;
+  const std::size_t set = set_of(locker);
+  const std::lock_guard lock(mutex_of(set));
+  for (Key& key : std::span(&places_[set * kWays], kWays)) {
+    if (key.locker != locker || id.size() > key.id.size()) continue;
+    std::ranges::copy(id, key.id.begin());
+    key.id_size = static_cast<std::uint8_t>(id.size());
+  }
+}
+
 void KeyCache::forget(const LockerId& locker) {
   ++generation_;
   if (!places_) return;

@@ -22,6 +22,9 @@ class KeyCache {
     LockerId locker;  ///< of all zeros: an empty place
     std::array<unsigned char, Key256::kSize> key;
     Pseudonym pseudonym;
+    /// The subject's id, once a query has read it. The size fits a UUID; longer ids are not kept.
+    std::array<char, 39> id{};
+    std::uint8_t id_size = 0;
   };
 
   KeyCache();
@@ -44,11 +47,13 @@ class KeyCache {
   }
   /// Not kept if anything was forgotten since `generation`: it may have been read before that.
   void keep(const Key& key, std::uint64_t generation);
+  /// Adds the id to the subject's key, if that is here.
+  void keep_id(const LockerId& locker, std::string_view id);
   void forget(const LockerId& locker);
   void forget(std::vector<Pseudonym> subjects);
 
  private:
-  static constexpr std::size_t kWays = 8, kSets = 8192, kLocks = 64;  // 4 MiB
+  static constexpr std::size_t kWays = 8, kSets = 8192, kLocks = 64;  // 6.5 MiB
   static std::size_t set_of(const LockerId& locker);
   std::mutex& mutex_of(std::size_t set) const { return mutexes_[set % kLocks]; }
 

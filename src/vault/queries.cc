@@ -137,9 +137,16 @@ Result<std::optional<FoundRecord>> Vault::Impl::read_named(
   std::optional<OpenedRecord> record = opened ? *std::move(opened) : std::nullopt;
   if (!record || record->is_removed) return std::optional<FoundRecord>();
   HF_TRY(const bool is_match, matches(*subject, *record));
-  auto id = is_match ? id_in(*subject, entry.collection) : std::string();
-  if (!id && !is_erased_since(id.error())) return tl::unexpected<Error>(id.error());
-  if (!is_match || !id) return std::optional<FoundRecord>();
+  if (!is_match) return std::optional<FoundRecord>();
+  // A locker's name derives from the id, so a cached id never changes. An erasure wipes it with the key.
+  Result<std::string> id;
+  keys.find(entry.locker, [&id](const KeyCache::Key& key) { id->assign(key.id.data(), key.id_size); });
+  if (id->empty()) {
+    id = id_in(*subject, entry.collection);
+    if (!id && !is_erased_since(id.error())) return tl::unexpected<Error>(id.error());
+    if (!id) return std::optional<FoundRecord>();
+    keys.keep_id(entry.locker, *id);
+  }
   auto referenced = record->referenced();
   return std::optional(FoundRecord{*std::move(subject),
                                    *std::move(id),
