@@ -1,4 +1,5 @@
 """A social app's work: a page of comments across people, one record by key, and the erasure of a person with many followers."""
+import importlib
 import json
 import os
 import time
@@ -7,7 +8,9 @@ from typing import Any
 
 from ours import WRITER
 from peers import postgres_comments
-from social import App, with_social
+
+# Of the tests, which have no types.
+social: Any = importlib.import_module("social")
 
 NEEDS = ("postgresql-15", "postgresql-15-pgaudit")
 COMMENTS = int(os.environ.get("COMMENTS", "1000000"))
@@ -31,11 +34,11 @@ def take(ours: Any, collection: str, rows: Iterable[dict[str, Any]]) -> float:
 def with_comments(bench: Any, count: int) -> tuple[Any, float]:
     """A server where each video's comments are by different people, and the rate of their import."""
     videos, people = count // COMMENTS_PER_VIDEO, count // 10
-    ours = bench.another(f"social-{count}", people, with_social)
+    ours = bench.another(f"social-{count}", people, social.with_social)
     bench.say(f"importing {count:,} comments")
-    took = take(ours, "comments", ({"subject": f"p{(i * 7919 + i // videos) % people}", "id": str(i), "video": f"v{i % videos}", "text": f"{TEXT} {i}"}
-                                   for i in range(count)))
-    page = App(ours.holdfast).query("comments.by-video", {"video": "v1"})["records"]
+    took = take(ours, "comments", ({"subject": f"p{(i * 7919 + i // videos) % people}", "id": str(i), "video": f"v{i % videos}",
+                                    "text": f"{TEXT} {i}"} for i in range(count)))
+    page = social.App(ours.holdfast).query("comments.by-video", {"video": "v1"})["records"]
     assert len({each["subject"] for each in page}) == 20
     return ours, count / took
 
@@ -77,7 +80,7 @@ def measure_keys(bench: Any, ours: Any) -> None:
 
 
 def measure_erasure(bench: Any, ours: Any) -> None:
-    app = App(ours.holdfast)
+    app = social.App(ours.holdfast)
     alone, during, seconds = [], [], []
     for each in bench.rounds(f"erasing a person with {FOLLOWERS:,} followers under reads", most=3):
         star = f"star-{each}"
@@ -99,7 +102,8 @@ def measure_erasure(bench: Any, ours: Any) -> None:
 
 def measure(bench: Any) -> None:
     (large, large_rate), (small, small_rate) = with_comments(bench, COMMENTS), with_comments(bench, COMMENTS // 10)
-    bench.table.row("indexed_import", f"import of {COMMENTS:,} indexed comments", "rows/s", [large_rate], f"{COMMENTS // 10:,} comments", [small_rate])
+    bench.table.row("indexed_import", f"import of {COMMENTS:,} indexed comments", "rows/s", [large_rate],
+                    f"{COMMENTS // 10:,} comments", [small_rate])
     measure_pages(bench, large, small)
     measure_keys(bench, small)
     small.stop()

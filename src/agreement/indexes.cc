@@ -189,8 +189,8 @@ std::vector<Datum> carried_by_count(const Plan& plan, const IndexGrant& grant) {
   // The count of all records changes with one person's deposit, too.
   if (!index.by.empty() && std::ranges::none_of(index.by, names_person)) return out;
   std::erase_if(out, [](const Datum& datum) { return datum.kind == Datum::Kind::field; });
-  for (FieldIndex field = 0; field < collection.fields.size(); ++field) {
-    out.push_back(indexed_datum(Datum::Kind::field, grant.collection, field, grant.line));
+  for (std::size_t field = 0; field < collection.fields.size(); ++field) {
+    out.push_back(indexed_datum(Datum::Kind::field, grant.collection, static_cast<FieldIndex>(field), grant.line));
   }
   return out;
 }

@@ -86,7 +86,7 @@ void check_references(const Collection& collection, Findings& findings) {
 void check_read_references(const Plan& plan, const Flow& flow, Findings& findings) {
   for (const Reads& reads : flow.reads) {
     const Collection& collection = plan.collections[reads.collection];
-    for (FieldIndex index = 0; index < collection.fields.size(); ++index) {
+    for (std::size_t index = 0; index < collection.fields.size(); ++index) {
       const Field& field = collection.fields[index];
       if (!field.is_reference()) continue;
       if (field.on_erasure == OnErasure::blank && std::ranges::count(reads.fields, index) == 0) continue;

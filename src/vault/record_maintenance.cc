@@ -66,11 +66,10 @@ Result<void> Vault::set_schema(Schema schema) {
       HF_CHECK(impl_->load_unsettled());
       impl_->index_state = parse_state_of_indexes<Impl::IndexState>(item.value_or(Bytes()));
     }
-    if (impl_->index_state->declared != declared) {
+    if (const auto state = impl_->index_state.value_or(Impl::IndexState()); state.declared != declared) {
       // An index that is no longer kept up must be marked so on disk before anything is written without it.
       Impl::IndexState next{random_bytes(kPassIdBytes), declared, {}};
-      std::ranges::set_intersection(impl_->index_state->complete, declared,
-                                    std::inserter(next.complete, next.complete.end()));
+      std::ranges::set_intersection(state.complete, declared, std::inserter(next.complete, next.complete.end()));
       storage::LockerChange change = index_items::index_change();
       change.puts.push_back(state_of_indexes(next));
       HF_CHECK(index_items::write_entries(impl_->store, std::move(change)));
@@ -248,10 +247,11 @@ RecordIndexStatus Vault::record_index_status() const {
   RecordIndexStatus out{{}, impl_->record_migration.percent_done(), impl_->record_problem};
   const auto now = impl_->schema.load();
   if (!now || !impl_->index_state) return out;
+  const std::set<Bytes> complete = impl_->index_state.value_or(Impl::IndexState()).complete;
   for (const CollectionSchema& collection : now->collections) {
     for (const RecordIndex& index : collection.indexes) {
       if (out.indexes.empty() || out.indexes.back().first != index.name) out.indexes.emplace_back(index.name, true);
-      out.indexes.back().second = out.indexes.back().second && impl_->index_state->complete.contains(index.id);
+      out.indexes.back().second = out.indexes.back().second && complete.contains(index.id);
     }
   }
   return out;

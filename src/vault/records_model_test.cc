@@ -19,7 +19,9 @@ class RecordsModel : public VaultTest {
   using Posts = std::map<std::pair<std::string, std::string>, Post>;
 
   void declare() {
-    RecordIndex index{"posts.by-topic", "topic", {{IndexTerm::Kind::field, kTopic, [](ByteView value) { return std::vector{Bytes(value)}; }}}};
+    RecordIndex index{"posts.by-topic",
+                      "topic",
+                      {{IndexTerm::Kind::field, kTopic, [](ByteView value) { return std::vector{Bytes(value)}; }}}};
     index.sort = [](const Record&) { return std::int64_t{0}; };
     ASSERT_TRUE(vault->set_schema({{{kPosts, {{kOther, OnErasure::remove, "other"}}, {index}}}}));
     maintain();
@@ -38,7 +40,8 @@ class RecordsModel : public VaultTest {
     HF_TRY(Subject owner, vault->open_or_create(id));
     HF_TRY(Draft change, vault->begin(std::move(owner)));
     const auto record = post ? std::optional(record_for(*post)) : std::nullopt;
-    const auto changed = vault->change_row(change, kPosts, key, [&](const Record&) -> Result<std::optional<Record>> { return record; });
+    const auto changed =
+        vault->change_row(change, kPosts, key, [&](const Record&) -> Result<std::optional<Record>> { return record; });
     if (!changed && (!record || !is_without_record(changed.error()))) return tl::unexpected<Error>(changed.error());
     if (!changed && record) HF_CHECK(vault->append(change, kPosts, std::vector<Row>{{key, *record}}));
     return vault->commit(std::move(change));
@@ -62,7 +65,8 @@ class RecordsModel : public VaultTest {
   void expect_equal(const Posts& model) {
     for (const auto& [name, post] : model) ASSERT_EQ(stored(name.first, name.second), post) << name.second;
     for (const std::string topic : {"a", "b"}) {
-      const Selection selection{"posts.by-topic", false, {{topic}}, [](const Pseudonym&, std::span<const Referenced>) { return true; }};
+      const Selection selection{
+          "posts.by-topic", false, {{topic}}, [](const Pseudonym&, std::span<const Referenced>) { return true; }};
       std::multiset<std::pair<std::string, std::string>> expected, found;
       for (const auto& [name, post] : model) {
         if (post.topic == topic) expected.insert(name);
@@ -80,7 +84,8 @@ class RecordsModel : public VaultTest {
   }
   std::size_t items_with(const LockerId& locker, ByteView prefix) {
     std::size_t count = 0;
-    EXPECT_TRUE(store->scan(storage::Shelf::records, locker, prefix, {}, [&](ByteView, ByteView) { return ++count > 0; }));
+    EXPECT_TRUE(
+        store->scan(storage::Shelf::records, locker, prefix, {}, [&](ByteView, ByteView) { return ++count > 0; }));
     return count;
   }
   static constexpr LockerId kEntries{{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 3}};
@@ -96,7 +101,10 @@ TEST_F(RecordsModel, agrees_after_failed_writes_crashes_erasures_and_expiry) {
     std::optional<Post> post = Post{random() % 2 == 0 ? "a" : "b", random() % 2 == 0 ? person() : ""};
     if (random() % 5 == 0) post.reset();
     const bool crashes = random() % 8 == 0;
-    if (crashes) faults.fail_write(1 + random() % 3, random() % 2 == 0 ? storage::MemoryFaults::Mode::before : storage::MemoryFaults::Mode::after, 100);
+    if (crashes)
+      faults.fail_write(1 + random() % 3,
+                        random() % 2 == 0 ? storage::MemoryFaults::Mode::before : storage::MemoryFaults::Mode::after,
+                        100);
     const auto written = write(name.first, name.second, post);
     if (crashes) {
       faults.fail_write(1, storage::MemoryFaults::Mode::before, 0);
@@ -112,14 +120,15 @@ TEST_F(RecordsModel, agrees_after_failed_writes_crashes_erasures_and_expiry) {
     if (step % 370 == 0) erase_person(person(), model);
     if (step % 50 != 0) continue;
     clock.advance(std::chrono::hours(1));
-    std::erase_if(model, [&](const auto& each) { return each.second.deposited <= clock.now() - 10 * 3'600'000; });
+    std::erase_if(model, [&](const auto& each) { return each.second.deposited <= clock.now() - 36'000'000; });
     if (step % 150 == 0) sweep_all();
     expect_equal(model);
   }
   clock.advance(std::chrono::hours(11));
   sweep_all();
   for (const std::string_view prefix : {"p", "q", "r", "e"}) EXPECT_EQ(items_with(kEntries, prefix), 0u) << prefix;
-  for (const std::string_view prefix : {"k", "d", "c"}) EXPECT_EQ(items_with(vault->locker_of("p1"), prefix), 0u) << prefix;
+  for (const std::string_view prefix : {"k", "d", "c"})
+    EXPECT_EQ(items_with(vault->locker_of("p1"), prefix), 0u) << prefix;
 }
 
 TEST_F(RecordsModel, rows_of_an_earlier_release_are_found_before_and_after_a_sweep_lists_them) {
@@ -129,7 +138,8 @@ TEST_F(RecordsModel, rows_of_an_earlier_release_are_found_before_and_after_a_swe
   ASSERT_GT(listed, 100u);
   storage::LockerChange change{storage::Shelf::records, locker, storage::kAnyVersion, {}, {}};
   for (const std::string_view prefix : {"d", "k"}) {
-    ASSERT_TRUE(store->scan(change.shelf, locker, prefix, {}, [&](ByteView key, ByteView) { return change.deletes.emplace_back(key), true; }));
+    ASSERT_TRUE(store->scan(change.shelf, locker, prefix, {},
+                            [&](ByteView key, ByteView) { return change.deletes.emplace_back(key), true; }));
   }
   ASSERT_TRUE(store->apply({&change, 1}).front());
   for (int pass = 0; pass < 2; ++pass) {
@@ -144,7 +154,12 @@ TEST_F(RecordsModel, a_hold_keeps_a_reference_until_it_is_erased) {
   ASSERT_TRUE(write("accused", "own", Post{"a", ""}) && write("reporter", "report", Post{"b", "accused"}));
   const Erasure erasure = vault->begin_erasure(subject("accused")).value();
   int recorded = 0;
-  const auto place = [&] { return vault->place_hold(erasure, {kPosts, std::chrono::hours(2), {kOther}}, [&](const Hold&) { return ++recorded, Result<void>(); }).value(); };
+  const auto place = [&] {
+    return vault
+        ->place_hold(erasure, {kPosts, std::chrono::hours(2), {kOther}},
+                     [&](const Hold&) { return ++recorded, Result<void>(); })
+        .value();
+  };
   const Hold hold = place().value_or(Hold());
   EXPECT_EQ(place().value_or(Hold()).id, hold.id);
   EXPECT_EQ(recorded, 1);

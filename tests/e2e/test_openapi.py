@@ -506,6 +506,13 @@ def exercise_jobs(call, one, app, nobody):
         call(client, "GET", f"/v1/jobs/{name}")
         call(client, "DELETE", f"/v1/jobs/{name}")
 
+    def cancels_a_new_job():
+        oracle.call("POST", "/v1/jobs", body, JSON)
+        newest = max(each["job"] for each in oracle.call("GET", "/v1/jobs").json()["jobs"])
+        return call(oracle, "DELETE", f"/v1/jobs/{newest}").status == 200
+
+    one.wait_for(cancels_a_new_job)  # On a busy machine, a job can reach its time limit before it is cancelled.
+
 
 def test_the_server_serves_its_own_description(shared):
     assert yaml.safe_load(shared.client().call("GET", "/openapi.yaml").body) == DOCUMENT

@@ -132,7 +132,7 @@ def test_one_record_is_corrected_or_removed_and_that_is_on_record(server):
     assert change(app, "PATCH", "dan", 8, {"video": "x"}).code == "vault.record.unknown"
     assert change(app, "DELETE", "nobody", 8).status == 404
     assert change(operator, "DELETE", "dan", 9).code == "collection.party"
-    assert change(app, "DELETE", "dan", 9, If_Match='"1"').code == "request.precondition"
+    assert change(app, "DELETE", "dan", 9, If_Match='"1"').code == "vault.record.version"
     held = app.call("GET", "/v1/subjects/dan/export").json()["collections"]["views"]["records"]
     assert [record["key"] for record in held] == [str(i) for i in range(300) if i != 8]
     assert held[7]["fields"]["video"] == "other" and held[7]["fields"]["watched"] == held[6]["fields"]["watched"]

@@ -89,7 +89,8 @@ def test_several_writes_apply_together_or_not_at_all_and_once(app):
 def test_json_floats_and_raw_text_come_back_as_they_were(app):
     extra = '{"b":[1.10,12345678901234567890123,{"x":null}],"a":"} \\" ,","b":2}'
     body = "a\r\n\x00\x1b e\u0301"
-    app.row("PUT", "posts", "ned", "types", '{"extra": %s, "score": 0.30000000000000004, "body": %s}' % (extra.replace(":[", " :\n["), json.dumps(body)))
+    app.row("PUT", "posts", "ned", "types", '{"extra": %s, "score": 0.30000000000000004, "body": %s}'
+            % (extra.replace(":[", " :\n["), json.dumps(body)))
     read = app.get("posts", "ned", "types")
     assert extra in read.body.decode()
     assert (read.json()["fields"]["score"], read.json()["fields"]["body"]) == (0.1 + 0.2, body)

@@ -217,7 +217,7 @@ Task<QueryResults> query_once(Trustee::Impl& self, const Caller& caller, const I
   }
   if (!page) co_return tl::unexpected<Error>(page.error());
   HF_CO_TRY(QueryResults out, co_await release_page(self, caller, read, *page));
-  if (page->next) out.next = seal_cursor(key, question.view(), *page->next);
+  if (const std::optional<Bytes>& next = page->next; next) out.next = seal_cursor(key, question.view(), *next);
   co_return out;
 }
 

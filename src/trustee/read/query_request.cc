@@ -37,7 +37,7 @@ Result<Bytes> term_value(const agreement::Collection& collection, const agreemen
       term.kind == agreement::Index::Term::Kind::field ? &collection.fields[term.field] : nullptr;
   if (!field || field->is_reference()) {
     if (!value.is_string() && !value.is_int64()) return malformed_query(term.name, "expected a text in quotes");
-    const std::string name = value.is_string() ? std::string(value.get_string()) : std::to_string(value.get_int64());
+    std::string name = value.is_string() ? std::string(value.get_string()) : std::to_string(value.get_int64());
     HF_CHECK(term.kind == agreement::Index::Term::Kind::key ? vault::check_row_key(name)
                                                             : vault::check_subject_id(name));
     return name;

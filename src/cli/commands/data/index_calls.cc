@@ -60,7 +60,8 @@ void add_index_calls(CLI::App& program, Session& session) {
   query->add_option("--limit", options->limit, "Records per page, at most 200 (default: 20)");
   query->add_option("--cursor", options->cursor, "The 'next' of the previous page");
   add("count", "Count records across subjects, by an index",
-      "  holdfast count social follows.followers --where '{\"followed\": \"u-1007\"}' --as app-us");
+      "  holdfast count social follows.followers --where '{\"followed\": \"u-1007\"}' --as app-us\n"
+      "  holdfast count social comments.by-video --where '{\"video\": [\"v-1\", \"v-2\"]}' --as app-us | jq .counts");
 }
 
 }  // namespace holdfast::cli
