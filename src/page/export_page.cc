@@ -25,6 +25,7 @@ std::string minute(const json::value& at) {
 std::string value_text(const json::value& value) {
   if (value.is_string()) return std::string(value.get_string());
   if (value.is_bool()) return value.get_bool() ? "yes" : "no";
+  if (value.is_double()) return fmt::format("{}", value.get_double());
   if (!value.is_array()) return json::serialize(value);
   std::string out;
   for (const json::value& each : value.get_array()) out += (out.empty() ? "" : ", ") + value_text(each);
@@ -229,7 +230,9 @@ json::object view_of(const json::object& held) {
 
 Result<std::string> export_page(std::string_view text) {
   try {
-    const json::value held = json::parse(text);
+    json::parse_options options;
+    options.max_depth = 128;  // A json field can have 64 levels, below those of the export.
+    const json::value held = json::parse(text, {}, options);
     return page(std::string_view(held.at("subject").as_string()), export_template(), view_of(held.as_object()));
   } catch (const std::exception&) {
     return fail(Code::corrupt, "page.export", "",

@@ -86,7 +86,7 @@ def test_several_writes_apply_together_or_not_at_all_and_once(app):
         assert app.call("POST", "/v1/subjects/max/writes", body, status=400).code == "request.writes"
 
 
-def test_json_floats_and_raw_text_come_back_as_they_were(app):
+def test_json_floats_and_raw_text_come_back_as_they_were(common, app):
     extra = '{"b":[1.10,12345678901234567890123,{"x":null}],"a":"} \\" ,","b":2}'
     body = "a\r\n\x00\x1b e\u0301"
     app.row("PUT", "posts", "ned", "types", '{"extra": %s, "score": 0.30000000000000004, "body": %s}'
@@ -95,6 +95,8 @@ def test_json_floats_and_raw_text_come_back_as_they_were(app):
     assert extra in read.body.decode()
     assert (read.json()["fields"]["score"], read.json()["fields"]["body"]) == (0.1 + 0.2, body)
     assert app.export("ned")["collections"]["posts"]["records"][0]["fields"]["body"] == body
+    app.row("PUT", "posts", "ned", "deep", '{"score": 0.5, "extra": %s}' % ("[" * 60 + "]" * 60))
+    assert "<td>0.5</td>" in run("export", "ned", "--html", "--dir", common.dir, "--as", "app-us").stdout
     for wrong in ('{"score": 1e999}', '{"score": "nan"}', '{"body": 1}', '{"extra": 1, "extra": 2}'):
         app.row("PUT", "posts", "ned", "types", wrong, status=400)
 
