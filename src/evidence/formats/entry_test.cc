@@ -138,7 +138,9 @@ const std::vector<Event>& one_of_each() {
                       .returned = 7},
       WorkloadBlocked{
           .workload = "web", .instance = 41, .attempts = {"dns a.example", "tcp 192.0.2.1:443"}, .counts = {3, 1}},
-      WorkloadLogRead{.workload = "web", .digest = kDigest, .size_bytes = 4000}};
+      WorkloadLogRead{.workload = "web", .digest = kDigest, .size_bytes = 4000},
+      QueryAnswered{.flow = "social", .query = "comments.by-video", .result = "count", .digest = kDigest},
+      HoldPlaced{.collection = "reports", .subject = kSubject, .records = 2, .until = 1'811'025'720'007}};
   return events;
 }
 
