@@ -305,6 +305,19 @@ def test_oversized_records_repeated_writes_and_a_dropped_reference(tmp_path):
         server.stop()
 
 
+def test_the_change_feed_reports_records_whose_referenced_person_changed(common, app):
+    def changes(cursor=None):
+        path = "/v1/collections/reports/changes" + (f"?cursor={cursor}" if cursor else "")
+        return app.call("GET", path, headers={"Accept": "application/json"}).json()
+
+    app.join("watched")
+    app.put("reports", "watcher", "1", accused="watched")
+    for act in (app.restrict, app.erase):
+        cursor = changes()["next"]
+        act("watched")
+        common.wait_for(lambda: ("watcher", "changed") in [(each["subject"], each["kind"]) for each in changes(cursor).get("data", [])])
+
+
 def test_the_commands_query_and_count(common, app):
     for n in range(3):
         app.put("comments", "typist", str(n), video="typed")
