@@ -20,7 +20,7 @@ LIMIT = 1 << 20
 OPERATIONS = {name: (method, re.sub(r"\{[^}]+\}", "1", path)) for name, (method, path) in documented_operations().items()}
 #: Listed by hand, so that a new route under one of the server's prefixes does not reach workloads unnoticed.
 FOR_WORKLOADS = {
-    "disclose", "discloseRecords", "discloseBatch", "find", "aggregate",
+    "disclose", "discloseRecord", "discloseRecords", "discloseBatch", "find", "aggregate", "query", "count", "putKeyedRecord", "writeRecords",
     "putRecord", "mergeRecord", "appendRecord", "mergeAppendedRecord", "removeAppendedRecord", "importRecords", "mergeRecords",
     "listSubjects", "listUnfit", "followChanges",
     "exportSubject", "linkSubject", "restrict", "unrestrict", "showChoices", "choose", "withdrawChoice", "objectMany", "erase", "eraseMany",
