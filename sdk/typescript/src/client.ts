@@ -1,9 +1,11 @@
 import { randomUUID } from "node:crypto";
 
 import { type Credentials, Files } from "./credentials.js";
+import { type Archive, type Download, type DownloadOptions, archiveOf, downloadOf, rangeHeaders } from "./download.js";
 import { type HoldfastError, Invalid, NotFound, Refused, errorOf } from "./errors.js";
 import type { SubjectExport } from "./export.js";
 import { isImplied, mayBeComputed } from "./fields.js";
+import { type FileLink, type FileLinkOptions, type UploadLink, fileLinkOf } from "./files.js";
 import { idText, parsed, recordFields, recordText, requireText, selectionText, whyNoText } from "./json.js";
 import { requireOptions } from "./options.js";
 import { Lines, idsOf } from "./pieces.js";
@@ -15,6 +17,7 @@ import { type Line, type Release, releaseIn, releaseOf } from "./release.js";
 import { RowSource, type Several, requireSeveral } from "./source.js";
 import { type Ticket, type TicketRequest, neverOpens } from "./tickets.js";
 import { type Answer, type Call, type CallOptions, Transport, rest } from "./transport.js";
+import { type CreateUploadOptions, type FileLabels, type FileSource, type StreamOptions, UploadBody, creationHeaders } from "./upload.js";
 import type { Amounts, Changes, Conditions, UntypedWrite, Write, Written } from "./writes.js";
 import { preconditionOf, writesText, writtenOf } from "./writes.js";
 
@@ -104,6 +107,14 @@ export interface Deposit {
 export interface DepositOptions extends CallOptions, Conditions {
   /** Made anew for each call. Give your own, such as an order's number, to have a call of another process count as a retry. */
   idempotencyKey?: string;
+}
+
+export interface UploadOptions extends DepositOptions, FileLabels, StreamOptions {}
+
+export interface Uploaded extends Deposit {
+  size: number;
+  /** In hex. */
+  sha256: string;
 }
 
 export interface ImportOptions extends CallOptions {
@@ -207,6 +218,19 @@ function flowRecordsPath(flow: string, subject: string, collection: string): str
   return `/v1/flows/${segment("flow", flow)}/subjects/${segment("subject", subject)}/records/${segment("collection", collection)}`;
 }
 
+function uploadPath(collection: string, subject: string, key: string | null, field: string): string {
+  const record = key === null ? `/v1/collections/${segment("collection", collection)}/subjects/${segment("subject", subject)}` : recordPath(collection, subject, key);
+  return `${record}/files/${segment("field", field)}`;
+}
+
+function downloadPath(flow: string, subject: string, collection: string, key: string | null, field: string): string {
+  const files =
+    key === null
+      ? `/v1/flows/${segment("flow", flow)}/subjects/${segment("subject", subject)}/files/${segment("collection", collection)}`
+      : `${flowRecordsPath(flow, subject, collection)}/${segment("key", key)}/files`;
+  return `${files}/${segment("field", field)}`;
+}
+
 function requireTicket(ticket: number): void {
   if (!Number.isSafeInteger(ticket)) throw new Invalid({ status: 0, code: "client.ticket", detail: "give the ticket's number, as `askTicket` answered it" });
 }
@@ -221,6 +245,15 @@ function query(parameters: Record<string, string | number | Date | null | undefi
     return [`${name}=${encodeURIComponent(value instanceof Date ? value.toISOString() : value)}`];
   });
   return given.length > 0 ? `?${given.join("&")}` : "";
+}
+
+function writeHeaders(options: DepositOptions): Record<string, string> {
+  const { match, noneMatch } = preconditionOf(options);
+  return {
+    "Idempotency-Key": options.idempotencyKey ?? randomUUID(),
+    ...(match !== undefined && { "If-Match": match }),
+    ...(noneMatch !== undefined && { "If-None-Match": noneMatch }),
+  };
 }
 
 function batchLineOf<Data>(subject: string, text: string): BatchLine<Data> {
@@ -561,6 +594,80 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
     return summary;
   }
 
+  /**
+   * Streams a file into a field. The record's other fields stay. A Buffer or Blob is sent again after a failure. A stream is sent once, and
+   * closed afterwards.
+   *
+   * @param key null for a collection without a key
+   */
+  async uploadFile<Collection extends keyof Collections & string>(
+    collection: Collection,
+    subject: string,
+    key: string | null,
+    field: keyof Collections[Collection] & string,
+    source: FileSource,
+    options: UploadOptions = {},
+  ): Promise<Uploaded> {
+    const body = new UploadBody(source, options);
+    try {
+      requireOptions("upload", options);
+      if (body.name) requireText("name", body.name);
+      const path = uploadPath(collection, subject, key, field) + query({ name: body.name || undefined });
+      const headers = { ...body.headers, ...writeHeaders(options) };
+      return await this.#json({ method: "PUT", path, headers, body: () => body.pieces(), once: body.once }, options);
+    } finally {
+      body.close();
+    }
+  }
+
+  /** Creates a resumable upload of `size` bytes. A browser gives its `url` to a tus client as `uploadUrl`, and needs no certificate. */
+  async createUpload<Collection extends keyof Collections & string>(
+    collection: Collection,
+    subject: string,
+    key: string | null,
+    field: keyof Collections[Collection] & string,
+    size: number,
+    options: CreateUploadOptions = {},
+  ): Promise<UploadLink> {
+    requireOptions("createUpload", options);
+    const path = uploadPath(collection, subject, key, field) + query({ seconds: options.seconds });
+    return this.#json({ method: "POST", path, headers: creationHeaders(size, options) }, options);
+  }
+
+  /** Opens a file that a flow gives, or a range of it. The stream fails if it is truncated, or if a whole file has another SHA-256. */
+  async downloadFile<Collection extends keyof Collections & string>(
+    flow: keyof Flows & string,
+    subject: string,
+    collection: Collection,
+    key: string | null,
+    field: keyof Collections[Collection] & string,
+    options: DownloadOptions = {},
+  ): Promise<Download> {
+    requireOptions("download", options);
+    const call = { method: "GET", path: downloadPath(flow, subject, collection, key, field), headers: rangeHeaders(options) };
+    return downloadOf(await this.#transport.open(call, options), options.signal);
+  }
+
+  /** A short-lived URL of a file, for a `<video>` or `<img>` element. The flow needs `links`. Whoever holds the URL can read the file. */
+  async fileLink<Collection extends keyof Collections & string>(
+    flow: keyof Flows & string,
+    subject: string,
+    collection: Collection,
+    key: string | null,
+    field: keyof Collections[Collection] & string,
+    options: FileLinkOptions = {},
+  ): Promise<FileLink> {
+    requireOptions("fileLink", options);
+    const path = `${downloadPath(flow, subject, collection, key, field)}/link${query({ seconds: options.seconds })}`;
+    return fileLinkOf(await this.#transport.send({ method: "POST", path }, options));
+  }
+
+  /** A subject's export together with their files, as a ZIP archive. The stream fails if it is truncated. */
+  async exportArchive(subject: string, options?: CallOptions): Promise<Archive> {
+    const call = { method: "GET", path: `/v1/subjects/${segment("subject", subject)}/export.zip` };
+    return archiveOf(await this.#transport.open(call, options), options?.signal);
+  }
+
   /** Everything that is held on a subject, and who received what and when (GDPR 15 and 20). */
   async export(subject: string, options?: CallOptions): Promise<Release<SubjectExport>> {
     return releaseOf(await this.#transport.send({ method: "GET", path: `/v1/subjects/${segment("subject", subject)}/export` }, options));
@@ -696,11 +803,7 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
 
   async #deposit(call: Call, options: DepositOptions): Promise<Deposit> {
     requireOptions("deposit", options);
-    const headers: Record<string, string> = { ...call.headers, "Idempotency-Key": options.idempotencyKey ?? randomUUID() };
-    const { match, noneMatch } = preconditionOf(options);
-    if (match !== undefined) headers["If-Match"] = match;
-    if (noneMatch !== undefined) headers["If-None-Match"] = noneMatch;
-    return this.#json({ ...call, headers }, options);
+    return this.#json({ ...call, headers: { ...call.headers, ...writeHeaders(options) } }, options);
   }
 
   async #writeAll(subject: string, writes: readonly UntypedWrite[], options: DepositOptions): Promise<Written> {

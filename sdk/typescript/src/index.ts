@@ -24,8 +24,13 @@ export type {
   Rows,
   SubjectChange,
   SubjectPage,
+  Uploaded,
+  UploadOptions,
 } from "./client.js";
 export type { Credentials } from "./credentials.js";
+export type { Archive, ByteRange, Download, DownloadOptions } from "./download.js";
+export type { FileDescription, FileLink, FileLinkOptions, UploadLink } from "./files.js";
+export type { CreateUploadOptions, FileSource } from "./upload.js";
 export type { Count, Counted, Counts, Indexed, IndexName, QueryAllOptions, QueryOptions, QueryPage, QueryResult, Where, WhereValue } from "./queries.js";
 export type { Release } from "./release.js";
 export type { Amounts, Changes, Conditions, Write, WriteResult, Written } from "./writes.js";

@@ -14,6 +14,10 @@ const OPTIONS = {
   import: ["merge", "ifExists", "idempotencyKey", ...CALL],
   records: ["newest", "pageSize", "after", "before", "since", "until", ...CALL],
   changes: ["cursor", "keepAlives", ...CALL],
+  upload: ["name", "type", "size", "onProgress", "ifVersion", "ifNew", "ifExists", "idempotencyKey", ...CALL],
+  createUpload: ["name", "type", "seconds", ...CALL],
+  download: ["range", "ifRange", ...CALL],
+  fileLink: ["seconds", ...CALL],
   wait: ["waitMs", ...CALL],
 };
 

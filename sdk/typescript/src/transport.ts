@@ -27,12 +27,14 @@ export interface Call {
   path: string;
   headers?: Record<string, string>;
   /** A function makes the body anew for each try, which ends with `over`; a stream that cannot be made anew is sent once. */
-  body?: string | ((over: AbortSignal) => AsyncIterable<string>);
+  body?: string | ((over: AbortSignal) => AsyncIterable<string | Uint8Array>);
   once?: boolean;
   /** For how long the server may hold back its answer on purpose; the timeout begins after that. */
   heldMs?: number;
   /** Is an answer that broke off still of use? */
   partly?: boolean;
+  /** True if the body of a release is passed on as it comes. */
+  streamed?: boolean;
   /** Told why, each time before it is sent again. */
   onRetry?: (error: HoldfastError) => void;
 }
@@ -42,12 +44,18 @@ export interface Answer {
   /** By their names in small letters. */
   headers: Record<string, string | undefined>;
   body: Buffer;
+  /** Takes the place of `body` in the response to a `streamed` call, if that is a release. */
+  stream?: Readable;
 }
+
+export type StreamedAnswer = Required<Answer>;
 
 /** Waits between tries: 50 ms, then twice as long each time up to this, half of it by chance so that clients spread. */
 const LONGEST_PAUSE_MS = 5_000;
 /** A stream may stand still for so long, while its rows are made or stored. */
 const STREAM_IDLE_MS = 300_000;
+/** So much of a download is read ahead of its reader. */
+const STREAM_BUFFER_BYTES = 256 * 1024;
 /** Node takes a longer time, such as Infinity, for 1 ms. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 const CONNECTIONS = 100;
@@ -63,7 +71,7 @@ class SourceFailed extends Error {
   }
 }
 
-function streamOf(source: AsyncIterable<string>): Readable {
+function streamOf(source: AsyncIterable<string | Uint8Array>): Readable {
   async function* watched() {
     try {
       yield* source;
@@ -185,6 +193,7 @@ export class Transport {
       if (Date.now() - this.#lookedAt > RENEWAL_MS) this.#renew();
       try {
         const answer = await this.#sendOnce(call, options);
+        if (answer.stream) return answer;
         if (answer.status >= 400) throw errorIn(answer);
         if (answer.status >= 300 || /html/i.test(answer.headers["content-type"] ?? "")) throw noAnswer(answer.status);
         return answer;
@@ -203,6 +212,13 @@ export class Transport {
         if (this.#files.lookForServer()) this.close().catch(() => undefined);
       }
     }
+  }
+
+  /** Returns when the headers have come. It retries as `send` does until then, and never afterwards. */
+  async open(call: Call, options?: CallOptions): Promise<StreamedAnswer> {
+    const { stream, ...answer } = await this.send({ ...call, streamed: true }, options);
+    if (stream === undefined) throw noAnswer(answer.status);
+    return { ...answer, stream };
   }
 
   #connect(server: URL): Pool {
@@ -255,6 +271,7 @@ export class Transport {
       const pieces: Buffer[] = [];
       let abort: ((error: Error) => void) | undefined;
       let ended: Error | undefined;
+      let complete = false;
       // Only streams get one: aborting makes an exception, which takes half as long as a whole read.
       let over: AbortController | undefined;
       const settle = () => {
@@ -264,6 +281,7 @@ export class Transport {
       };
       const fail = (error: Error) => {
         settle();
+        answer.stream?.destroy(error);
         reject(error);
       };
       /** Also of a request that waits for a connection: it is not sent then. */
@@ -284,26 +302,39 @@ export class Transport {
           headers: headersOf(call, options),
           body: typeof call.body === "function" ? streamOf(call.body((over = new AbortController()).signal)) : (call.body ?? null),
           headersTimeout: idleMs,
-          bodyTimeout: idleMs,
+          bodyTimeout: call.streamed ? timeoutMs : idleMs, // It does not count while the reader holds the stream back.
         },
         {
           onConnect(how) {
             if (ended) how(ended);
             else abort = how;
           },
-          onHeaders(status, raw) {
+          onHeaders(status, raw, resume) {
             answer.status = status;
             for (let at = 0; at + 1 < raw.length; at += 2) {
               answer.headers[(raw[at] as Buffer).toString("latin1").toLowerCase()] = (raw[at + 1] as Buffer).toString("latin1");
             }
+            if (call.streamed && status >= 200 && status < 300 && answer.headers["holdfast-receipt"] !== undefined) {
+              clearTimeout(timer);
+              const destroy = (error: Error | null, callback: (error: Error | null) => void) => {
+                if (!complete && !ended) end(error ?? new Error("the download was closed"));
+                callback(error);
+              };
+              // An error before the first read is thrown by that read.
+              answer.stream = new Readable({ read: resume, destroy, highWaterMark: STREAM_BUFFER_BYTES }).on("error", () => undefined);
+              resolve(answer);
+            }
             return true;
           },
           onData(piece) {
+            if (answer.stream) return answer.stream.push(piece);
             pieces.push(piece);
             return true;
           },
           onComplete() {
             settle();
+            complete = true;
+            answer.stream?.push(null);
             answer.body = pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces);
             resolve(answer);
           },
