@@ -14,7 +14,9 @@ from types import TracebackType
 from typing import Any, Callable, Dict, Iterable, Iterator, List, Mapping, Optional, Sequence, Tuple, Type, TypeVar, Union, cast
 
 from .credentials import Files, Place
+from .download import Archive, Download, Range, archive_of, download_of, range_headers
 from .errors import Failed, HoldfastError, Invalid, NotFound, Refused, error_of, no_answer
+from .files import FileDescription, FileLink, Uploaded, UploadLink
 from .lines import row_of
 from .proxy import Default, Route
 from .queries import QueryPage, QueryResult, query_page_of
@@ -23,6 +25,7 @@ from .release import Release, Version, data_in, version_in
 from .replay import Replay
 from .tickets import Ticket, never_opens, require_ticket
 from .transport import Answer, Call, Transport
+from .upload import FileSource, Progress, UploadBody, creation_headers, labels_of, opened
 from .writes import UNSAID, Unsaid, Write, WriteResult, Written, precondition_of
 
 Record = Mapping[str, Any]
@@ -281,6 +284,29 @@ def _subject_path(collection: str, subject: str) -> str:
 
 def _flow_records_path(flow: str, subject: str, collection: str) -> str:
     return f"/v1/flows/{_segment('flow', flow)}/subjects/{_segment('subject', subject)}/records/{_segment('collection', collection)}"
+
+
+def _upload_path(collection: str, subject: str, key: Optional[str], field: str) -> str:
+    record = _subject_path(collection, subject) if key is None else _record_path(collection, subject, key)
+    return f"{record}/files/{_segment('field', field)}"
+
+
+def _download_path(flow: str, subject: str, collection: str, key: Optional[str], field: str) -> str:
+    if key is None:
+        files = f"/v1/flows/{_segment('flow', flow)}/subjects/{_segment('subject', subject)}/files/{_segment('collection', collection)}"
+    else:
+        files = f"{_flow_records_path(flow, subject, collection)}/{_segment('key', key)}/files"
+    return f"{files}/{_segment('field', field)}"
+
+
+def _seconds_query(seconds: Optional[int]) -> str:
+    return "" if seconds is None else "?" + urllib.parse.urlencode({"seconds": seconds})
+
+
+def _write_headers(idempotency_key: Optional[str], if_version: Union[Version, None, Unsaid], if_new: bool, if_exists: bool) -> Dict[str, str]:
+    match, none_match = precondition_of(if_version, if_new, if_exists)
+    headers = {"Idempotency-Key": str(idempotency_key or uuid.uuid4()), "If-Match": match, "If-None-Match": none_match}
+    return {name: value for name, value in headers.items() if value}
 
 
 def _json_of(members: Record, **records: object) -> bytes:
@@ -624,15 +650,10 @@ class Holdfast:
 
     def _deposit(self, method: str, path: str, record: Union[Record, Unsaid], idempotency_key: Optional[str],
                  if_version: Union[Version, None, Unsaid] = UNSAID, if_new: bool = False, if_exists: bool = False) -> Deposit:
-        match, none_match = precondition_of(if_version, if_new, if_exists)
-        headers = {"Idempotency-Key": str(idempotency_key or uuid.uuid4())}
+        headers = _write_headers(idempotency_key, if_version, if_new, if_exists)
         body = None if record is UNSAID else _record_json(record)
         if body is not None:
             headers.update(JSON_TYPE)
-        if match:
-            headers["If-Match"] = match
-        if none_match:
-            headers["If-None-Match"] = none_match
         return _made(Deposit, self._send(Call(method, path, headers, body)))
 
     def import_rows(self, collection: str, rows: Rows, *, merge: bool = False, if_exists: bool = False,
@@ -664,6 +685,61 @@ class Holdfast:
             # It has the same value.
             error["detail"] = re.sub(r"^line (\d+)", lambda found: f"line {row_of(int(found[1]), call.empty)}", error["detail"])
         return summary
+
+    def upload_file(self, collection: str, subject: str, key: Optional[str], field: str, source: FileSource, *, name: Optional[str] = None,
+                    type: Optional[str] = None, size: Optional[int] = None, on_progress: Optional[Progress] = None,
+                    if_version: Union[Version, None, Unsaid] = UNSAID, if_new: bool = False, if_exists: bool = False,
+                    idempotency_key: Optional[str] = None) -> Uploaded:
+        """Streams a file into a field. The record's other fields stay. The conditions are those of `put`.
+
+        key: None for a collection without a key.
+        source: bytes, a path or a seekable file, which are sent again after a failure; or another binary stream or an iterable of bytes,
+            which is sent once.
+        name, type: the file's name and media type. A path supplies both.
+        size: the length of a stream, if it is known. The server can then refuse a file that is too large before it is sent.
+        on_progress: called with the bytes handed to the connection so far, and the size. A retry counts from 0 again.
+        """
+        name, media_type = labels_of(source, name, type)
+        path = _upload_path(collection, subject, key, field) + (f"?name={_segment('name', name)}" if name else "")
+        headers = _write_headers(idempotency_key, if_version, if_new, if_exists)
+        with opened(source) as readable:
+            body = UploadBody(readable, size, on_progress)
+            return _made(Uploaded, self._send(Call("PUT", path, {**headers, **body.headers(media_type)}, body.pieces, once=body.once, raw=True)))
+
+    def create_upload(self, collection: str, subject: str, key: Optional[str], field: str, size: int, *, name: Optional[str] = None,
+                      type: Optional[str] = None, seconds: Optional[int] = None) -> UploadLink:
+        """Creates a resumable upload of `size` bytes. A browser gives its `url` to a tus client as `uploadUrl`, and needs no certificate.
+
+        seconds: how long the upload may go without new bytes. The default is an hour.
+        """
+        path = _upload_path(collection, subject, key, field) + _seconds_query(seconds)
+        return _made(UploadLink, self._send(Call("POST", path, creation_headers(size, name, type))))
+
+    def download_file(self, flow: str, subject: str, collection: str, key: Optional[str], field: str, *, range: Optional[Range] = None,
+                      if_range: Optional[str] = None) -> Download:
+        """Opens a file that a flow gives. Reading fails if it is truncated, or if a whole file has another SHA-256.
+
+        range: (start, end) with both included, (start, None), or the value of a Range header.
+        if_range: the `etag` of an earlier download. If the file has been replaced since, all of the new one comes instead of the range.
+        """
+        path = _download_path(flow, subject, collection, key, field)
+        return download_of(self._send(Call("GET", path, range_headers(range, if_range), streamed=True)))
+
+    def file_link(self, flow: str, subject: str, collection: str, key: Optional[str], field: str, *, seconds: Optional[int] = None) -> FileLink:
+        """A short-lived URL of a file, for a <video> or <img> element. The flow needs `links`. Whoever holds the URL can read the file.
+
+        seconds: a shorter lifetime than the flow's `links`.
+        """
+        answer = self._send(Call("POST", f"{_download_path(flow, subject, collection, key, field)}/link{_seconds_query(seconds)}"))
+        said = answer.said()
+        if "file" not in said:
+            raise no_answer(answer.status)
+        file = _made_of(FileDescription, said["file"])
+        return _made_of(FileLink, {**said, "file": file, "body": file.sha256, "pseudonym": answer.headers.get("Holdfast-Pseudonym")})
+
+    def export_archive(self, subject: str) -> Archive:
+        """A subject's export together with their files, as a ZIP archive. Reading fails if it is truncated."""
+        return archive_of(self._send(Call("GET", f"/v1/subjects/{_segment('subject', subject)}/export.zip", streamed=True)))
 
     def export(self, subject: str) -> Release:
         """Everything that is held on a subject, and who received what and when (GDPR 15 and 20).
@@ -740,7 +816,8 @@ class Holdfast:
         """Says on record that your copies are erased, for this notice and all before it. Answers how many of them still waited."""
         return int(self._send(Call("POST", f"/v1/notices/{_segment('notice', str(notice))}/acknowledgement")).said()["acknowledged"])
 
-    def receipt(self, of: Union[int, Release, BatchLine, Deposit, Written], *, private: bool = False) -> Receipt:
+    def receipt(self, of: Union[int, Release, BatchLine, Deposit, Written, Uploaded, Download, FileLink, Archive], *,
+                private: bool = False) -> Receipt:
         """Fetches the proof of what was deposited or received, for `check_receipt` and to be kept: it holds without the server.
 
         of: what another call answered, or the index of an entry.
@@ -749,7 +826,7 @@ class Holdfast:
         index = of if isinstance(of, int) else of.receipt
         if index is None:
             raise Invalid(0, "client.receipt", "this has no receipt: nothing was changed by it")
-        salt, body = (of.salt, of.body) if isinstance(of, (Release, BatchLine)) else (None, None)
+        salt, body = (of.salt, of.body) if isinstance(of, (Release, BatchLine, Download, FileLink)) else (None, None)
         entry, proof = (self._send(Call("GET", f"/v1/{kind}/{index}")) for kind in ("entries", "receipts"))
         part = None
         if private and "private" in entry.said():

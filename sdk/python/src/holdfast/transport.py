@@ -37,10 +37,35 @@ class Call:
     once: bool = False
     #: Is an answer that broke off still of use?
     partly: bool = False
+    #: True if the function's pieces are a file's bytes, which are sent as they are.
+    raw: bool = False
+    #: True if the body of a release is passed on as it comes.
+    streamed: bool = False
     #: Told why, each time before it is sent again.
     on_retry: Callable[[HoldfastError], None] = lambda error: None
     #: How many lines of the last try's body were before each empty one that was sent between them.
     empty: List[int] = field(default_factory=list)
+
+
+class OpenBody:
+    """The unread body of a response. `release` gets the connection back, and is told whether it can be used again."""
+
+    def __init__(self, response: http.client.HTTPResponse) -> None:
+        self._response = response
+        self.release: Optional[Callable[[bool], None]] = None
+
+    def read(self, size: int) -> bytes:
+        """Returns up to `size` bytes, and none at the end."""
+        piece = self._response.read1(size)
+        if not piece:
+            self.close(reusable=not self._response.length and not self._response.will_close)
+        return piece
+
+    def close(self, reusable: bool = False) -> None:
+        self._response.close()
+        release, self.release = self.release, None
+        if release:
+            release(reusable)
 
 
 @dataclass
@@ -48,6 +73,8 @@ class Answer:
     status: int
     headers: http.client.HTTPMessage
     body: bytes
+    #: Takes the place of `body` in the response to a `streamed` call, if that is a release.
+    stream: Optional[OpenBody] = None
 
     def said(self) -> Dict[str, Any]:
         """Holdfast answers with objects only."""
@@ -162,6 +189,8 @@ class Transport:
         while True:
             try:
                 answer = self._send_once(call, timeout)
+                if answer.stream:
+                    return answer
                 if answer.status >= 400:
                     raise _error_in(answer)
                 if answer.status >= 300 or "html" in answer.headers.get("Content-Type", "").lower():
@@ -224,13 +253,19 @@ class Transport:
             if isinstance(error, ValueError):
                 raise Invalid(0, "client.header", f"this cannot be sent: {error}") from error
             raise
+        if answer.stream:
+            answer.stream.release = lambda reusable: self._release(connection, reusable)
+        else:
+            self._release(connection, stays)
+        return answer
+
+    def _release(self, connection: _Connection, stays: bool) -> None:
         if stays and connection.context is self._files.context:
             pool = self._pool()
             with pool.lock:
                 pool.idle.append(_Kept(connection, time.monotonic()))
         else:
             connection.close()
-        return answer
 
     @staticmethod
     def _exchange(connection: http.client.HTTPSConnection, call: Call, path: str) -> Tuple[Answer, bool]:
@@ -238,7 +273,9 @@ class Transport:
         if connection.sock is None:
             connection.connect()
         try:
-            if callable(call.body):
+            if callable(call.body) and call.raw:
+                connection.request(call.method, path, _watched(call.body), call.headers)
+            elif callable(call.body):
                 connection.putrequest(call.method, path)
                 for name, value in {**call.headers, "Transfer-Encoding": "chunked"}.items():
                     connection.putheader(name, value)
@@ -252,6 +289,8 @@ class Transport:
         except (ConnectionError, ssl.SSLEOFError):
             sent = False  # Refused before it had come whole: the answer says why.
         response = connection.getresponse()
+        if call.streamed and 200 <= response.status < 300 and "Holdfast-Receipt" in response.headers:
+            return Answer(response.status, response.headers, b"", OpenBody(response)), False
         try:
             body = response.read()
         except http.client.IncompleteRead as error:
