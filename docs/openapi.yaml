@@ -11,8 +11,9 @@ info:
     the connection.
 
     A party that a confined workload runs as can call only with a gateway certificate, `spiffe://<trust-domain>/gateway/<party>`. Its other
-    certificates get 403 `caller.confined` on every route. The workload's own requests reach flows, collections, subject requests, notices,
-    receipts, entries, `GET /v1/agreement` and the public GET routes. Other routes return 403 `caller.workload`. See docs/workloads.md.
+    certificates get 403 `caller.confined` on every route. The workload's own requests reach flows, collections, uploads, subject requests,
+    notices, receipts, entries, `GET /v1/agreement` and the public GET routes. Other routes, and links to files and archives, return 403
+    `caller.workload`. See docs/workloads.md.
 
     A receipt number is the index of the log entry that records an operation. The API returns it in the `Holdfast-Receipt` header or a
     `receipt` field. `GET /v1/receipts/{index}` returns the receipt, which is a `.tlog-proof` inclusion proof.
@@ -24,7 +25,10 @@ info:
     chunked encoding, and two Host fields.
 
     Every operation that changes state honours `Idempotency-Key`. It either evaluates preconditions or refuses them with 400
-    (`request.precondition`). If the target has no ETag, only `If-Match: *` is accepted.
+    (`request.precondition`). If the target has no ETag, only `If-Match: *` is accepted. Links to files and resumable uploads are the
+    exception: they take no key, and only the creation of an upload looks at preconditions.
+
+    `/v1/files`, `/v1/uploads` and `/v1/archives` need no certificate. The token in the path is the credential, so keep it out of logs.
 
     Any path can also return 405 (`request.method`, with Allow), 417 (an Expect other than 100-continue), 431 or 505.
   license: {name: Apache-2.0, identifier: Apache-2.0}
@@ -35,6 +39,7 @@ security:
 tags:
   - {name: flows, description: Read data through the flows that the agreement grants to recipients}
   - {name: collections, description: Deposit personal data in the vault}
+  - {name: files, description: 'Upload, download and link the files in fields of `type: file`'}
   - {name: subjects, description: Data subject rights under the GDPR}
   - {name: modules, description: 'Submit, review and release sealed modules (the operator''s sandboxed code)'}
   - {name: workloads, description: 'Submit and oversee confined workloads (the operator''s containers)'}
@@ -984,7 +989,12 @@ paths:
             `destinations` that may have received the subject's data.
 
             A recipient has `query` if an index led to the subject's records, and `referenced-by` if another subject's record named them.
+            It has `file`, such as `posts.video`, if it got that file's bytes or a link to them. A flow's links are a channel of the kind
+            `file-link`, which has no `to` because anybody who holds a link can use it.
           headers:
+            Holdfast-Files:
+              description: The number of files that the export describes. `export.zip` has their bytes. Absent if there are none
+              schema: {type: integer}
             Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
             Holdfast-Salt: {$ref: '#/components/headers/Salt'}
             Holdfast-Other-Spellings:
@@ -1006,6 +1016,427 @@ paths:
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
         '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/SubjectRate'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/collections/{collection}/subjects/{subject}/files/{field}:
+    parameters:
+      - {$ref: '#/components/parameters/collection'}
+      - {$ref: '#/components/parameters/subject'}
+      - {$ref: '#/components/parameters/field'}
+      - {$ref: '#/components/parameters/SubjectIds'}
+    put:
+      tags: [files]
+      operationId: uploadFile
+      summary: Upload a file into a subject's single record
+      description: |
+        The body is the whole file, of up to 5 GiB, with its media type as `Content-Type`. Forms, ranges and compressed bodies are refused.
+        When the last byte is on disk, the file replaces the field's value and the record's other fields stay. The record is created if there
+        is none. See docs/files.md.
+      parameters:
+        - {$ref: '#/components/parameters/fileName'}
+        - {$ref: '#/components/parameters/IfMatch'}
+        - {$ref: '#/components/parameters/IfNoneMatch'}
+        - {$ref: '#/components/parameters/IdempotencyKey'}
+      requestBody:
+        required: true
+        content: {'*/*': {schema: {$ref: '#/components/schemas/Bytes'}}}
+      responses:
+        '200': {$ref: '#/components/responses/Uploaded'}
+        '201': {$ref: '#/components/responses/Uploaded'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '413': {$ref: '#/components/responses/FileLarge'}
+        '415': {$ref: '#/components/responses/Media'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/DiskFull'}
+    post:
+      tags: [files]
+      operationId: createUpload
+      summary: Create a resumable upload into a subject's single record
+      description: |
+        The `creation` extension of tus 1.0. The upload's URL needs no certificate, so a backend can pass it to a browser. An empty file is
+        stored at once. Preconditions are refused. A repeated request creates another upload, and an unused one expires.
+      parameters:
+        - {$ref: '#/components/parameters/TusResumable'}
+        - {$ref: '#/components/parameters/UploadLength'}
+        - {$ref: '#/components/parameters/UploadMetadata'}
+        - {$ref: '#/components/parameters/idleSeconds'}
+      responses:
+        '201': {$ref: '#/components/responses/UploadCreated'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '412': {$ref: '#/components/responses/TusVersion'}
+        '413': {$ref: '#/components/responses/FileLarge'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/DiskFull'}
+  /v1/collections/{collection}/subjects/{subject}/records/{key}/files/{field}:
+    parameters:
+      - {$ref: '#/components/parameters/collection'}
+      - {$ref: '#/components/parameters/subject'}
+      - {$ref: '#/components/parameters/key'}
+      - {$ref: '#/components/parameters/field'}
+      - {$ref: '#/components/parameters/SubjectIds'}
+    put:
+      tags: [files]
+      operationId: uploadRecordFile
+      summary: Upload a file into a keyed record
+      description: |
+        As `uploadFile`. If the record is removed during the upload, the upload fails.
+      parameters:
+        - {$ref: '#/components/parameters/fileName'}
+        - {$ref: '#/components/parameters/IfMatch'}
+        - {$ref: '#/components/parameters/IfNoneMatch'}
+        - {$ref: '#/components/parameters/IdempotencyKey'}
+      requestBody:
+        required: true
+        content: {'*/*': {schema: {$ref: '#/components/schemas/Bytes'}}}
+      responses:
+        '200': {$ref: '#/components/responses/Uploaded'}
+        '201': {$ref: '#/components/responses/Uploaded'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '413': {$ref: '#/components/responses/FileLarge'}
+        '415': {$ref: '#/components/responses/Media'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/DiskFull'}
+    post:
+      tags: [files]
+      operationId: createRecordUpload
+      summary: Create a resumable upload into a keyed record
+      description: |
+        As `createUpload`.
+      parameters:
+        - {$ref: '#/components/parameters/TusResumable'}
+        - {$ref: '#/components/parameters/UploadLength'}
+        - {$ref: '#/components/parameters/UploadMetadata'}
+        - {$ref: '#/components/parameters/idleSeconds'}
+      responses:
+        '201': {$ref: '#/components/responses/UploadCreated'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '412': {$ref: '#/components/responses/TusVersion'}
+        '413': {$ref: '#/components/responses/FileLarge'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/DiskFull'}
+  /v1/uploads/{token}:
+    parameters:
+      - {$ref: '#/components/parameters/token'}
+    head:
+      tags: [files]
+      operationId: uploadOffset
+      summary: Get the offset at which an upload continues
+      description: |
+        The offset is on disk. The request ends an earlier one for this upload that is still open.
+      security: []
+      parameters:
+        - {$ref: '#/components/parameters/TusResumable'}
+      responses:
+        '200':
+          description: The upload is complete if its offset equals its length.
+          headers: &upload-state
+            Upload-Offset: {$ref: '#/components/headers/UploadOffset'}
+            Upload-Length: {$ref: '#/components/headers/UploadLength'}
+            Upload-Expires: {$ref: '#/components/headers/UploadExpires'}
+            Holdfast-Receipt: {$ref: '#/components/headers/UploadReceipt'}
+        '404': {description: The upload has ended or never existed.}
+        '412': {description: '`Tus-Resumable` is not `1.0.0`.'}
+    patch:
+      tags: [files]
+      operationId: continueUpload
+      summary: Send the next bytes of an upload
+      description: |
+        If the connection fails, the bytes that arrived are kept. The last byte puts the file into its record.
+      security: []
+      parameters:
+        - {$ref: '#/components/parameters/TusResumable'}
+        - {$ref: '#/components/parameters/UploadOffset'}
+      requestBody:
+        required: true
+        content: {'application/offset+octet-stream': {schema: {$ref: '#/components/schemas/Bytes'}}}
+      responses:
+        '204':
+          description: The bytes are on disk.
+          headers: *upload-state
+        '400': {$ref: '#/components/responses/Invalid'}
+        '404': {$ref: '#/components/responses/LinkEnded'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/UploadConflict'}
+        '412': {$ref: '#/components/responses/TusVersion'}
+        '413': {$ref: '#/components/responses/FileLarge'}
+        '415': {$ref: '#/components/responses/Media'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/DiskFull'}
+    delete:
+      tags: [files]
+      operationId: endUpload
+      summary: Abandon an upload
+      description: |
+        The `termination` extension of tus 1.0. A file that is already in its record stays.
+      security: []
+      parameters:
+        - {$ref: '#/components/parameters/TusResumable'}
+      responses:
+        '204': {description: The upload has ended.}
+        '404': {$ref: '#/components/responses/LinkEnded'}
+        '412': {$ref: '#/components/responses/TusVersion'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    post:
+      tags: [files]
+      operationId: overrideUpload
+      summary: Continue or abandon an upload where PATCH and DELETE are blocked
+      description: |
+        Without `X-HTTP-Method-Override`, the response is 400 `file.upload.created`.
+      security: []
+      parameters:
+        - {name: X-HTTP-Method-Override, in: header, required: true, description: The method that is meant, schema: {enum: [PATCH, DELETE]}}
+        - {$ref: '#/components/parameters/TusResumable'}
+        - {name: Upload-Offset, in: header, description: Required for PATCH, schema: {type: integer, format: int64, minimum: 0}}
+      requestBody:
+        required: false
+        content: {'application/offset+octet-stream': {schema: {$ref: '#/components/schemas/Bytes'}}}
+      responses:
+        '204':
+          description: As for the method that is meant.
+          headers: *upload-state
+        '400': {$ref: '#/components/responses/Invalid'}
+        '404': {$ref: '#/components/responses/LinkEnded'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/UploadConflict'}
+        '412': {$ref: '#/components/responses/TusVersion'}
+        '413': {$ref: '#/components/responses/FileLarge'}
+        '415': {$ref: '#/components/responses/Media'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/DiskFull'}
+    options:
+      tags: [files]
+      operationId: describeUploads
+      summary: Get the server's tus features, or answer a browser's preflight
+      security: []
+      responses:
+        '204':
+          description: Pages of any origin may use an upload's URL.
+          headers:
+            Tus-Version: {description: The supported version, schema: {type: string, const: 1.0.0}}
+            Tus-Extension: {description: 'The supported extensions, separated by commas', schema: {type: string}}
+            Tus-Max-Size: {description: The size of the largest file in bytes, schema: {type: integer, format: int64}}
+  /v1/flows/{flow}/subjects/{subject}/files/{collection}/{field}:
+    parameters:
+      - {$ref: '#/components/parameters/flow'}
+      - {$ref: '#/components/parameters/subject'}
+      - {$ref: '#/components/parameters/collection'}
+      - {$ref: '#/components/parameters/field'}
+      - {$ref: '#/components/parameters/SubjectIds'}
+      - {$ref: '#/components/parameters/Ticket'}
+    get:
+      tags: [files]
+      operationId: downloadFile
+      summary: Download a file of a subject's single record through a flow
+      description: |
+        The flow must give the field in the clear (403 `flow.file`). An empty field gets 404 `file.none`. Each request is a release, and counts
+        in the flow's limits like a read of one record. Its `released` entry has the member `file`, and the digest
+        SHA-256(salt || the file's SHA-256 in lower-case hex).
+
+        The connection is reset if the file turns out to be damaged, or if the recipient loses its access during the transfer.
+      parameters:
+        - {$ref: '#/components/parameters/Range'}
+        - {$ref: '#/components/parameters/IfRange'}
+      responses:
+        '200': {$ref: '#/components/responses/File'}
+        '206': {$ref: '#/components/responses/File'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '416': {$ref: '#/components/responses/Unsatisfiable'}
+        '429': {$ref: '#/components/responses/Exhausted'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/flows/{flow}/subjects/{subject}/files/{collection}/{field}/link:
+    parameters:
+      - {$ref: '#/components/parameters/flow'}
+      - {$ref: '#/components/parameters/subject'}
+      - {$ref: '#/components/parameters/collection'}
+      - {$ref: '#/components/parameters/field'}
+      - {$ref: '#/components/parameters/SubjectIds'}
+      - {$ref: '#/components/parameters/Ticket'}
+    post:
+      tags: [files]
+      operationId: linkFile
+      summary: Create a link to a file of a subject's single record
+      description: |
+        The flow must have `links` (403 `flow.links`). The link works without a certificate, for any number of requests. It is one release:
+        its `released` entry has the members `file` and `link`, the lifetime in seconds. A repeated request is another release.
+      parameters:
+        - {$ref: '#/components/parameters/linkSeconds'}
+      responses:
+        '200': {$ref: '#/components/responses/FileLink'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Exhausted'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/flows/{flow}/subjects/{subject}/records/{collection}/{key}/files/{field}:
+    parameters:
+      - {$ref: '#/components/parameters/flow'}
+      - {$ref: '#/components/parameters/subject'}
+      - {$ref: '#/components/parameters/collection'}
+      - {$ref: '#/components/parameters/key'}
+      - {$ref: '#/components/parameters/field'}
+      - {$ref: '#/components/parameters/SubjectIds'}
+      - {$ref: '#/components/parameters/Ticket'}
+    get:
+      tags: [files]
+      operationId: downloadRecordFile
+      summary: Download a file of a keyed record through a flow
+      description: |
+        As `downloadFile`. The recipient must be allowed to read the record by its key, as for `discloseRecord`.
+      parameters:
+        - {$ref: '#/components/parameters/Range'}
+        - {$ref: '#/components/parameters/IfRange'}
+      responses:
+        '200': {$ref: '#/components/responses/File'}
+        '206': {$ref: '#/components/responses/File'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '416': {$ref: '#/components/responses/Unsatisfiable'}
+        '429': {$ref: '#/components/responses/Exhausted'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/flows/{flow}/subjects/{subject}/records/{collection}/{key}/files/{field}/link:
+    parameters:
+      - {$ref: '#/components/parameters/flow'}
+      - {$ref: '#/components/parameters/subject'}
+      - {$ref: '#/components/parameters/collection'}
+      - {$ref: '#/components/parameters/key'}
+      - {$ref: '#/components/parameters/field'}
+      - {$ref: '#/components/parameters/SubjectIds'}
+      - {$ref: '#/components/parameters/Ticket'}
+    post:
+      tags: [files]
+      operationId: linkRecordFile
+      summary: Create a link to a file of a keyed record
+      description: |
+        As `linkFile`.
+      parameters:
+        - {$ref: '#/components/parameters/linkSeconds'}
+      responses:
+        '200': {$ref: '#/components/responses/FileLink'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/Exhausted'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/files/{token}:
+    parameters:
+      - {$ref: '#/components/parameters/token'}
+    get:
+      tags: [files]
+      operationId: downloadLinkedFile
+      summary: Download a file by its link
+      description: |
+        Pages of any origin may use it, also with HEAD. A transfer under way is cut when the link is ended by anything but its expiry.
+      security: []
+      parameters:
+        - {$ref: '#/components/parameters/Range'}
+        - {$ref: '#/components/parameters/IfRange'}
+      responses:
+        '200': {$ref: '#/components/responses/File'}
+        '206': {$ref: '#/components/responses/File'}
+        '404': {$ref: '#/components/responses/LinkEnded'}
+        '416': {$ref: '#/components/responses/Unsatisfiable'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    options:
+      tags: [files]
+      operationId: allowRanges
+      summary: Answer a browser's preflight for a link
+      security: []
+      responses:
+        '204': {description: Pages of any origin may send `Range` and `If-Range`.}
+  /v1/subjects/{subject}/files/{id}/link:
+    parameters:
+      - {$ref: '#/components/parameters/subject'}
+      - {name: id, in: path, required: true, description: The `id` in the file's description, schema: {type: string}}
+    post:
+      tags: [files]
+      operationId: linkOwnFile
+      summary: Create a link to a file in one's own export
+      description: |
+        Only the subject may call it (403 `caller.self`). The link lasts 30 minutes, and a restriction does not end it.
+      responses:
+        '200': {$ref: '#/components/responses/FileLink'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/SubjectRate'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/subjects/{subject}/export.zip:
+    parameters:
+      - {$ref: '#/components/parameters/subject'}
+      - {$ref: '#/components/parameters/SubjectIds'}
+    get:
+      tags: [files]
+      operationId: exportArchive
+      summary: Export a subject's data together with their files
+      responses:
+        '200': {$ref: '#/components/responses/Archive'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/SubjectRate'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/subjects/{subject}/export/link:
+    parameters:
+      - {$ref: '#/components/parameters/subject'}
+    post:
+      tags: [files]
+      operationId: linkArchive
+      summary: Create a link to one's own archive
+      description: |
+        Only the subject may call it (403 `caller.self`). The link lasts 2 minutes. Each download is logged as an export.
+      responses:
+        '200':
+          description: The link.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Link'}}}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '429': {$ref: '#/components/responses/SubjectRate'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/archives/{token}:
+    parameters:
+      - {$ref: '#/components/parameters/token'}
+    get:
+      tags: [files]
+      operationId: downloadLinkedArchive
+      summary: Download an archive by its link
+      security: []
+      responses:
+        '200': {$ref: '#/components/responses/Archive'}
+        '404': {$ref: '#/components/responses/LinkEnded'}
         '429': {$ref: '#/components/responses/SubjectRate'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/subjects/{subject}/restriction:
@@ -2211,8 +2642,15 @@ paths:
       summary: Get the exact bytes of a log entry
       responses:
         '200':
-          description: Canonical JSON (RFC 8785).
-          content: {application/json: {schema: {type: object, additionalProperties: true}}}
+          description: Canonical JSON (RFC 8785). docs/evidence.md lists the kinds of entries and their members.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: true
+                properties:
+                  file: {type: string, description: 'In a `released` entry, the field whose file was downloaded or linked, such as `posts.video`'}
+                  link: {type: integer, description: 'In a `released` entry, the lifetime of the link in seconds'}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -2419,6 +2857,26 @@ components:
     subject:
       {name: subject, in: path, required: true, description: 'The subject''s id, percent-encoded.', schema: {type: string, minLength: 1, maxLength: 512}, example: person-1}
     key: {name: key, in: path, required: true, description: 'The key that identifies the record, percent-encoded.', schema: {type: string, minLength: 1, maxLength: 512}, example: '17'}
+    field: {name: field, in: path, required: true, description: 'The name of a field of `type: file`', schema: {type: string}, example: video}
+    token: {name: token, in: path, required: true, description: The secret of a link. Use the `url` or `path` as it was returned, schema: {type: string}}
+    fileName: {name: name, in: query, description: The file's name, schema: {type: string}, example: clip.mp4}
+    idleSeconds:
+      name: seconds
+      in: query
+      description: How long the upload may go without new bytes. It also expires 24 hours after its creation
+      schema: {type: integer, minimum: 1, maximum: 86400, default: 3600}
+    linkSeconds: {name: seconds, in: query, description: A shorter lifetime than the flow's `links`, schema: {type: integer, minimum: 1, maximum: 86400}}
+    Range: {name: Range, in: header, description: 'One range of bytes. Several ranges, or a malformed one, get the whole file', schema: {type: string}, example: bytes=0-1023}
+    IfRange: {name: If-Range, in: header, description: 'An `ETag`. If the file has another one, all of it is sent', schema: {type: string}}
+    TusResumable: {name: Tus-Resumable, in: header, required: true, description: The version of tus, schema: {type: string, const: 1.0.0}}
+    UploadLength: {name: Upload-Length, in: header, required: true, description: The file's size in bytes, schema: {type: integer, format: int64, minimum: 0, maximum: 5368709120}}
+    UploadOffset: {name: Upload-Offset, in: header, required: true, description: The offset that the server last reported, schema: {type: integer, format: int64, minimum: 0}}
+    UploadMetadata:
+      name: Upload-Metadata
+      in: header
+      description: Pairs of a key and a value in base64. The server reads `filename` (or `name`) and `filetype` (or `type`)
+      schema: {type: string}
+      example: filename Y2F0Lm1wNA==,filetype dmlkZW8vbXA0
     cursor: {name: cursor, in: query, description: The `next` value of the previous page. Keep the other parameters unchanged, schema: {type: string}}
     proposal: {name: id, in: path, required: true, description: The SHA-256 of the proposed document., schema: {type: string, pattern: '^[0-9a-f]{64}$'}}
     module: {name: hash, in: path, required: true, description: 'The SHA-256 of the module''s file, or the hash of a workload''s release.', schema: {type: string, pattern: '^[0-9a-f]{64}$'}}
@@ -2473,6 +2931,11 @@ components:
     Salt: {description: 16 bytes in hex. The log entry contains SHA-256(salt || body), schema: {type: string}}
     Pseudonym: {description: 'For a flow with `erase-within`, the pseudonym that identifies the subject in an erasure notice', schema: {type: string}}
     ETag: {description: 'The record''s version, if the flow returns exactly one record. Treat it as opaque. The tag also records whether the flow shows every field in the clear', schema: {type: string}}
+    FileSalt: {description: 16 bytes in hex. The log entry contains SHA-256(salt || the file's SHA-256 in lower-case hex), schema: {type: string}}
+    UploadOffset: {description: How many bytes are on disk, schema: {type: integer, format: int64}}
+    UploadLength: {description: The file's declared size, schema: {type: integer, format: int64}}
+    UploadExpires: {description: 'When the upload expires unless more bytes arrive, as an HTTP date', schema: {type: string}}
+    UploadReceipt: {description: 'The deposit''s receipt number, once the file is complete. Only the depositor''s certificate gets it', schema: {type: integer}}
     Traceparent: {description: 'W3C Trace Context', schema: {type: string}}
     RetryAfter: {description: Seconds to wait before a retry, schema: {type: integer}}
   schemas:
@@ -2826,7 +3289,45 @@ components:
               subject: {type: string, description: 'In `referenced-in`, the id of the record''s subject, unless it is withheld'}
               key: {type: string}
               deposited: {type: string, format: date-time, description: Absent if `subject` is withheld}
-              fields: {type: object, additionalProperties: true}
+              fields: {type: object, additionalProperties: true, description: 'A file is a `FileDescription` with `path`'}
+    Bytes: {type: string, format: binary}
+    FileDescription:
+      type: object
+      description: 'The value of a field of `type: file`. A write of the record may repeat it as it was read, to keep the file.'
+      required: [id, name, type, size, sha256]
+      properties:
+        id: {type: string}
+        name: {type: string}
+        type: {type: string, description: The media type that the upload declared}
+        size: {type: integer, format: int64}
+        sha256: {type: string, pattern: '^[0-9a-f]{64}$'}
+        path: {type: string, description: 'Only in an export: the file''s path in `export.zip`'}
+    Link:
+      type: object
+      required: [url, path, expires]
+      properties:
+        url: &link-url {type: string, description: 'At the console''s address if the server has one, because browsers trust that certificate'}
+        path: &link-path {type: string, description: It works at the main address too}
+        expires: {type: string, format: date-time}
+    FileLink:
+      type: object
+      required: [url, path, expires, receipt, salt, file]
+      properties:
+        url: *link-url
+        path: *link-path
+        expires: {type: string, format: date-time}
+        receipt: {type: integer}
+        salt: {type: string}
+        file: {$ref: '#/components/schemas/FileDescription'}
+    Uploaded:
+      type: object
+      required: [outcome, size, sha256]
+      properties:
+        outcome: {enum: [created, replaced, unchanged]}
+        version: {type: integer, format: int64}
+        receipt: {type: integer}
+        size: {type: integer, format: int64}
+        sha256: {type: string, pattern: '^[0-9a-f]{64}$'}
     KeyedRecord:
       type: object
       required: [fields]
@@ -2947,6 +3448,69 @@ components:
       content: *problem
     Media:
       description: The media type is not supported, or the body is compressed (request.media).
+      content: *problem
+    Uploaded:
+      description: The file is in its record. The status is 201 for a new record, and 200 if the record already existed.
+      headers:
+        ETag: {$ref: '#/components/headers/ETag'}
+        Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
+      content: {application/json: {schema: {$ref: '#/components/schemas/Uploaded'}}}
+    UploadCreated:
+      description: The upload's link. It allows one file of the declared size, into this field.
+      headers:
+        Location: {description: The upload's path, schema: {type: string}}
+        Upload-Offset: {$ref: '#/components/headers/UploadOffset'}
+        Upload-Length: {$ref: '#/components/headers/UploadLength'}
+        Upload-Expires: {$ref: '#/components/headers/UploadExpires'}
+        Holdfast-Receipt: {$ref: '#/components/headers/UploadReceipt'}
+      content: {application/json: {schema: {$ref: '#/components/schemas/Link'}}}
+    File:
+      description: |
+        The whole file (200), or the requested range (206). Types that a browser could run as a page are attachments, and HTML is sent as
+        `application/octet-stream`. A download by a link has no receipt, salt or pseudonym.
+      headers:
+        Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
+        Holdfast-Salt: {$ref: '#/components/headers/FileSalt'}
+        Holdfast-Pseudonym: {$ref: '#/components/headers/Pseudonym'}
+        ETag: {description: 'Identifies the file, for `If-Range`. It is not the record''s version', schema: {type: string}}
+        Repr-Digest: {description: 'The SHA-256 of the whole file, also with a range (RFC 9530)', schema: {type: string}}
+        Content-Range: {description: Only with status 206, schema: {type: string}}
+        Content-Disposition: {description: '`inline` or `attachment`, with the file''s name', schema: {type: string}}
+      content: {'*/*': {schema: {$ref: '#/components/schemas/Bytes'}}}
+    FileLink:
+      description: The link, and the description of its file. Whoever holds the link can read the file.
+      headers:
+        Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
+        Holdfast-Salt: {$ref: '#/components/headers/FileSalt'}
+        Holdfast-Pseudonym: {$ref: '#/components/headers/Pseudonym'}
+      content: {application/json: {schema: {$ref: '#/components/schemas/FileLink'}}}
+    Archive:
+      description: |
+        A ZIP archive with `export.json`, as `exportSubject` returns it, and each file at its `path`. It is streamed without a length. If a
+        file is removed meanwhile, the response breaks off.
+      headers:
+        Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
+        Holdfast-Salt: {description: 16 bytes in hex. The log entry contains SHA-256(salt || export.json), schema: {type: string}}
+        Holdfast-Content-Size: {description: The sum of the sizes of the archive's files. The archive is slightly larger, schema: {type: integer, format: int64}}
+      content: {application/zip: {schema: {$ref: '#/components/schemas/Bytes'}}}
+    LinkEnded:
+      description: The link has ended or never existed (file.link.ended). The response does not say why.
+      content: *problem
+    UploadConflict:
+      description: The upload is at another offset (file.upload.offset), or a later request has taken it over (file.upload.superseded).
+      content: *problem
+    TusVersion:
+      description: '`Tus-Resumable` is not `1.0.0` (file.upload.version).'
+      content: *problem
+    FileLarge:
+      description: The file exceeds 5 GiB or its declared size (file.large).
+      content: *problem
+    Unsatisfiable:
+      description: The range has none of the file's bytes (file.range).
+      headers: {Content-Range: {description: '`bytes */` and the file''s size', schema: {type: string}}}
+      content: *problem
+    DiskFull:
+      description: There is no room for the file (storage.files.full).
       content: *problem
     Exhausted:
       description: |

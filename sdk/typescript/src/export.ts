@@ -18,6 +18,8 @@ export interface ExportRecipient {
   query?: string;
   /** The field by which another subject's record named the person, such as "messages.sender". */
   "referenced-by"?: string;
+  /** The field whose file it downloaded or got a link to, such as "posts.video". */
+  file?: string;
   /** What it received besides fields and keys, such as the subject id. */
   also?: string[];
   times: number;
@@ -30,7 +32,7 @@ export interface ExportChannel {
   channel: string;
   /** A description for people. */
   does: string;
-  /** Absent for the public log, as are `countries` and `abroad`. */
+  /** Absent for the public log and for links to files, as are `countries` and `abroad`. */
   to?: string;
   countries?: string[];
   abroad?: boolean;
