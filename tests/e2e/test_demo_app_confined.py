@@ -6,6 +6,8 @@ import pytest
 
 from holdfast import run
 from test_demo_app import MEMBER, Demo, browser, log_in, sign_up  # noqa: F401
+from test_demo_app_files import PAGES, VIDEO, fetch, join, photo, recording, viewer  # noqa: F401
+from test_demo_app_social import PASSWORD, Person
 
 pytestmark = [pytest.mark.full, pytest.mark.skipif(os.geteuid() != 0, reason="confined workloads need root")]
 
@@ -38,6 +40,31 @@ def test_the_confined_backend_reads_and_writes_the_vault(browser, demo):  # noqa
     (backend,) = json.loads(run("workload", "list", "--json", "--dir", demo.holdfast, "--as", "treasury").stdout)["workloads"]
     assert [each["state"] for each in backend["instances"]] == ["running"]
     assert backend["destinations"] == [] and backend["activity"]["blocked"] == []
+
+
+def test_files_pass_through_the_confined_backend(viewer, demo, recording, photo):  # noqa: F811
+    author, mira = join(demo, "filmer"), Person(demo, "/login", MEMBER)
+    assert "media-src 'self';" in demo.call("GET", "/login").headers["Content-Security-Policy"]
+    viewer.set_avatar(author, photo)
+    viewer.visit(mira, viewer.post_video(author, recording, "Through the gateway"))
+    viewer.play()
+    (url,) = viewer.seek(240)
+    assert url.startswith(demo.app + "/post/video?")
+    size = recording.stat().st_size
+    assert fetch(url, Cookie=mira.cookie, Range="bytes=-10").headers["Content-Range"] == f"bytes {size - 10}-{size - 1}/{size}"
+    assert fetch(url, Cookie=mira.cookie, Range=f"bytes={size}-").status == 416
+
+    # Here an upload is served from the origin that has the session.
+    assert viewer.run("return fetch('/avatar', {method: 'PUT', body: arguments[0]}).then(({status}) => status)", PAGES["text/html"]) == 204
+    viewer.visit(author, "/avatar?handle=mira.lind")
+    assert viewer.run("return [document.contentType, document.documentElement.dataset.ran]") == ["image/jpeg", None]
+
+    viewer.visit(mira, url.removeprefix(demo.app).replace("/video", ""))
+    viewer.play()
+    author.send("/me/delete", 200, password=PASSWORD)
+    assert fetch(url, Cookie=mira.cookie).status == 404
+    viewer.run(f"{VIDEO}.currentTime = 180")
+    viewer.shows("This video is no longer available")
 
 
 def test_the_partys_own_certificate_is_refused(demo, tmp_path):

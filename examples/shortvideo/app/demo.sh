@@ -7,12 +7,13 @@ cd "$(dirname "$0")/../../.."
 mkdir -p build/app
 exec 9>build/app/.lock
 flock 9 # another demo or test may be building it
-if [[ ! node_modules/.package-lock.json -nt package-lock.json ]]; then
-  npm ci --no-audit --no-fund --loglevel=error ||
-    { echo "npm could not install undici and typescript: it needs its registry, or a filled cache" >&2; exit 1; }
-fi
+for folder in . examples/shortvideo/app/browser; do
+  [[ $folder/node_modules/.package-lock.json -nt $folder/package-lock.json ]] || (cd "$folder" && npm ci --no-audit --no-fund --loglevel=error) ||
+    { echo "npm could not install the packages of $folder/package.json: it needs its registry, or a filled cache" >&2; exit 1; }
+done
 node_modules/.bin/tsc -b sdk/typescript examples/shortvideo/app examples/shortvideo/app/browser # only what has changed
 cp examples/shortvideo/app/public/* build/app/public/
+cp examples/shortvideo/app/browser/node_modules/tus-js-client/dist/tus.min.js build/app/public/tus.js
 as_root=()
 if [[ -n ${CONFINED:-} ]]; then
   copies=()

@@ -1,16 +1,12 @@
 // Plays the clip that is on the screen, and tells the app what was watched and liked. Every page has it, for its still pictures.
 
+import { post } from "./request.js";
 import { LOOP_SECONDS, draw } from "./scenes.js";
 
 /** Who looks at a clip for less has swiped it away. */
 const SHORTEST_SECONDS = 1;
 const STILL_SECONDS = LOOP_SECONDS / 3;
 const SAID_MS = 3_000;
-
-function post(path: string, fields: Record<string, string>): Promise<Response> {
-  // A page that is being left sends it all the same.
-  return fetch(path, { method: "POST", body: new URLSearchParams(fields), headers: { "X-Requested-By": "script" }, keepalive: true });
-}
 
 function say(text: string): void {
   const line = document.querySelector(".said");

@@ -21,6 +21,8 @@ export interface Flows {
       /** as "1990-04-01" */
       joined?: string;
       role?: string;
+      /** describes a file, whose bytes are uploaded and downloaded apart from the record */
+      avatar?: { id: string; name: string; type: string; size: number; sha256: string };
     };
   };
   /** To the subject via app-us, for essential.service. */
@@ -42,6 +44,8 @@ export interface Flows {
     profile: {
       handle?: string;
       name?: string;
+      /** describes a file, whose bytes are uploaded and downloaded apart from the record */
+      avatar?: { id: string; name: string; type: string; size: number; sha256: string };
     };
   };
   /** To app-us, for essential.service. */
@@ -49,6 +53,8 @@ export interface Flows {
     posts: {
       id?: string;
       video?: string;
+      /** describes a file, whose bytes are uploaded and downloaded apart from the record */
+      upload?: { id: string; name: string; type: string; size: number; sha256: string };
       caption?: string;
       tags?: string[];
       /** as "2026-01-31T12:00:00.000Z" */
@@ -127,6 +133,8 @@ export interface Collections {
     joined?: string | null;
     password?: string | null;
     role?: string | null;
+    /** describes a file, whose bytes are uploaded and downloaded apart from the record */
+    avatar?: { id: string; name: string; type: string; size: number; sha256: string } | null;
   };
   views: {
     video?: string | null;
@@ -141,6 +149,8 @@ export interface Collections {
   };
   posts: {
     video?: string | null;
+    /** describes a file, whose bytes are uploaded and downloaded apart from the record */
+    upload?: { id: string; name: string; type: string; size: number; sha256: string } | null;
     caption?: string | null;
     tags?: string[] | null;
     /** as "2026-01-31T12:00:00Z" */

@@ -2,16 +2,20 @@
 //   HOLDFAST_SERVER, HOLDFAST_CERT, HOLDFAST_KEY, HOLDFAST_CA   whom it calls, and as whom
 //   APP_SECRET    at least 32 characters that stay the same; with another one nobody's password fits any more
 //   APP_ORIGIN    the address that people type, if that is not this machine's; PORT, by default 3000
+//   APP_FILES_ORIGIN   where browsers reach Holdfast's links, usually its console; without it, the app passes files on itself
 
 import { Conflict, NotFound, Refused, Unavailable } from "holdfast";
 
 import { type Clip, clipOf, popularVideos, videoIn } from "./clips.js";
+import { filesOrigin } from "./files.js";
 import {
-  type Errors, LANGUAGES, clipPage, dataPage, deletePage, editPage, feedPage, goodbyePage, logInPage, pausedPage, profilePage, signUpPage, watchedPage, welcomePage,
+  type Errors, LANGUAGES, clipPage, dataPage, deletePage, editPage, feedPage, goodbyePage, logInPage, pausedPage, picturePage, profilePage, signUpPage,
+  watchedPage, welcomePage,
 } from "./pages.js";
 import { type Account, type Changes, FieldError, People, TooManyTries } from "./people.js";
 import { Secrets } from "./secrets.js";
 import { HttpError, type Reply, type Request, type Routes, redirect, serve } from "./server.js";
+import { fileRoutes } from "./social/routes/files.js";
 import type { MemberRoutes } from "./social/routes/input.js";
 import { memberRoutes } from "./social/routes/members.js";
 import { messageRoutes } from "./social/routes/messages.js";
@@ -183,6 +187,11 @@ async function download(_: Request, subject: string): Promise<Reply> {
   return { body, headers: { "Content-Type": "application/json", "Content-Disposition": 'attachment; filename="my-data.json"' } };
 }
 
+async function downloadArchive(_: Request, subject: string): Promise<Reply> {
+  const body = await people.takeOutWithFiles(subject);
+  return { body, headers: { "Content-Type": "application/zip", "Content-Disposition": 'attachment; filename="my-data.zip"' } };
+}
+
 async function pause({ form }: Request, subject: string): Promise<Reply> {
   await people.pause(subject, form.get("paused") === "yes");
   return redirect(form.get("to") === "feed" ? "/" : "/me/data");
@@ -210,6 +219,7 @@ function failed(error: unknown, request: Request): Reply {
 serve({
   port: Number(process.env.PORT ?? 3000),
   origin,
+  filesOrigin,
   failed,
   routes: {
     "GET /": home,
@@ -227,13 +237,15 @@ serve({
       return editPage(data.profile, String(version));
     }),
     "POST /me/edit": member(edit),
+    "GET /me/picture": member(async (_, subject) => picturePage((await people.account(subject)).data.profile)),
     "GET /me/watched": member(watched),
     "GET /me/data": member(async (_, subject) => dataPage((await people.takeOut(subject)).data)),
     "POST /me/data": member(pause),
     "GET /me/data.json": member(download),
+    "GET /me/data.zip": member(downloadArchive),
     "GET /me/my-data": member(async (_, subject) => redirect(await people.myDataLink(subject))),
     "GET /me/delete": member(() => deletePage()),
     "POST /me/delete": member(remove),
-    ...social({ ...postRoutes, ...memberRoutes, ...messageRoutes, ...reportRoutes }),
+    ...social({ ...postRoutes, ...fileRoutes, ...memberRoutes, ...messageRoutes, ...reportRoutes }),
   },
 });

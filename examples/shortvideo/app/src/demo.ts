@@ -6,7 +6,7 @@
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { EventEmitter, once } from "node:events";
-import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -15,6 +15,7 @@ import { promisify } from "node:util";
 
 import { releaseBackend, waitForBackend } from "./confined.js";
 import { madeUpActivity } from "./made-up-activity.js";
+import { uploadMadeUpFiles } from "./made-up-files.js";
 import { MEMBER, SECOND_MEMBER, peopleAsCsv } from "./made-up.js";
 import { Secrets } from "./secrets.js";
 
@@ -57,6 +58,7 @@ interface Told {
   ok: boolean;
   version: number;
   url: string;
+  console_url: string;
   directory: string;
   findings?: { line: number; column: number; detail: string }[];
 }
@@ -140,11 +142,18 @@ async function main(): Promise<void> {
     data.push("--data", `${collection}=${file}`);
   }
   const agreement = join(confined ? folder : join(example, "app"), "agreement.yaml");
-  if (confined) cpSync(join(example, "app/agreement.yaml"), agreement);
+  // A workload's party gets no links, because they would bypass its byte limits.
+  if (confined) writeFileSync(agreement, readFileSync(join(example, "app/agreement.yaml"), "utf8").replace(/^ +links:.*\n/gm, ""));
   const dev = ["dev", agreement, ...data, "--json", "--listen", "127.0.0.1:0"];
   const told = JSON.parse(await start(join(bin, "holdfast"), dev, {}, tellOfChange)) as Told;
   if (!told.ok) throw new Error(wrongIn(told));
   const { url, directory } = told;
+
+  console.log("Videos and avatars, drawn by ffmpeg …");
+  const media = join(folder, "media");
+  mkdirSync(media);
+  await uploadMadeUpFiles(media, (...args) => holdfast("file", "put", ...args, "--dir", directory, "--as", "app-us"));
+  rmSync(media, { recursive: true });
   if (confined) {
     // The data was imported with the certificate of app-us, which the server refuses once app-us is a workload.
     appendFileSync(agreement, readFileSync(join(example, "app/workloads.yaml")));
@@ -165,7 +174,7 @@ async function main(): Promise<void> {
   const [appPort, deskPort] = [await portOr(process.env.APP_PORT, 3000), await portOr(process.env.DESK_PORT, 3001)];
   const app = confined
     ? await startConfined(directory, appPort)
-    : await start(process.execPath, [join(here, "app.js")], { ...caller("app-us"), APP_SECRET: secret, PORT: appPort });
+    : await start(process.execPath, [join(here, "app.js")], { ...caller("app-us"), APP_SECRET: secret, APP_FILES_ORIGIN: told.console_url, PORT: appPort });
   const desk = await start(process.execPath, [join(here, "desk.js")], { ...caller("bytedance"), PORT: deskPort });
   const signs = { APPROVER_KEY: join(directory, "parties/oracle.key"), PATH: `${bin}:${process.env.PATH}` };
   const approvalsPort = await portOr(process.env.APPROVALS_PORT, 3002);

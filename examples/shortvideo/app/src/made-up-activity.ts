@@ -9,9 +9,35 @@ import { conversationId } from "./social/conversation-id.js";
 import { tagsIn } from "./social/text.js";
 
 const [MIRA, BEN] = ["p-0", "p-1"];
-const AUTHORS = 16;
+export const AUTHORS = 16;
 const POSTS = 48;
 const SPAM = { id: "post-spam", video: "v000007", caption: "Get 10,000 followers overnight! Message me for the price. #night" };
+
+/** The posts with an uploaded video, by number, and the ffmpeg source that draws each. Post 2 is Mira's and post 9 is Ben's. */
+export const VIDEO_POSTS = new Map([
+  [
+    0,
+    {
+      caption: "The game of life, in the colours of our kitchen. #slow",
+      source: "life=s=45x60:r=12:mold=24:seed=7:ratio=0.3:life_color=#ffd166:death_color=#ff4d6d:mold_color=#14213d,scale=270:360:flags=neighbor",
+    },
+  ],
+  [
+    2,
+    {
+      caption: "Sunset through the bathroom window. #sky",
+      source: "gradients=s=90x120:r=12:n=4:c0=#14213d:c1=#ff4d6d:c2=#ffd166:c3=#1d5f88:x0=0:y0=0:x1=89:y1=119:speed=0.03,scale=270:360",
+    },
+  ],
+  [
+    4,
+    {
+      caption: "Rule 30 would make a good scarf. #slow",
+      source: "cellauto=s=45x60:r=12:rule=30:seed=5,format=rgb24,lutrgb=r=20+val/2:g=33+val*0.75:b=61+val/2,scale=270:360:flags=neighbor",
+    },
+  ],
+  [9, { caption: "Nothing on television again. #night", source: "testsrc2=s=270x360:r=12" }],
+]);
 
 /** By the scene of the clip. */
 const CAPTIONS: Record<string, string[]> = {
@@ -34,7 +60,9 @@ const CHATS: [string, string, string][] = [
 type Activity = { [Name in "posts" | "comments" | "follows" | "messages" | "last-messages" | "reports"]: Row<Collections[Name]>[] };
 
 /** Neighbouring ids share a surname, so the active people are spread over all of them. */
-const person = (number: number) => [MIRA, BEN][number] ?? `p-${(number * 41) % PEOPLE_COUNT}`;
+export const person = (number: number) => [MIRA, BEN][number] ?? `p-${(number * 41) % PEOPLE_COUNT}`;
+export const authorOf = (post: number) => person((post * 7 + 2) % AUTHORS);
+export const postId = (post: number) => `post-${post}`;
 const minutesAgo = (minutes: number) => new Date(Date.now() - minutes * 60_000);
 const range = (length: number) => Array.from({ length }, (_, index) => index);
 
@@ -42,10 +70,11 @@ function postsAndComments(): Pick<Activity, "posts" | "comments"> {
   const posts: Activity["posts"] = [{ subject: BEN, ...SPAM, tags: tagsIn(SPAM.caption), at: minutesAgo(400) }];
   const comments: Activity["comments"] = [];
   for (const n of range(POSTS)) {
-    const [subject, id, age] = [person((n * 7 + 2) % AUTHORS), `post-${n}`, 45 + n * 97];
+    const [subject, id, age] = [authorOf(n), postId(n), 45 + n * 97];
     const { video, scene } = clipOf(`v${String(n + 10).padStart(6, "0")}`);
-    const caption = CAPTIONS[scene]?.[n % 2] ?? "";
-    posts.push({ subject, id, video, caption, tags: tagsIn(caption), at: minutesAgo(age) });
+    const upload = VIDEO_POSTS.get(n);
+    const caption = upload?.caption ?? CAPTIONS[scene]?.[n % 2] ?? "";
+    posts.push({ subject, id, ...(!upload && { video }), caption, tags: tagsIn(caption), at: minutesAgo(age) });
     // The newest post has more than one page of comments.
     for (const k of range(n === 0 ? 26 : (n * 3) % 5)) {
       const text = COMMENTS[(n + k) % COMMENTS.length] ?? "";

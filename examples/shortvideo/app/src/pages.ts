@@ -1,6 +1,7 @@
 import type { ExportRecipient, Kept, SubjectExport } from "holdfast";
 
 import type { Clip } from "./clips.js";
+import { avatar, fileInput } from "./file-parts.js";
 import { type Markup, type Piece, html } from "./html.js";
 import { type Field, alert, field, moment, page } from "./layout.js";
 import type { Account } from "./people.js";
@@ -17,6 +18,7 @@ const FIELDS: Record<string, string> = {
   handle: "user name", name: "name", email: "e-mail address", phone: "phone number", birthdate: "date of birth", language: "language",
   joined: "the day you joined", password: "password (scrambled)", video: "clips", watched: "how long you watched", at: "when",
   "post-author": "whose post", followed: "who follows whom", accused: "who was reported", id: "reference number",
+  avatar: "profile picture", upload: "videos you uploaded",
 };
 const USES: Record<string, string> = {
   login: "to log you in", account: "to show you your profile", history: "to show you what you watched and liked",
@@ -106,9 +108,11 @@ export function profilePage(account: Account, watched: Clip[], liked: Clip[], sa
     ["E-mail", account.email], ["Phone", account.phone], ["Born", day(account.birthdate)], ["Language", LANGUAGES[account.language ?? ""] ?? account.language],
   ];
   const body = html`<main>${saved && html`<p class="done" role="status">Your profile is saved.</p>`}
-<h1>${account.name ?? account.handle}</h1><p class="under">@${account.handle} · here since ${day(account.joined)}</p>
+<div class="person">${avatar(account.handle ?? "", account.avatar !== undefined)}
+<h1>${account.name ?? account.handle}</h1><p class="under">@${account.handle} · here since ${day(account.joined)}</p></div>
 <dl>${facts.filter(([, value]) => value).map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>
-<p class="actions"><a class="button quiet" href="/me/edit">Edit profile</a><a class="button quiet" href="/person?handle=${encodeURIComponent(account.handle ?? "")}">Public profile</a>
+<p class="actions"><a class="button quiet" href="/me/edit">Edit profile</a><a class="button quiet" href="/me/picture">Change picture</a>
+<a class="button quiet" href="/person?handle=${encodeURIComponent(account.handle ?? "")}">Public profile</a>
 ${account.role === "moderator" && html`<a class="button quiet" href="/moderation">Moderation</a>`}</p>
 <section><h2>Watched last</h2>${shelf(watched, "Nothing yet. Your feed is waiting.")}${watched.length > 0 && html`<p><a href="/me/watched">Everything you watched</a></p>`}</section>
 <section><h2>Liked</h2>${shelf(liked, "Tap the heart on a clip, and it is kept here.")}</section>
@@ -129,6 +133,14 @@ export function editPage(values: Account, version: string, errors: Errors = {}, 
   return page({ title: "Edit profile", links: MEMBER, body }, status);
 }
 
+export function picturePage(account: Account): Reply {
+  const body = html`<main><div class="person">${avatar(account.handle ?? "", account.avatar !== undefined)}
+<h1>Your picture</h1><p class="under">Other members see it beside your name.</p></div>
+<form>${fileInput("avatar", true)}<p class="actions"><button class="button" disabled>Upload</button><a class="button quiet" href="/me">Cancel</a></p></form>
+${account.avatar && html`<form method="post" action="/avatar/delete"><button class="link">Remove my picture</button></form>`}</main>`;
+  return page({ title: "Your picture", links: MEMBER, body });
+}
+
 export function watchedPage(clips: (Clip & { at: string })[], next: string | undefined): Reply {
   const rows = clips.map((clip) => html`<li><a href="/clip?video=${clip.video}">${canvas(clip, true)}<span>${clip.title}</span></a>
 ${moment(clip.at)}</li>`);
@@ -141,12 +153,14 @@ const FORMS: Record<string, string> = { clear: "", read: "", token: " (as a code
 const WITHOUT_FLOW: Record<string, string> = {
   exports: "to show you this page or your download: all your data", link: "to open My data for you: a link to all your data",
 };
+const isFileLink = (channel: string | undefined) => channel === "file-link";
 const PARTIES: Record<string, string> = { "app-us": "This app", bytedance: "Bytedance, who make it" };
 
 function recipientRow({ to, flow, channel, countries = [], gives, times, last }: ExportRecipient): Markup {
   const place = countries.map((code) => new Intl.DisplayNames("en", { type: "region" }).of(code) ?? code).join(", ");
   const seen = Object.values(gives).flatMap((fields) => Object.entries(fields).map(([name, form]) => (FIELDS[name] ?? name) + (FORMS[form] ?? ` (${form})`)));
-  const what = WITHOUT_FLOW[channel ?? ""] ?? `${USES[flow] ?? flow}: ${[...new Set(seen)].join(", ")}`;
+  const use = isFileLink(channel) ? "to show your files, by short-lived links that work for whoever holds them" : (USES[flow] ?? flow);
+  const what = WITHOUT_FLOW[channel ?? ""] ?? `${use}: ${[...new Set(seen)].join(", ")}`;
   return html`<li><h3>${PARTIES[to] ?? to} <small>in ${place}</small></h3><p>${what}</p>
 <p class="under">${times === 1 ? "once" : `${times} times`}, last on ${day(last)}</p></li>`;
 }
@@ -155,7 +169,7 @@ function recipientRow({ to, flow, channel, countries = [], gives, times, last }:
 function byPurpose(recipients: ExportRecipient[]): ExportRecipient[] {
   const merged = new Map<string, ExportRecipient>();
   for (const row of recipients) {
-    const purpose = JSON.stringify([row.to, row.countries, row.flow, WITHOUT_FLOW[row.channel ?? ""]]);
+    const purpose = JSON.stringify([row.to, row.countries, isFileLink(row.channel) || row.flow, WITHOUT_FLOW[row.channel ?? ""]]);
     const before = merged.get(purpose) ?? { ...row, gives: {}, times: 0 };
     // The prefix keeps both forms of a field that was given in two.
     const gives = Object.fromEntries(Object.entries(row.gives).map(([collection, fields]) => [`${before.times} ${collection}`, fields]));
@@ -184,7 +198,7 @@ export function dataPage({ collections, "referenced-in": referenced, recipients,
   const othersFirst = byPurpose(recipients).sort((one, other) => Number(one.to === "app-us") - Number(other.to === "app-us")); // The others are what people look for.
   const body = html`<main><h1>Your data</h1><p>A trustee keeps it, apart from the people who make this app. This is all there is:</p>
 ${recordCounts(collections)}${referenced && html`<section><h2>From others, about you or to you</h2>${recordCounts(referenced)}</section>`}
-<p class="actions"><a class="button" href="/me/data.json" download>Download everything</a></p>
+<p class="actions"><a class="button" href="/me/data.zip" download>Download everything</a><a class="button quiet" href="/me/data.json" download>Without files, as JSON</a></p>
 ${withheld.map(({ reason }) => html`<p class="under">The download leaves something out. ${reason}</p>`)}
 <section><h2>Say yes or no to a use</h2><p>On the trustee's own page you can turn personalisation off or on, and see the proof of who got what.</p>
 <p class="actions"><a class="button quiet" href="/me/my-data">Open My data</a></p></section>
@@ -197,7 +211,7 @@ ${withheld.map(({ reason }) => html`<p class="under">The download leaves somethi
 
 export function deletePage(error?: string, status = 200): Reply {
   const body = html`<main><h1>Delete your account</h1>${alert(error)}
-<p>Your profile, posts, comments, follows and messages, and what you watched and liked, are erased at once. Nobody can bring them back.
+<p>Your profile, picture, posts, videos, comments, follows and messages, and what you watched and liked, are erased at once. Nobody can bring them back.
 You may want to <a href="/me/data">take your data out</a> first.</p>
 <p>Reports of abuse by you or about you are kept for a limited time. The next page lists them.</p>
 <form method="post" action="/me/delete">${field({ name: "password", label: "Your password", type: "password", autocomplete: "current-password", required: true })}

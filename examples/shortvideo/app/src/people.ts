@@ -1,4 +1,5 @@
 import { randomUUID } from "node:crypto";
+import type { Readable } from "node:stream";
 
 import { Conflict, type Erasure, Invalid, NotFound, Refused, type Release, type SubjectExport } from "holdfast";
 
@@ -137,6 +138,11 @@ export class People {
   /** All that is held on somebody and who received what of it; `body` is the file to give to them. */
   async takeOut(subject: string): Promise<Release<SubjectExport>> {
     return hf.export(subject);
+  }
+
+  /** A ZIP archive with the export, the avatar and the videos. */
+  async takeOutWithFiles(subject: string): Promise<Readable> {
+    return (await hf.exportArchive(subject)).stream;
   }
 
   /** Opens the trustee's page My data for this person: once, and within ten minutes. */

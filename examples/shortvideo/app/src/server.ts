@@ -1,6 +1,7 @@
 import { readFile } from "node:fs/promises";
-import { type IncomingMessage, type ServerResponse, createServer } from "node:http";
+import { type IncomingHttpHeaders, type IncomingMessage, type ServerResponse, createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { Readable, pipeline } from "node:stream";
 
 import { Markup } from "./html.js";
 
@@ -8,6 +9,9 @@ export interface Request {
   query: URLSearchParams;
   /** What a form sent. */
   form: URLSearchParams;
+  /** The bytes of a PUT, still unread. */
+  body: AsyncIterable<Uint8Array>;
+  headers: IncomingHttpHeaders;
   cookies: Map<string, string>;
   /** The first language that the browser asks for, as "de". */
   language: string;
@@ -18,7 +22,7 @@ export interface Request {
 export interface Reply {
   status?: number;
   headers?: Record<string, string>;
-  body?: Markup | string;
+  body?: Markup | string | Readable;
 }
 
 /** By method and path, as "GET /login". */
@@ -31,6 +35,8 @@ export interface Site {
   port: number;
   /** Under which address people see the site. Where it begins with https:, cookies are sent over TLS alone. */
   origin?: string | undefined;
+  /** The one other origin from which pages may load pictures and videos, and to which they may upload. */
+  filesOrigin?: string | undefined;
 }
 
 /** An error with a status of HTTP, and a text for people. */
@@ -45,13 +51,22 @@ export class HttpError extends Error {
 
 const FORM_BYTES = 16_384;
 const TYPES: Record<string, string> = { css: "text/css", js: "text/javascript", svg: "image/svg+xml" };
+/** Node's default of five minutes is too short for a video on a slow line. */
+const REQUEST_TIMEOUT_MS = 3_600_000;
 const SECURITY = {
-  "Content-Security-Policy":
-    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
   "X-Content-Type-Options": "nosniff",
   "Referrer-Policy": "same-origin",
   "Cross-Origin-Opener-Policy": "same-origin",
 };
+
+function contentSecurityPolicy(filesOrigin: string | undefined): string {
+  const files = ["img-src", "media-src", "connect-src"].map((name) => `${name} 'self'${filesOrigin ? ` ${filesOrigin}` : ""}`).join("; ");
+  return `default-src 'none'; script-src 'self'; style-src 'self'; ${files}; form-action 'self'; base-uri 'none'; frame-ancestors 'none'`;
+}
+
+export function json(value: unknown): Reply {
+  return { body: JSON.stringify(value), headers: { "Content-Type": "application/json" } };
+}
 
 export function redirect(to: string, headers: Record<string, string> = {}): Reply {
   return { status: 303, headers: { Location: to, ...headers } };
@@ -90,7 +105,15 @@ function send(response: ServerResponse, reply: Reply & { file?: Buffer }): void 
   const type = page ? { "Content-Type": "text/html; charset=utf-8" } : {};
   // Pages have people's data on them: neither a proxy nor the browser keeps them.
   response.writeHead(reply.status ?? 200, { ...SECURITY, "Cache-Control": "no-store", ...type, ...reply.headers });
-  response.end(reply.file ?? (reply.body instanceof Markup ? reply.body.text : reply.body));
+  if (!(reply.body instanceof Readable)) {
+    response.end(reply.file ?? (reply.body instanceof Markup ? reply.body.text : reply.body));
+  } else if (response.req.method === "HEAD") {
+    reply.body.destroy();
+    response.end();
+  } else {
+    // Players drop connections when they seek, and an erasure cuts the source. Either way, both streams are closed.
+    pipeline(reply.body, response, () => undefined);
+  }
 }
 
 /** Serves a site on this machine, until the process is told to end; prints its address when it is there. */
@@ -98,11 +121,14 @@ export function serve(site: Site): void {
   let origin = site.origin === undefined ? "" : new URL(site.origin).origin;
 
   async function answer(message: IncomingMessage, response: ServerResponse): Promise<void> {
+    response.setHeader("Content-Security-Policy", contentSecurityPolicy(site.filesOrigin));
     if (!URL.canParse(message.url ?? "", "http://any")) return send(response, { status: 400 });
     const url = new URL(message.url ?? "", "http://any");
     const request: Request = {
       query: url.searchParams,
       form: new URLSearchParams(),
+      body: message,
+      headers: message.headers,
       cookies: new Map((message.headers.cookie ?? "").split("; ").map((pair) => [pair.split("=", 1)[0] ?? "", pair.slice(pair.indexOf("=") + 1)])),
       language: (message.headers["accept-language"] ?? "en").slice(0, 2).toLowerCase(),
       byScript: message.headers["x-requested-by"] === "script",
@@ -116,7 +142,7 @@ export function serve(site: Site): void {
       }
       if (!reading) {
         if (!comesFrom(message, origin)) throw new HttpError(403, "This form was not sent from a page of this site. Open the page anew and try again.");
-        request.form = await formOf(message);
+        if (message.method !== "PUT") request.form = await formOf(message);
       }
       const route = site.routes[`${reading ? "GET" : message.method} ${url.pathname}`];
       // "Try again" after a form that has no page of its own.
@@ -128,7 +154,7 @@ export function serve(site: Site): void {
     }
   }
 
-  const server = createServer((message, response) => void answer(message, response));
+  const server = createServer({ requestTimeout: REQUEST_TIMEOUT_MS }, (message, response) => void answer(message, response));
   server.on("error", (error) => {
     console.error(`This site cannot be served: ${error.message}`);
     process.exit(1);

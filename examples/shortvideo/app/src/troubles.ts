@@ -35,7 +35,7 @@ export function troublePage(error: unknown, request: Request, brand?: string): R
   }
   if (!(error instanceof HttpError)) console.error(error instanceof HoldfastError ? `${error.name} ${error.message}` : error);
   const headers: Record<string, string> = after === undefined ? {} : { "Retry-After": String(after) };
-  if (request.byScript) return { status, headers };
+  if (request.byScript) return { status, headers: { ...headers, "Content-Type": "text/plain; charset=utf-8" }, body: text };
   const way = status === 404 ? html`<a class="button" href="/">To the start</a>` : html`<a class="button" href="">Try again</a>`;
   return page({ title, ...(brand && { brand }), body: html`<main><h1>${title}</h1><p>${text}</p><p class="actions">${way}</p></main>` }, status, headers);
 }

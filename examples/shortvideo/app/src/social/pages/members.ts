@@ -1,3 +1,4 @@
+import { avatar } from "../../file-parts.js";
 import { html } from "../../html.js";
 import type { Reply } from "../../server.js";
 import type { FollowCounts } from "../store/follows.js";
@@ -15,11 +16,14 @@ export interface Profile {
   isFollowed: boolean;
 }
 
-export function personPage({ member: { handle, name }, counts, posts, isViewer, isFollowed }: Profile): Reply {
+export function personPage({ member: { handle, name, hasAvatar }, counts, posts, isViewer, isFollowed }: Profile): Reply {
   const follow = isFollowed ? form("/unfollow", { handle }, button("Unfollow", "button quiet")) : form("/follow", { handle }, button("Follow"));
   return memberPage(name, [
-    html`<h1>${name}</h1>
-      <p class="under">@${handle}</p>
+    html`<div class="person">
+        ${avatar(handle, hasAvatar)}
+        <h1>${name}</h1>
+        <p class="under">@${handle}</p>
+      </div>
       <p class="figures">
         <a href="${url("/person/followers", { handle })}">${counted(counts.followers, "follower")}</a>
         <a href="${url("/person/following", { handle })}">${counts.following.toLocaleString("en")} following</a>
@@ -27,7 +31,7 @@ export function personPage({ member: { handle, name }, counts, posts, isViewer, 
     !isViewer && html`<div class="actions">${follow}<a class="button quiet" href="${url("/conversation", { handle })}">Message</a></div>`,
     html`<section>
       <h2>Posts</h2>
-      ${postList(posts, "No posts yet.", "/person", { handle })}
+      ${postList(posts, "No posts yet.", "/person", { handle }, isViewer)}
     </section>`,
   ]);
 }

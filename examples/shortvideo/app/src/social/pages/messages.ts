@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 
+import { avatar } from "../../file-parts.js";
 import { html } from "../../html.js";
 import { moment } from "../../layout.js";
 import type { Reply } from "../../server.js";
@@ -11,7 +12,7 @@ import { composer, form, list, memberLink, memberPage, nextLink, url } from "./p
 export function inboxPage(conversations: Conversation[]): Reply {
   const row = ({ partner, last }: Conversation) =>
     html`<li>
-      <a class="member" href="${url("/conversation", { handle: partner.handle })}">${partner.name}</a>
+      <a class="member" href="${url("/conversation", { handle: partner.handle })}">${avatar(partner.handle, partner.hasAvatar)}${partner.name}</a>
       <p>${last.isOwn && "You: "}${last.text}</p>
       <div class="details">${moment(last.at)}</div>
     </li>`;

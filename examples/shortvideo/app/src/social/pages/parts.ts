@@ -1,5 +1,6 @@
 // Pieces that several social pages share.
 
+import { avatar } from "../../file-parts.js";
 import { type Markup, type Piece, html } from "../../html.js";
 import { field, page } from "../../layout.js";
 import { MEMBER } from "../../pages.js";
@@ -21,8 +22,8 @@ export function counted(count: number, noun: string): string {
   return `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-export function memberLink({ handle, name }: Member): Markup {
-  return html`<a class="member" href="${url("/person", { handle })}">${name} <small>@${handle}</small></a>`;
+export function memberLink({ handle, name, hasAvatar }: Member): Markup {
+  return html`<a class="member" href="${url("/person", { handle })}">${avatar(handle, hasAvatar)}${name} <small>@${handle}</small></a>`;
 }
 
 export function list(className: string, rows: Markup[], empty: string): Markup {

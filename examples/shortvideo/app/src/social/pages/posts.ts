@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 
 import { type Clip, clipOf } from "../../clips.js";
+import { fileInput, uploadedVideo } from "../../file-parts.js";
 import { type Markup, type Piece, html } from "../../html.js";
 import { field, moment } from "../../layout.js";
 import { canvas } from "../../pages.js";
@@ -8,7 +9,7 @@ import type { Reply } from "../../server.js";
 import type { Comment } from "../store/comments.js";
 import type { Member } from "../store/members.js";
 import type { Page } from "../store/paging.js";
-import type { Post } from "../store/posts.js";
+import { type Post, isUnfinished } from "../store/posts.js";
 import { HASHTAG, TEXT_LENGTH_MAX, normalTag } from "../text.js";
 import { button, composer, counted, form, list, memberLink, memberPage, nextLink, tabs, url } from "./parts.js";
 
@@ -20,9 +21,18 @@ function withTagLinks(caption: string): Piece {
     .map((part, index) => (index % 2 ? html`<a href="${url("/posts/tag", { tag: normalTag(part) })}">#${part}</a>` : part));
 }
 
-function postCard({ id, author, video, caption, at, comments }: Post, actions?: Piece): Markup {
-  return html`<li class="post">
-    <a href="${url("/clip", { video })}">${canvas(clipOf(video), true)}</a>
+function preview({ id, video, hasUpload }: Post): Markup {
+  if (video !== undefined) return html`<a href="${url("/clip", { video })}">${canvas(clipOf(video), true)}</a>`;
+  if (hasUpload) return html`<a class="preview" href="${url("/post", { id })}" aria-label="Watch the video">${uploadedVideo(id, false)}</a>`;
+  return html`<a class="no-video" href="${url("/post", { id })}">Upload not finished</a>`;
+}
+
+/** `actions` are given on the post's own page, which also has the full player. */
+function postCard(post: Post, actions?: Piece): Markup {
+  const { id, author, caption, at, comments } = post;
+  const hasPlayer = post.hasUpload && actions !== undefined;
+  return html`<li class="post ${hasPlayer && "playing"}">
+    ${hasPlayer ? uploadedVideo(id, true) : preview(post)}
     <div>
       ${memberLink(author)}
       <p>${withTagLinks(caption)}</p>
@@ -31,8 +41,9 @@ function postCard({ id, author, video, caption, at, comments }: Post, actions?: 
   </li>`;
 }
 
-export function postList({ items, next }: Page<Post>, empty: string, path: string, parameters: Record<string, string> = {}): Piece {
-  const cards = items.map((post) => postCard(post));
+/** Only a list of one's own posts shows the unfinished ones, so that they can be deleted. */
+export function postList({ items, next }: Page<Post>, empty: string, path: string, parameters: Record<string, string> = {}, isOwn = false): Piece {
+  const cards = items.filter((post) => isOwn || !isUnfinished(post)).map((post) => postCard(post));
   return [list("posts", cards, empty), nextLink("Older posts", path, parameters, next)];
 }
 
@@ -54,8 +65,9 @@ export function newPostPage(clips: Clip[]): Reply {
   const choice = (clip: Clip, index: number) =>
     html`<label>${clip.title}<input type="radio" name="video" value="${clip.video}" ${index === 0 && html`checked`} />${canvas(clip, true)}</label>`;
   const content = [
+    fileInput("video", false),
     html`<fieldset class="choices">
-      <legend>Clip</legend>
+      <legend>Or one of our clips</legend>
       <div class="shelf">${clips.map(choice)}</div>
     </fieldset>`,
     field({ name: "text", label: "Caption", required: true, maxlength: TEXT_LENGTH_MAX, hint: "Add tags, such as #night." }),

@@ -9,10 +9,11 @@ export interface Member {
   subject: string;
   handle: string;
   name: string;
+  hasAvatar: boolean;
 }
 
-function memberOf(subject: string, { profile: { handle = "", name = handle } }: Flows["directory"]): Member {
-  return { subject, handle, name };
+function memberOf(subject: string, { profile: { handle = "", name = handle, avatar } }: Flows["directory"]): Member {
+  return { subject, handle, name, hasAvatar: avatar !== undefined };
 }
 
 export function isRestricted(error: unknown): boolean {
@@ -42,6 +43,10 @@ export async function memberByHandle(handle: string): Promise<Member | undefined
     if (error instanceof NotFound || error instanceof Invalid) return undefined;
     throw error;
   }
+}
+
+export async function removeAvatar({ subject }: Member): Promise<void> {
+  await hf.patch("profile", subject, { avatar: null }, { ifExists: true });
 }
 
 export async function isModerator({ subject }: Member): Promise<boolean> {

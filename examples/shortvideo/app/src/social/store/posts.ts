@@ -11,10 +11,17 @@ import { unlessAbsent, unlessPresent } from "./repeats.js";
 export interface Post {
   id: string;
   author: Member;
-  video: string;
+  /** A clip of the catalogue. A post has either this or an upload. */
+  video: string | undefined;
+  hasUpload: boolean;
   caption: string;
   at: string;
   comments: number;
+}
+
+/** The post's upload is still running, or was abandoned. */
+export function isUnfinished({ video, hasUpload }: Post): boolean {
+  return video === undefined && !hasUpload;
 }
 
 /** Adds authors and comment counts with two requests, however long the page is. */
@@ -23,7 +30,9 @@ async function postsOf(found: QueryPage<Flows["social"]["posts"][number]>): Prom
   return withMembers(
     found,
     ({ subject }) => subject,
-    ({ data: { id = "", video = "", caption = "", at = "" } }, author) => ({ id, author, video, caption, at, comments: counts.get(id) ?? 0 }),
+    ({ data: { id = "", video, upload, caption = "", at = "" } }, author) => {
+      return { id, author, video, hasUpload: upload !== undefined, caption, at, comments: counts.get(id) ?? 0 };
+    },
   );
 }
 
@@ -45,8 +54,9 @@ export async function postById(id: string): Promise<Post | undefined> {
 }
 
 /** `ifExists` keeps a late request from bringing back an author who was erased meanwhile. */
-export async function addPost(author: Member, id: string, video: string, caption: string): Promise<void> {
-  await unlessPresent(hf.append("posts", author.subject, id, { video, caption, tags: tagsIn(caption), at: new Date() }, { ifExists: true }));
+export async function addPost(author: Member, id: string, video: string | undefined, caption: string): Promise<void> {
+  const fields = { ...(video && { video }), caption, tags: tagsIn(caption), at: new Date() };
+  await unlessPresent(hf.append("posts", author.subject, id, fields, { ifExists: true }));
 }
 
 /** Writes for different people are not atomic. The comments go first, so that a failure leaves a post that can be deleted again. */
