@@ -2,7 +2,7 @@ import { type Collection, readCollections } from "./collections";
 import { findCountries } from "./control";
 import type { Party, Role } from "./party";
 import { countriesOf } from "./regions";
-import { hoursOf } from "./span";
+import { hoursOf, linkSecondsOf } from "./span";
 import { readWorkloads, type Workload } from "./workloads";
 import { at, listAt, membersAt, type Node, readYaml, textAt } from "./yaml";
 
@@ -50,6 +50,8 @@ export interface Flow {
   counts: Grant[];
   /** True if it also reads restricted people, and the records that a legal hold keeps after an erasure. */
   readsHolds: boolean;
+  /** Set if its recipient can get links to the files that it gives: how long one lasts at most. */
+  links?: { seconds: number; line: number };
   module: string;
   /** The product that its module makes, or runs with. */
   makes: string;
@@ -181,7 +183,7 @@ const readGrants = (node: Node | undefined): Grant[] =>
 function readFlow(name: string, line: number, value: Node, trustee: string, parties: Party[], collections: Collection[]): Flow {
   const kind = at(value, "gives") ? "gives" : at(value, "run") ? "run" : "aggregate";
   const [, via, to] = /^(subject via )?(.*)$/.exec(textAt(value, "to")) ?? [];
-  const fields = readFields(value, kind, collections);
+  const fields = readFields(value, kind, collections), links = at(value, "links");
   return {
     name, line, kind, to: to || trustee, toSubject: via !== undefined, by: byOf(textAt(value, "by")),
     ...(textAt(value, "by") === "request" && { request: {
@@ -194,6 +196,7 @@ function readFlow(name: string, line: number, value: Node, trustee: string, part
       return { collection, field, form: "clear", line: found.line };
     }),
     queries: readGrants(at(value, "queries")), counts: readGrants(at(value, "counts")), readsHolds: textAt(value, "legal-hold") === "true",
+    ...(links && { links: { seconds: linkSecondsOf(links.text ?? ""), line: links.line } }),
     module: textAt(value, "run"), makes: textAt(value, "makes"), runsWith: textAt(value, "with"),
     limits: [...listAt(value, "limit").map((limit) => limit.text ?? ""), ...(at(value, "output") ? [`${textAt(value, "output")} per release`] : [])],
     until: textAt(value, "until"), givesJson: spellGives(fields),

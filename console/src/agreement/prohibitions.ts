@@ -1,5 +1,6 @@
 import { findConcerned, findSpread } from "./control";
 import { categoryOf, countedFields, givesRecordIds, isKey, queriedFields, revealedKeys } from "./data-model";
+import { linkedFiles } from "./files";
 import { holdingsOf, receiversOf } from "./holdings";
 import type { Flow, Plan, Prohibition } from "./plan";
 
@@ -67,7 +68,7 @@ function outletsOf(plan: Plan): Outlet[] {
 }
 
 /**
- * The first prohibition that a field breaks by leaving through a flow, a query, a count, an export, a module's log or a workload
+ * The first prohibition that a field breaks by leaving through a flow, a query, a count, an export, a module's log, a link or a workload
  * (src/agreement/static_check.cc). The program also checks the other channels of record keys and subject ids, deposit times, custody
  * and the audit; log/not-checked.ts lists that gap.
  */
@@ -75,13 +76,17 @@ export function findBrokenProhibition(plan: Plan): Prohibition | undefined {
   if (plan.prohibitions.length === 0) return undefined;
   const outlets = outletsOf(plan),
     spread = findSpread(plan.parties);
+  const linked = plan.flows.flatMap((flow) => linkedFiles(plan, flow)).map((file) => categoryOf(plan, file));
   return plan.prohibitions.find(({ category, to, isAboutParty, controlPpm, unless, atMost }) => {
     const targets = [...findConcerned(plan.parties, { ...(isAboutParty ? { party: to[0] ?? "" } : { countries: to }), controlPpm })];
     const allowed = LEVELS.indexOf(unless || "redacted");
+    const concerns = (other: string): boolean => covers(category, other) || covers(other, category);
+    // Whoever holds a link can use it, so a link reaches every target.
+    if ((atMost || allowed < CLEAR) && linked.some(concerns)) return true;
     return outlets.some(
       (outlet) =>
         (atMost ? !outlet.isCounted : outlet.level > allowed) &&
-        (covers(category, outlet.category) || covers(outlet.category, category)) &&
+        concerns(outlet.category) &&
         targets.some((target) => spread.get(outlet.to)?.has(target)),
     );
   });

@@ -1,6 +1,7 @@
 import { tellsId } from "../agreement/carried";
 import type { Collection } from "../agreement/collections";
 import { carriedByCount, carriedByQuery, isDepositor, isReferenceOf } from "../agreement/data-model";
+import { findGivenFile } from "../agreement/files";
 import type { Field, Flow, Grant, Plan } from "../agreement/plan";
 import { isAbroad } from "../agreement/sheet";
 import type { Entry } from "./entry";
@@ -36,8 +37,12 @@ function givesId(plan: Plan, flow: Flow, entry: Entry): boolean {
   return kind === "released" && grant !== undefined && isDepositor(plan, flow.to, grant.collection);
 }
 
-/** The entry's `gives`, with the fields of a lookup or a query and the record keys, which the recipient learns in the clear. */
+/** The entry's `gives`, with the fields of a lookup or a query and the record keys, which the recipient learns in the clear. Of a file, only its field. */
 export function disclosedBy(plan: Plan | undefined, entry: Entry): Gives {
+  if (entry.file !== undefined) {
+    const [collection = "", field = ""] = entry.file.split(".");
+    return { [collection]: { [field]: "clear" } };
+  }
   // A query releases records of one collection, and a reference names the person in one.
   const only = (entry.reference ?? entry.query)?.split(".")[0];
   const out = new Map(Object.entries(entry.gives ?? {}).filter(([collection]) => collection === (only ?? collection)).map(([collection, fields]) => [collection, { ...fields }]));
@@ -78,6 +83,7 @@ export function learnedBy(plan: Plan, entry: Entry): Learned[] {
   }
   const flow = plan.flows.find(({ name }) => name === entry.flow), fields = plan.collections.flatMap(fieldsOf);
   if (!flow) return [];
+  if (entry.file !== undefined) return findGivenFile(plan, flow, entry.file) ? fields.filter(({ name }) => name === entry.file) : [];
   const found = flow.finds.map(({ collection, field }) => `${collection}.${field}`).filter((name) => entry.lookup?.includes(name));
   const indexable = [...fields, ...plan.collections.flatMap(keyOf)];
   const all = [...found.flatMap((name) => fields.filter((one) => one.name === name)), ...(entry.lookup && tellsId(plan, flow) ? [ids] : []),

@@ -22,6 +22,10 @@ export interface Entry {
   query?: string;
   /** Set if the record is another person's, and names the entry's subject in this field: "messages.sender". */
   reference?: string;
+  /** Set if only the bytes of this file were released: "posts.video". */
+  file?: string;
+  /** Set if a link to the file was released: its lifetime in seconds. */
+  link?: number;
   /** Of `query.answered`: "count", or "none" for a query without results. */
   result?: string;
   until?: string;

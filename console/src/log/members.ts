@@ -9,7 +9,7 @@ const MEMBERS: Record<Kind, string> = {
   "agreement.adopted": "document name rules? signed_by version",
   "server.started": "binary rules? software",
   deposited: `collection digest records subject? subjects ${SPLIT}`,
-  released: `collection? devices? digest flow gives lookup? query? records reference? run? size subject ticket? to ${SPLIT}`,
+  released: `collection? devices? digest file? flow gives link? lookup? query? records reference? run? size subject ticket? to ${SPLIT}`,
   "lookup.missed": "flow lookup ticket?",
   "query.answered": "digest flow query result ticket?",
   "hold.placed": `collection records subject until ${SPLIT}`,

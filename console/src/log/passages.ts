@@ -35,7 +35,8 @@ export class Passages {
         passage.records += entry.records ?? 0;
         passage.bytes += entry.size ?? 0;
         if (entry.subject) passage.met.add(entry.subject);
-        for (const fields of Object.values(entry.gives ?? {})) for (const form of Object.values(fields)) passage.given.add(form);
+        const gives = entry.file === undefined ? entry.gives : disclosedBy(undefined, entry);
+        for (const fields of Object.values(gives ?? {})) for (const form of Object.values(fields)) passage.given.add(form);
         // A lookup, a query, a page with its record keys and a handover reveal more than `gives`.
         const besides = entry.collection || entry.query ? Object.keys(disclosedBy(this.planOf(entry), { ...entry, gives: {} })) : [];
         if (handover || entry.lookup || besides.length > 0) passage.given.add("clear");

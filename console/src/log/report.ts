@@ -59,7 +59,7 @@ export interface FlowTold {
   contained_from: Trace;
 }
 
-/** What a party learned beyond the fields of a flow: by lookups, queries, counts, references, pages of records, exports or links. */
+/** What a party learned beyond the fields of a flow: by lookups, queries, counts, references, files, pages of records, exports or links. */
 export interface DisclosureTold {
   channel: string;
   party: PartyTold;
@@ -504,12 +504,13 @@ export class Reporter {
     flow.told.groups += entry.groups ?? 0;
     if (entry.subject) flow.people.add(entry.subject);
     if (isWithheld(entry)) flow.isPartial = true;
-    const channel = entry.reference ? "reference" : entry.query ? "query" : entry.lookup ? "lookup" : entry.collection && "page";
+    const channel = entry.reference ? "reference" : entry.link !== undefined ? "file-link" : entry.file ? "file"
+      : entry.query ? "query" : entry.lookup ? "lookup" : entry.collection && "page";
     if (channel) this.discloseByFlow(index, entry, channel, flow);
   }
 
   private discloseByFlow(index: number, entry: Entry, channel: string, flow: FlowRow): void {
-    const figure = [flow.trace.figure.replace("flow", channel), entry.lookup?.join("+"), entry.collection, entry.query, entry.reference].filter(Boolean).join(":");
+    const figure = [flow.trace.figure.replace("flow", channel), entry.lookup?.join("+"), entry.collection, entry.query, entry.reference, entry.file].filter(Boolean).join(":");
     this.disclose(index, entry, channel, figure, flow);
   }
 

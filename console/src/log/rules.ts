@@ -1,5 +1,6 @@
 import { collectionNamed, isReferenceOf } from "../agreement/data-model";
 import { hasEnded, lastDayOf } from "../agreement/ends";
+import { findGivenFile } from "../agreement/files";
 import type { Flow, Plan } from "../agreement/plan";
 import { grantOf } from "./disclosed";
 import type { Entry, Kind } from "./entry";
@@ -62,6 +63,12 @@ function judgeQueryAndReference(plan: Plan, flow: Flow, entry: Entry): Code {
   return entry.reference !== undefined && !isReferenceOf(plan, flow, entry.reference) ? "reference" : undefined;
 }
 
+function judgeFile(plan: Plan, flow: Flow, { file, link }: Entry): Code {
+  if (file === undefined && link === undefined) return undefined;
+  if (!findGivenFile(plan, flow, file)) return "file";
+  return link === undefined || (flow.links && link <= flow.links.seconds) ? undefined : "link";
+}
+
 /** Judges a release, an aggregate, a missed lookup, a count, an empty query or a failed run. Each rule applies only to the kinds that have its member. */
 function judgeUseOfFlow(plan: Plan, entry: Entry): Code {
   const { kind, party, to = party, collection, lookup, run } = entry,
@@ -75,7 +82,7 @@ function judgeUseOfFlow(plan: Plan, entry: Entry): Code {
   if (lookup && !(lookup.length > 0 && lookup.every((name) => flow.finds.some((found) => name === `${found.collection}.${found.field}`))))
     return "lookup";
   if (kind === "released" && isTooLarge(flow, entry.size)) return "size";
-  return judgeForm(flow, entry) ?? judgeTerm(plan, flow, entry) ?? judgeQueryAndReference(plan, flow, entry);
+  return judgeForm(flow, entry) ?? judgeTerm(plan, flow, entry) ?? judgeQueryAndReference(plan, flow, entry) ?? judgeFile(plan, flow, entry);
 }
 
 /** The rules of src/ledger/rules.cc for every entry except adoptions, without those that not-checked.ts lists. */

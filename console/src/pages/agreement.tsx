@@ -1,12 +1,15 @@
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
+import { categoryOf } from "../agreement/data-model";
 import { endsOf, lastDayOf } from "../agreement/ends";
+import { linkedFiles } from "../agreement/files";
 import type { Party, Plan, Prohibition, Quorum } from "../agreement/plan";
 import { type Cell, isAbroad, makeSheet, type Sheet } from "../agreement/sheet";
 import type { Adoption } from "../log/api";
 import { Ends, LastDay } from "../parts/ends";
 import { lazily } from "../parts/lazily";
+import { LinkTerms } from "../parts/link-terms";
 import { Legend, MarkSign } from "../parts/marks";
 import { plain } from "../parts/plain";
 import { WithLog } from "../parts/states";
@@ -52,6 +55,8 @@ function Reason({ chosen, plan, show, close }: { chosen: Chosen; plan: Plan; sho
       {cell.finds && <p>{because.finds}</p>}
       {cell.index && <p>{t.dataModel.indexes.because[cell.index.access](plain(cell.index.name))}</p>}
       {flow?.readsHolds && <p>{t.dataModel.holds.because}</p>}
+      {plan.flows.filter((one) => one.to === party.name && linkedFiles(plan, one).some((file) => categoryOf(plan, file) === category))
+        .map((one) => <LinkTerms key={one.name} plan={plan} flow={one} />)}
       {cell.passedOn && <p>{because.passed(plain(cell.passedOn), plain(party.name))}</p>}
       <button type="button" onClick={() => show(cell.line)}>{t.agreement.showLine(cell.line)}</button>
     </section>
@@ -166,7 +171,7 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
       {adoption.version > 1 && <p><a class="button" href={linkTo("agreement", { version: adoption.version, since: adoption.version - 1 })}>{t.agreement.versions.see(adoption.version - 1)}</a></p>}
       {isInForce && <Stopped log={log} {...orders} />}
       <h2>{t.agreement.matrix}</h2>
-      <p class="soft">{t.agreement.matrixText}{plan.workloads.length > 0 && ` ${t.workloads.matrixText}`}</p>
+      <p class="soft">{t.agreement.matrixText}{plan.workloads.length > 0 && ` ${t.workloads.matrixText}`}{plan.flows.some(({ links }) => links) && ` ${t.files.links.matrix}`}</p>
       <Matrix plan={plan} sheet={sheet} choose={(next, from) => { button.current = from; setChosen(next); }} chosen={current && chosen && { ...chosen, cell: current }} />
       {chosen && current && <Reason chosen={chosen} plan={plan} show={show} close={close} />}
       <Legend marks={sheet.rows.flatMap(({ cells }) => cells.flatMap((cell) => cell?.mark ?? []))} />

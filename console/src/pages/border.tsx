@@ -53,7 +53,7 @@ function PeriodChoice({ period, newest }: { period: Period; newest: number }): V
 }
 
 function PassageTable({ plan, at, recipients, link, isHeld }: { plan: Plan; at: number; recipients: Recipient[]; link: (lane: Lane) => string; isHeld: (lane: Lane) => boolean }): VNode | null {
-  const { t, number, limit: limitOf, party: nameOf, reason, channel, countries } = useWords();
+  const { t, number, limit: limitOf, party: nameOf, reason, channel, countries, duration } = useWords();
   const { columns } = t.border;
   // Several codes can say the same to whoever reads it.
   const reasonsOf = (refused: Record<string, number>): [string, number][] => {
@@ -85,7 +85,8 @@ function PassageTable({ plan, at, recipients, link, isHeld }: { plan: Plan; at: 
             return (
               <tr key={lane.key}>
                 <th scope="row"><a href={link(lane)}>{channel(flow) || t.border.undeclared}</a></th>
-                <td data-label={columns.to}>{declared?.toSubject ? t.border.subjects(plain(party)) : nameOf(party)}{lane.isEarlier && <small>{countries(lane.place?.countries ?? [])}</small>}</td>
+                <td data-label={columns.to}>{declared?.toSubject ? t.border.subjects(plain(party)) : nameOf(party)}{lane.isEarlier && <small>{countries(lane.place?.countries ?? [])}</small>}
+                  {declared?.links && <small>{t.files.links.short(duration(declared.links.seconds))}</small>}</td>
                 <td data-label={columns.form}>{marks.length ? marks.map((mark) => <div key={mark} class="form"><MarkSign mark={mark} /> {t.marks[mark]![0]}</div>) : "–"}</td>
                 <td data-label={columns.releases} class="n">{number(passage.releases)}</td>
                 <td data-label={columns.people} class="n">{counted(lane, passage.people)}</td>
@@ -172,6 +173,7 @@ function Crossing({ log }: { log: Open }): VNode {
           <BorderPicture plan={plan} recipients={recipients} link={link} isHeld={isHeld} />
           <Legend marks={recipients.flatMap(({ lanes }) => lanes.flatMap(({ marks }) => marks))} />
           <PassageTable plan={plan} at={Math.min(until - 1, Date.now())} recipients={recipients} link={link} isHeld={isHeld} />
+          {recipients.some(({ lanes }) => lanes.some(({ declared }) => declared?.links)) && <p class="soft">{t.files.links.border}</p>}
           {counted.passages.some((passage) => passage.isPartial && !isOfWorkload(passage)) && <p class="soft">{t.partial.figures} {t.partial.how}</p>}
           <WorkloadTraffic plan={plan} standing={isNow ? orders.standing : undefined} traffic={{ passages: counted.passages, earlier, since, until }} />
         </>

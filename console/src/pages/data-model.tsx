@@ -1,8 +1,9 @@
-// The agreement's references, indexes, withheld fields and legal holds, as tables.
+// The agreement's links to files, references, indexes, withheld fields and legal holds, as tables.
 import type { ComponentChildren, VNode } from "preact";
 
 import { type Index, OWNER } from "../agreement/collections";
 import { carriedByCount, carriedByQuery } from "../agreement/data-model";
+import { linkedFiles } from "../agreement/files";
 import type { Field, Flow, Plan } from "../agreement/plan";
 import { capital, plain } from "../parts/plain";
 import { useWords } from "../state";
@@ -83,6 +84,17 @@ function Recipients({ all }: { all: { flow: Flow; reveals: Field[] }[] }): VNode
       ))}
     </ul>
   );
+}
+
+function FileLinks({ plan, show }: Properties): VNode {
+  const { t: all, list, duration } = useWords();
+  const t = all.files.links;
+  const rows = plan.flows.flatMap((flow) => {
+    if (!flow.links) return [];
+    const names = linkedFiles(plan, flow).map(({ collection, field }) => plain(`${collection}.${field}`));
+    return [{ name: flow.name, line: flow.links.line, cells: [list(names), plain(flow.to), duration(flow.links.seconds)] }];
+  });
+  return <Section title={t.title} text={t.text} heads={[t.flow, t.files, t.party, t.lifetime]} rows={rows} show={show} />;
 }
 
 function References({ plan, show }: Properties): VNode {
@@ -180,6 +192,7 @@ function LegalHolds({ plan, show }: Properties): VNode {
 export function DataModel(properties: Properties): VNode {
   return (
     <>
+      <FileLinks {...properties} />
       <Indexes {...properties} />
       <References {...properties} />
       <Withholdings {...properties} />

@@ -12,7 +12,7 @@ import { sentence } from "./sentence";
 /** What an entry says, in words and as it stands in the log. */
 export function EntryDetail({ index, raw, plans, close }: { index: number; raw: string; plans: Plan[]; close: () => void }): VNode {
   const words = useWords();
-  const { t, number, moment, party, reason } = words;
+  const { t, number, moment, party, reason, duration } = words;
   const entry = JSON.parse(raw) as Entry;
   const members = Object.entries(entry), isPrivate = ([name]: [string, unknown]): boolean => entry.salt !== undefined && PRIVATE_MEMBERS.includes(name);
   const asJson = (some: typeof members): string => JSON.stringify(Object.fromEntries(some), null, 1).split("\n").map(plain).join("\n");
@@ -25,6 +25,8 @@ export function EntryDetail({ index, raw, plans, close }: { index: number; raw: 
     [facts.flow, entry.flow && plain(entry.flow)],
     [t.tickets.one, entry.ticket !== undefined && <a href={linkTo("evidence", { entry: entry.ticket })}>{entry.ticket}</a>],
     [t.dataModel.indexes.index, entry.query && plain(entry.query)],
+    [t.files.entries.file, entry.file && plain(entry.file)],
+    [t.files.entries.link, entry.link !== undefined && <>{duration(entry.link)}<small>{t.files.entries.linkText}</small></>],
     [isHold ? own.hold : facts.person, entry.subject && <><code>{plain(entry.subject)}</code>{isHold && <small>{own.holdText}</small>}</>],
     [own.reference, entry.reference && <>{plain(entry.reference)}<small>{own.referenceText}</small></>],
     [own.until, isHold && moment(entry.until ?? "")],

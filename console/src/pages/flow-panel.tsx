@@ -3,6 +3,7 @@ import type { VNode } from "preact";
 import { lastDayOf } from "../agreement/ends";
 import { ask } from "../log/client";
 import { LastDay } from "../parts/ends";
+import { LinkTerms } from "../parts/link-terms";
 import { MarkSign } from "../parts/marks";
 import { plain } from "../parts/plain";
 import { Trend } from "../parts/trend";
@@ -37,6 +38,7 @@ export function FlowPanel({ log, flow, party, since, until }: { log: Open; flow:
             return <p key={text}>{limitOf(text)}{told && <><progress max={told.amount} value={told.spent} aria-label={limitOf(text)} /><small>{t.flow.left(number(told.amount - told.spent), moment(told.renews))}</small></>}</p>;
           })}</dd>
         </div>
+        {declared.links && <div><dt>{t.files.links.label}</dt><dd><LinkTerms plan={plan} flow={declared} /></dd></div>}
         {counted && lane && <div><dt>{t.flow.trend}</dt><dd><Trend trend={lane.passage.trend} /> {t.border.releases(lane.passage.releases, number(lane.passage.releases))}</dd></div>}
       </dl>
       {!isTold && declared.limits.length > 0 && <p class="soft small">{t.flow.leftText}</p>}

@@ -48,7 +48,7 @@ export function ReceiptPanel(): VNode {
       {judged.map((one, i) => (
         <Fragment key={i}>
           <Verdict of={one} isAlone={isAlone} isOne={judged.length === 1} />
-          {one.receipt && one.payloads?.[0] && <PayloadCheck digest={(JSON.parse(one.receipt.entry) as Entry).digest} files={one.payloads} />}
+          {one.receipt && one.payloads?.[0] && <PayloadCheck entry={JSON.parse(one.receipt.entry) as Entry} files={one.payloads} />}
         </Fragment>
       ))}
     </section>

@@ -61,11 +61,12 @@ function ofWorkload(entry: Entry, { t }: Words): string | undefined {
   }
 }
 
-/** Queries, counts, references and holds. Their sentences need no private part. */
-function ofDataModel({ kind, party, to = party, flow = "", query, reference, result, collection = "", until = "" }: Entry, { t, day }: Words): string | undefined {
+/** Queries, counts, references, files and holds. Their sentences need no private part. */
+function ofDataModel({ kind, party, to = party, flow = "", query, reference, file, link, result, collection = "", until = "" }: Entry, { t, day }: Words): string | undefined {
   const says = t.dataModel.entries;
   if (kind === "hold.placed") return says.held(plain(collection), day(until));
   if (reference !== undefined) return says.referenced(plain(to), plain(reference), plain(flow));
+  if (file !== undefined) return t.files.entries[link === undefined ? "downloaded" : "linked"](plain(to), plain(file), plain(flow));
   if (query === undefined) return undefined;
   return (kind === "released" ? says.queried : result === "count" ? says.counted : says.empty)(plain(to), plain(query), plain(flow));
 }

@@ -33,6 +33,8 @@ export const ruleFindings = {
   lookup: "Its flow may not look people up by these fields.",
   query: "Its flow may not use this index in this way.",
   reference: "Its flow gives no collection with this reference to another person.",
+  file: "Its flow gives no file of this name in the clear.",
+  link: "Its flow makes no links to files, or only shorter ones.",
   hold: "The agreement in force has no legal hold on this collection, or a shorter one.",
   size: "It is larger than its flow allows.",
   erased: "It is about a person who had already asked to be erased.",

@@ -34,6 +34,8 @@ export const ruleFindings: typeof english.ruleFindings = {
   lookup: "Son flux ne peut pas rechercher des personnes par ces champs.",
   query: "Son flux ne peut pas utiliser cet index de cette manière.",
   reference: "Son flux ne donne aucune collection qui ait cette référence à une autre personne.",
+  file: "Son flux ne donne en clair aucun fichier de ce nom.",
+  link: "Son flux ne crée pas de liens vers des fichiers, ou seulement des liens plus courts.",
   hold: "L’accord en vigueur ne prévoit pas de conservation légale pour cette collection, ou en prévoit une plus courte.",
   size: "Sa taille dépasse ce que permet son flux.",
   erased: "Elle concerne une personne qui avait déjà demandé son effacement.",

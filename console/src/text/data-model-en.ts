@@ -89,6 +89,8 @@ export const dataModel = {
     channels: {
       query: (flow: string) => `Query results through “${flow}”`,
       "empty-query": (flow: string) => `Queries without results through “${flow}”`,
+      file: (flow: string) => `Downloads of files through “${flow}”`,
+      "file-link": (flow: string) => `Links to files, for anybody who holds one, through “${flow}”`,
       count: (flow: string) => `Exact counts through “${flow}”`,
       reference: (flow: string) => `People named in others’ records, through “${flow}”`,
     } as Record<string, (flow: string) => string>,

@@ -89,6 +89,8 @@ export const dataModel: typeof english.dataModel = {
     channels: {
       query: (flow) => `Résultats de requêtes par « ${flow} »`,
       "empty-query": (flow) => `Requêtes sans résultat par « ${flow} »`,
+      file: (flow) => `Téléchargements de fichiers par « ${flow} »`,
+      "file-link": (flow) => `Liens vers des fichiers, pour quiconque en détient un, par « ${flow} »`,
       count: (flow) => `Comptages exacts par « ${flow} »`,
       reference: (flow) => `Personnes désignées dans les fiches d’autrui, par « ${flow} »`,
     },

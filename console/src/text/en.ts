@@ -1,6 +1,7 @@
 import type { Wish } from "../pages/orders/order";
 import { notChecked, ruleFindings } from "./checker-en";
 import { dataModel } from "./data-model-en";
+import { files } from "./files-en";
 import { workloads } from "./workloads-en";
 
 /**
@@ -632,6 +633,7 @@ export const en = {
     "caller.trustee": "only the trustee can do that", "collection.party": "the agreement does not allow this party to deposit in that collection",
     "collection.unknown": "the agreement has no such collection", "flow.finds": "the flow does not allow lookups by that field",
     "flow.index": "the flow does not allow that use of the index", "release.references.many": "the release would have referred to too many people",
+    "flow.file": "the flow gives no such file", "flow.links": "the flow makes no links, or only shorter ones",
     "subject.hold": "the id named a legal hold, not a person",
     "flow.job": "the flow runs as a job and cannot be read directly", "flow.kind": "the request does not match the kind of flow",
     "agreement.ended": "the agreement had expired", "flow.ended": "the flow had expired", "flow.shut": "the flow needs emergency access, which was not open",
@@ -738,6 +740,7 @@ export const en = {
 
   workloads,
   dataModel,
+  files,
 
   modules: {
     title: "Sealed modules",

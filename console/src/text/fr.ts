@@ -1,6 +1,7 @@
 import { notChecked, ruleFindings } from "./checker-fr";
 import { dataModel } from "./data-model-fr";
 import type { Texts } from "./en";
+import { files } from "./files-fr";
 import { workloads } from "./workloads-fr";
 
 /** Le catalogue français. En français, 0 et 1 sont au singulier. */
@@ -622,6 +623,7 @@ const texts: Texts = {
     "caller.trustee": "seul le tiers de confiance peut le faire", "collection.party": "l’accord ne permet pas à cette partie d’y déposer",
     "collection.unknown": "l’accord n’a pas cette collection", "flow.finds": "l’accord ne permet pas au flux de trouver des gens ainsi",
     "flow.index": "le flux ne permet pas cet usage de l’index", "release.references.many": "l’envoi aurait désigné trop de personnes",
+    "flow.file": "le flux ne donne pas ce fichier", "flow.links": "le flux ne crée pas de liens, ou seulement des liens plus courts",
     "subject.hold": "l’identifiant désignait une conservation légale, et non une personne",
     "flow.job": "le flux fabrique un produit, et ne donne rien", "flow.kind": "le flux ne donne que des totaux, ou aucun",
     "agreement.ended": "le dernier jour de l’accord était passé", "flow.ended": "le dernier jour du flux était passé", "flow.shut": "le flux ne donne qu’en cas d’urgence, et aucune n’était déclarée",
@@ -727,6 +729,7 @@ const texts: Texts = {
 
   workloads,
   dataModel,
+  files,
 
   modules: {
     title: "Programmes scellés",

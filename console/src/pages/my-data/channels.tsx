@@ -8,16 +8,17 @@ import type { Standing } from "./held";
 
 /** What parties can learn without an entry about this person. */
 export function Channels({ all, plan }: { all: Standing[]; plan: Plan }): VNode | null {
-  const { t: { myData: { channels: t }, agreement, ends }, countries } = useWords();
+  const { t: { myData: { channels: t }, agreement, ends, files }, countries } = useWords();
   const isExpired = (one: Standing): boolean => one["in-force"] && plan.flows.some((flow) => flow.name === one.flow && hasEnded(lastDayOf(plan, flow), Date.now()));
   // An expired flow refuses every request alike. Its other channels stay listed, because they may have carried data before.
   const channels = all.filter((one) => !(one.channel === "flow-errors" && isExpired(one)));
   if (channels.length === 0) return null;
   const describe = ({ channel, does, linkable, flow, collection }: Standing): VNode => {
-    const known = t.does[channel === "log" && linkable ? "linkable-log" : channel], name = collection ?? flow;
+    const known = channel === "file-link" ? files.mine.holdersCan : t.does[channel === "log" && linkable ? "linkable-log" : channel], name = collection ?? flow;
     return known ? <>{known}{name && <> (<code>{plain(name)}</code>)</>}</> : <span lang="en">{plain(does)}</span>;
   };
-  const whoOf = ({ to, countries: codes = [], abroad }: Standing): string => (to ? `${plain(to)} (${countries(codes)}${abroad ? `, ${agreement.abroad}` : ""})` : t.everybody);
+  const whoOf = ({ channel, to, countries: codes = [], abroad }: Standing): string =>
+    (to ? `${plain(to)} (${countries(codes)}${abroad ? `, ${agreement.abroad}` : ""})` : channel === "file-link" ? files.mine.holders : t.everybody);
   return (
     <>
       <h2>{t.title}</h2>

@@ -5,7 +5,8 @@ import { plain } from "../../parts/plain";
 import { useWords } from "../../state";
 import type { Words } from "../../text";
 import { CollectionNotes } from "./collection-notes";
-import { type Collection, fieldsOf, toText, type Value } from "./held";
+import { FileValue } from "./file";
+import { type Collection, fieldsOf, type FieldTypes, fileOf, toText, type Value } from "./held";
 
 const SHOWN = 10;
 
@@ -19,7 +20,7 @@ function labelOf(collection: Collection, field: string, { term, called }: Words)
 /** Some values are long texts; the others stay in one line. */
 const LINE = 32;
 
-export function CollectionCard({ name, collection, types }: { name: string; collection: Collection; types: Record<string, string> }): VNode {
+export function CollectionCard({ person, name, collection, types }: { person: string; name: string; collection: Collection; types: FieldTypes }): VNode {
   const words = useWords(), { t: { myData: t, dataModel: { mine } }, list, called, day, moment, number, duration } = words;
   const [isWhole, setWhole] = useState(false);
   const { records } = collection, keep = collection["kept-for-seconds"];
@@ -35,6 +36,10 @@ export function CollectionCard({ name, collection, types }: { name: string; coll
     if (/^\d{4}-\d\d-\d\dT[\d:.]+Z$/.test(text)) return moment(text);
     return /^\d{4}-\d\d-\d\d$/.test(text) ? day(`${text}T12:00`) : plain(text);
   };
+  const show = (field: string, value: Value | undefined): VNode | string => {
+    const file = fileOf(value, types[field]);
+    return file ? <FileValue key={file.id} subject={person} file={file} /> : write(field, value);
+  };
   if (records.length === 0) {
     return <section class="panel" aria-label={label}><h3>{called(name)}</h3><CollectionNotes collection={collection} /></section>;
   }
@@ -44,7 +49,7 @@ export function CollectionCard({ name, collection, types }: { name: string; coll
       <section class="panel" aria-label={called(name)}>
         <h3>{called(name)}</h3>
         <dl class="facts">
-          {names.map((field) => <div key={field}><dt>{labelOf(collection, field, words)}</dt><dd>{write(field, only.fields[field])}</dd></div>)}
+          {names.map((field) => <div key={field}><dt>{labelOf(collection, field, words)}</dt><dd>{show(field, only.fields[field])}</dd></div>)}
         </dl>
         <p class="soft small">{t.held.since(day(only.deposited))} {keep && t.held.until(day(Date.parse(only.deposited) + keep * 1000))}</p>
         <CollectionNotes collection={collection} />
@@ -62,7 +67,7 @@ export function CollectionCard({ name, collection, types }: { name: string; coll
             {(isWhole ? sorted : sorted.slice(0, SHOWN)).map(({ subject, as: roles, deposited, fields }, i) => (
               <tr key={i}>
                 {roles && <><td>{subject === undefined ? notShown : plain(subject)}</td><td>{list(roles.map(called))}</td></>}
-                {names.map((field) => <td key={field} class={write(field, fields[field]).length < LINE ? "form" : ""}>{write(field, fields[field])}</td>)}<td class="form">{deposited ? day(deposited) : notShown}</td>
+                {names.map((field) => <td key={field} class={write(field, fields[field]).length < LINE ? "form" : ""}>{show(field, fields[field])}</td>)}<td class="form">{deposited ? day(deposited) : notShown}</td>
               </tr>
             ))}
           </tbody>

@@ -13,6 +13,7 @@ import { refresh, useLog, useWords } from "../../state";
 import { forecastErasure, type Hold } from "./erasure";
 import type { Held } from "./held";
 import { Holds } from "./holds";
+import { SaveArchive } from "./save-archive";
 
 interface Done {
   /** The entry that says that the erasure is done. */
@@ -53,8 +54,15 @@ export function Erased({ index, at, holds, keptReferences }: Done): VNode {
   );
 }
 
-function Sure({ held, close, saveAll }: { held: Held; close: () => void; saveAll: () => void }): VNode {
-  const { t: { myData: all, workloads, dataModel: { mine } }, list, called } = useWords();
+interface Properties {
+  held: Held;
+  hasFiles: boolean;
+  /** Saves the export as JSON, which has no files. */
+  saveAll: () => void;
+}
+
+function Sure({ held, hasFiles, close, saveAll }: Properties & { close: () => void }): VNode {
+  const { t: { myData: all, workloads, files, dataModel: { mine } }, list, called } = useWords();
   const t = all.erase;
   const [isUnderstood, setUnderstood] = useState(false);
   const [isGoing, setGoing] = useState(false);
@@ -86,10 +94,12 @@ function Sure({ held, close, saveAll }: { held: Held; close: () => void; saveAll
         <li>{t.app}</li>
         {told.length > 0 && <li>{t.told(list(told))}</li>}
         {receivers.length > 0 && <li>{t.stays(list(receivers))}</li>}
+        {held.recipients.some(({ channel }) => channel === "file-link") && <li>{files.mine.erasure}</li>}
         {held.workloads && <li>{workloads.mine.erasure}</li>}
       </ul>
       {holds.length > 0 && <><h3>{mine.erase.willKeep}</h3><Holds holds={holds} keptReferences={keptReferences} /></>}
-      <p>{t.save} <button type="button" class="quiet" onClick={saveAll}>{all.take.json}</button></p>
+      {hasFiles ? <div class="save-all">{t.save} {files.mine.wait} <SaveArchive subject={held.subject} look="quiet" /></div>
+        : <p>{t.save} <button type="button" class="quiet" onClick={saveAll}>{all.take.json}</button></p>}
       <label class="check"><input type="checkbox" checked={isUnderstood} disabled={isGoing} onChange={(event) => setUnderstood(event.currentTarget.checked)} /><span>{t.understood}</span></label>
       <p class="buttons">
         <button type="button" class="danger" disabled={!isUnderstood || isGoing} onClick={() => void erase()}>{t.now}</button>
@@ -101,7 +111,7 @@ function Sure({ held, close, saveAll }: { held: Held; close: () => void; saveAll
   );
 }
 
-export function Erase({ held, saveAll }: { held: Held; saveAll: () => void }): VNode {
+export function Erase({ held, hasFiles, saveAll }: Properties): VNode {
   const { myData: { erase: t }, dataModel: { mine } } = useWords().t;
   const [isOpen, setOpen] = useState(false);
   return (
@@ -110,7 +120,7 @@ export function Erase({ held, saveAll }: { held: Held; saveAll: () => void }): V
       <p>{t.text}</p>
       {forecastErasure(held, Date.now()).holds.length > 0 && <p>{mine.erase.exceptions}</p>}
       <button type="button" class="danger" onClick={() => setOpen(true)}>{t.open}</button>
-      {isOpen && <Sure held={held} close={() => setOpen(false)} saveAll={saveAll} />}
+      {isOpen && <Sure held={held} hasFiles={hasFiles} close={() => setOpen(false)} saveAll={saveAll} />}
     </section>
   );
 }

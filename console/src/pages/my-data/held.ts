@@ -5,6 +5,12 @@ import type { OnErasure } from "../../agreement/collections";
 /** What `GET /v1/subjects/{id}/export` answers. A number that JavaScript would write in other digits keeps those that it came in. */
 export type Value = string | number | LosslessNumber | boolean | null | Value[] | { [name: string]: Value };
 
+/** The value of a field of type file. `path` is its place in the ZIP archive. */
+export type HeldFile = { id: string; name: string; type: string; size: number; sha256: string; path: string };
+
+/** The types of a collection's fields in the agreement in force, by their names. */
+export type FieldTypes = Record<string, string>;
+
 export interface Kept {
   /** Of another person's record: the fields that name this person. */
   as?: string[];
@@ -39,6 +45,8 @@ export interface Received {
   query?: string;
   /** Set if the records were other people's, and name this person in this field: "messages.sender". */
   "referenced-by"?: string;
+  /** Set if the recipient got this file's bytes, or with the channel "file-link" a link to them: "posts.video". */
+  file?: string;
   /** What it learned besides fields, in the server's words. */
   also?: string[];
   use?: string;
@@ -53,7 +61,7 @@ export interface Received {
 export interface Standing {
   channel: string;
   does: string;
-  /** Absent for the public log. */
+  /** Absent for the public log, and for the holders of links to files. */
   to?: string;
   countries?: string[];
   abroad?: boolean;
@@ -102,6 +110,20 @@ export const toText = (value: Value | undefined, yes: string, no: string): strin
   return typeof value === "object" ? stringify(value) ?? "" : String(value);
 };
 
+/** A `json` field can hold an object of the same shape, so the shape decides only for a field that is no longer declared. */
+export function fileOf(value: Value | undefined, type = "file"): HeldFile | undefined {
+  if (type !== "file" || typeof value !== "object" || value === null) return undefined;
+  const file = value as Partial<HeldFile>;
+  const isFile = typeof file.size === "number" && [file.id, file.name, file.type, file.sha256, file.path].every((member) => typeof member === "string");
+  return isFile ? (file as HeldFile) : undefined;
+}
+
+export const hasFiles = (held: Held, typesOf: (collection: string) => FieldTypes): boolean =>
+  [...Object.entries(held.collections), ...Object.entries(held["referenced-in"] ?? {})].some(([name, { records }]) => {
+    const types = typesOf(name);
+    return records.some(({ fields }) => Object.entries(fields).some(([field, value]) => fileOf(value, types[field])));
+  });
+
 /** The fields in which other people's records name the person. If the records are withheld entirely, it may be any reference. */
 export const rolesIn = ({ records, "on-erasure": onErasure = {} }: Collection): string[][] =>
   records.length > 0 ? records.map((record) => record.as ?? []) : Object.keys(onErasure).map((role) => [role]);
@@ -125,11 +147,11 @@ const cell = (text: string): string => {
   return /[",;\t\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
 };
 
-/** RFC 4180, with the mark by which Excel knows UTF-8. */
-export function toCsv(collection: Collection): string {
+/** RFC 4180, with the mark by which Excel knows UTF-8. A file is given as its path in the archive. */
+export function toCsv(collection: Collection, types: FieldTypes = {}): string {
   const names = fieldsOf(collection), hasKeys = collection.records.some(({ key }) => key !== undefined);
   const isOthers = collection.records.some((record) => record.as);
   const rows = collection.records.map(({ subject = "", as: roles = [], key, deposited = "", fields }) =>
-    [...(isOthers ? [subject, roles.join(", ")] : []), ...(hasKeys ? [key ?? ""] : []), deposited, ...names.map((name) => toText(fields[name], "true", "false"))]);
+    [...(isOthers ? [subject, roles.join(", ")] : []), ...(hasKeys ? [key ?? ""] : []), deposited, ...names.map((name) => fileOf(fields[name], types[name])?.path ?? toText(fields[name], "true", "false"))]);
   return `\ufeff${[[...(isOthers ? ["subject", "as"] : []), ...(hasKeys ? ["key"] : []), "deposited", ...names], ...rows].map((row) => `${row.map(cell).join(",")}\r\n`).join("")}`;
 }

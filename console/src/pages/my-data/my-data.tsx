@@ -12,9 +12,10 @@ import { Channels } from "./channels";
 import { CollectionCard } from "./collection";
 import { Destinations } from "./destinations";
 import { Erase, Erased, useErased } from "./erase";
-import { type Collection, type Held, readHeld, toCsv } from "./held";
+import { type Collection, type FieldTypes, hasFiles, type Held, readHeld, toCsv } from "./held";
 import { OwnVerdict, useOwnEntries } from "./own-entries";
 import { ReceivedCard } from "./received";
+import { SaveArchive } from "./save-archive";
 import { Says } from "./says";
 
 /** As the server wrote it: the evidence has the digest of these very bytes. */
@@ -32,21 +33,26 @@ async function fetchCopy(who: Who): Promise<Copy> {
   return last.copy;
 }
 
-function Take({ copy, saveAll }: { copy: Copy; saveAll: () => void }): VNode {
-  const { t: { myData: { take: t }, dataModel: { mine } }, called } = useWords();
+function Take({ copy, saveAll, typesOf }: { copy: Copy; saveAll: () => void; typesOf: (collection: string) => FieldTypes }): VNode {
+  const { t: { myData: { take: t }, dataModel: { mine }, files }, called } = useWords();
   const collections = Object.entries(copy.held.collections).filter(([, { records }]) => records.length > 0);
   return (
     <>
       <h2>{t.title}</h2>
       <p class="soft">{t.text}</p>
-      <p><button type="button" class="main" onClick={saveAll}>{t.json}</button></p>
+      {hasFiles(copy.held, typesOf) ? (
+        <>
+          <p>{files.mine.zipText}</p>
+          <div class="buttons save-all"><SaveArchive subject={copy.held.subject} look="main" /><button type="button" onClick={saveAll}>{files.mine.json}</button></div>
+        </>
+      ) : <p><button type="button" class="main" onClick={saveAll}>{t.json}</button></p>}
       <p>{t.csvText}</p>
       <p class="buttons">
         {collections.map(([name, collection]) => (
-          <button key={name} type="button" onClick={() => save(`${name}.csv`, "text/csv;charset=utf-8", toCsv(collection))}>{t.csv(called(name))}</button>
+          <button key={name} type="button" onClick={() => save(`${name}.csv`, "text/csv;charset=utf-8", toCsv(collection, typesOf(name)))}>{t.csv(called(name))}</button>
         ))}
         {Object.entries(copy.held["referenced-in"] ?? {}).filter(([, { records }]) => records.length > 0).map(([name, collection]) => (
-          <button key={`referenced ${name}`} type="button" onClick={() => save(`referenced-in-${name}.csv`, "text/csv;charset=utf-8", toCsv(collection))}>{mine.csv(called(name))}</button>
+          <button key={`referenced ${name}`} type="button" onClick={() => save(`referenced-in-${name}.csv`, "text/csv;charset=utf-8", toCsv(collection, typesOf(name)))}>{mine.csv(called(name))}</button>
         ))}
       </p>
     </>
@@ -58,9 +64,9 @@ function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => 
   const { held } = copy, { plan } = log.adoptions[0]!, own = useOwnEntries(held, log.opened.size);
   const collections = Object.entries(held.collections).filter(([, { records }]) => records.length > 0);
   const others = Object.entries(held["referenced-in"] ?? {});
+  const typesOf = (name: string): FieldTypes => Object.fromEntries(collectionNamed(plan, name)?.fields.map((field) => [field.name, field.type]) ?? []);
   const card = ([name, collection]: [string, Collection]): VNode => (
-    <CollectionCard key={name} name={name} collection={collection}
-      types={Object.fromEntries(collectionNamed(plan, name)?.fields.map((field) => [field.name, field.type]) ?? [])} />
+    <CollectionCard key={name} person={held.subject} name={name} collection={collection} types={typesOf(name)} />
   );
   const saveAll = (): void => save("my-data.json", "application/json", copy.text);
   const trustee = plan.parties.find(({ role }) => role === "trustee")?.name ?? "";
@@ -92,10 +98,10 @@ function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => 
       <OwnVerdict own={own} />
       <Destinations workloads={held.workloads ?? []} />
       <Channels all={held.channels ?? []} plan={plan} />
-      <Take copy={copy} saveAll={saveAll} />
+      <Take copy={copy} saveAll={saveAll} typesOf={typesOf} />
       <Says held={held} plan={plan} again={again} />
       {held.workloads && <p class="soft">{workloads.mine.choices}</p>}
-      <Erase held={held} saveAll={saveAll} />
+      <Erase held={held} hasFiles={hasFiles(held, typesOf)} saveAll={saveAll} />
       <p class="soft small">{t.seen}</p>
     </>
   );

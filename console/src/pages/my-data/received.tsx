@@ -26,6 +26,7 @@ function isOf(received: Received, entry: Entry, adoptions: Adoption[]): boolean 
     && place?.countries.join() === received.countries?.join() && place?.abroad === received.abroad
     && plan?.flows.find(({ name }) => name === entry.flow)?.use === received.use
     && entry.query === received.query && entry.reference === received["referenced-by"]
+    && entry.file === received.file && (entry.link !== undefined) === (received.channel === "file-link")
     && entry.lookup?.join() === received["found-by"]?.join() && spell(disclosedBy(plan, entry)) === spell(received.gives);
 }
 
@@ -119,6 +120,7 @@ export function ReceivedCard({ held, received, own, isAbroad, nameOf }: Properti
       <h3>{plain(to)}</h3>
       {received.countries && <p class="place">{countries(received.countries)}{isAbroad && `, ${common.agreement.abroad}`}</p>}
       {!received.flow && <p>{received.channel === "link" ? t.got.link : t.got.exported}</p>}
+      {received.file && <p>{common.files.mine[received.channel === "file-link" ? "linked" : "downloaded"](received.file.split(".").map(called).join(" › "))}</p>}
       {foundBy.length > 0 && <p>{t.got.foundBy(list(foundBy))}</p>}
       {referring ? <p>{common.dataModel.mine.referenced(called(referring), called(role))}</p> : searched && <p>{common.dataModel.mine.queried(called(searched))}</p>}
       {use && <p><span class="soft">{t.got.for}</span> {term(use)}</p>}
