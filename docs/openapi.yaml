@@ -989,8 +989,8 @@ paths:
             `destinations` that may have received the subject's data.
 
             A recipient has `query` if an index led to the subject's records, and `referenced-by` if another subject's record named them.
-            It has `file`, such as `posts.video`, if it got that file's bytes or a link to them. A flow's links are a channel of the kind
-            `file-link`, which has no `to` because anybody who holds a link can use it.
+            It has `file`, such as `posts.video`, if it got that file's bytes or a link to them. The `channel` of a link is `file-link`. `channels`
+            lists that kind too, without `to`, because anybody who holds a link can use it.
           headers:
             Holdfast-Files:
               description: The number of files that the export describes. `export.zip` has their bytes. Absent if there are none
@@ -1088,7 +1088,7 @@ paths:
       operationId: uploadRecordFile
       summary: Upload a file into a keyed record
       description: |
-        As `uploadFile`. If the record is removed during the upload, the upload fails.
+        As `uploadFile`. If the record is removed during the upload, the response is 409 `file.record.removed`.
       parameters:
         - {$ref: '#/components/parameters/fileName'}
         - {$ref: '#/components/parameters/IfMatch'}
@@ -1147,7 +1147,8 @@ paths:
       responses:
         '200':
           description: The upload is complete if its offset equals its length.
-          headers: &upload-state
+          headers:
+            Upload-Metadata: {description: 'The file''s `filename` and `filetype` in base64, until the upload is complete', schema: {type: string}}
             Upload-Offset: {$ref: '#/components/headers/UploadOffset'}
             Upload-Length: {$ref: '#/components/headers/UploadLength'}
             Upload-Expires: {$ref: '#/components/headers/UploadExpires'}
@@ -1170,7 +1171,11 @@ paths:
       responses:
         '204':
           description: The bytes are on disk.
-          headers: *upload-state
+          headers: &upload-state
+            Upload-Offset: {$ref: '#/components/headers/UploadOffset'}
+            Upload-Length: {$ref: '#/components/headers/UploadLength'}
+            Upload-Expires: {$ref: '#/components/headers/UploadExpires'}
+            Holdfast-Receipt: {$ref: '#/components/headers/UploadReceipt'}
         '400': {$ref: '#/components/responses/Invalid'}
         '404': {$ref: '#/components/responses/LinkEnded'}
         '408': {$ref: '#/components/responses/Timeout'}
@@ -3491,13 +3496,16 @@ components:
       headers:
         Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
         Holdfast-Salt: {description: 16 bytes in hex. The log entry contains SHA-256(salt || export.json), schema: {type: string}}
+        Content-Disposition: {description: An attachment named `my-data.zip`, schema: {type: string}}
         Holdfast-Content-Size: {description: The sum of the sizes of the archive's files. The archive is slightly larger, schema: {type: integer, format: int64}}
       content: {application/zip: {schema: {$ref: '#/components/schemas/Bytes'}}}
     LinkEnded:
       description: The link has ended or never existed (file.link.ended). The response does not say why.
       content: *problem
     UploadConflict:
-      description: The upload is at another offset (file.upload.offset), or a later request has taken it over (file.upload.superseded).
+      description: |
+        The upload is at another offset (file.upload.offset), a later request has taken it over (file.upload.superseded), or its record was
+        removed (file.record.removed).
       content: *problem
     TusVersion:
       description: '`Tus-Resumable` is not `1.0.0` (file.upload.version).'

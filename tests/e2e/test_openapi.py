@@ -9,16 +9,18 @@ import pytest
 import yaml
 
 from holdfast import BINARY, ROOT, SMALLEST_MODULE, Holdfast, run
+from media import start_media
+from openapi_files import exercise_files, with_limited_watch
 from social import start_social
 from workload_api import Gateway, Release, with_workload
 
 DOCUMENT = yaml.safe_load((ROOT / "docs/openapi.yaml").read_text())
-METHODS = {"get", "put", "post", "patch", "delete", "head"}
+METHODS = {"get", "put", "post", "patch", "delete", "head", "options"}
 JSON, NDJSON = {"Content-Type": "application/json"}, {"Content-Type": "application/x-ndjson"}
 # A body that is announced and not sent: the server must not wait for it.
 LARGE = {"Content-Length": str(64 << 20)}
 # What only a fault of the machine, a flood or a slow client brings about: tests/fault and the rooms' own tests do.
-ELSEWHERE = {"408", "431", "500", "501", "503", "default"}  # 501: only without the program of sealed modules' workers
+ELSEWHERE = {"408", "431", "500", "501", "503", "507", "default"}  # 501: only without the program of sealed modules' workers
 
 
 def documented():
@@ -30,10 +32,11 @@ def documented():
 
 
 def changing():
-    """The operations that change something: method, a path that fits, and the documented parameters."""
+    """The operations that change something: method, a path that fits, and the documented parameters. Links and tus take no guards."""
     for path, operations in DOCUMENT["paths"].items():
-        for method in METHODS.intersection(operations) - {"get", "head"}:
-            if not path.startswith(("/v1/flows/", "/v1/drafts/")):
+        for method in METHODS.intersection(operations) - {"get", "head", "options"}:
+            is_unguarded = operations[method]["tags"] == ["files"] and method != "put"
+            if not path.startswith(("/v1/flows/", "/v1/drafts/")) and not is_unguarded:
                 yield method.upper(), re.sub(r"\{[^}]+\}", "1", path), operations[method].get("parameters", [])
 
 
@@ -61,12 +64,28 @@ def social_exchanges(tmp_path_factory):
 
 
 @pytest.fixture(scope="module")
-def answers(tmp_path_factory, social_exchanges):
+def file_exchanges(tmp_path_factory):
+    """The calls of `exercise_files`, in the form of `social_exchanges`."""
+    one, made = start_media(tmp_path_factory.mktemp("openapi-files"), with_limited_watch), []
+
+    def call(client, method, path, body=None, headers=None):
+        made.append((method, template_of(path), body, client.call(method, path, body, headers)))
+        return made[-1][-1]
+
+    try:
+        exercise_files(call, one)
+    finally:
+        one.stop()
+    return made
+
+
+@pytest.fixture(scope="module")
+def answers(tmp_path_factory, social_exchanges, file_exchanges):
     """Every call of the table below, made once; answers what came, by (method, path template)."""
     one = Holdfast(tmp_path_factory.mktemp("openapi"), limit="1 subjects per day")
     one.start(adopt=False)
     seen = {}
-    for method, template, _, answer in social_exchanges:
+    for method, template, _, answer in social_exchanges + file_exchanges:
         seen.setdefault((method, template), {}).setdefault(str(answer.status), answer)
 
     def call(client, method, path, body=None, headers=None):
@@ -561,10 +580,29 @@ def test_the_bodies_of_the_data_model_match_their_schemas(social_exchanges):
     assert members >= {"results", "etag", "next", "count", "counts", "kept", "erased_subject", "held_until", "referenced-in", "withheld"}
 
 
+def test_the_responses_about_files_match_their_description(file_exchanges):
+    own_headers = re.compile("Holdfast-.*|Upload-.*|ETag|Location|Repr-Digest|Content-Range|Content-Disposition")
+    members = set()
+    for method, template, _, answer in file_exchanges:
+        if answer.status >= 400:
+            continue
+        response = resolved(DOCUMENT["paths"][template][method.lower()]["responses"][str(answer.status)])
+        assert set(filter(own_headers.fullmatch, answer.headers)) <= set(response.get("headers", {})), (method, template)
+        assert bool(answer.body) == ("content" in response), (method, template)
+        if "application/json" in response.get("content", {}):
+            jsonschema.validate(answer.json(), response["content"]["application/json"]["schema"])
+            members.update(answer.json(), answer.headers)
+        if template.endswith("/export"):
+            avatar = answer.json()["collections"]["members"]["records"][0]["fields"]["avatar"]
+            jsonschema.validate(avatar, {**resolved(DOCUMENT["components"]["schemas"]["FileDescription"]), "required": ["path"]})
+            assert ("file-link", "clips.video") in [(each.get("channel"), each.get("file")) for each in answer.json()["recipients"]]
+    assert members >= {"sha256", "url", "file", "link", "Holdfast-Files"}
+
+
 def test_every_error_is_a_problem_with_a_code(answers):
-    for statuses in answers.values():
+    for (method, _), statuses in answers.items():
         for status, answer in statuses.items():
-            if int(status) >= 400:
+            if int(status) >= 400 and method != "HEAD":
                 assert answer.headers["Content-Type"] == "application/problem+json"
                 assert {"type", "title", "status", "detail", "code"} <= set(answer.json())
                 if status == "429":

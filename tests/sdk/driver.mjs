@@ -1,8 +1,10 @@
 // Calls the installed client as the tests say: a JSON object a line in, what came of it a line out. driver.py is its twin.
+import { File } from "node:buffer";
 import dns from "node:dns";
-import { createReadStream, existsSync, readFileSync } from "node:fs";
+import { createReadStream, createWriteStream, existsSync, readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { runInNewContext } from "node:vm";
@@ -92,7 +94,7 @@ const odd = {
 };
 const meant = (value) => {
   if (value?.once) return readOnce(value);
-  if (value?.file) return value.as === "bytes" ? readFileSync(value.file) : pathToFileURL(value.file);
+  if (typeof value?.file === "string") return value.as === "bytes" ? readFileSync(value.file) : pathToFileURL(value.file);
   if (value?.numbered) return value.again ? () => numbered(value.numbered) : numbered(value.numbered);
   if (value?.slow) return slow(value);
   if (value?.odd) return odd[value.odd];
@@ -100,8 +102,41 @@ const meant = (value) => {
   return value?.constructor === Object ? Object.fromEntries(Object.entries(value).map(([name, each]) => [name, meant(each)])) : value;
 };
 
-let client;
+/** The bytes of a file, as each kind of source that an upload takes. */
+function sourceOf(kind, path) {
+  async function* pieces() {
+    for (const bytes = readFileSync(path); ; ) {
+      yield* [bytes.subarray(0, 1000), Buffer.alloc(0), bytes.subarray(1000)];
+      if (kind === "failing") throw new RangeError("of the source");
+      if (kind !== "endless") return;
+    }
+  }
+  const kinds = {
+    bytes: () => readFileSync(path),
+    named: () => new File([readFileSync(path)], "clip.mp4", { type: "video/mp4" }),
+    stream: () => createReadStream(path),
+    text: () => createReadStream(path, "latin1"),
+    same: () => source,
+  };
+  return (source = (kinds[kind] ?? pieces)());
+}
+
+let client, source, opened;
 const calls = {
+  async upload(place, kind, path, options = {}) {
+    const progress = [];
+    const onProgress = (sent, size) => progress.push([sent, size ?? null]);
+    return { ...(await client.uploadFile(...place, sourceOf(kind, path), { ...optionsOf(options), onProgress })), progress };
+  },
+  /** Returns what is known before the stream is read. `save` or `abandon` follows. */
+  async begin_download(call, args, { range, ...options } = {}) {
+    if (range) options.range = Array.isArray(range) ? { start: range[0], end: range[1] ?? undefined } : range;
+    const { stream, range: sent, contentSize, ...others } = await client[camel(call)](...args, optionsOf(options));
+    opened = stream;
+    return { ...others, range: sent ? [sent.start, sent.end] : null, content_size: contentSize };
+  },
+  save: (path) => pipeline(opened, createWriteStream(path)),
+  abandon: () => void opened.destroy(),
   open: (options = {}) => void (client = new sdk.Holdfast(optionsOf(meant(options)))),
   is_exempt: async (host, list) => (await import("./node_modules/holdfast/sdk/typescript/dist/proxy.js")).isExempt(host, list),
   /** The caller tries again with the same source, after an import that got no connection. */

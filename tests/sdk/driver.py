@@ -77,7 +77,7 @@ ODD = {"nan": float("nan"), "infinite": float("-inf"), "digits": 900719925474099
 def meant(value):
     if isinstance(value, dict) and "once" in value:
         return read_once(**value)
-    if isinstance(value, dict) and "file" in value:
+    if isinstance(value, dict) and isinstance(value.get("file"), str):
         return pathlib.Path(value["file"]).read_bytes() if value["as"] == "bytes" else pathlib.Path(value["file"])
     if isinstance(value, dict) and "numbered" in value:
         return (lambda: numbered(**value["numbered"])) if value.get("again") else numbered(**value["numbered"])
@@ -101,8 +101,41 @@ def plain(value):
     return problem(value) if isinstance(value, holdfast.HoldfastError) else dataclasses.asdict(value)
 
 
+def source_of(kind, path):
+    """The bytes of a file, as each kind of source that an upload takes."""
+    def pieces():
+        data = path.read_bytes()
+        while True:
+            yield from (data[:1000], b"", data[1000:])
+            if kind == "failing":
+                raise ValueError("of the source")
+            if kind != "endless":
+                return
+
+    kinds = {"bytes": path.read_bytes, "named": lambda: path, "stream": lambda: open(path, "rb"), "text": lambda: open(path, encoding="latin1")}
+    return kinds.get(kind, pieces)()
+
+
 class Calls:
-    client = None
+    client = source = opened = None
+
+    def upload(self, place, kind, path, **options):
+        progress = []
+        if kind != "same":
+            self.source = source_of(kind, pathlib.Path(path))
+        uploaded = self.client.upload_file(*place, self.source, on_progress=lambda *told: progress.append(told), **options)
+        return {**dataclasses.asdict(uploaded), "progress": progress}
+
+    def begin_download(self, call, args, **options):
+        """Returns what is known before the stream is read. `save` or `abandon` follows."""
+        self.opened = getattr(self.client, call)(*args, **options)
+        return {name: value for name, value in vars(self.opened).items() if name != "stream"}
+
+    def save(self, path):
+        self.opened.save(path)
+
+    def abandon(self):
+        self.opened.stream.close()
 
     def open(self, **options):
         self.client = holdfast.Holdfast(**options)
@@ -147,6 +180,8 @@ class Calls:
     def receipt(self, of, **options):
         kinds = {"key": holdfast.QueryResult, "subject": holdfast.Found, "data": holdfast.Release, "outcome": holdfast.Deposit,
                  "results": holdfast.Written}
+        if isinstance(of, dict) and ("disposition" in of or "file" in of):
+            return self.client.receipt(holdfast.FileLink(**of) if "file" in of else self.opened, **options)
         kind = next((kinds[name] for name in kinds if isinstance(of, dict) and name in of), lambda **_: of)
         return self.client.receipt(kind(**of) if isinstance(of, dict) else of, **options)
 

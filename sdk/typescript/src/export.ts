@@ -5,7 +5,7 @@ export interface ExportRecipient {
   to: string;
   /** Empty for exports and links. */
   flow: string;
-  channel?: "fields" | "module-output" | "exports" | "link";
+  channel?: "fields" | "module-output" | "exports" | "link" | "file-link";
   use?: string;
   /** By the agreement that was in force at the time, as is `abroad`. */
   countries?: string[];

@@ -64,7 +64,8 @@ class UploadBody:
             _require_size(self._size)
 
     def headers(self, media_type: Optional[str]) -> Dict[str, str]:
-        return {"Content-Type": media_type or "application/octet-stream", **({} if self._size is None else {"Content-Length": str(self._size)})}
+        # With a length of 0, the headers alone would store a file before the source is checked.
+        return {"Content-Type": media_type or "application/octet-stream", **({"Content-Length": str(self._size)} if self._size else {})}
 
     def pieces(self) -> Iterator[bytes]:
         """The server stores the file when it has the declared size, so the last piece waits until the source has ended there."""

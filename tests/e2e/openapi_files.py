@@ -1,0 +1,88 @@
+"""For test_openapi.py: requests that bring about each documented status of the routes for files."""
+from media import TUS, download_path, upload_path
+
+VIDEO = {"Content-Type": "video/mp4"}
+TOO_LARGE = str(6 << 30)
+PLACES = (("members.avatar", None), ("clips.video", "c1"))
+
+
+def with_limited_watch(text):
+    return text.replace("flows:\n", """flows:
+  glance:
+    to: app-us
+    use: essential.service
+    gives: {members: {avatar: clear}, clips: {video: clear}}
+    links: 1m
+    limit: 1 subjects per day
+""", 1)
+
+
+def exercise_files(call, server):
+    app, operator, nobody = server.client("app-us"), server.client("bytedance"), server.client()
+    for place, key in PLACES:
+        exercise_uploads(call, app, operator, nobody, place, key)
+    call(app, "GET", download_path("members.avatar", "ana", flow="glance"))  # This spends the flow's limit.
+    for place, key in PLACES:
+        link = exercise_downloads(call, app, operator, nobody, place, key)
+    for path, headers in ((link["path"], {}), (link["path"], {"Range": "bytes=1-"}), (link["path"], {"Range": "bytes=9-"}), ("/v1/files/none", {})):
+        call(nobody, "GET", path, None, headers)
+    call(nobody, "OPTIONS", link["path"])
+    call(app, "GET", f"/v1/entries/{link['receipt']}")
+    exercise_tus(call, app, nobody)
+    exercise_exports(call, server, app, operator, nobody, link["file"]["id"])
+
+
+def exercise_uploads(call, app, operator, nobody, place, key):
+    path, once = upload_path(place, "ana", key), {"Idempotency-Key": place}
+    call(app, "PUT", upload_path(place, "bo", key), b"one", VIDEO)
+    for client, body, headers in ((app, b"one", once), (app, b"other", {}), (app, b"third", {"If-None-Match": "*"}), (app, b"x", {"If-Match": "x"}),
+                                  (app, None, {"Content-Length": TOO_LARGE}), (app, b"x", {"Content-Type": "multipart/form-data"}),
+                                  (app, b"different", once), (operator, b"x", {}), (nobody, b"x", {})):
+        call(client, "PUT", path, body, {**VIDEO, **headers})
+    for client, headers in ((app, {}), (app, {"Upload-Length": "x"}), (app, {"Upload-Length": TOO_LARGE}), (app, {"Tus-Resumable": "0.2"}),
+                            (operator, {}), (nobody, {})):
+        call(client, "POST", path, None, {**TUS, "Upload-Length": "3", **headers})
+
+
+def exercise_downloads(call, app, operator, nobody, place, key):
+    """Returns a link."""
+    path = download_path(place, "ana", key)
+    for wanted in ("bytes=1-", "bytes=9-"):
+        call(app, "GET", path, None, {"Range": wanted})
+    for method, end in (("GET", ""), ("POST", "/link")):
+        for client, target in ((operator, path), (nobody, path), (app, download_path(place, "none", key)),
+                               (app, download_path(place, "x" * 600, key)), (app, download_path(place, "bo", key, "glance")), (app, path)):
+            answer = call(client, method, target + end)
+    return answer.json()
+
+
+def exercise_tus(call, app, nobody):
+    def create():
+        return call(app, "POST", upload_path("members.avatar", "cy"), None, {**TUS, "Upload-Length": "3"}).json()["path"]
+
+    for method, override in (("PATCH", {}), ("POST", {"X-HTTP-Method-Override": "PATCH"})):
+        path, chunk = create(), {**TUS, **override, "Upload-Offset": "0", "Content-Type": "application/offset+octet-stream"}
+        call(nobody, method, "/v1/uploads/none", b"abc", chunk)
+        for body, headers in ((b"abcd", {}), (b"a", {"Upload-Offset": "x"}), (b"a", {"Upload-Offset": "1"}), (b"a", VIDEO),
+                              (b"a", {"Tus-Resumable": "0.2"}), (b"abc", {})):
+            call(nobody, method, path, body, {**chunk, **headers})
+    call(app, "HEAD", path, None, TUS)  # The depositor also gets the receipt.
+    path = create()
+    for method in ("OPTIONS", "HEAD", "DELETE"):
+        for target, headers in (("/v1/uploads/none", TUS), (path, {}), (path, TUS)):
+            call(nobody, method, target, None, headers)
+
+
+def exercise_exports(call, server, app, operator, nobody, file_id):
+    ana, unknown = server.subject_client("ana"), server.subject_client("unknown")
+    call(app, "GET", "/v1/subjects/ana/export")
+    for client, subject in ((app, "ana"), (app, "none"), (app, "x" * 600), (operator, "ana"), (nobody, "ana")):
+        call(client, "GET", f"/v1/subjects/{subject}/export.zip")
+    for end in (f"files/{file_id}/link", "export/link"):
+        for client, subject in ((unknown, "unknown"), (app, "ana"), (nobody, "ana"), (ana, "ana")):
+            answer = call(client, "POST", f"/v1/subjects/{subject}/{end}")
+    call(nobody, "GET", "/v1/archives/none")
+    for client, method, path in ((nobody, "GET", answer.json()["path"]), (ana, "GET", "/v1/subjects/ana/export.zip"),
+                                 (unknown, "POST", "/v1/subjects/unknown/export/link"),
+                                 (unknown, "POST", f"/v1/subjects/unknown/files/{file_id}/link")):
+        assert any(call(client, method, path).status == 429 for _ in range(400)), path
