@@ -12,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from holdfast import BINARY, HANG_SECONDS, ROOT, TRUST_DOMAIN, Holdfast, bring_in, disclose, run
+from media import Media, content, stored_files, with_media
 from raw import Wire
 from social import with_social
 from social_model import Change, Circle, caller
@@ -19,6 +20,7 @@ from test_orders import is_shut_out
 from test_private_log import PRIVATE, commits_to
 from test_runs import built
 from test_service import manager, notification, send_until  # noqa: F401
+from transfers import LARGE_BYTES, StalledDownload
 from witnesses import Witness, have_shown, witnessed
 
 sys.path.insert(0, str(ROOT / "tests/rados"))
@@ -512,6 +514,58 @@ def test_a_store_moves_into_the_cluster_and_back_as_it_was(tmp_path, ceph):
     configure(holdfast, copy_of(holdfast, "--to", holdfast.dir / "data-back")["configuration"])
     is_as_before()
     holdfast.stop()
+
+
+def test_files_are_striped_and_outlast_a_failover_a_backup_and_copies(servers, ceph, tmp_path):
+    del servers[2]
+    leader, follower = servers.settle()
+    leader.adopt(2, edit=with_media)
+    stripe, film, resumed = 4 << 20, content(LARGE_BYTES), content(5 << 20, 1)
+    there, here = Media(leader), Media(follower)
+
+    def objects(namespace):
+        return sorted(name for name in ceph.rados("-N", namespace, "ls").split() if name.startswith("file/"))
+
+    here.upload("members.avatar", "una", film)
+    link = here.link("members.avatar", "una")
+    stripes = [f"file/{link['file']['id']}.{number}" for number in range(3)]
+    assert objects(tmp_path.name) == stripes
+    # Each segment grows by its nonce and tag, so an object ends a little before a multiple of 4 MiB of the file.
+    for app, begin, end in ((there, stripe - 9000, stripe + 9000), (here, stripe - 9000, 2 * stripe + 9000), (here, LARGE_BYTES - 1, LARGE_BYTES)):
+        part = app.browser.call("GET", link["path"], headers={"Range": f"bytes={begin}-{end - 1}"})
+        assert (part.status, part.body == film[begin:end]) == (206, True)
+
+    upload, offset = here.create_upload("clips.video", "erin", len(resumed), "1"), stripe - 5000
+    assert here.send(upload, 0, resumed[:offset]).status == 204
+    read_after_kill(leader, follower, "/v1/flows/watch/subjects/una")
+    here = Media(follower)
+    assert here.offset(upload) == offset and here.send(upload, offset, resumed[offset:]).status == 204
+    assert here.browser.call("GET", link["path"]).body == film and here.download("clips.video", "erin", "1").body == resumed
+
+    follower.cli("backup", tmp_path / "b", "--keys", tmp_path / "k", profile="oracle")
+    servers.settle()
+    with StalledDownload(leader, link["path"]) as download:  # through the new follower
+        here.erase("una")
+        assert download.read_to_end() < LARGE_BYTES
+    follower.wait_for(lambda: not set(stripes) & set(objects(tmp_path.name)))
+    assert len(objects(tmp_path.name)) == 2 and follower.verify().returncode == 0
+    servers.stop()
+
+    def serves(lines, *, has_una):
+        configure(follower, lines)
+        app = Media(follower.start(adopt=False))
+        assert app.download("clips.video", "erin", "1").body == resumed
+        assert (app.download("members.avatar", "una", status=200 if has_una else 404).body == film) == has_una
+        app.client.close()
+        follower.stop()
+
+    serves(copy_of(follower, "--to", follower.dir / "copied")["configuration"], has_una=False)
+    shutil.rmtree(follower.dir / "data")
+    run("restore", tmp_path / "b", "--keys", tmp_path / "k", "--to", follower.dir / "data")
+    serves(["data: data"], has_una=True)
+    assert len(stored_files(follower)) == 2
+    serves(copy_of(follower, "--to", "rados", "--namespace", "files", "--user", "admin", "--conf", ceph.conf)["configuration"], has_una=True)
+    assert len(objects("files")) == 5
 
 
 @pytest.mark.full
