@@ -26,6 +26,7 @@ import time
 import judge
 from power import PowerCut
 from upkeep import Upkeep
+from uploads import Violation
 
 sys.path.insert(0, str(judge.HERE.parent / "e2e"))
 import holdfast as e2e  # noqa: E402
@@ -326,6 +327,7 @@ class Chain:
             for _ in range(3):
                 self.server.control[CLOCK_MS] = self.choose.randint(-48 * HOUR_MS, 48 * HOUR_MS)
                 time.sleep(0.05)
+        self.memory.clips.may_expire = True
         loads = self.load(self.seconds(), step)
         self.finish(loads, kill=True)
         self.server.control[CLOCK_MS] = 0
@@ -334,12 +336,14 @@ class Chain:
         """What ended must not leave, neither before the next sweep nor after a start, and a start removes it."""
         self.finish(self.load(self.seconds()))
         self.server.control[PASSED_MS] = 30 * HOUR_MS
+        self.memory.clips.may_expire = True
         visited = [n for n, s in self.memory.subjects.items() if s.visits][-8:]
         judge.judge_before_sweep(self.server, self.memory, visited)
         self.server.kill()
         self.start_again()
         judge.confirm_clock(self.server)
         judge.judge(self.server, self.memory, visited, True)
+        judge.judge_space(self.server, self.memory)
         self.server.kill()  # the hours stay gone by
 
     def upkeep(self):
@@ -422,6 +426,7 @@ class Chain:
         if e2e.disclose(app, "account", name).status != 200:
             self.memory.wrong("what was deposited is not read before the certificate ends")
         opened = app.connection.sock
+        self.memory.clips.may_expire = True
         loads = self.load(0.2, expire)
         try:
             answer = e2e.disclose(app, "account", name)
@@ -541,6 +546,14 @@ class Chain:
                 judge.compare_profile(self.memory, name, one, answer.json())
             elif answer.status == 404 and None not in one.profiles:
                 lost.append(name)
+        for clip in self.memory.clips.all:
+            try:
+                told[clip.download(app.call, has_evidence=False).status] += 1
+            except Violation as violation:
+                self.memory.wrong(f"of a damaged store: {violation}")
+            except judge.CUT:  # A damaged segment ends a download that has begun.
+                told[500] += 1
+                app.close()
         found = told[500] + told[503] > 0
         try:
             _, entries = judge.read_entries(self.server)

@@ -24,8 +24,10 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "e2e"))
 from circles import Circles  # noqa: E402
 from holdfast import Client, Holdfast, disclose  # noqa: E402
+from media import stored_files  # noqa: E402
 from social import with_social  # noqa: E402
 from social_model import caller  # noqa: E402
+from uploads import Clips, Violation  # noqa: E402
 
 LIMITS = {"support": ("subjects", 40), "oversight": ("records", 500)}  # per day (UTC), of agreement.yaml.in
 # Flows that go by what people chose: for which use, and which choices let them give.
@@ -73,7 +75,7 @@ class Memory:
     def __init__(self):
         self.lock = threading.Lock()
         self.subjects = collections.defaultdict(Subject)
-        self.circles = Circles()
+        self.circles, self.clips = Circles(), Clips(self)
         self.releases = {}      # index -> (digest, flow, subject)
         self.sums = {}          # index -> digest of what the flow sums told
         self.receipts = {}      # index of what was acknowledged -> kinds of entry that may stand there
@@ -128,7 +130,7 @@ class Load(threading.Thread):
         self.holdfast, self.memory, self.name = holdfast, memory, str(name)
         self.choose, self.operations, self.stop = random.Random(f"{seed}/{name}"), operations, threading.Event()
         self.own, self.count, self.refused = [], 0, collections.Counter()
-        self.error = self.circle = None
+        self.error = self.circle = self.clip = None
 
     def run(self):
         try:
@@ -166,8 +168,8 @@ class Load(threading.Thread):
         doing = self.choose.choices(
             (self.put, self.append, self.visit, self.read, self.support, self.oversee, self.history, self.batch,
              self.export, self.restrict, self.erase, self.checkpoint, self.bring_in, self.add_up, self.decide, self.as_chosen,
-             self.change_circle),
-            (2, 2, 1, 3, 3, 2, 1, 1, 0.5, 0.5, 0.5, 1, 0.5, 0.5, 1, 1, 12))[0]
+             self.change_circle, self.change_clip),
+            (2, 2, 1, 3, 3, 2, 1, 1, 0.5, 0.5, 0.5, 1, 0.5, 0.5, 1, 1, 12, 8))[0]
         doing(name, one)
 
     # ---- what changes something: uncertain until the answer is there
@@ -271,6 +273,14 @@ class Load(threading.Thread):
             return
         if finding := self.circle.step(lambda *request: self.call(self.app, *request, headers={"Content-Type": "application/json"})):
             self.memory.wrong(finding)
+
+    def change_clip(self, *_):
+        self.clip = self.clip or self.memory.clips.take(self.choose)
+        try:
+            if not self.clip.is_in_doubt:
+                self.clip.step(lambda *request, headers: self.call(self.app, *request, headers=headers))
+        except Violation as violation:
+            self.memory.wrong(str(violation))
 
     def forget(self, name, one):
         """After an erasure all begins anew: also the pseudonym, and so the tokens."""
@@ -575,6 +585,17 @@ def judge_retention(memory, app, name, until):
         pause = min(2 * pause, 1)
 
 
+def judge_space(holdfast, memory):
+    """For a server on one machine whose uploads have all expired: only the files of records may take up space."""
+    with contextlib.closing(holdfast.client("app-us")) as app:
+        needed, until = memory.clips.file_ids(app.call), time.monotonic() + SWEEP_SECONDS_MAX
+    while (stored := {path.name for path in stored_files(holdfast)}) != needed:
+        if time.monotonic() > until:
+            memory.wrong(f"files without a record are still on disk: {sorted(stored - needed)}; missing: {sorted(needed - stored)}")
+            return
+        time.sleep(0.05)
+
+
 def key_files(holdfast):
     for path in (holdfast.dir / "data/keys").glob("*.*"):
         with contextlib.suppress(FileNotFoundError):  # the engine has deleted it since
@@ -670,7 +691,7 @@ def judge(holdfast, memory, subjects=None, retention=False):
             judge_subject(memory, app, name, memory.subjects[name])
             if retention and memory.subjects[name].visits:
                 judge_retention(memory, app, name, until)
-        for finding in memory.circles.judge(caller(app)):
+        for finding in (*memory.circles.judge(caller(app)), *memory.clips.judge(app.call)):
             memory.wrong(finding)
         judge_sums(memory, app)
         app.close()

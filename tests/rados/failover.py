@@ -114,6 +114,7 @@ class Failover:
 
     def clocks_apart(self, leader, follower):
         """Both followers' clocks are up to two hours ahead, each by another time. One takes over, and is followed by one that is behind."""
+        self.memory.clips.may_expire = True
         for number, server in enumerate(self.servers):
             if server is leader:
                 continue
