@@ -60,6 +60,8 @@ holdfast_fuzz(rows trustee/write/rows_fuzz.cc ALSO trustee/write/rows.cc USES va
 holdfast_fuzz(caller trustee/caller_fuzz.cc ALSO trustee/caller.cc USES base)
 holdfast_fuzz(request server/http/request_fuzz.cc ALSO server/http/request.cc server/http/fields.cc server/http/query.cc server/http/router.cc
               USES base Boost::headers Boost::url fmt::fmt)
+holdfast_fuzz(file_fields server/files/file_fields_fuzz.cc ALSO server/files/file_fields.cc trustee/files/file_name.cc USES base fmt::fmt)
+holdfast_fuzz(stored_file base/stored_file_fuzz.cc USES base)
 holdfast_fuzz(batch_lines server/http/batch_lines_fuzz.cc ALSO server/http/batch_lines.cc USES base Boost::json)
 holdfast_fuzz(certificates cli/workdir/certificates_fuzz.cc ALSO cli/workdir/certificates.cc trustee/caller.cc
               USES agreement base OpenSSL::Crypto fmt::fmt)

@@ -11,7 +11,7 @@ set_source_files_properties(base/priority.cc disclosure/phone.cc page/report_pag
 holdfast_room(base LIBS OpenSSL::Crypto PkgConfig::sodium PkgConfig::utf8proc fmt::fmt)
 holdfast_room(storage USES base LIBS fmt::fmt)
 # What engines on this machine's own disk share, and no part of the port.
-holdfast_room(storage_local DIR storage/local USES base LIBS fmt::fmt)
+holdfast_room(storage_local DIR storage/local USES storage base LIBS fmt::fmt)
 holdfast_room(storage_journal DIR storage/journal USES storage_local storage base)
 if(TEST storage_journal)
   # It writes past the page cache, where a disk is stricter than memory.
@@ -67,8 +67,8 @@ if(NOT HOLDFAST_FUZZ)
   endif()
   # clang 14 has no coroutines that g++'s library would take
   holdfast_room(trustee_loops PLAIN DIR trustee/loops USES sealed sealed_ring evidence evidence_formats vault storage base LIBS Boost::headers Threads::Threads)
-  holdfast_room(trustee PLAIN FOLDERS read write rights governance jobs upkeep workloads USES trustee_loops trustee_modules sealed sealed_ring sealed_formats provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base LIBS Boost::headers Boost::json csv fmt::fmt Threads::Threads)
-  holdfast_room(server PLAIN FOLDERS http routes console cluster USES config openid trustee trustee_loops trustee_modules sealed analysis agreement evidence evidence_formats storage base LIBS Boost::headers Boost::json Boost::url OpenSSL::SSL ZLIB::ZLIB prometheus-cpp::core spdlog::spdlog fmt::fmt Threads::Threads)
+  holdfast_room(trustee PLAIN FOLDERS read write files rights governance jobs upkeep workloads USES trustee_loops trustee_modules sealed sealed_ring sealed_formats provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base LIBS Boost::headers Boost::json csv fmt::fmt Threads::Threads)
+  holdfast_room(server PLAIN FOLDERS http routes files console cluster USES config openid trustee trustee_loops trustee_modules sealed analysis agreement vault evidence evidence_formats storage base LIBS PkgConfig::archive Boost::headers Boost::json Boost::url OpenSSL::SSL ZLIB::ZLIB prometheus-cpp::core spdlog::spdlog fmt::fmt Threads::Threads)
   if(TARGET server)
     if(Boost_VERSION VERSION_GREATER_EQUAL 1.83)
       # In Boost 1.83, Beast's field.hpp uses std::uint32_t without including <cstdint>.

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "agreement/channels.h"
+#include "agreement/files.h"
 #include "agreement/other_packs.h"
 #include "agreement/spelling.h"
 #include "agreement/terms.h"
@@ -88,6 +89,7 @@ void read_document(const Node& root, Draft& draft) {
     read_changes(*node, draft);
   }
   // A document with findings may have gaps where its names did not resolve.
+  if (draft.findings.empty()) check_links(draft);
   if (draft.findings.empty()) {
     draft.plan.channels = list_channels(draft.plan);
     find_workload_holdings(draft.plan);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "agreement/files.h"
 #include "agreement/form.h"
 #include "agreement/indexes.h"
 #include "agreement/workload_channels.h"
@@ -45,6 +46,7 @@ void list_given_channels(const Plan& plan, FlowIndex index, std::vector<Channel>
     if (is_depositor) add(ChannelKind::deposit_times, given.collection);
   }
   if (gives_record_ids(plan, flow)) add(ChannelKind::record_ids);
+  if (flow.links) out.push_back({ChannelKind::file_link, {}, index, {}, flow.line});
   for (const auto& [kind, grants] :
        {std::pair(ChannelKind::query, &flow.queries), {ChannelKind::count, &flow.counts}}) {
     for (std::size_t i = 0; i < grants->size(); ++i) {
@@ -253,6 +255,8 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
       return carried_by_count(plan, plan.flows[*channel.flow].counts[channel.endpoint]);
     case ChannelKind::shared_exports:
       return shared_records(plan, channel);
+    case ChannelKind::file_link:
+      return given_files(plan, plan.flows[*channel.flow]);
     case ChannelKind::deposit_times:
       return {datum(Datum::Kind::deposit_time)};
     case ChannelKind::subject_ids:
@@ -390,6 +394,8 @@ std::string_view to_string(Channel::Kind kind) {
       return "record-ids";
     case ChannelKind::shared_exports:
       return "shared-exports";
+    case ChannelKind::file_link:
+      return "file-link";
   }
   return {};
 }
@@ -411,6 +417,9 @@ std::string describe(const Plan& plan, const Channel& channel) {
       return fmt::format("receives the ids of the people in the records of flow '{}'", flow);
     case ChannelKind::shared_exports:
       return "passes on other people's exports, with the records that a person shares with them";
+    case ChannelKind::file_link:
+      return fmt::format("downloads a file, from any country, if they hold its link: flow '{}' makes {}", flow,
+                         describe_links(plan, plan.flows[*channel.flow]));
     case ChannelKind::module_output:
       return fmt::format("receives the output of the module of flow '{}'", flow);
     case ChannelKind::aggregate:
@@ -484,6 +493,7 @@ bool closes_on_suspension(Channel::Kind kind) {
     case ChannelKind::count:
     case ChannelKind::record_ids:
     case ChannelKind::shared_exports:
+    case ChannelKind::file_link:
       return true;
     case ChannelKind::workload_host:
     case ChannelKind::deposit_results:
@@ -509,6 +519,7 @@ bool is_logged_per_subject(Channel::Kind kind) {
     case ChannelKind::query:
     case ChannelKind::record_ids:
       return true;
+    case ChannelKind::file_link:  // The link is logged, but not who uses it.
     case ChannelKind::count:
     case ChannelKind::shared_exports:
     case ChannelKind::aggregate:

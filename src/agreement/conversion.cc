@@ -67,6 +67,7 @@ std::string_view example_of(FieldType type) {
     case FieldType::bytes:
     case FieldType::json:
     case FieldType::subject:
+    case FieldType::file:
       break;
   }
   return {};

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "agreement/files.h"
 #include "agreement/indexes.h"
 #include "agreement/legal_holds.h"
 #include "agreement/references.h"
@@ -22,11 +23,12 @@ std::vector<std::string> describe_data_model(const Collection& collection) {
   return out;
 }
 
-std::vector<std::string> describe_data_access(const Flow& flow) {
+std::vector<std::string> describe_data_access(const Plan& plan, const Flow& flow) {
   std::vector<std::string> out;
   if (!flow.queries.empty()) out.push_back(fmt::format("queries {}", fmt::join(names_of(flow.queries), ", ")));
   if (!flow.counts.empty()) out.push_back(fmt::format("exact counts of {}", fmt::join(names_of(flow.counts), ", ")));
   if (flow.legal_hold) out.emplace_back("also of restricted people, and of erased ones under a legal hold");
+  if (flow.links) out.push_back(describe_links(plan, flow) + ", for anybody who holds one");
   return out;
 }
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "agreement/files.h"
 #include "agreement/indexes.h"
 #include "agreement/legal_holds.h"
 #include "agreement/references.h"
@@ -326,7 +327,8 @@ void read_flow(const Node::Member& member, Draft& draft) {
                      "erase-within",
                      "queries",
                      "counts",
-                     "legal-hold"},
+                     "legal-hold",
+                     "links"},
                     findings);
   const auto index = static_cast<FlowIndex>(draft.plan.flows.size());
   std::optional<PartyIndex> to;
@@ -343,6 +345,7 @@ void read_flow(const Node::Member& member, Draft& draft) {
     read_index_grants(terms, flow, draft);
     read_hold_access(terms, draft.plan, flow, findings);
     check_read_references(draft.plan, flow, findings);
+    read_file_access(terms, flow, draft);
     if (kind && to && !makes) note_outlets(*kind, flow, index, draft);  // a product stays in custody
   }
   if (const Node* node = terms.optional("witnessed")) read_witnessed(*node, flow, draft);

@@ -25,7 +25,9 @@ struct Takes {
 constexpr Takes kTakesAny[] = {
     {FieldType::text},   {FieldType::integer},  {FieldType::decimal}, {FieldType::boolean},   {FieldType::date},
     {FieldType::time},   {FieldType::duration}, {FieldType::bytes},   {FieldType::text_list}, {FieldType::json},
-    {FieldType::float_}, {FieldType::raw_text}, {FieldType::subject}};
+    {FieldType::float_}, {FieldType::raw_text}, {FieldType::subject}, {FieldType::file}};
+/// A file has no token.
+constexpr auto kTakesValues = std::span<const Takes>(kTakesAny).first(std::size(kTakesAny) - 1);
 constexpr Takes kText[] = {{FieldType::text}};
 constexpr Takes kDates[] = {{FieldType::date}};
 constexpr Takes kCalendar[] = {{FieldType::date}, {FieldType::time}};
@@ -53,7 +55,7 @@ constexpr Row kForms[] = {
     {Kind::age_band, Level::generalised, "age band of ", "", 2, 50, kDates, "age band of 10"},
     // 4 decimals are 11 metres; more would be the place itself.
     {Kind::place, Level::generalised, "place to ", " decimals", 0, 4, kText, "place to 1 decimal"},
-    {Kind::token, Level::token, "token", "", 0, 0, kTakesAny, "token"},
+    {Kind::token, Level::token, "token", "", 0, 0, kTakesValues, "token"},
     {Kind::redacted, Level::nothing, "redacted", "", 0, 0, kTakesAny, "redacted"},
 };
 

@@ -34,7 +34,7 @@ void read_index_terms(const Node& node, const Collection& collection, Index& ind
     if (!term) return;
     const FieldType type =
         term->kind == Index::Term::Kind::field ? collection.fields[term->field].type : FieldType::text;
-    if (type == FieldType::json || type == FieldType::float_) {
+    if (type == FieldType::json || type == FieldType::float_ || type == FieldType::file) {
       findings.add("agreement.index.type", item.at,
                    fmt::format("'{}' is {}, whose values are not compared; index a field of another type", item.text,
                                to_string(type)));

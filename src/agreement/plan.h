@@ -43,6 +43,7 @@ enum class FieldType : std::uint8_t {
   float_,
   raw_text,
   subject,  ///< a reference to another person
+  file,     ///< its bytes are uploaded and downloaded apart from the record
 };
 std::string_view to_string(FieldType);  ///< as written: "text", …, "list of text"
 inline bool is_text(FieldType type) { return type == FieldType::text || type == FieldType::raw_text; }
@@ -129,6 +130,7 @@ struct Field {
   std::shared_ptr<const Conversion> convert{};  ///< null: the types say it all
   OnErasure on_erasure = OnErasure::remove;     ///< of a reference
   bool is_reference() const { return type == FieldType::subject; }
+  bool is_file() const { return type == FieldType::file; }
 };
 
 /// An index of one collection's records across all subjects.
@@ -176,6 +178,7 @@ struct Collection {
   std::optional<LegalHold> legal_hold{};
   bool append_only() const { return key.has_value(); }
   bool has_references() const;
+  bool has_files() const;
   bool has_depositor(PartyIndex party) const;
 };
 
@@ -301,6 +304,9 @@ struct Request {
   auto operator<=>(const Request&) const = default;
 };
 
+/// No link to a file or to an upload lasts longer.
+inline constexpr std::chrono::minutes kLinkLifetimeMax = std::chrono::hours(24);
+
 struct Flow {
   enum class Kind : std::uint8_t { gives, run, aggregate };
   /// What opens it: nothing has to, or parties by declaring an emergency (Plan::change_emergency), or a party by
@@ -342,6 +348,8 @@ struct Flow {
   std::vector<IndexGrant> queries{}, counts{};
   /// It reads records under a legal hold: also while a person is restricted (GDPR 18(2)), and after their erasure.
   bool legal_hold = false;
+  /// Set: the recipient can get links to the files that the flow gives, which last this long at most.
+  std::optional<std::chrono::minutes> links{};
 
   /// Does it take only those who consented to its use?
   bool needs_consent() const { return basis == Basis::consent; }
@@ -494,6 +502,7 @@ struct Channel {
     count,            ///< a flow gives the exact number of records that have a value
     record_ids,       ///< a query's results name their subjects, or a flow gives a reference in the clear
     shared_exports,   ///< a party in `served-by` passes on exports that include records shared with other people
+    file_link,        ///< anybody who holds a link that a flow made can download that file
   };
   Kind kind = Kind::fields;
   std::optional<PartyIndex> to;  ///< nothing: anybody

@@ -94,6 +94,7 @@ Treatment treatment_of(Channel::Kind kind) {
       return Treatment::uncounted;
     case Kind::link:
     case Kind::shared_exports:
+    case Kind::file_link:
     case Kind::log:
       break;
   }
@@ -122,6 +123,7 @@ class Holder {
       RuleStanding standing{
           pack_.reference(), rule.id, rule.cite, rule.says, rule.from_memory, RuleStanding::Stands::always, {}};
       check_exposures(rule, hold_against_exports(rule));
+      hold_against_links(rule, standing);
       note_safeguards(standing);
       if (rule.kind == Rule::Kind::never || rule.kind == Rule::Kind::only) {
         hold_against_flows(rule);
@@ -497,6 +499,25 @@ class Holder {
                       way(plan_.served_by[i], *reached), name_of(rule), rule.says));
     }
     return held.has_value();
+  }
+
+  /// A link reaches whoever holds it, covered or not. A rule of the kind `only` is about the recipients that the
+  /// agreement names, so its citation says what it leaves out.
+  void hold_against_links(const Rule& rule, RuleStanding& standing) {
+    for (const Channel& channel : plan_.channels) {
+      if (channel.kind != Channel::Kind::file_link) continue;
+      for (const Datum& datum : carried_by(plan_, channel)) {
+        const RuleItem item = items_.of(datum);
+        if (!item.is_under(rule) || allows(rule, datum.level, datum.form)) continue;
+        if (rule.kind == Rule::Kind::only) {
+          standing.cite += fmt::format("; not for those who hold a link to {}", agreement::name_of(plan_, datum));
+          continue;
+        }
+        draft_.findings.add("agreement.rules.broken", {datum.line, 1},
+                            fmt::format("{} can reach covered persons: anybody {}; {} says: {}", item.text(),
+                                        describe(plan_, channel), name_of(rule), rule.says));
+      }
+    }
   }
 
   /// Reports each party once, by the first channel that breaks `rule`.

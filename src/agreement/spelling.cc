@@ -41,9 +41,9 @@ constexpr std::array kWindows{
     WindowName{"year", "years", Limit::Window::year},
 };
 
-constexpr std::array<std::string_view, 13> kFieldTypes{"text",  "integer",  "decimal", "boolean",      "date",
+constexpr std::array<std::string_view, 14> kFieldTypes{"text",  "integer",  "decimal", "boolean",      "date",
                                                        "time",  "duration", "bytes",   "list of text", "json",
-                                                       "float", "raw text", "subject"};
+                                                       "float", "raw text", "subject", "file"};
 constexpr std::array<std::string_view, 4> kRoles{"operator", "trustee", "overseer", "recipient"};
 
 }  // namespace

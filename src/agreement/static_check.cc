@@ -112,6 +112,7 @@ Judged judge(const Plan& plan, const Channel& channel, const Datum& datum) {
     case Channel::Kind::module_log:
     case Channel::Kind::link:  // The same party passes on exports.
     case Channel::Kind::shared_exports:
+    case Channel::Kind::file_link:
       return Judged::elsewhere;
     case Channel::Kind::query:
       return is_named ? Judged::always : Judged::elsewhere;
@@ -239,6 +240,24 @@ void hold_against_logs(const Prohibition& prohibition, const Target& target, con
   }
 }
 
+/// Whoever holds a link can use it, so a link reaches every target, and no limit knows for whom to count it.
+void hold_against_links(const Prohibition& prohibition, const Target& target, Draft& draft) {
+  const Plan& plan = draft.plan;
+  for (const Channel& channel : plan.channels) {
+    if (channel.kind != Channel::Kind::file_link) continue;
+    for (const Datum& datum : carried_by(plan, channel)) {
+      if (!concerns(prohibition, category_of(plan, datum))) continue;
+      draft.findings.add(
+          "agreement.prohibition.broken", {datum.line, 1},
+          fmt::format("{} can reach {}: anybody {}; the prohibition of '{}' is on line {}. Remove 'links', "
+                      "or narrow the prohibition",
+                      category_of(plan, datum), target.name(plan), describe(plan, channel), prohibition.category,
+                      prohibition.line));
+      break;
+    }
+  }
+}
+
 /// Checks the channels that the outlets do not cover: keys, ids, times, custody and the audit.
 void check_channels(const Prohibition& prohibition, const Target& target, const Spread& spread, Draft& draft) {
   const Plan& plan = draft.plan;
@@ -281,6 +300,7 @@ void apply_prohibitions(Draft& draft) {
     if (prohibition.kind == Prohibition::Kind::bulk || prohibition.allowed < Level::clear) {
       hold_against_exports(prohibition, target, spread, draft);
       hold_against_logs(prohibition, target, spread, draft);
+      hold_against_links(prohibition, target, draft);
       check_channels(prohibition, target, spread, draft);
     }
     if (prohibition.kind == Prohibition::Kind::bulk) {

@@ -248,6 +248,12 @@ Answer answer(const Asked& asked, const Reach& reach) {
 Result<Answer> answer_with_notes(const Question& question, const Reach& reach) {
   HF_TRY(const Asked asked, look_up(question, reach));
   Answer out = answer(asked, reach);
+  if (const std::string links = links_of(asked, reach); !links.empty() && question.kind != Question::Kind::what_if) {
+    // A link can come into anybody's hands, so no answer about its files is a No.
+    const bool asks_whether = question.kind != Question::Kind::who && question.kind != Question::Kind::what;
+    if (!out.yes) out = {true, asks_whether ? "Yes, with a link." : "Only with a link.", {}, {}};
+    out.sentence += links;
+  }
   const bool is_denial = !out.yes && question.kind != Question::Kind::what_if;
   if (is_denial) out.sentence += reliance_of(asked, reach);
   if (is_denial && reach.plan->workloads.empty()) {

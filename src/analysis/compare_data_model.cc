@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "agreement/files.h"
 #include "agreement/indexes.h"
 #include "agreement/legal_holds.h"
 #include "agreement/references.h"
@@ -75,6 +76,27 @@ Statements access_statements(const agreement::Plan& plan, const agreement::Flow&
   return out;
 }
 
+/// A link to another file opens it to anybody in any country.
+void compare_links(const agreement::Plan& before, const agreement::Flow& old, const agreement::Plan& after,
+                   const agreement::Flow& flow, std::vector<Change>& out) {
+  const std::string was = old.links ? describe_links(before, old) : "no links";
+  const std::string now = flow.links ? describe_links(after, flow) : "no links";
+  if (was == now) return;
+  const auto is_new = [&](const agreement::Datum& file) {
+    return !old.links || !find_given_file(before, old, name_of(after, file));
+  };
+  std::string text = fmt::format("flow '{}' makes {}{}; before: {}", flow.name, now,
+                                 flow.links ? ", for anybody who holds one" : "", was);
+  if (flow.links && std::ranges::any_of(given_files(after, flow), is_new)) {
+    constexpr auto kClear = static_cast<std::uint32_t>(agreement::Level::clear);
+    out.push_back({Change::Kind::opens, kDangerOpens + kDangerOpensAbroad + kDangerLevel * kClear, std::move(text), "",
+                   flow.line, old.line});
+  } else {
+    out.push_back(term(flow.links > old.links ? Change::Kind::loosens : Change::Kind::tightens, std::move(text),
+                       flow.line, old.line));
+  }
+}
+
 }  // namespace
 
 void compare_data_model(const agreement::Collection& old, const agreement::Collection& collection,
@@ -100,6 +122,7 @@ void compare_data_model(const agreement::Collection& old, const agreement::Colle
 
 void compare_index_access(const agreement::Plan& before, const agreement::Flow& old, const agreement::Plan& after,
                           const agreement::Flow& flow, std::vector<Change>& out) {
+  compare_links(before, old, after, flow, out);
   compare_statements(access_statements(before, old), access_statements(after, flow), Change::Kind::loosens,
                      Change::Kind::tightens, out);
 }

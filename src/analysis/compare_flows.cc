@@ -9,6 +9,7 @@
 
 #include "agreement/basis.h"
 #include "agreement/emergency.h"
+#include "agreement/files.h"
 #include "agreement/span.h"
 #include "agreement/spelling.h"
 #include "analysis/answers.h"
@@ -289,6 +290,7 @@ Change new_flow(const Plan& plan, const Flow& flow, const Outlets& outlets) {
   for (const auto& [what, amount] : limits_of(plan, flow)) limits.push_back(fmt::format("at most {} {}", amount, what));
   if (flow.by != Flow::By::itself) limits.push_back(describe_by(plan, flow));
   if (flow.legal_hold) limits.emplace_back("also of restricted people, and under a legal hold of erased ones");
+  if (flow.links) limits.push_back(describe_links(plan, flow) + ", for anybody who holds one");
   if (flow.until) limits.push_back("until " + flow.until->text());
   return {Kind::opens,
           danger_of(Kind::opens, most_of(outlets), plan, flow.to),

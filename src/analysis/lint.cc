@@ -107,6 +107,7 @@ class Lint {
   bool gives_all(const Flow& wide, const Flow& flow) const {
     if (wide.kind != Flow::Kind::gives || wide.to != flow.to || wide.use != flow.use) return false;
     if (wide.to_subject != flow.to_subject || wide.size_max_bytes || !wide.limits.empty()) return false;
+    if (flow.links) return false;
     if (wide.by != Flow::By::itself || flow.legal_hold || !flow.queries.empty() || !flow.counts.empty()) return false;
     if (wide.until && (!flow.until || *wide.until < *flow.until)) return false;
     const auto finds_too = [&](const Finds& by) {

@@ -157,6 +157,20 @@ std::string caveats_of(const Asked& asked, const Reach& reach) {
   return out;
 }
 
+std::string links_of(const Asked& asked, const Reach& reach) {
+  const Plan& plan = *reach.plan;
+  const std::string& wanted = asked.question->category;
+  const auto is_wanted = [&](const Datum& datum) {
+    return wanted.empty() || overlap(wanted, agreement::category_of(plan, datum));
+  };
+  std::string out;
+  for (const Channel* channel : reach.channels) {
+    if (channel->kind != Channel::Kind::file_link || (asked.flow && channel->flow != asked.flow)) continue;
+    if (std::ranges::any_of(carried_by(plan, *channel), is_wanted)) out += " Anybody " + describe(plan, *channel) + ".";
+  }
+  return out;
+}
+
 std::string reliance_of(const Asked& asked, const Reach& reach) {
   const Plan& plan = *reach.plan;
   std::vector<std::string> claims;

@@ -23,6 +23,9 @@ std::vector<std::string> standing_notes(const Reach& reach);
 /// The sentences that qualify a No, each after a space. Empty only if the No holds for every channel.
 std::string caveats_of(const Asked& asked, const Reach& reach);
 
+/// The sentences, each after a space, on links to files of the category that was asked about; or nothing.
+std::string links_of(const Asked& asked, const Reach& reach);
+
 /// The sentence, after a space, that says where a No rests on the operator's word about a workload; or nothing.
 std::string reliance_of(const Asked& asked, const Reach& reach);
 

@@ -47,6 +47,7 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::deposit_results:
     case Channel::Kind::link:
     case Channel::Kind::shared_exports:
+    case Channel::Kind::file_link:
     case Channel::Kind::choices:
     case Channel::Kind::request_results:
     case Channel::Kind::notices:

@@ -43,6 +43,25 @@ Hash Sha256::finish() {
   SHA256_Final(out.bytes.data(), &state_->context);
   return out;
 }
+
+Bytes Sha256::save() const {
+  const SHA256_CTX& context = state_->context;
+  HF_ASSERT(context.num == 0);
+  Bytes out;
+  for (const SHA_LONG word : context.h) put_u32(out, word);
+  put_u32(out, context.Nh);
+  put_u32(out, context.Nl);
+  return out;
+}
+
+void Sha256::resume(ByteView saved) {
+  SHA256_CTX& context = state_->context;
+  SHA256_Init(&context);
+  ByteReader in(saved);
+  for (SHA_LONG& word : context.h) word = in.u32();
+  context.Nh = in.u32();
+  context.Nl = in.u32();
+}
 #pragma GCC diagnostic pop
 
 Hash hmac_sha256(ByteView key, ByteView data) {

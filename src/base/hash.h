@@ -21,6 +21,10 @@ class Sha256 {
   Sha256& add(ByteView part);
   /// Once.
   Hash finish();
+  /// The intermediate hash value and the length (FIPS 180-4, 6.2.2). The length must be a multiple of 64 bytes.
+  Bytes save() const;
+  /// Continues from what save() returned.
+  void resume(ByteView saved);
 
  private:
   struct State;

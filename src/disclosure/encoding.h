@@ -2,14 +2,16 @@
 
 #include <cstdint>
 
+#include "base/stored_file.h"
 #include "disclosure/value.h"
 
 // How stored values are laid out; shared by what writes them (value_parse.cc) and what reads them (value.cc).
 namespace holdfast::disclosure {
 
 /// The first byte of a stored value. Never changes for a type, whatever becomes of the enum's order.
-inline constexpr std::string_view kTypeCodes = "tidbDTuxljfrs";
+inline constexpr std::string_view kTypeCodes = "tidbDTuxljfrsF";
 constexpr char code_of(agreement::FieldType type) { return kTypeCodes[static_cast<std::size_t>(type)]; }
+static_assert(code_of(agreement::FieldType::file) == StoredFile::kTypeCode);
 
 /// Small for small magnitudes of either sign.
 constexpr std::uint64_t zigzag(std::int64_t value) {

@@ -160,6 +160,8 @@ bool is_stored_value(FieldType type, ByteView encoded) {
     case FieldType::raw_text:
     case FieldType::subject:
       return verbatim_of(type, encoded).has_value();
+    case FieldType::file:
+      return false;  // It has no token.
   }
   return false;
 }

@@ -94,6 +94,9 @@ bool append_value(std::string& out, FieldType type, ByteView encoded) {
     case FieldType::subject:
       if (const auto text = verbatim_of(type, encoded)) return append_json_string(out, *text), true;
       return false;
+    case FieldType::file:
+      if (const auto file = StoredFile::decode(encoded)) return out += file->json(), true;
+      return false;
   }
   return false;
 }

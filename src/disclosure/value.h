@@ -36,6 +36,7 @@ inline constexpr int kDecimalScaleMax = 18;  ///< digits behind the point
 /// | float | JSON number, or the same in a string | IEEE 754 binary64, finite | the shortest number that is equal |
 /// | raw text | any UTF-8 | as given | string |
 /// | subject | a subject's id | as given; the vault encrypts it under that subject's key | string |
+/// | file | nothing: it is uploaded | base/stored_file.h | object with id, name, type, size and sha256 |
 
 /// One value from a JSON document that boost::json parsed. A number that the parser made a double has lost digits, so
 /// it is read from `written`, its text in the document. Without that text it is refused. A `json` value always

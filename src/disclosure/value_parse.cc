@@ -18,7 +18,7 @@ struct Expectation {
   std::string_view slug;
   std::string_view what;
 };
-constexpr std::array<Expectation, 13> kExpected{{
+constexpr std::array<Expectation, 14> kExpected{{
     {"disclosure.value.text",
      "expected a text of at most 65536 bytes of UTF-8, without control characters but tab and line feed"},
     {"disclosure.value.integer", "expected a whole number of at most 64 bits, without leading zeros"},
@@ -37,6 +37,9 @@ constexpr std::array<Expectation, 13> kExpected{{
     {"disclosure.value.float", "expected a finite number that fits 64 bits, such as 0.25 or 1.5e-7"},
     {"disclosure.value.raw_text", "expected a text in quotes, of at most 65536 bytes of UTF-8"},
     {"disclosure.value.subject", "expected a subject's id: a text of 1 to 512 bytes of UTF-8"},
+    {"disclosure.value.file",
+     "a file is uploaded, not written into a record: use PUT …/files/FIELD or 'holdfast file put'. To keep the file "
+     "that a record has, repeat the object that a read gave, or change the other fields with PATCH"},
 }};
 
 Result<Bytes> encoded(FieldType type, std::optional<Bytes> value) {

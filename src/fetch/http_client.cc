@@ -60,6 +60,7 @@ CURLcode on_tls(CURL*, void* tls, void* out_of_date) {
 struct Exchange {
   const BodySource* source = nullptr;
   const BodySink* sink = nullptr;
+  HeaderSink on_header;
   ByteView upload;
   bool any_sent = false;  ///< of the request's body
   std::size_t body_bytes_max = 0, header_bytes = 0;
@@ -96,6 +97,7 @@ std::size_t on_body(char* data, std::size_t, std::size_t size, void* user) {
   long status = 0;
   curl_easy_getinfo(exchange.curl, CURLINFO_RESPONSE_CODE, &status);
   if (exchange.sink && status >= 200 && status < 300) {
+    if (exchange.on_header) std::exchange(exchange.on_header, {})(exchange.response);
     if (auto taken = (*exchange.sink)({data, size}); !taken) {
       exchange.error = std::move(taken).error();
       return 0;
@@ -313,7 +315,8 @@ struct HttpClient::Handle {
     curl_easy_setopt(curl, option, value);
   }
   void prepare(const Request& request, Exchange& exchange, curl_slist* headers);
-  Result<Response> perform(const Request& request, const BodySource* source, const BodySink* sink);
+  Result<Response> perform(const Request& request, const BodySource* source, const BodySink* sink,
+                           const HeaderSink& on_header = {});
 };
 
 void HttpClient::Handle::prepare(const Request& request, Exchange& exchange, curl_slist* headers) {
@@ -365,10 +368,12 @@ void HttpClient::Handle::prepare(const Request& request, Exchange& exchange, cur
   }
 }
 
-Result<Response> HttpClient::Handle::perform(const Request& request, const BodySource* source, const BodySink* sink) {
+Result<Response> HttpClient::Handle::perform(const Request& request, const BodySource* source, const BodySink* sink,
+                                             const HeaderSink& on_header) {
   Exchange exchange;
   exchange.source = source;
   exchange.sink = sink;
+  exchange.on_header = on_header;
   exchange.upload = request.body;
   exchange.body_bytes_max = options.body_bytes_max;
   exchange.curl = curl;
@@ -436,8 +441,9 @@ Result<Response> HttpClient::get(const std::string& url) {
 
 Result<Response> HttpClient::send(const Request& request) { return handle_->perform(request, nullptr, nullptr); }
 
-Result<Response> HttpClient::stream(const Request& request, const BodySource& source, const BodySink& sink) {
-  return handle_->perform(request, source ? &source : nullptr, sink ? &sink : nullptr);
+Result<Response> HttpClient::stream(const Request& request, const BodySource& source, const BodySink& sink,
+                                    const HeaderSink& on_header) {
+  return handle_->perform(request, source ? &source : nullptr, sink ? &sink : nullptr, on_header);
 }
 
 }  // namespace holdfast::fetch

@@ -55,6 +55,8 @@ struct Response {
 using BodySource = std::function<Result<std::size_t>(char* out, std::size_t size)>;
 /// Takes a piece of the body of a 2xx answer; other bodies are buffered, for they say what went wrong.
 using BodySink = std::function<Result<void>(ByteView piece)>;
+/// Gets the status and header of a 2xx response before the sink gets its first piece.
+using HeaderSink = std::function<void(const Response&)>;
 
 /// One connection at a time, kept alive between calls. Not thread-safe: one a thread. http and https only; redirects
 /// are not followed; gzip is decoded. An answer of any status is a Response; Errors are for exchanges that failed
@@ -70,7 +72,8 @@ class HttpClient {
   Result<Response> send(const Request& request);
   /// Streams the request's body from `source` (if given; `request.body` is not sent then) and the answer's into `sink`
   /// (if given). An Error of theirs ends the exchange and is answered.
-  Result<Response> stream(const Request& request, const BodySource& source, const BodySink& sink);
+  Result<Response> stream(const Request& request, const BodySource& source, const BodySink& sink,
+                          const HeaderSink& on_header = {});
 
  private:
   struct Handle;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agreement/files.h"
 #include "agreement/indexes.h"
 #include "agreement/references.h"
 
@@ -44,6 +45,11 @@ std::optional<Disclosed> disclosed_by_release(const agreement::Plan& plan, const
   if (!flow || !to) return std::nullopt;
   const auto page_of = released.collection ? plan.find_collection(*released.collection) : std::nullopt;
   Disclosed out{*to, Channel::Kind::fields, flow, {}};
+  if (released.file) {
+    if (released.link) out.channel = Channel::Kind::file_link;
+    if (const auto file = find_given_file(plan, plan.flows[*flow], *released.file)) out.besides.push_back(*file);
+    return out;
+  }
   for (const Channel& channel : channels_of_release(plan, *flow, page_of, released.lookup.has_value())) {
     if (channel.kind == Channel::Kind::fields || channel.kind == Channel::Kind::module_output) {
       out.channel = channel.kind;

@@ -135,6 +135,10 @@ void Ledger::apply(std::uint64_t index, const Entry& entry) {
     if (const auto* done = std::get_if<ErasureDone>(&entry.event); done && !state.erased.contains(done->subject)) {
       state.notices.on_erasure(index, done->subject, std::max(entry.at, state.newest_at));
     }
+    if (const auto* restricted = std::get_if<SubjectRestricted>(&entry.event); restricted && state.plan) {
+      state.interruptions.take_restriction(*state.plan, restricted->subject, index,
+                                           std::max(entry.at, state.newest_at));
+    }
     std::visit(SubjectEffects{state.restricted, state.erasing, state.erased, state.choices}, entry.event);
   }
   state.newest_at = std::max(state.newest_at, entry.at);
@@ -245,6 +249,8 @@ bool Ledger::may_use(const agreement::Flow& flow, const Pseudonym& subject, bool
 }
 
 std::map<std::string, Choice> Ledger::choices(const Pseudonym& subject) const { return state_->choices.of(subject); }
+
+const Interruptions& Ledger::interruptions() const { return state_->interruptions; }
 
 Result<void> Ledger::may_choose(std::string_view use) const {
   HF_ASSERT(state_->plan);

@@ -43,6 +43,7 @@ inline bool is_against_choice(const Error& error) {
 enum class Choice : std::uint8_t { none, objected, consented };
 std::string_view to_string(Choice);  ///< "objected", "consented"; empty for none
 
+class Interruptions;
 class Workloads;
 
 /// What the log says is so: agreement in force, limits spent, restrictions, erasures asked and done. A fold over the
@@ -97,6 +98,7 @@ class Ledger {
   bool any_erased() const;
   std::vector<Pseudonym> erasures_unfinished() const;  ///< sorted
   const Notices& notices() const;                      ///< of erasures, for recipients
+  const Interruptions& interruptions() const;          ///< ledger/interruptions.h
 
   /// Something that an order stopped: a suspension, or certificates that are revoked.
   struct Suspension {

@@ -299,6 +299,7 @@ void Ledger::State::take_order(std::uint64_t index, const evidence::Entry& entry
   for (const PartyIndex party : *signed_by) taken.signed_by.push_back(plan->parties[party].name);
   emergencies.take(taken);
   tickets.take(taken);
+  interruptions.take_order(*plan, taken.says, index, taken.since);
   orders.take(std::move(taken));
 }
 

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "agreement/files.h"
 #include "agreement/indexes.h"
 #include "agreement/references.h"
 #include "base/plain.h"
@@ -79,6 +80,7 @@ class Rules {
       return fail(Code::refused, "release.reference", flow.name,
                   "the flow gives no collection with this field of type subject");
     }
+    if (released.file || released.link) HF_CHECK(file_as_declared(flow, released));
     if (is_partial()) return {};
     HF_CHECK(state_.may_give(flow, released.subject, released.reference.has_value()));
     HF_CHECK(state_.within_ticket(released.ticket, released.subject));
@@ -352,6 +354,14 @@ class Rules {
   static Result<void> given_as_declared(const agreement::Flow& flow, std::string_view gives) {
     if (gives == flow.gives_json) return {};
     return fail(Code::refused, "release.form", flow.name, "what was given, or its form, is not what the flow declares");
+  }
+  Result<void> file_as_declared(const agreement::Flow& flow, const Released& released) const {
+    if (!find_given_file(*state_.plan, flow, released.file.value_or(""))) {
+      return fail(Code::refused, "release.file", flow.name, "the flow gives no file of this name in the clear");
+    }
+    const std::chrono::seconds most = flow.links.value_or(std::chrono::minutes(0));
+    if (!released.link || (flow.links && std::cmp_less_equal(*released.link, most.count()))) return {};
+    return fail(Code::refused, "release.link", flow.name, "the flow makes no links, or none that lasts this long");
   }
   static Result<void> devices_as_declared(const agreement::Flow& flow, const Released& released) {
     const bool named = released.devices.has_value();

@@ -4,16 +4,17 @@
 #include "ledger/state.h"
 
 // The snapshot, in the encodings of base/bytes.h:
-//   u8 6 + parts | u64 newest time | adoptions | restricted | erasing | erased | tallies | modules submitted | modules
-//   released | jobs | products | aggregates | numbers of subjects, of devices | choices | orders | emergencies |
-//   tickets | notices | workloads | revision and whether it is partial | spending of every limit
-// The seven from choices to the revision are there only if they hold something. `parts` has a bit for each.
+//   u8 6 + parts, modulo 256 | u64 newest time | adoptions | restricted | erasing | erased | tallies | modules
+//   submitted | modules released | jobs | products | aggregates | numbers of subjects, of devices | choices | orders |
+//   emergencies | tickets | notices | workloads | interruptions | revision and whether it is partial | spending of
+//   every limit
+// The eight from choices to the revision are there only if they hold something. `parts` has a bit for each.
 // The last adoption is the agreement in force; its limits say how each spending is read.
 
 namespace holdfast::ledger {
 namespace {
 
-constexpr unsigned kVersion = 6, kAllParts = 127, kRevisionPart = 32;
+constexpr unsigned kVersion = 6, kRevisionPart = 32;
 
 /// Calls `visit` with each part that a snapshot may lack, and its bit.
 template <class State, class Visit>
@@ -24,6 +25,7 @@ void each_optional_part(State& state, Visit visit) {
   visit(state.tickets, 8u);
   visit(state.notices, 16u);
   visit(state.workloads, 64u);
+  visit(state.interruptions, 128u);
 }
 
 tl::unexpected<Error> corrupt() {
@@ -270,8 +272,7 @@ Result<Ledger> Ledger::restore(const evidence::PieceSource& pieces, DocumentRead
 }
 
 Result<Ledger> Ledger::decode(SnapshotReader& in, DocumentReader documents, std::vector<VerifierKey> first_keys) {
-  const unsigned version = in.u8();
-  if (version < kVersion || version > kVersion + kAllParts) return corrupt();
+  const unsigned parts = (in.u8() - kVersion) % 256;
   Ledger out(std::move(documents), std::move(first_keys));
   State& state = *out.state_;
   state.newest_at = static_cast<UnixMillis>(in.u64());
@@ -286,11 +287,11 @@ Result<Ledger> Ledger::decode(SnapshotReader& in, DocumentReader documents, std:
   take_seen(in, state.subjects);
   take_seen(in, state.devices);
   each_optional_part(state, [&](auto& part, unsigned bit) {
-    if (((version - kVersion) & bit) == 0) return;
+    if ((parts & bit) == 0) return;
     part.decode(in);
     if (part.empty()) in.fail();  // equal states have equal snapshots
   });
-  if (((version - kVersion) & kRevisionPart) != 0) {
+  if ((parts & kRevisionPart) != 0) {
     const std::uint64_t packed = in.varint();
     if (packed < 3 || packed / 2 > std::numeric_limits<std::uint32_t>::max()) return corrupt();
     state.revision = static_cast<std::uint32_t>(packed / 2);

@@ -9,6 +9,7 @@
 #include "ledger/choices.h"
 #include "ledger/document.h"
 #include "ledger/emergencies.h"
+#include "ledger/interruptions.h"
 #include "ledger/ledger.h"
 #include "ledger/orders.h"
 #include "ledger/pseudonym_set.h"
@@ -53,6 +54,7 @@ struct Ledger::State {
   Tickets tickets;
   Notices notices;
   Workloads workloads;
+  Interruptions interruptions;
 
   std::map<Hash, SubmittedModule> submitted;
   std::map<std::string, ReleasedModule, std::less<>> module_releases;  // by name

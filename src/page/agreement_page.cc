@@ -83,7 +83,7 @@ std::string gives_text(const Plan& plan, const Flow& flow) {
     out += fmt::format("{}{}: {}", out.empty() ? "" : "; ", collection.name, fmt::join(fields, ", "));
   }
   if (!flow.finds.empty()) out += "; " + agreement::describe_finds(plan, flow);
-  for (const std::string& each : agreement::describe_data_access(flow)) out += "; " + each;
+  for (const std::string& each : agreement::describe_data_access(plan, flow)) out += "; " + each;
   if (flow.runs_module()) out = "module " + flow.module + ", which reads ";
   if (flow.aggregate) out = "with noise, over " + flow.aggregate->sums;
   for (std::size_t i = 0; flow.runs_module() && i < flow.reads.size(); ++i) {

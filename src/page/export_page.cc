@@ -21,8 +21,29 @@ std::string minute(const json::value& at) {
   return text.size() < 16 ? text : text.substr(0, 10) + " " + text.substr(11, 5);
 }
 
+/// The export does not give a field's type, so a file is recognised by the members of its description.
+bool describes_file(const json::value& value) {
+  constexpr std::string_view kTexts[] = {"id", "name", "type", "sha256", "path"};
+  const json::object* const members = value.if_object();
+  if (!members || members->size() != std::size(kTexts) + 1) return false;
+  const auto has_text = [members](std::string_view name) {
+    const json::value* const member = members->if_contains(name);
+    return member != nullptr && member->is_string();
+  };
+  const json::value* const size = members->if_contains("size");
+  return size != nullptr && size->is_int64() && size->get_int64() >= 0 && std::ranges::all_of(kTexts, has_text);
+}
+
+std::string file_text(const json::value& file) {
+  const auto text = [&file](std::string_view name) { return to_plain(std::string_view(file.at(name).as_string())); };
+  const std::string name = text("name");
+  return fmt::format("{} ({}, {}), in the ZIP archive at {}", name.empty() ? "a file without a name" : name,
+                     counted(file.at("size").to_number<std::uint64_t>(), "byte", "bytes"), text("type"), text("path"));
+}
+
 /// A field's value as people write it, without JSON's signs.
 std::string value_text(const json::value& value) {
+  if (describes_file(value)) return file_text(value);
   if (value.is_string()) return std::string(value.get_string());
   if (value.is_bool()) return value.get_bool() ? "yes" : "no";
   if (value.is_double()) return fmt::format("{}", value.get_double());
@@ -98,6 +119,15 @@ json::object many_records(const json::array& records, const json::object& catego
 std::string member_text(const json::object& said, std::string_view name) {
   const json::value* const member = said.if_contains(name);
   return member ? value_text(*member) : "";
+}
+
+/// What a recipient got. A file's bytes leave apart from its record, by a download or by a link.
+std::string received_text(const json::object& said) {
+  const std::string file = member_text(said, "file");
+  if (file.empty()) return gives_text(said.at("gives"));
+  if (member_text(said, "channel") != "file-link") return fmt::format("downloaded the file {}", file);
+  return fmt::format("got a link to the file {}. Anybody who held the link could download the file, in any country",
+                     file);
 }
 
 json::array standing_rows(const json::object& held) {
@@ -189,7 +219,7 @@ json::object view_of(const json::object& held) {
     const json::value *countries = said.if_contains("countries"), *use = said.if_contains("use");
     recipients.push_back(json::object{{"to", said.at("to")},
                                       {"countries", countries ? value_text(*countries) : ""},
-                                      {"gives", gives_text(said.at("gives"))},
+                                      {"gives", received_text(said)},
                                       {"also", member_text(said, "also")},
                                       {"query", member_text(said, "query")},
                                       {"referenced_by", member_text(said, "referenced-by")},

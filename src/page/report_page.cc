@@ -114,6 +114,8 @@ std::string how_of(const Report& report, const Disclosure& disclosure) {
   const std::string_view how = channel == "lookup"        ? "Lookups"
                                : channel == "query"       ? "Query results"
                                : channel == "empty-query" ? "Queries without results"
+                               : channel == "file"        ? "Downloads of files"
+                               : channel == "file-link"   ? "Links to files, for anybody who holds one,"
                                : channel == "count"       ? "Exact counts"
                                : channel == "reference"   ? "People named in others' records"
                                                           : "Pages of records";

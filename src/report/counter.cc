@@ -301,16 +301,19 @@ void Counter::count(const Heard& heard, const Released& released) {
   if (!row) return;
   row->records += released.records;
   row->subjects.add(subjects_.of(released.subject));
-  if (!released.lookup && !released.collection && !released.query && !released.reference) return;
+  if (!released.lookup && !released.collection && !released.query && !released.reference && !released.file) return;
   const std::string_view channel = released.reference ? "reference"
+                                   : released.link    ? "file-link"
+                                   : released.file    ? "file"
                                    : released.query   ? "query"
                                    : released.lookup  ? "lookup"
                                                       : "page";
   std::string figure = std::string(channel) + row->trace.figure.substr(row->trace.figure.find(':'));
   if (released.lookup) figure += fmt::format(":{}", fmt::join(*released.lookup, "+"));
-  for (const auto* part : {&released.collection, &released.query, &released.reference}) {
+  for (const auto* part : {&released.collection, &released.query, &released.reference, &released.file}) {
     if (*part) figure += ":" + **part;
   }
+  if (released.reference && released.link) figure += ":link";
   count_disclosure(heard, channel, figure, static_cast<std::size_t>(row - report_.flows.data()));
 }
 

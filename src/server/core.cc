@@ -20,10 +20,10 @@ constexpr std::chrono::seconds kStopWithin{10};
 
 std::vector<Operation> all_operations() {
   std::vector<Operation> all;
-  for (const auto group :
-       {evidence_routes, console_routes, sign_in_routes, flow_routes, collection_routes, following_routes,
-        subject_routes, governing_routes, proposal_routes, module_routes, module_log_routes, workload_routes,
-        job_routes, order_routes, ticket_routes, notice_routes, health_routes}) {
+  for (const auto group : {evidence_routes,   console_routes,  sign_in_routes,   flow_routes,     collection_routes,
+                           following_routes,  subject_routes,  governing_routes, proposal_routes, module_routes,
+                           module_log_routes, workload_routes, job_routes,       order_routes,    ticket_routes,
+                           notice_routes,     download_routes, upload_routes,    archive_routes,  health_routes}) {
     for (const Operation& operation : group()) all.push_back(operation);
   }
   return all;
@@ -33,7 +33,8 @@ Route route_of(const Operation& operation) {
   Route route = operation.route;
   // What is disclosed goes on record and may spend a limit, and what signs somebody in does so: not for a HEAD, which
   // shows none of it.
-  const bool is_open = operation.audience == Audience::anyone || operation.audience == Audience::anyone_plain;
+  const bool is_open = operation.audience == Audience::anyone || operation.audience == Audience::anyone_plain ||
+                       operation.audience == Audience::link;
   route.head = route.method == "GET" && is_open && !operation.lasts;
   return route;
 }
@@ -57,6 +58,7 @@ bool is_served(Audience audience, Door door) {
       return true;
     case Audience::anyone:
     case Audience::certificate:
+    case Audience::link:
       return door != Door::evidence;
     case Audience::console:
       return door == Door::console;
@@ -128,6 +130,7 @@ trustee::Async<bool> Core::tick() {
   for (auto it = sessions_->begin(); it != sessions_->end();) {
     Session& session = *it++;
     if (ordered) session.heed_orders();
+    session.check_transfers();
     session.expire_if_due(now_);
     session.release_if_waiting(now_);
     // Once more, as one that began to wait just then was not waiting yet.

@@ -25,6 +25,7 @@ constexpr std::size_t kKeptBytesMax = 256u << 10;    // a larger output buffer i
 constexpr std::size_t kDiscardBytesMax = 64u << 10;  // a longer body that nobody wants costs its caller the connection
 constexpr std::chrono::seconds kKeepBuffers{1};
 constexpr int kStartsWithinS = 5;
+constexpr std::size_t kWatchedTransfersMax = 64;
 constexpr std::chrono::seconds kLinger{2};
 constexpr std::size_t kLingerBytesMax = 4u << 20;
 constexpr std::chrono::milliseconds kLookAgain{100};
@@ -50,7 +51,8 @@ Session::Session(Core& core, Socket socket, std::shared_ptr<boost::asio::ssl::co
       in_(core.shared().config.bounds.header_bytes + kReadBytes) {}
 
 Session::~Session() {
-  if (gives_ && transport_.unsent() > 0) cut_off();  // no order would reach what the kernel sends by itself
+  if ((gives_ || !transfers_.empty()) && transport_.unsent() > 0)
+    cut_off();  // no order would reach what the kernel sends by itself
 }
 
 void Session::expire_if_due(Clock::time_point now) {
@@ -138,6 +140,20 @@ void Session::heed_orders() {
   if (!check_peer()) return cut_off();
   if (signed_in_ && !core_.shared().service.trustee.check_confinement(caller())) return cut_off();
   if (!may_reach() && (answering_ || transport_.unsent() > 0)) cut_off();
+}
+
+void Session::watch(std::function<Result<void>()> check) {
+  if (transport_.unsent() == 0) transfers_.clear();
+  // A client that pipelines requests and reads no response must not make the list grow.
+  if (transfers_.size() == kWatchedTransfersMax) transfers_.erase(transfers_.begin());
+  transfers_.push_back(std::move(check));
+  transport_.reset_unless_ended();
+}
+
+void Session::check_transfers() {
+  if (transfers_.empty()) return;
+  if (!in_request_ && transport_.unsent() == 0) return transfers_.clear();
+  if (!std::ranges::all_of(transfers_, [](const auto& check) { return check().has_value(); })) cut_off();
 }
 
 void Session::cut_off() {
@@ -348,7 +364,9 @@ Result<void> Session::admit(const Match& match) {
   const Audience audience = core_.shared().operations[match.route].audience;
   const bool is_open = audience == Audience::anyone_plain || audience == Audience::console ||
                        (audience == Audience::anyone && door_ != Door::console);
-  if (is_open || signed_in_) return core_.shared().service.trustee.check_confinement(caller());
+  // A certificate is not needed for a link, but one that is shown must be valid, since it can give more rights.
+  const bool is_by_link = audience == Audience::link && caller().kind == trustee::Caller::Kind::nobody;
+  if (is_open || is_by_link || signed_in_) return core_.shared().service.trustee.check_confinement(caller());
   if (door_ == Door::console) {
     return fail(Code::unauthenticated, "session.none", "",
                 "nobody is signed in here, or no more: sign in again. A page sends 'Holdfast-Console: 1' with each "
@@ -382,7 +400,7 @@ Async<Result<void>> Session::call(Exchange& exchange) {
   const Operation& operation = shared.operations[exchange.match().route];
   if (exchange.caller().is_gateway) HF_CO_CHECK(check_gateway_access(shared.service, operation, exchange, peer_));
   if (exchange.caller().kind == trustee::Caller::Kind::subject) {
-    HF_CO_CHECK(limit_own_request(shared.service, operation, exchange.caller()));
+    HF_CO_CHECK(limit_own_request(shared.service, operation.route.path, exchange.caller()));
   }
   // The ledger checks a flow's suspension together with the flow's own. All other channels are checked here, before
   // any error can show whether a subject exists.
@@ -403,6 +421,8 @@ Async<bool> Session::handle(Exchange& exchange, bool head) {
   const auto start = Clock::now();
   shared.metrics.in_flight.fetch_add(1, std::memory_order_relaxed);
   note_giving(exchange);
+  if (!transfers_.empty() && transport_.unsent() == 0) transfers_.clear();
+  in_request_ = true;
   exchange.set_keep_alive(persists());
   if (is_old(parser_->get())) {
     exchange.set_chunked(false);
@@ -422,7 +442,7 @@ Async<bool> Session::handle(Exchange& exchange, bool head) {
   in_stream_ = false;
   const std::optional<Error> error = outcome ? std::nullopt : std::optional<Error>(outcome.error());
   const bool goes_on = co_await finish(exchange, head, std::move(outcome));
-  answering_ = false;
+  answering_ = in_request_ = false;
   shared.metrics.in_flight.fetch_sub(1, std::memory_order_relaxed);
 
   const bool found = exchange.match().outcome == Match::Outcome::found;
@@ -519,7 +539,7 @@ Async<void> Session::close() {
   }
   // As long as this is here, an order ends what is still on its way to a slow caller.
   const auto until = core_.now() + core_.shared().config.bounds.idle;
-  while (gives_ && !broken_ && core_.now() < until && transport_.unsent() > 0) {
+  while ((gives_ || !transfers_.empty()) && !broken_ && core_.now() < until && transport_.unsent() > 0) {
     boost::asio::steady_timer pause(core_.io(), kLookAgain);
     co_await pause.async_wait(trustee::kNoThrow);
   }

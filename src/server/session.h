@@ -44,12 +44,16 @@ class Session final
   void close_now();
   /// After an order: ends the connection if it is still sending what may not reach its caller any more.
   void heed_orders();
+  /// Ends the connection if a transfer of a file must stop.
+  void check_transfers();
 
   // ---- Wire
   Task<std::size_t> read_body(char* out, std::size_t size, Wanted wanted) override;
   Task<void> write(std::string_view bytes) override;
   std::string_view date() const override { return core_.date(); }
   const Peer* peer() const override { return transport_.secure() ? &peer_ : nullptr; }
+  void watch(std::function<Result<void>()> check) override;
+  bool is_head() const override { return parser_ && parser_->get().method() == boost::beast::http::verb::head; }
 
  private:
   using Parser = boost::beast::http::request_parser<boost::beast::http::buffer_body>;
@@ -133,6 +137,9 @@ class Session final
   std::string given_to_, given_by_;  ///< party; flow, if it is one's
   std::uint64_t orders_seen_ = 0;    ///< Trustee::orders_taken, when it was last right
   std::uint64_t peer_checked_ = 0;   ///< likewise of the certificate, and one more; 0: not yet
+  /// The checks of the transfer under way, and of those before it whose bytes the kernel may still be sending.
+  std::vector<std::function<Result<void>()>> transfers_;
+  bool in_request_ = false;
 };
 
 }  // namespace holdfast::server

@@ -1,6 +1,8 @@
 // A store that comes from another engine, and goes to another one.
+#include "base/secret.h"
 #include "storage/conformance_test.h"
 #include "storage/copy.h"
+#include "storage/file_store.h"
 #include "storage/memory.h"
 #include "storage/movable.h"
 
@@ -53,6 +55,38 @@ TEST_P(Conformance, a_journal_begins_where_it_was_trimmed_elsewhere) {
   reopen();
   EXPECT_EQ(read("log/a", 0), (std::vector<Read>{{300, 2, "ab"}}));
   EXPECT_EQ(*store_->end("log/a"), 302u);
+}
+
+TEST_P(Conformance, files_are_written_in_parts_copied_and_removed) {
+  const StoredFileId large{id(1).bytes}, empty{id(2).bytes};
+  Bytes content = random_bytes((4u << 20) + 100), got;  // It crosses a stripe.
+  ASSERT_TRUE(store_->files().create(large, content.size()));
+  ASSERT_TRUE(store_->files().create(empty, 0));
+  ASSERT_TRUE(store_->files().write(large, 0, Bytes(50, 'x')));
+  ASSERT_TRUE(store_->files().write(large, 0, ByteView(content).substr(0, 10)));
+  ASSERT_TRUE(store_->files().write(large, 10, ByteView(content).substr(10)));
+  ASSERT_TRUE(store_->files().sync(large));
+  reopen();
+  ASSERT_TRUE(store_->files().read(large, (4u << 20) - 5, 1000, got));
+  EXPECT_EQ(got, content.substr((4u << 20) - 5));
+  const std::vector<ListedFile> both{{large, content.size()}, {empty, 0}};
+  EXPECT_EQ(*store_->files().list(std::nullopt, 9), both);
+  EXPECT_EQ(*store_->files().list(std::nullopt, 1), std::vector{both[0]});
+  EXPECT_EQ(*store_->files().list(large, 9), std::vector{both[1]});
+
+  const auto target = open_memory();
+  const CopyOptions options{.name = "a", .journals = {}};
+  const CopySize size = *begin_copy(*store_, *target, options);
+  ASSERT_TRUE(target->files().create(large, 0));  // An earlier copy was interrupted here.
+  EXPECT_EQ(copy_store(*store_, *target, size, options).value().uploads.count, 2u);
+  ASSERT_TRUE(target->files().read(large, 0, content.size() + 1, got));
+  EXPECT_TRUE(got == content);
+
+  ASSERT_TRUE(store_->files().remove(large));
+  ASSERT_TRUE(store_->files().remove(large));
+  ASSERT_TRUE(store_->files().read(large, 0, 10, got));
+  EXPECT_EQ(got, "");
+  EXPECT_EQ(*store_->files().list(std::nullopt, 9), std::vector{both[1]});
 }
 
 TEST_P(Conformance, a_whole_store_comes_and_goes_with_all_that_it_has) {

@@ -19,14 +19,15 @@ constexpr std::chrono::minutes kLease{1};  // nobody else wants it: time alone l
 /// Of so many things the mean size says what the rest will take; after as many again it is asked anew.
 constexpr std::uint64_t kSampled = 1000;
 
-using Parts = std::array<std::unique_ptr<CopyPart>, kShelves + 1>;
+using Parts = std::array<std::unique_ptr<CopyPart>, kShelves + 2>;
+constexpr std::size_t kUploadsPart = kShelves, kBlobsPart = kShelves + 1;
 
 /// Keys come first and the evidence last: so a copy that is cut short is not whole to any version of the program.
 Parts parts_of(const Store& from, Store& to) {
   const MovableStore& source = movable(from);
   MovableStore& target = movable(to);
   return {copy_lockers(source, target, Shelf::keys), copy_lockers(source, target, Shelf::key_tree),
-          copy_lockers(source, target, Shelf::records), copy_blobs(source, target)};
+          copy_lockers(source, target, Shelf::records), copy_uploads(source, target), copy_blobs(source, target)};
 }
 
 Result<bool> is_empty(const Store& store, std::span<const std::string> journals) {
@@ -149,9 +150,9 @@ Result<CopySize> begin_copy(const Store& source, Store& target, const CopyOption
   HF_CHECK(take(target, options));
   CopySize out;
   const Parts parts = parts_of(source, target);
-  for (const auto& part : parts) {
-    HF_TRY(const CopyPart::Size size, part->size());
-    (part == parts.back() ? out.blobs : out.lockers) += size.all;
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    HF_TRY(const CopyPart::Size size, parts[i]->size());
+    (i == kBlobsPart ? out.blobs : i == kUploadsPart ? out.uploads : out.lockers) += size.all;
     out.there += size.there;
   }
   std::uint64_t bytes = 0;
@@ -169,7 +170,7 @@ Result<StoreSum> copy_store(const Store& source, Store& target, const CopySize& 
   const auto tell = [&options](std::string_view step, std::uint64_t done, std::uint64_t total) {
     if (options.progress) options.progress(step, done, total);
   };
-  std::array<PartSum, kShelves + 1> sums;
+  std::array<PartSum, std::tuple_size_v<Parts>> sums;
   // Once more where something else was there under the same name and version, as of a store that was restored since.
   for (std::uint64_t round = 0, differing = 1; differing > 0; ++round) {
     if (round == 2) {
@@ -197,7 +198,7 @@ Result<StoreSum> copy_store(const Store& source, Store& target, const CopySize& 
     }
   }
   const PartSum keys{sums[0].count + sums[1].count, sha256({sums[0].digest.view(), sums[1].digest.view()})};
-  StoreSum out{keys, sums[2], sums[3], {}};
+  StoreSum out{keys, sums[2], sums[kBlobsPart], {}, sums[kUploadsPart]};
   for (const std::string& journal : options.journals) {
     HF_TRY(const PartSum sum, copy_journal(source, target, journal));
     out.entries.count += sum.count;

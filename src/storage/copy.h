@@ -10,8 +10,8 @@
 #include "base/result.h"
 #include "storage/store.h"
 
-/// Moves a store into another one, of whatever engine: lockers with their versions, blobs, journals. What was removed
-/// or shredded does not come along, nor do leases. Nobody else writes to either meanwhile.
+/// Moves a store into another one, of whatever engine: lockers with their versions, files, blobs, journals. What was
+/// removed or shredded does not come along, nor do leases. Nobody else writes to either meanwhile.
 namespace holdfast::storage {
 
 struct CopyOptions {
@@ -25,7 +25,9 @@ struct CopySize {
   std::uint64_t lockers = 0, blobs = 0;  ///< of the source
   std::uint64_t there = 0;               ///< of these, in the target already: an earlier call was cut short
 
-  std::uint64_t all() const { return lockers + blobs; }
+  std::uint64_t uploads = 0;  ///< uploaded files of the source
+
+  std::uint64_t all() const { return lockers + blobs + uploads; }
 };
 
 /// How much a part of a store has, and a digest of all of it, which is the same on every engine.
@@ -35,7 +37,7 @@ struct PartSum {
   bool operator==(const PartSum&) const = default;
 };
 struct StoreSum {
-  PartSum keys, records, blobs, entries;
+  PartSum keys, records, blobs, entries, uploads;
   bool operator==(const StoreSum&) const = default;
 };
 

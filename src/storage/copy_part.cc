@@ -68,6 +68,8 @@ class CopyPart::Listing {
   bool is_over_ = false;
 };
 
+std::size_t CopyPart::batch_size() const { return kTogether; }
+
 Result<void> CopyPart::walk(const Visit& visit) const {
   Listing source(*this, source_), target(*this, target_);
   for (;;) {
@@ -117,7 +119,7 @@ Result<void> CopyPart::fill(const Done& done) {
   };
   HF_CHECK(walk([&](const Thing* from, const Thing* to) -> Result<void> {
     if (from && !to) missing.push_back(*from);
-    return missing.size() < kTogether ? Result<void>() : flush();
+    return missing.size() < batch_size() ? Result<void>() : flush();
   }));
   return flush();
 }
@@ -148,7 +150,7 @@ Result<PartSum> CopyPart::compare(const Done& done, std::uint64_t& differing) {
       ++differing;
       if (to) wrong.push_back(*to);
     }
-    return both.size() < kTogether ? Result<void>() : flush();
+    return both.size() < batch_size() ? Result<void>() : flush();
   }));
   HF_CHECK(flush());
   differing += wrong.size();

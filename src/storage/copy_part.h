@@ -17,8 +17,8 @@ namespace holdfast::storage {
 /// Says that the store is a copy which is not whole.
 inline constexpr std::string_view kCopyMark = "copy-unfinished";
 
-/// A part of a store on its way into another: the lockers of a shelf, or the blobs. What it is made of are things with
-/// a name and a version, listed in the order of their names.
+/// A part of a store on its way into another: the lockers of a shelf, the files or the blobs. What it is made of are
+/// things with a name and a version, listed in the order of their names.
 class CopyPart {
  public:
   struct Thing {
@@ -48,6 +48,8 @@ class CopyPart {
   std::uint64_t bytes() const { return bytes_; }
 
  protected:
+  /// How many things are copied or compared at once.
+  virtual std::size_t batch_size() const;
   virtual Result<std::vector<Thing>> list(const MovableStore& store, const Thing* after) const = 0;
   virtual Result<void> copy(std::span<const Thing> things) = 0;
   virtual Result<void> drop(std::span<const Thing> things) = 0;
@@ -65,6 +67,7 @@ class CopyPart {
 };
 
 std::unique_ptr<CopyPart> copy_lockers(const MovableStore& source, MovableStore& target, Shelf shelf);
+std::unique_ptr<CopyPart> copy_uploads(const MovableStore& source, MovableStore& target);
 std::unique_ptr<CopyPart> copy_blobs(const MovableStore& source, MovableStore& target);
 
 }  // namespace holdfast::storage

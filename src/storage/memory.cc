@@ -6,6 +6,7 @@
 #include <shared_mutex>
 
 #include "base/retry.h"
+#include "storage/file_store.h"
 #include "storage/movable.h"
 #include "storage/rules.h"
 
@@ -31,6 +32,7 @@ struct MemoryJournal {
 struct Content {
   std::map<LockerId, MemoryLocker> shelves[kShelves];
   std::map<std::string, Bytes, std::less<>> blobs;
+  std::map<StoredFileId, Bytes> files;
   std::map<std::string, MemoryJournal, std::less<>> journals;
   std::map<std::string, LeaseState, std::less<>> leases;
 };
@@ -59,7 +61,7 @@ void MemoryFaults::crash() {
   state_->durable.reset();
 }
 
-class MemoryStore final : public MovableStore {
+class MemoryStore final : public MovableStore, private FileStore {
  public:
   explicit MemoryStore(MemoryFaults* faults)
       : own_(faults ? nullptr : std::make_unique<MemoryFaults>()),
@@ -333,6 +335,33 @@ class MemoryStore final : public MovableStore {
     for (const Bytes& key : change.deletes) locker.items.erase(key);
     for (const Item& item : change.puts) locker.items.insert_or_assign(item.key, item.value);
     return next.version();
+  }
+
+  FileStore& files() override { return *this; }
+  Result<void> create(const StoredFileId& id, std::uint64_t) override {
+    return write([&](Content& content) { return content.files.try_emplace(id), Result<void>(); });
+  }
+  Result<void> write(const StoredFileId& id, std::uint64_t offset, ByteView bytes) override {
+    return write(
+        [&](Content& content) { return content.files[id].replace(offset, bytes.size(), bytes), Result<void>(); });
+  }
+  Result<void> sync(const StoredFileId&) override { return {}; }
+  Result<void> read(const StoredFileId& id, std::uint64_t offset, std::size_t size, Bytes& out) const override {
+    const std::shared_lock lock(state_.mutex);
+    const auto file = state_.now.files.find(id);
+    out = file == state_.now.files.end() || offset > file->second.size() ? Bytes() : file->second.substr(offset, size);
+    return {};
+  }
+  Result<void> remove(const StoredFileId& id) override {
+    return write([&](Content& content) { return content.files.erase(id), Result<void>(); });
+  }
+  Result<std::vector<ListedFile>> list(std::optional<StoredFileId> after, std::size_t count) const override {
+    const std::shared_lock lock(state_.mutex);
+    const auto& files = state_.now.files;
+    std::vector<ListedFile> out;
+    for (auto it = after ? files.upper_bound(*after) : files.begin(); it != files.end() && out.size() < count; ++it)
+      out.push_back({it->first, it->second.size()});
+    return out;
   }
 
   template <class Change>

@@ -15,6 +15,8 @@
 
 namespace holdfast::storage {
 
+class FileStore;
+
 /// Records never share a file with the other two shelves, so that a backup of records holds no key.
 enum class Shelf : std::uint8_t {
   records,
@@ -110,6 +112,10 @@ class Store {
                                                       std::size_t count) const = 0;
   virtual Result<void> delete_blobs(std::span<const std::string> names) = 0;
 
+  // ---- files: file_store.h
+  virtual FileStore& files() = 0;
+  const FileStore& files() const { return const_cast<Store*>(this)->files(); }
+
   // ---- journal: a durable tail of numbered batches
   /// Appends `count` entries, packed by the caller into `packed`, so that the first has number `position`;
   /// on disk on return. conflict unless the journal ends just there and `lease` is the newest token of the lease that
@@ -140,7 +146,7 @@ class Store {
   virtual Result<void> health() const = 0;
   /// Would backup() take these two? Makes them where they are not there. Errors: as backup's of its places.
   virtual Result<void> prepare_backup(const std::string& directory, const std::string& keys_directory) = 0;
-  /// A consistent copy while running: all but keys into `directory`/records, keys into `keys_directory`, both
+  /// A consistent copy while running: all but keys into `directory`, keys into `keys_directory`, both
   /// created and empty before. Every change acknowledged before the call is in it; records no older than keys.
   virtual Result<void> backup(const std::string& directory, const std::string& keys_directory) = 0;
   /// What the operator of the machine wants to see: name and value ("bytes_on_disk", "memtable_bytes" …).

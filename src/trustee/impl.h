@@ -142,6 +142,8 @@ struct Trustee::Impl {
   /// Puts on record that a deposit was refused because somebody else has a value of it, since the depositor has learned
   /// that; passes over all other errors.
   void note_taken(const std::string& party, const Error& error);
+  /// Logs any error of a deposit as a refusal.
+  void note_refused_deposit(const std::string& party, const Error& error);
 
   // ---- following what changes: follow.cc
   /// Tells those who follow the collection, unless the subject's data is restricted.

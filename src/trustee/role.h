@@ -8,6 +8,7 @@
 #include "base/result.h"
 #include "evidence/subjects/index.h"
 #include "trustee/cluster.h"
+#include "trustee/files/file_work.h"
 #include "trustee/governance/expiry_watcher.h"
 #include "trustee/governance/migrations.h"
 #include "trustee/jobs/job_runner.h"
@@ -43,6 +44,7 @@ struct LeaderRole {
   ErasureQueue erasures;
   KeyUpkeep key_upkeep;
   Sweeper sweeper;
+  FileWork files;
 };
 
 /// What only a server that follows another's log has.

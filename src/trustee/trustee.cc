@@ -6,6 +6,8 @@
 #include "base/hash.h"
 #include "base/random_buffer.h"
 #include "storage/shared.h"
+#include "trustee/files/downloads.h"
+#include "trustee/files/uploads.h"
 #include "trustee/governance/governance.h"
 #include "trustee/handover.h"
 #include "trustee/impl.h"
@@ -42,7 +44,8 @@ LeaderRole::LeaderRole(Trustee::Impl& self)
       expiries(self),
       erasures([&self](std::span<const AskedErasure> asked) { return self.erase_together(asked); }),
       key_upkeep(self),
-      sweeper(self) {}
+      sweeper(self),
+      files(self) {}
 
 Trustee::Impl::Impl(storage::Store& s, vault::RootKeys& r, const Clock& c, TrusteeOptions o, LeaderLink* leader)
     : store(s),
@@ -59,6 +62,8 @@ struct Trustee::Facades {
   Impl& impl;
   Reads reads{impl};
   Writes writes{impl};
+  Uploads uploads{trustee, impl};
+  Downloads downloads{trustee, impl};
   Rights rights{trustee, impl};
   ConsoleSessions console_sessions{trustee, impl};
   Governance governance{impl};
@@ -73,6 +78,8 @@ Trustee::Trustee(std::unique_ptr<Impl> impl) : impl_(std::move(impl)), facades_(
 
 Reads& Trustee::reads() { return facades_->reads; }
 Writes& Trustee::writes() { return facades_->writes; }
+Uploads& Trustee::uploads() { return facades_->uploads; }
+Downloads& Trustee::downloads() { return facades_->downloads; }
 Rights& Trustee::rights() { return facades_->rights; }
 ConsoleSessions& Trustee::console_sessions() { return facades_->console_sessions; }
 Governance& Trustee::governance() { return facades_->governance; }
@@ -87,6 +94,7 @@ Trustee::~Trustee() {
   LeaderRole* const leader = impl_->role.is_leader() ? &impl_->role.leader() : nullptr;
   impl_->stopping = true;
   if (leader) {
+    leader->files.join();
     leader->sweeper.join();
     leader->key_upkeep.join();
     leader->job_runner.reset();
@@ -151,6 +159,7 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
   leader.job_runner = std::make_unique<JobRunner>(*impl);
   leader.key_upkeep.start();
   leader.sweeper.start();
+  leader.files.start();
   leader.subject_index->start();
   return std::unique_ptr<Trustee>(new Trustee(std::move(impl)));
 }

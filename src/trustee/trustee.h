@@ -21,6 +21,7 @@
 namespace holdfast::trustee {
 
 class ConsoleSessions;
+class Downloads;
 class Evidence;
 class Governance;
 class LeaderLink;
@@ -31,6 +32,7 @@ class Replication;
 class Rights;
 class StoreReaders;
 class Upkeep;
+class Uploads;
 class Workloads;
 class Writes;
 
@@ -81,6 +83,8 @@ class Trustee {
   // ---- operations; each object lives as long as the trustee
   Reads& reads();                       ///< read/reads.h
   Writes& writes();                     ///< write/writes.h
+  Uploads& uploads();                   ///< files/uploads.h
+  Downloads& downloads();               ///< files/downloads.h
   Rights& rights();                     ///< rights/rights.h
   ConsoleSessions& console_sessions();  ///< rights/console_sessions.h
   Governance& governance();             ///< governance/governance.h

@@ -60,6 +60,37 @@ const Caller kApp{Caller::Kind::party, "app-us"};
 const Caller kOperator{Caller::Kind::party, "bytedance"};
 const Caller kTrustee{Caller::Kind::party, "oracle"};
 
+/// Requests of one write each.
+struct SingleWrites {
+  Writes& writes;
+  using Key = std::optional<std::string>;
+
+  Task<Deposit> put_record(Caller caller, std::string collection, std::string subject, std::string json,
+                           vault::Expect expect, Key idempotency_key, std::optional<PartialView> seen = std::nullopt,
+                           std::vector<KnownVersion> alternatives = {}) {
+    return writes.write(caller, subject, {{Write::Op::put, collection, {}, json, {expect, seen, alternatives}}},
+                        idempotency_key);
+  }
+  Task<Deposit> merge_record(Caller caller, std::string collection, std::string subject, std::string json,
+                             vault::Expect expect, Key idempotency_key, std::vector<KnownVersion> alternatives = {}) {
+    return writes.write(caller, subject, {{Write::Op::merge, collection, {}, json, {expect, {}, alternatives}}},
+                        idempotency_key);
+  }
+  Task<Deposit> append_row(Caller caller, std::string collection, std::string subject, std::string key,
+                           std::string json, Key idempotency_key = {}, Whom whom = Whom::anybody) {
+    const vault::Expect expect = whom == Whom::held ? vault::Expect::present() : vault::Expect::anything();
+    return writes.write(caller, subject, {{Write::Op::create, collection, key, json, {expect}}}, idempotency_key);
+  }
+  Task<Deposit> merge_row(Caller caller, std::string collection, std::string subject, std::string key, std::string json,
+                          Key idempotency_key = {}) {
+    return writes.write(caller, subject, {{Write::Op::merge, collection, key, json}}, idempotency_key);
+  }
+  Task<Deposit> remove_row(Caller caller, std::string collection, std::string subject, std::string key,
+                           Key idempotency_key = {}) {
+    return writes.write(caller, subject, {{Write::Op::remove, collection, key, {}}}, idempotency_key);
+  }
+};
+
 class TrusteeTest : public testing::Test {
  protected:
   void SetUp() override {
@@ -113,7 +144,7 @@ class TrusteeTest : public testing::Test {
     EXPECT_EQ(adopted->receipt, 0u);
   }
   void deposit(const std::string& subject) {
-    const auto put = run(trustee_->writes().put_record(
+    const auto put = run(SingleWrites{trustee_->writes()}.put_record(
         kApp, "profile", subject, R"({"email":"zoe@example.org","zip":"94105","birthdate":"1990-04-01"})",
         vault::Expect::anything(), std::nullopt));
     ASSERT_TRUE(put) << put.error().text();
@@ -274,7 +305,7 @@ TEST_F(TrusteeTest, each_recipient_gets_its_own_form_and_every_release_its_entry
 TEST_F(TrusteeTest, what_is_past_its_keep_does_not_leave_though_no_sweep_has_removed_it) {
   adopt();
   deposit("u1");
-  const auto appended = run(trustee_->writes().append_row(kApp, "views", "u1", "1", R"({"video":"v"})"));
+  const auto appended = run(SingleWrites{trustee_->writes()}.append_row(kApp, "views", "u1", "1", R"({"video":"v"})"));
   ASSERT_TRUE(appended) << appended.error().text();
   EXPECT_THAT(run(trustee_->reads().disclose(kApp, "history", "u1"))->payload, HasSubstr("\"v\""));
   clock_.advance(std::chrono::hours(24 * 400));
@@ -293,8 +324,8 @@ TEST_F(TrusteeTest, a_clock_years_ahead_at_a_start_ends_nothing_and_leaves_no_en
   open();
   EXPECT_EQ(trustee_->ready().error().slug, "clock.unknown");
   EXPECT_EQ(run(trustee_->reads().disclose(kApp, "account", "u1")).error().slug, "clock.unknown");
-  const auto put =
-      run(trustee_->writes().put_record(kApp, "profile", "u2", "{}", vault::Expect::anything(), std::nullopt));
+  const auto put = run(SingleWrites{trustee_->writes()}.put_record(kApp, "profile", "u2", "{}",
+                                                                   vault::Expect::anything(), std::nullopt));
   EXPECT_EQ(put.error().slug, "clock.unknown");
   EXPECT_TRUE(run(trustee_->rights().export_subject(kApp, "u1")))
       << "what is held is shown to its subject all the same";
@@ -344,8 +375,8 @@ TEST_F(TrusteeTest, the_trustee_confirms_the_clock_that_it_was_shown) {
 TEST_F(TrusteeTest, a_field_changes_its_type_once_all_that_is_held_can) {
   adopt();
   for (const auto& [event, video] : {std::pair("1", "7"), {"2", "none"}}) {
-    ASSERT_TRUE(
-        run(trustee_->writes().append_row(kApp, "views", event, "1", R"({"video":")" + std::string(video) + "\"}")));
+    ASSERT_TRUE(run(SingleWrites{trustee_->writes()}.append_row(kApp, "views", event, "1",
+                                                                R"({"video":")" + std::string(video) + "\"}")));
   }
   std::string next = agreement(2);
   replace(next, "video: {type: text", "video: {type: integer");
@@ -367,8 +398,8 @@ TEST_F(TrusteeTest, what_is_held_is_converted_as_the_agreement_says) {
   adopt();
   deposit("u1");
   for (const auto& [key, video] : {std::pair("1", "7"), {"2", "None"}, {"3", "?"}}) {
-    ASSERT_TRUE(
-        run(trustee_->writes().append_row(kApp, "views", "u1", key, R"({"video":")" + std::string(video) + "\"}")));
+    ASSERT_TRUE(run(SingleWrites{trustee_->writes()}.append_row(kApp, "views", "u1", key,
+                                                                R"({"video":")" + std::string(video) + "\"}")));
   }
   const auto version = run(trustee_->reads().disclose(kApp, "account", "u1"))->version;
   std::string next = agreement(2);
@@ -422,7 +453,8 @@ TEST_F(TrusteeTest, who_keeps_an_agreement_from_being_adopted_is_listed_and_no_v
   for (int i = 0; i < 30; ++i) {
     const std::string id = "u" + std::to_string(i), video = i % 3 == 0 ? "seven" : "7";
     if (i % 3 == 0) wrong.insert(id);
-    ASSERT_TRUE(run(trustee_->writes().append_row(kApp, "views", id, "1", R"({"video":")" + video + "\"}")));
+    ASSERT_TRUE(
+        run(SingleWrites{trustee_->writes()}.append_row(kApp, "views", id, "1", R"({"video":")" + video + "\"}")));
   }
   ASSERT_TRUE(run(trustee_->rights().restrict(kApp, "u0")));
   wrong.erase("u0");
@@ -509,7 +541,7 @@ TEST_F(TrusteeTest, an_export_tells_each_form_in_which_data_went) {
 TEST_F(TrusteeTest, what_is_held_in_a_dropped_collection_keeps_its_names_and_ends) {
   adopt();
   deposit("u1");
-  ASSERT_TRUE(run(trustee_->writes().append_row(kApp, "views", "u1", "1", R"({"video":"v"})")));
+  ASSERT_TRUE(run(SingleWrites{trustee_->writes()}.append_row(kApp, "views", "u1", "1", R"({"video":"v"})")));
   std::string next = agreement(2);
   const auto cut = [&next](std::string_view from, std::string_view to) {
     const std::size_t at = next.find(from);
@@ -633,8 +665,8 @@ TEST_F(TrusteeTest, is_not_ready_while_the_store_takes_no_writes) {
   deposit("u1");
   ASSERT_TRUE(trustee_->ready());
   faults_.fail_write(2);  // after the evidence of the next deposit, its record
-  EXPECT_FALSE(
-      run(trustee_->writes().put_record(kApp, "profile", "u1", R"({"zip":"94106"})", vault::Expect::anything(), {})));
+  EXPECT_FALSE(run(SingleWrites{trustee_->writes()}.put_record(kApp, "profile", "u1", R"({"zip":"94106"})",
+                                                               vault::Expect::anything(), {})));
   const auto ready = trustee_->ready();
   ASSERT_FALSE(ready);
   EXPECT_EQ(ready.error().slug, "storage.failed");
@@ -652,8 +684,9 @@ TEST_F(TrusteeTest, what_the_agreement_does_not_declare_is_refused_and_recorded)
   EXPECT_EQ(run(trustee_->reads().disclose({Caller::Kind::party, "stranger"}, "account", "u1")).error().slug,
             "caller.party");
   EXPECT_EQ(run(trustee_->reads().disclose({}, "account", "u1")).error().code, Code::unauthenticated);
-  EXPECT_EQ(run(trustee_->writes().put_record(kOperator, "profile", "u2", "{}", {}, std::nullopt)).error().slug,
-            "collection.party");
+  EXPECT_EQ(
+      run(SingleWrites{trustee_->writes()}.put_record(kOperator, "profile", "u2", "{}", {}, std::nullopt)).error().slug,
+      "collection.party");
   EXPECT_EQ(run(trustee_->rights().export_subject(kOperator, "u1")).error().slug, "caller.serves");
   EXPECT_EQ(run(trustee_->rights().export_subject({Caller::Kind::subject, "u2"}, "u1")).error().slug, "caller.subject");
   ASSERT_TRUE(run(trustee_->reads().disclose(kApp, "account", "u1")));  // by then the refusals above are durable
@@ -746,7 +779,7 @@ TEST_F(TrusteeTest, what_a_person_chose_is_kept_to_and_told) {
 TEST_F(TrusteeTest, an_export_tells_all_and_an_erasure_leaves_nothing) {
   adopt();
   deposit("u1");
-  ASSERT_TRUE(run(trustee_->writes().append_row(kApp, "views", "u1", "e1", R"({"video":"v1"})")));
+  ASSERT_TRUE(run(SingleWrites{trustee_->writes()}.append_row(kApp, "views", "u1", "e1", R"({"video":"v1"})")));
   ASSERT_TRUE(run(trustee_->reads().disclose(kOperator, "support", "u1")));
   const auto exported = run(trustee_->rights().export_subject({Caller::Kind::subject, "u1"}, "u1"));
   ASSERT_TRUE(exported) << exported.error().text();
@@ -816,8 +849,8 @@ TEST_F(TrusteeTest, an_export_gives_each_value_as_it_was_deposited_whatever_its_
 TEST_F(TrusteeTest, a_retry_with_its_key_is_told_the_same_and_another_request_is_not) {
   adopt();
   const auto put = [&](const char* zip) {
-    return run(trustee_->writes().put_record(kApp, "profile", "u1", std::string(R"({"zip":")") + zip + "\"}",
-                                             vault::Expect::absent(), "key-1"));
+    return run(SingleWrites{trustee_->writes()}.put_record(
+        kApp, "profile", "u1", std::string(R"({"zip":")") + zip + "\"}", vault::Expect::absent(), "key-1"));
   };
   const auto first = put("94105");
   ASSERT_TRUE(first) << first.error().text();
@@ -834,8 +867,8 @@ TEST_F(TrusteeTest, an_expected_version_is_compared_and_set) {
   const auto current = run(trustee_->reads().disclose(kApp, "account", "u1"));
   ASSERT_TRUE(current->version);
   const auto put = [&](std::uint64_t version) {
-    return run(trustee_->writes().put_record(kApp, "profile", "u1", R"({"zip":"1"})", vault::Expect::at(version),
-                                             std::nullopt));
+    return run(SingleWrites{trustee_->writes()}.put_record(kApp, "profile", "u1", R"({"zip":"1"})",
+                                                           vault::Expect::at(version), std::nullopt));
   };
   EXPECT_EQ(put(*current->version + 1).error().slug, "vault.record.version");
   EXPECT_TRUE(put(*current->version));
@@ -847,7 +880,7 @@ TEST_F(TrusteeTest, one_field_changes_and_the_others_stay) {
   deposit("u1");
   const auto merge = [&](const std::string& subject, const char* json, vault::Expect expect = {},
                          std::optional<std::string> key = {}) {
-    return run(trustee_->writes().merge_record(kApp, "profile", subject, json, expect, std::move(key)));
+    return run(SingleWrites{trustee_->writes()}.merge_record(kApp, "profile", subject, json, expect, std::move(key)));
   };
   const auto held = [&] { return run(trustee_->reads().disclose(kApp, "account", "u1"))->payload; };
   const auto changed = merge("u1", R"({"zip":"10001","email":null})", {}, "k");
@@ -864,7 +897,8 @@ TEST_F(TrusteeTest, one_field_changes_and_the_others_stay) {
   EXPECT_TRUE(merge("u1", R"({"zip":"2"})", vault::Expect::at(changed->version)));
   EXPECT_EQ(merge("u1", R"({"birthdate":"soon"})").error().slug, "disclosure.value.date");
   // The same bytes and key as of a whole record are another request.
-  EXPECT_EQ(run(trustee_->writes().put_record(kApp, "profile", "u1", R"({"zip":"10001","email":null})", {}, "k"))
+  EXPECT_EQ(run(SingleWrites{trustee_->writes()}.put_record(kApp, "profile", "u1", R"({"zip":"10001","email":null})",
+                                                            {}, "k"))
                 .error()
                 .slug,
             "idempotency.reused");
@@ -873,7 +907,7 @@ TEST_F(TrusteeTest, one_field_changes_and_the_others_stay) {
   EXPECT_EQ(merge("nobody", R"({"zip":null})").error().slug, "vault.record.unknown");
   EXPECT_EQ(merge("nobody", R"({"zip":"1"})", vault::Expect::present()).error().slug, "vault.record.version");
   EXPECT_EQ(run(trustee_->reads().disclose(kApp, "account", "nobody")).error().slug, "vault.subject.unknown");
-  ASSERT_TRUE(run(trustee_->writes().append_row(kApp, "views", "u3", "e1", R"({"video":"v"})")));
+  ASSERT_TRUE(run(SingleWrites{trustee_->writes()}.append_row(kApp, "views", "u3", "e1", R"({"video":"v"})")));
   EXPECT_EQ(merge("u3", R"({"zip":null})").error().slug, "vault.record.unknown");
   EXPECT_EQ(merge("u3", R"({"zip":null})", vault::Expect::present()).error().slug, "vault.record.version");
 }
@@ -881,7 +915,8 @@ TEST_F(TrusteeTest, one_field_changes_and_the_others_stay) {
 TEST_F(TrusteeTest, some_of_many_records_are_a_release_of_their_own) {
   adopt();
   for (int i = 0; i < 5; ++i) {
-    ASSERT_TRUE(run(trustee_->writes().append_row(kApp, "views", "u1", std::to_string(i), R"({"video":"v"})")));
+    ASSERT_TRUE(
+        run(SingleWrites{trustee_->writes()}.append_row(kApp, "views", "u1", std::to_string(i), R"({"video":"v"})")));
   }
   const auto page = [&](const char* flow, RecordsWanted wanted) {
     wanted.collection = wanted.collection.empty() ? "views" : wanted.collection;
@@ -907,21 +942,25 @@ TEST_F(TrusteeTest, some_of_many_records_are_a_release_of_their_own) {
 TEST_F(TrusteeTest, one_of_many_records_is_corrected_or_removed) {
   adopt();
   for (const char* key : {"a", "b"}) {
-    ASSERT_TRUE(run(trustee_->writes().append_row(kApp, "views", "u1", key, R"({"video":"v"})")));
+    ASSERT_TRUE(run(SingleWrites{trustee_->writes()}.append_row(kApp, "views", "u1", key, R"({"video":"v"})")));
   }
-  const auto corrected = run(trustee_->writes().merge_row(kApp, "views", "u1", "a", R"({"video":"w"})"));
+  const auto corrected = run(SingleWrites{trustee_->writes()}.merge_row(kApp, "views", "u1", "a", R"({"video":"w"})"));
   ASSERT_TRUE(corrected) << corrected.error().text();
   EXPECT_EQ(entry(corrected->receipt).kind(), "record.corrected");
-  const auto removed = run(trustee_->writes().remove_row(kApp, "views", "u1", "b", "k"));
+  const auto removed = run(SingleWrites{trustee_->writes()}.remove_row(kApp, "views", "u1", "b", "k"));
   ASSERT_TRUE(removed) << removed.error().text();
   EXPECT_EQ(removed->outcome, Deposit::Outcome::removed);
   EXPECT_EQ(entry(removed->receipt).kind(), "record.removed");
-  EXPECT_EQ(run(trustee_->writes().remove_row(kApp, "views", "u1", "b", "k"))->receipt, removed->receipt);
+  EXPECT_EQ(run(SingleWrites{trustee_->writes()}.remove_row(kApp, "views", "u1", "b", "k"))->receipt, removed->receipt);
   EXPECT_EQ(run(trustee_->reads().disclose(kApp, "history", "u1"))->payload, R"({"views":[{"video":"w"}]})");
-  EXPECT_EQ(run(trustee_->writes().remove_row(kApp, "views", "u1", "b")).error().slug, "vault.record.unknown");
-  EXPECT_EQ(run(trustee_->writes().remove_row(kApp, "views", "nobody", "b")).error().slug, "vault.record.unknown");
-  EXPECT_EQ(run(trustee_->writes().remove_row(kOperator, "views", "u1", "a")).error().slug, "collection.party");
-  EXPECT_EQ(run(trustee_->writes().remove_row(kApp, "profile", "u1", "a")).error().slug, "collection.single");
+  EXPECT_EQ(run(SingleWrites{trustee_->writes()}.remove_row(kApp, "views", "u1", "b")).error().slug,
+            "vault.record.unknown");
+  EXPECT_EQ(run(SingleWrites{trustee_->writes()}.remove_row(kApp, "views", "nobody", "b")).error().slug,
+            "vault.record.unknown");
+  EXPECT_EQ(run(SingleWrites{trustee_->writes()}.remove_row(kOperator, "views", "u1", "a")).error().slug,
+            "collection.party");
+  EXPECT_EQ(run(SingleWrites{trustee_->writes()}.remove_row(kApp, "profile", "u1", "a")).error().slug,
+            "collection.single");
 }
 
 TEST_F(TrusteeTest, who_deposits_is_told_on_whom_something_is_held) {
@@ -950,8 +989,8 @@ TEST_F(TrusteeTest, what_was_not_seen_is_not_replaced) {
   EXPECT_EQ(seen->view, (PartialView{1, "support"}));
   const auto put = [&](const Caller& caller, const std::string& subject, std::uint64_t version,
                        std::optional<PartialView> view) {
-    return run(trustee_->writes().put_record(caller, "profile", subject, R"({"zip":"941"})", vault::Expect::at(version),
-                                             std::nullopt, std::move(view)));
+    return run(SingleWrites{trustee_->writes()}.put_record(caller, "profile", subject, R"({"zip":"941"})",
+                                                           vault::Expect::at(version), std::nullopt, std::move(view)));
   };
   const auto refused = put(kOperator, "u1", *seen->version, seen->view);
   EXPECT_EQ(refused.error().slug, "record.unseen");
@@ -959,10 +998,11 @@ TEST_F(TrusteeTest, what_was_not_seen_is_not_replaced) {
   EXPECT_EQ(put(kOperator, "u1", *seen->version + 1, seen->view).error().slug, "vault.record.version");
   EXPECT_EQ(put(kOperator, "u1", *seen->version, PartialView{0, "support"}).error().slug, "record.unseen");
   EXPECT_EQ(put(kOperator, "u1", *seen->version, PartialView{1, "gone"}).error().slug, "record.unseen");
-  EXPECT_TRUE(run(trustee_->writes().merge_record(kOperator, "profile", "u1", R"({"zip":"10001"})",
-                                                  vault::Expect::at(*seen->version), std::nullopt)));
+  EXPECT_TRUE(run(SingleWrites{trustee_->writes()}.merge_record(kOperator, "profile", "u1", R"({"zip":"10001"})",
+                                                                vault::Expect::at(*seen->version), std::nullopt)));
   // Whoever has nothing in those fields loses nothing, and an empty text is nothing.
-  const auto empty = run(trustee_->writes().put_record(kApp, "profile", "u2", R"({"email":""})", {}, std::nullopt));
+  const auto empty =
+      run(SingleWrites{trustee_->writes()}.put_record(kApp, "profile", "u2", R"({"email":""})", {}, std::nullopt));
   ASSERT_TRUE(empty) << empty.error().text();
   EXPECT_TRUE(put(kOperator, "u2", empty->version, seen->view));
 }
@@ -994,10 +1034,11 @@ TEST_F(TrusteeTest, an_import_takes_good_rows_tells_bad_ones_and_may_be_repeated
 
 TEST_F(TrusteeTest, a_deposit_that_is_refused_leaves_nobody_in_custody) {
   adopt();
-  const auto put =
-      run(trustee_->writes().put_record(kApp, "profile", "u1", R"({"zip":"1"})", vault::Expect::at(5), std::nullopt));
+  const auto put = run(SingleWrites{trustee_->writes()}.put_record(kApp, "profile", "u1", R"({"zip":"1"})",
+                                                                   vault::Expect::at(5), std::nullopt));
   EXPECT_EQ(put.error().slug, "vault.record.version");
-  const auto row = run(trustee_->writes().append_row(kApp, "views", "u1", std::string(513, 'k'), R"({"video":"v"})"));
+  const auto row =
+      run(SingleWrites{trustee_->writes()}.append_row(kApp, "views", "u1", std::string(513, 'k'), R"({"video":"v"})"));
   EXPECT_EQ(row.error().slug, "vault.row.key");
   EXPECT_EQ(row.error().where, "event");
   EXPECT_EQ(run(trustee_->reads().disclose(kApp, "account", "u1")).error().slug, "vault.subject.unknown");
@@ -1110,8 +1151,8 @@ TEST_F(TrusteeTest, a_row_is_passed_over_with_its_place) {
                                     {"{\"zip\":\"1\"} x", "byte 13"},
                                     {"{\"zip\":", "byte 8"},
                                     {"{\"subject\":\"u1\"}", "subject"}}) {
-    const auto put =
-        run(trustee_->writes().put_record(kApp, "profile", "u1", text, vault::Expect::anything(), std::nullopt));
+    const auto put = run(SingleWrites{trustee_->writes()}.put_record(kApp, "profile", "u1", text,
+                                                                     vault::Expect::anything(), std::nullopt));
     EXPECT_EQ(put.error().where, where) << put.error().text();
   }
 }
@@ -1133,7 +1174,8 @@ TEST_F(TrusteeTest, an_import_of_many_subjects_is_recorded_some_at_a_time) {
   for (const std::size_t i : {std::size_t{0}, std::size_t{2500}, 2 * kSubjects - 1}) {
     const std::string subject = "u" + std::to_string(i % kSubjects);
     EXPECT_EQ(
-        run(trustee_->writes().append_row(kApp, "views", subject, std::to_string(i), R"({"video":"v"})"))->outcome,
+        run(SingleWrites{trustee_->writes()}.append_row(kApp, "views", subject, std::to_string(i), R"({"video":"v"})"))
+            ->outcome,
         Deposit::Outcome::unchanged);
   }
 }
@@ -1189,8 +1231,8 @@ TEST_F(TrusteeTest, rows_that_came_before_an_erasure_do_not_bring_the_subject_ba
 TEST_F(TrusteeTest, a_row_that_is_sent_again_after_an_erasure_does_not_bring_the_subject_back) {
   adopt();
   const auto append = [&](const char* video, const char* key) {
-    return run(
-        trustee_->writes().append_row(kApp, "views", "u1", "1", std::string("{\"video\":\"") + video + "\"}", key));
+    return run(SingleWrites{trustee_->writes()}.append_row(kApp, "views", "u1", "1",
+                                                           std::string("{\"video\":\"") + video + "\"}", key));
   };
   const auto first = append("v", "k");
   ASSERT_TRUE(first) << first.error().text();
@@ -1253,10 +1295,11 @@ TEST_F(TrusteeTest, rows_are_appended_once) {
   ASSERT_TRUE(summary) << summary.error().text();
   EXPECT_EQ(summary->accepted, 2u);
   EXPECT_EQ(summary->rejected, 2u);
-  EXPECT_EQ(run(trustee_->writes().append_row(kApp, "views", "u1", "e1", R"({"video":"v1"})"))->outcome,
+  EXPECT_EQ(run(SingleWrites{trustee_->writes()}.append_row(kApp, "views", "u1", "e1", R"({"video":"v1"})"))->outcome,
             Deposit::Outcome::unchanged);
-  EXPECT_EQ(run(trustee_->writes().append_row(kApp, "views", "u1", "e1", R"({"video":"v9"})")).error().slug,
-            "vault.record.exists");
+  EXPECT_EQ(
+      run(SingleWrites{trustee_->writes()}.append_row(kApp, "views", "u1", "e1", R"({"video":"v9"})")).error().slug,
+      "vault.record.exists");
   EXPECT_EQ(run(trustee_->reads().disclose(kApp, "history", "u1"))->payload,
             R"({"views":[{"video":"v1"},{"video":"v2"}]})");
 }
@@ -1332,10 +1375,11 @@ TEST_F(TrusteeTest, a_deposit_that_an_adoption_overtakes_is_judged_anew) {
     adopting = false;
   });
   for (int i = 0; adopting; ++i, ++deposited) {
-    const auto row = run(trustee_->writes().append_row(kApp, "views", "u1", std::to_string(i), R"({"video":"v1"})"));
+    const auto row =
+        run(SingleWrites{trustee_->writes()}.append_row(kApp, "views", "u1", std::to_string(i), R"({"video":"v1"})"));
     ASSERT_TRUE(row) << row.error().text();
     const auto record =
-        run(trustee_->writes().put_record(kApp, "profile", "u1", R"({"zip":"94105"})", {}, std::nullopt));
+        run(SingleWrites{trustee_->writes()}.put_record(kApp, "profile", "u1", R"({"zip":"94105"})", {}, std::nullopt));
     ASSERT_TRUE(record) << record.error().text();
   }
 }

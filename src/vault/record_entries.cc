@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/stored_file.h"
 #include "vault/cipher.h"
 #include "vault/index_items.h"
 
@@ -140,6 +141,11 @@ std::vector<Bytes> index_keys(const Key256& key, const RecordIndex& index, const
   return out;
 }
 
+bool holds_files(const Record& record) {
+  return std::ranges::any_of(record.values,
+                             [](const FieldValue& each) { return StoredFile::decode(each.value).has_value(); });
+}
+
 std::vector<IndexEntry> entries_of(const Key256& key, const CollectionSchema* schema, const Owner& owner,
                                    const RecordName& name, const OpenedRecord& opened) {
   const Bytes payload = payload_of(owner, name, opened);
@@ -152,6 +158,12 @@ std::vector<IndexEntry> entries_of(const Key256& key, const CollectionSchema* sc
   for (const Link& link : opened.links) point_back(link.stored.locker);
   // The cleanup after an erasure finds the record only by these.
   for (const Referenced& lost : opened.lost) point_back(lost.locker);
+  for (const FieldValue& each : opened.record.values) {
+    const auto file = StoredFile::decode(each.value);
+    if (!file) continue;
+    out.push_back(
+        {"k" + Bytes(file->id.view()) + mac(key, 'K', {identity_of(owner.locker, name)}, kShortHashBytes), {}});
+  }
   if (!schema) return out;
   for (const RecordIndex& index : schema->indexes) {
     for (Bytes& each : index_keys(key, index, owner, name, opened)) out.push_back({std::move(each), payload});
@@ -179,7 +191,8 @@ void put_entry(const Key256& key, ByteView record_prefix, const IndexEntry& entr
 Result<void> delete_entry(const Key256& key, const storage::Item& owned, storage::LockerChange& change) {
   HF_TRY(const Bytes payload, index_items::opened(key, owned.key, owned.value));
   change.deletes.push_back(owned.key);
-  change.deletes.push_back(payload.substr(kShortHashBytes));
+  const Bytes& entry = change.deletes.emplace_back(payload.substr(kShortHashBytes));
+  if (entry.starts_with('k')) change.puts.push_back({"g" + entry.substr(1, StoredFileId::kSize), {}});
   return {};
 }
 

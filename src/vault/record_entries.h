@@ -5,6 +5,7 @@
 //   found 'w'                                   the owners whose entries a crash may have left wrong 'e' erasure a
 //   subject whose back-pointers are still to be followed 'x', 'y'                              which indexes are
 //   complete, and the cursor of the pass that builds the others
+//   'k' file, record   the record holds this file (files.cc)
 // A record is identified by its owner, collection, key and deposit time, so its entries follow from its content alone.
 #pragma once
 
@@ -71,7 +72,8 @@ class ValueRange {
 /// The entries of one record in one index.
 std::vector<Bytes> index_keys(const Key256& key, const RecordIndex& index, const Owner& owner, const RecordName& name,
                               const OpenedRecord& opened);
-/// All of a record's entries and back-pointers. `schema` may be null.
+bool holds_files(const Record& record);
+/// All of a record's entries and back-pointers, and an entry for each of its files. `schema` may be null.
 std::vector<IndexEntry> entries_of(const Key256& key, const CollectionSchema* schema, const Owner& owner,
                                    const RecordName& name, const OpenedRecord& opened);
 
@@ -80,7 +82,7 @@ std::vector<IndexEntry> entries_of(const Key256& key, const CollectionSchema* sc
 IndexEntry owned_item(const Key256& key, ByteView record_prefix, const IndexEntry& entry);
 /// Adds the entry and its 'p' item.
 void put_entry(const Key256& key, ByteView record_prefix, const IndexEntry& entry, storage::LockerChange& change);
-/// Deletes a 'p' item and the entry that it names.
+/// Deletes a 'p' item and the entry that it names. If that was of a file, the collector will look at the file.
 Result<void> delete_entry(const Key256& key, const storage::Item& owned, storage::LockerChange& change);
 Bytes sealed_item(const Key256& key, ByteView item_key, ByteView plaintext);
 

@@ -20,20 +20,6 @@ Result<void> write_if_full(storage::Store& store, storage::LockerChange& change)
   return index_items::write_entries(store, std::exchange(change, index_items::index_change()));
 }
 
-/// Visits the items that start with `prefix`. The visitor may call the store, and returns false to stop.
-Result<void> visit_index_items(const storage::Store& store, ByteView prefix,
-                               const std::function<Result<bool>(const storage::Item&)>& visit) {
-  for (storage::LockerRead read{kIndexLocker, std::nullopt, Bytes(prefix), 1024};;) {
-    HF_TRY(const storage::LockerContent page, std::move(store.fetch(storage::Shelf::records, {&read, 1}).front()));
-    for (const storage::Item& item : page.items) {
-      HF_TRY(const bool more, visit(item));
-      if (!more) return {};
-    }
-    if (page.items.size() < read.limit) return {};
-    read.after = page.items.back().key;
-  }
-}
-
 bool has_value(const std::vector<IndexEntry>& entries, ByteView prefix) {
   return std::ranges::any_of(entries, [&](const IndexEntry& entry) { return entry.key.starts_with(prefix); });
 }
@@ -46,8 +32,21 @@ storage::Item unsettled_item(const Key256& key, const std::set<LockerId>& locker
 
 }  // namespace
 
+Result<void> Vault::Impl::visit_index_items(ByteView prefix,
+                                            const std::function<Result<bool>(const storage::Item&)>& visit) const {
+  for (storage::LockerRead read{kIndexLocker, std::nullopt, Bytes(prefix), 1024};;) {
+    HF_TRY(const storage::LockerContent page, std::move(store.fetch(storage::Shelf::records, {&read, 1}).front()));
+    for (const storage::Item& item : page.items) {
+      HF_TRY(const bool more, visit(item));
+      if (!more) return {};
+    }
+    if (page.items.size() < read.limit) return {};
+    read.after = page.items.back().key;
+  }
+}
+
 Result<void> Vault::Impl::visit_entries(ByteView prefix, const EntryVisitor& visit) const {
-  return visit_index_items(store, prefix, [&](const storage::Item& item) -> Result<bool> {
+  return visit_index_items(prefix, [&](const storage::Item& item) -> Result<bool> {
     HF_TRY(const auto entry, record_entries::EntryPayload::open(index_key, item));
     return visit(item, entry);
   });
@@ -237,7 +236,7 @@ void Vault::Impl::add_wanted(const Bytes& prefix, std::vector<IndexEntry> entrie
 }
 
 Result<void> Vault::Impl::sync_entries(ByteView prefix, WantedEntries wanted, storage::LockerChange& change) const {
-  HF_CHECK(visit_index_items(store, prefix, [&](const storage::Item& item) -> Result<bool> {
+  HF_CHECK(visit_index_items(prefix, [&](const storage::Item& item) -> Result<bool> {
     const auto found = wanted.find(item.key);
     if (found == wanted.end()) {
       HF_CHECK(record_entries::delete_entry(index_key, item, change));
@@ -265,7 +264,7 @@ Result<void> Vault::Impl::sync_owner(const LockerId& locker, storage::LockerChan
   if (!owner && !is_unknown(owner.error())) return tl::unexpected<Error>(owner.error());
   const auto add = [&](const RecordName& name, std::uint64_t, const Record& stored) -> Result<bool> {
     const CollectionSchema* const declared = now ? now->find(name.collection) : nullptr;
-    if (!declared && !has_envelope(stored)) return true;
+    if (!declared && !has_envelope(stored) && !record_entries::holds_files(stored)) return true;
     HF_TRY(const OpenedRecord opened, open_stored(name.collection, stored));
     add_wanted(record_entries::owned_prefix(index_key, locker, name),
                record_entries::entries_of(index_key, declared, *owner, name, opened), wanted);

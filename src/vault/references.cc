@@ -107,7 +107,9 @@ Result<Bytes> Vault::Impl::prepare_record(Draft& draft, const RecordName& name, 
   HF_TRY(Bytes stored, seal_references(after));
   const bool is_same_record = before && before_deposited == name.deposited;
   const bool had_links = before && !(before->links.empty() && before->lost.empty());
-  if (after.links.empty() && !had_links && !(draft.schema_ && draft.schema_->find(name.collection))) return stored;
+  const bool had_files = before && record_entries::holds_files(before->record);
+  if (after.links.empty() && !had_links && !had_files && !(draft.schema_ && draft.schema_->find(name.collection)))
+    return stored;
   HF_CHECK(note_entries(draft, name, after, before, !is_same_record));
   if (before && !is_same_record) note_removal(draft, {name.collection, name.key, before_deposited});
   return stored;

@@ -69,6 +69,7 @@ Result<void> Vault::Impl::raise_version_floor(std::span<const LockerId> erased) 
 }
 
 Result<void> Vault::note_restore() {
+  HF_CHECK(impl_->doubt_unknown_files());
   const std::lock_guard one_at_a_time(impl_->finishing_mutex);
   const UnixMillis now = std::max<UnixMillis>(impl_->clock.now(), 1);
   const std::uint64_t by_clock = static_cast<std::uint64_t>(now) * kVersionsPerMillisecond;

@@ -1,4 +1,4 @@
-// What the vault must know of collections that have references or indexes.
+// What the vault must know of collections that have references, indexes or files.
 #pragma once
 
 #include <functional>
@@ -62,7 +62,7 @@ struct CollectionSchema {
 /// Immutable. A draft that was begun under another schema is stale.
 struct Schema {
   std::vector<CollectionSchema> collections;
-  /// Null if the collection has neither references nor indexes.
+  /// Null if the collection has no references, indexes or files.
   const CollectionSchema* find(CollectionId collection) const;
 };
 

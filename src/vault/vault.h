@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/result.h"
 #include "base/secret.h"
+#include "base/stored_file.h"
 #include "storage/store.h"
 #include "vault/index.h"
 #include "vault/lookup.h"
@@ -257,6 +258,19 @@ struct RecordIndexStatus {
   std::string problem;  ///< why the last maintenance failed
 };
 
+struct UploadStatus {
+  StoredFileId id;
+  LockerId locker;
+  UnixMillis expires = 0;
+  bool is_finished = false;
+};
+
+struct StoredUpload {
+  Subject owner;
+  UnixMillis expires = 0;
+  Bytes state;
+};
+
 /// A piece of a sweep, ready to be committed.
 struct Sweep {
   std::vector<Draft> drafts;
@@ -437,6 +451,20 @@ class Vault {
                                          const std::function<Result<void>(const Hold&)>& record);
   /// not_found "vault.subject.unknown" once the hold has ended.
   Result<Hold> read_hold(const Subject& hold) const;
+
+  // ---- files: files.cc. A record holds a file by a value that is a StoredFile.
+  /// Call it before the file is created. Until the upload is finished or dropped, the file is kept without a record.
+  Result<void> save_upload(const Subject& owner, const StoredFileId& id, UnixMillis expires, bool is_finished,
+                           ByteView state);
+  /// Nothing if it has expired or was dropped, or if its owner is erased.
+  Result<std::optional<StoredUpload>> load_upload(const StoredFileId& id) const;
+  Result<void> drop_uploads(std::span<const StoredFileId> ids);
+  /// The visitor may call the vault.
+  Result<void> visit_uploads(const std::function<Result<void>(const UploadStatus&)>& visit) const;
+  /// Removes the files that no record and no unfinished upload holds any more. The cost follows their number. One
+  /// thread at a time may call it.
+  Result<void> free_files(const std::function<bool()>& stop);
+  Result<bool> has_files() const;
 
   // ---- idempotency keys; `key` should name the caller too, so that two never share one
   Result<std::optional<Remembered>> recall(const Subject&, std::string_view key) const;

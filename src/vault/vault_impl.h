@@ -240,6 +240,7 @@ struct Vault::Impl {
   mutable std::atomic<UnixMillis> last_stamp = 0;
   /// The visitor may call the store, and returns false to stop.
   using EntryVisitor = std::function<Result<bool>(const storage::Item&, const record_entries::EntryPayload&)>;
+  Result<void> visit_index_items(ByteView prefix, const std::function<Result<bool>(const storage::Item&)>& visit) const;
   Result<void> visit_entries(ByteView prefix, const EntryVisitor& visit) const;
   Result<bool> has_index_item(ByteView prefix) const;
   /// The deposit time of a new record. In an index by deposit time, consecutive deposits get different ones.
@@ -299,6 +300,13 @@ struct Vault::Impl {
   /// The same, if the record is within its keep and still has this entry.
   Result<std::optional<FoundRecord>> check_entry(const Schema& now, const RecordIndex& index, const storage::Item& item,
                                                  const record_entries::EntryPayload& entry) const;
+
+  // ---- files.cc
+  Result<std::optional<UploadStatus>> upload_status(const StoredFileId& id) const;
+  Result<bool> is_file_needed(const StoredFileId& id) const;
+  Result<std::vector<StoredFileId>> find_unneeded_files(bool& has_more);
+  /// A backup copies the files after the records, so it may have some that its records know nothing of.
+  Result<void> doubt_unknown_files();
 
   // ---- holds.cc
   LockerId locker_of(std::string_view subject_id) const;

@@ -169,7 +169,8 @@ Result<PutOutcome> Vault::put_encoded(Draft& draft, const Retention& retention, 
   }
   const UnixMillis now = subject.is_hold() ? present->deposited : impl_->stamp(draft, retention.collection);
   Bytes sealed_references;
-  if ((draft.schema_ && draft.schema_->find(retention.collection)) || before != held_plaintext) {
+  if ((draft.schema_ && draft.schema_->find(retention.collection)) || before != held_plaintext ||
+      record_entries::holds_files(held.record)) {
     Record record;
     HF_CHECK(decode_record(plaintext, record));
     // An expired record has no claim on its unique values or its references.

@@ -12,6 +12,7 @@ void add_import(CLI::App& program, Session& session);
 void add_get(CLI::App& program, Session& session);
 void add_find(CLI::App& program, Session& session);
 void add_index_calls(CLI::App& program, Session& session);
+void add_file(CLI::App& program, Session& session);
 void add_subject(CLI::App& program, Session& session);
 void add_choices(CLI::App& program, Session& session);
 void add_verify(CLI::App& program, Session& session);

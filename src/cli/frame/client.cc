@@ -179,8 +179,10 @@ Result<fetch::Response> Client::upload(const std::string& method, const std::str
 }
 
 Result<fetch::Response> Client::stream(const std::string& method, const std::string& path, std::string body,
-                                       fetch::Headers headers, const fetch::BodySink& sink) {
-  HF_TRY(auto response, http_.stream({method, server_ + path, std::move(headers), std::move(body)}, {}, sink));
+                                       fetch::Headers headers, const fetch::BodySink& sink,
+                                       const fetch::HeaderSink& on_header) {
+  HF_TRY(auto response,
+         http_.stream({method, server_ + path, std::move(headers), std::move(body)}, {}, sink, on_header));
   if (!response.ok()) return tl::unexpected(error_of(response));
   return response;
 }

@@ -37,7 +37,8 @@ class Client {
                                  fetch::Headers headers);
   /// The same, the 2xx answer's body going to `sink` as it comes.
   Result<fetch::Response> stream(const std::string& method, const std::string& path, std::string body,
-                                 fetch::Headers headers, const fetch::BodySink& sink);
+                                 fetch::Headers headers, const fetch::BodySink& sink,
+                                 const fetch::HeaderSink& on_header = {});
   const std::string& server() const { return server_; }
 
  private:

@@ -51,7 +51,9 @@ std::string progress_line(std::string_view what, std::uint64_t done, std::option
   }
   const double seconds = std::max(0.001, static_cast<double>(elapsed.count()) / 1000);
   const auto rate = static_cast<std::uint64_t>(static_cast<double>(units_done) / seconds);
-  std::string counted = fmt::format("{} {}  {}/s", with_commas(units_done), unit, with_commas(rate));
+  std::string counted = unit == kBytesUnit
+                            ? fmt::format("{}  {}/s", size_text(units_done), size_text(rate))
+                            : fmt::format("{} {}  {}/s", with_commas(units_done), unit, with_commas(rate));
   if (!total || *total == 0) return fmt::format("{}  {}", what, counted);
   const double share = std::min(1.0, static_cast<double>(done) / static_cast<double>(*total));
   std::string left;

@@ -8,6 +8,9 @@
 
 namespace holdfast::cli {
 
+/// As a unit, it has amounts shown as sizes.
+inline constexpr std::string_view kBytesUnit = "bytes";
+
 /// "999 B", "1.5 KiB", "3.2 GiB".
 std::string size_text(std::uint64_t bytes);
 /// "0:07", "12:34", "1:02:03".

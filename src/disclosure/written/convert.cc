@@ -26,7 +26,8 @@ std::optional<std::string> as_cell(FieldType type, ByteView encoded) {
     const auto text = disclosure::verbatim_of(type, encoded);
     return text ? std::optional<std::string>(*text) : std::nullopt;
   }
-  if (type == FieldType::text_list || type == FieldType::bytes || type == FieldType::subject) return std::nullopt;
+  if (type == FieldType::text_list || type == FieldType::bytes || type == FieldType::subject || type == FieldType::file)
+    return std::nullopt;
   std::string json;
   if (!disclosure::append_json(json, type, encoded)) return std::nullopt;
   // What is quoted has nothing in it to escape: digits, signs and the letters of a time.

@@ -538,6 +538,7 @@ Result<std::string> read_value(FieldType type, std::string_view cell, const Writ
     case FieldType::raw_text:
     case FieldType::json:
     case FieldType::subject:
+    case FieldType::file:
       return std::string(cell);
     case FieldType::float_:
       // Programs write floats with exponents, and a float has no digits to lose.

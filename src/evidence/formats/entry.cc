@@ -173,9 +173,11 @@ void members(Json& json, E& entry, T& event) {
   json("collection", event.collection);
   json.secret("devices", event.devices);
   json("digest", event.digest);
+  json("file", event.file);
   json("flow", event.flow);
   json.object("gives", event.gives);
   middle(json, entry);
+  json("link", event.link);
   json("lookup", event.lookup);
   json("party", entry.party);
   json.commitment();

@@ -69,6 +69,10 @@ struct Released {  // "released": the entry behind every byte that leaves
   /// Set if the record is another subject's, and names this one in this field: "messages.sender". The other subject's
   /// entry has the same digest, and counts the records and bytes.
   std::optional<std::string> reference = {};
+  /// Set if only the bytes of this file were given: "posts.video". The payload is then the file's SHA-256 in hex, and
+  /// `size_bytes` is the file's size.
+  std::optional<std::string> file = {};
+  std::optional<std::uint64_t> link = {};  ///< set if a link to the file was given: how many seconds it lasts
 };
 /// "query.answered": the recipient learned something from an index, and no record left.
 struct QueryAnswered {

@@ -32,6 +32,7 @@ void append_value(std::string& out, const ColumnView& column, std::size_t row) {
     case FieldType::float_:
     case FieldType::raw_text:
     case FieldType::subject:
+    case FieldType::file:
       return quoted(to_base64(column.bytes(row)));
     case FieldType::integer:
       return append_number(out, column.number(row));

@@ -132,6 +132,8 @@ bool FrameWriter::put(Column& column, ByteView stored) {
       if (value) put_text(column.values, column.data, *value);
       return value.has_value();
     }
+    case FieldType::file:  // No module reads one, and its value holds a key.
+      return false;
     case FieldType::float_: {
       const auto value = disclosure::float_of(stored);
       if (value) put_text(column.values, column.data, {reinterpret_cast<const char*>(&*value), sizeof *value});

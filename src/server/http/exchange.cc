@@ -114,13 +114,21 @@ void Exchange::write_header(std::string& out, bool keep_alive) const {
     out.append("Content-Length: ").append(fmt::format_int(body_.size()).c_str()).append("\r\n");
   }
   if (!keep_alive) out += "Connection: close\r\n";
-  out.append("traceparent: ").append(trace_.parent).append("\r\n").append(extra_).append("\r\n");
+  out.append("traceparent: ").append(trace_.parent).append("\r\n").append(standing_).append(extra_).append("\r\n");
 }
 
-Task<void> Exchange::begin_stream(std::string_view content_type) {
+Task<void> Exchange::begin_stream(std::string_view content_type) { return begin(200, content_type); }
+
+Task<void> Exchange::begin_body(unsigned status, std::string_view content_type, std::uint64_t size_bytes) {
+  chunked_ = false;
+  set_field("Content-Length", std::to_string(size_bytes));
+  return begin(status, content_type);
+}
+
+Task<void> Exchange::begin(unsigned status, std::string_view content_type) {
   HF_ASSERT(state_ == State::open);
   state_ = State::streaming;
-  status_ = 200;
+  status_ = status;
   content_type_ = content_type;
   std::string header;
   write_header(header, keep_alive_);

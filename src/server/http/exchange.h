@@ -2,6 +2,7 @@
 
 #include <boost/beast/http/fields.hpp>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -47,6 +48,9 @@ class Wire {
   virtual std::string_view date() const = 0;
   /// Null where there is no TLS connection.
   virtual const Peer* peer() const { return nullptr; }
+  /// Resets the connection as soon as `check` fails, until the request is over and its response has arrived.
+  virtual void watch(std::function<Result<void>()> /*check*/) {}
+  virtual bool is_head() const { return false; }
 };
 
 inline bool is_body_too_large(const Error& error) { return error.slug == "request.body.large"; }
@@ -92,13 +96,22 @@ class Exchange {
   Task<std::string> body(std::size_t bytes_max);
   /// What has come of the body, at least one byte and at most kPieceBytes, waiting for it; nothing at the end.
   Task<std::string> piece();
+  /// The same into the caller's memory. Returns how many bytes came.
+  Task<std::size_t> read_some(char* out, std::size_t size) { return wire_.read_body(out, size, Wire::Wanted::some); }
+  bool is_head() const { return wire_.is_head(); }
+  /// As Wire::watch.
+  void watch(std::function<Result<void>()> check) { wire_.watch(std::move(check)); }
 
   // ---- the answer
   /// `value` must be free of line ends.
   void set_field(std::string_view name, std::string_view value);
+  /// Header lines, each with its CRLF, that a problem document has too. They must be static.
+  void set_standing_fields(std::string_view lines) { standing_ = lines; }
   void answer(unsigned status, std::string_view content_type, std::string body);
   /// A 200 whose body follows in pieces.
   Task<void> begin_stream(std::string_view content_type);
+  /// A response whose body of exactly `size_bytes` follows in pieces.
+  Task<void> begin_body(unsigned status, std::string_view content_type, std::uint64_t size_bytes);
   Task<void> send(std::string_view piece);
 
   // ---- for storing and replaying a response
@@ -129,6 +142,8 @@ class Exchange {
   bool is_conditional() const;
 
  private:
+  Task<void> begin(unsigned status, std::string_view content_type);
+
   Wire& wire_;
   const Fields& fields_;
   const trustee::Caller& caller_;
@@ -143,7 +158,7 @@ class Exchange {
   bool digests_body_ = false;
   std::optional<BodyDigest> body_digest_;
   unsigned status_ = 0;
-  std::string_view content_type_;
+  std::string_view content_type_, standing_;
   std::string extra_;
   std::string body_;
 };

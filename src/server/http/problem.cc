@@ -19,8 +19,9 @@ struct Special {
   unsigned status;
 };
 constexpr Special kSpecial[] = {
-    {"request.method", 405},       {"request.timeout", 408}, {"request.body.large", 413}, {"request.media", 415},
-    {"request.header.large", 431}, {"request.version", 505}, {"request.expect", 417},     {"record.unseen", 412},
+    {"request.method", 405},       {"request.timeout", 408}, {"request.body.large", 413},  {"request.media", 415},
+    {"request.header.large", 431}, {"request.version", 505}, {"request.expect", 417},      {"record.unseen", 412},
+    {"file.large", 413},           {"file.range", 416},      {"file.upload.version", 412}, {"storage.files.full", 507},
 };
 
 }  // namespace
@@ -73,6 +74,8 @@ std::string_view reason_of(unsigned status) {
       return "Created";
     case 204:
       return "No Content";
+    case 206:
+      return "Partial Content";
     case 302:
       return "Found";
     case 400:
@@ -95,6 +98,8 @@ std::string_view reason_of(unsigned status) {
       return "Content Too Large";
     case 415:
       return "Unsupported Media Type";
+    case 416:
+      return "Range Not Satisfiable";
     case 417:
       return "Expectation Failed";
     case 429:
@@ -109,6 +114,8 @@ std::string_view reason_of(unsigned status) {
       return "Service Unavailable";
     case 505:
       return "HTTP Version Not Supported";
+    case 507:
+      return "Insufficient Storage";
     default:
       return "Error";
   }

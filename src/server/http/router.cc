@@ -10,7 +10,7 @@
 namespace holdfast::server {
 namespace {
 
-constexpr std::size_t kSegmentsMax = 10;
+constexpr std::size_t kSegmentsMax = 12;
 
 bool is_parameter(std::string_view segment) { return segment.starts_with('{'); }
 

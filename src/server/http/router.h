@@ -19,7 +19,7 @@ struct Route {
   bool query = false;  ///< takes one
 };
 
-inline constexpr std::size_t kParametersMax = 4;
+inline constexpr std::size_t kParametersMax = 5;
 
 /// Which route a request goes, and what its path says.
 struct Match {

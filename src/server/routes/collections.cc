@@ -4,6 +4,7 @@
 
 #include "server/http/problem.h"
 #include "server/http/query.h"
+#include "server/routes/deposits.h"
 #include "server/routes/guards.h"
 #include "server/routes/routes.h"
 #include "server/routes/store_read.h"
@@ -17,34 +18,6 @@ namespace {
 
 namespace http = boost::beast::http;
 
-Result<trustee::Precondition> precondition(const Exchange& exchange) {
-  const std::string if_match = exchange.list(http::field::if_match);
-  const auto if_given = [&](http::field field, std::string_view value) {
-    return exchange.has_field(field) ? std::optional(value) : std::nullopt;
-  };
-  return parse_precondition(if_given(http::field::if_match, if_match),
-                            if_given(http::field::if_none_match, exchange.field(http::field::if_none_match)));
-}
-
-std::string_view name_of(trustee::Deposit::Outcome outcome) {
-  static constexpr std::string_view kNames[] = {"created", "replaced", "unchanged", "removed"};
-  return kNames[static_cast<std::size_t>(outcome)];
-}
-
-void answer_deposit(Exchange& exchange, const trustee::Deposit& deposit) {
-  std::string body = fmt::format(R"({{"outcome":"{}")", name_of(deposit.outcome));
-  if (deposit.version != 0) {
-    exchange.set_field("ETag", to_etag({deposit.version}));
-    fmt::format_to(std::back_inserter(body), R"(,"version":{})", deposit.version);
-  }
-  if (deposit.receipt != 0) {  // entry 0 is the first adoption, never a deposit
-    exchange.set_field("Holdfast-Receipt", std::to_string(deposit.receipt));
-    fmt::format_to(std::back_inserter(body), R"(,"receipt":{})", deposit.receipt);
-  }
-  body += "}\n";
-  exchange.answer(deposit.outcome == trustee::Deposit::Outcome::created ? 201 : 200, kJson, std::move(body));
-}
-
 /// One write to the record that the path names. A row's key is its third parameter.
 template <trustee::Write::Op kOp>
 Task<void> write_record(Service& service, Exchange& exchange) {
@@ -56,7 +29,7 @@ Task<void> write_record(Service& service, Exchange& exchange) {
   write.op = kOp;
   write.collection = exchange.parameter(0);
   if (!exchange.parameter(2).empty()) write.key = exchange.parameter(2);
-  HF_CO_TRY(write.precondition, precondition(exchange));
+  HF_CO_TRY(write.precondition, precondition_of(exchange));
   HF_CO_TRY(std::optional<std::string> key, idempotency_key(exchange));
   if (kOp != Op::remove) {
     HF_CO_TRY(write.json, co_await exchange.body());

@@ -33,6 +33,7 @@ enum class Audience : std::uint8_t {
   anyone,        ///< anyone, over TLS; at the console's address whoever is signed in
   certificate,   ///< whoever has a certificate that names a party or a subject, or a session of the console
   console,       ///< anyone, at the console's address alone
+  link,          ///< whoever has the token in the path, at the main address and at the console's
 };
 
 using Handler = Task<void> (*)(Service&, Exchange&);
@@ -78,6 +79,9 @@ std::optional<Grant> session_of(Service& service, const Exchange::Fields& fields
 /// One file a group.
 std::vector<Operation> flow_routes();
 std::vector<Operation> collection_routes();
+std::vector<Operation> download_routes();
+std::vector<Operation> upload_routes();
+std::vector<Operation> archive_routes();
 std::vector<Operation> following_routes();
 std::vector<Operation> subject_routes();
 std::vector<Operation> governing_routes();

@@ -4,11 +4,14 @@
 
 #include <algorithm>
 
+#include "trustee/rights/console_sessions.h"
+
 namespace holdfast::server {
 namespace {
 
 /// Flows are not among them, because the agreement sets their limits.
-constexpr std::string_view kSelfService[] = {"/v1/subjects/", "/v1/erasures", "/v1/objections/", "/v1/console/links"};
+constexpr std::string_view kSelfService[] = {"/v1/subjects/", "/v1/erasures", "/v1/objections/", "/v1/console/links",
+                                             kArchiveLinkPath};
 
 struct SubjectLimit {
   std::string_view setting, counted;
@@ -30,17 +33,27 @@ Result<void> count_against(Service& service, const SubjectLimit& limit, std::str
 
 }  // namespace
 
-Result<void> limit_own_request(Service& service, const Operation& operation, const trustee::Caller& subject) {
-  const std::string_view path = operation.route.path;
+bool is_serving_party(const Service& service, const trustee::Caller& caller) {
+  if (caller.kind != trustee::Caller::Kind::party) return false;
+  const auto standing = service.trustee.console_sessions().standing(caller.name);
+  return standing && standing->serves_subjects;
+}
+
+Result<void> limit_own_request(Service& service, std::string_view path, const trustee::Caller& subject) {
   if (std::ranges::none_of(kSelfService, [path](std::string_view prefix) { return path.starts_with(prefix); }))
     return {};
   const Bounds& bounds = service.config.bounds;
   const SubjectLimit exports{"subject-exports-per-hour", "exports of your data", bounds.subject_exports_per_hour};
   const SubjectLimit others{"subject-requests-per-hour", "requests about your data", bounds.subject_requests_per_hour};
-  return count_against(service, path == kExportPath ? exports : others, "", subject.name);
+  // A long gallery must not use up the requests that an objection or an erasure needs.
+  const std::string_view bucket = path == kOwnFileLinkPath ? "files" : "";
+  const bool is_export = path == kExportPath || path == kArchivePath || path == kArchiveLinkPath;
+  return count_against(service, is_export ? exports : others, bucket, subject.name);
 }
 
 Result<void> limit_party_export(Service& service, const trustee::Caller& party, std::string_view subject) {
+  // The trustee refuses any other party, and those refusals must reach the log.
+  if (!is_serving_party(service, party)) return {};
   const SubjectLimit limit{"party-exports-per-hour", "exports of this subject by your party",
                            service.config.bounds.party_exports_per_hour};
   return count_against(service, limit, party.name, subject);

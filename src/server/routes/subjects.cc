@@ -12,7 +12,6 @@
 #include "server/routes/subject_limits.h"
 #include "server/routes/written_erasure.h"
 #include "trustee/errors.h"
-#include "trustee/rights/console_sessions.h"
 #include "trustee/rights/rights.h"
 #include "trustee/workloads/workloads.h"
 #include "trustee/write/spelling.h"
@@ -43,13 +42,6 @@ Task<std::vector<std::string>> subjects_of(const Service& service, const Exchang
   co_return held;
 }
 
-/// Unlike the trustee's own check, this records no refusal.
-bool is_serving_party(const Service& service, const trustee::Caller& caller) {
-  if (caller.kind != trustee::Caller::Kind::party) return false;
-  const auto standing = service.trustee.console_sessions().standing(caller.name);
-  return standing && standing->serves_subjects;
-}
-
 /// A person whom the vault does not know may still be in a workload's own database.
 Error with_workload_hint(const Service& service, Error error) {
   if (!vault::is_unknown(error)) return error;
@@ -77,13 +69,11 @@ void name_unreached_workloads(const Service& service, Exchange& exchange) {
 
 Task<void> export_subject(Service& service, Exchange& exchange) {
   HF_CO_TRY(std::vector<std::string> held, co_await subjects_of(service, exchange));
-  // Any other party is refused below, and its refusals must reach the log.
-  if (is_serving_party(service, exchange.caller())) {
-    HF_CO_CHECK(limit_party_export(service, exchange.caller(), held.front()));
-  }
+  HF_CO_CHECK(limit_party_export(service, exchange.caller(), held.front()));
   HF_CO_TRY(trustee::Disclosure disclosed,
             co_await service.trustee.rights().export_subject(exchange.caller(), std::move(held.front())));
   if (held.size() > 1) exchange.set_field("Holdfast-Other-Spellings", std::to_string(held.size() - 1));
+  if (disclosed.files > 0) exchange.set_field("Holdfast-Files", std::to_string(disclosed.files));
   exchange.set_field("Holdfast-Receipt", std::to_string(disclosed.receipt));
   exchange.set_field("Holdfast-Salt", to_hex(disclosed.salt));
   exchange.set_field("Cache-Control", "no-store");

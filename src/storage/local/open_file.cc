@@ -10,6 +10,7 @@
 #include <map>
 #include <vector>
 
+#include "base/descriptor.h"
 #include "storage/local/disk.h"
 
 namespace holdfast::storage {
@@ -23,20 +24,6 @@ std::mutex turns_mutex;
 std::map<FileId, std::weak_ptr<std::mutex>> turns;  ///< under it
 
 /// A descriptor that closes itself.
-class Descriptor {
- public:
-  explicit Descriptor(int number) : number_(number) {}
-  ~Descriptor() {
-    if (number_ >= 0) ::close(number_);
-  }
-  Descriptor(Descriptor&& other) noexcept : number_(std::exchange(other.number_, -1)) {}
-  Descriptor& operator=(Descriptor&&) = delete;
-  operator int() const { return number_; }
-
- private:
-  int number_;
-};
-
 std::string link_of(int descriptor) { return "/proc/self/fd/" + std::to_string(descriptor); }
 
 /// This process's, of that file.
@@ -56,7 +43,7 @@ std::vector<int> descriptors_of(const FileId& file) {
 Descriptor open_again(const FileId& file, const std::vector<int>& open) {
   for (const int number : open) {
     Descriptor out(::open(link_of(number).c_str(), O_RDONLY | O_CLOEXEC));
-    if (id_of(out) == file) return out;
+    if (id_of(out.get()) == file) return out;
   }
   return Descriptor(-1);
 }
@@ -64,7 +51,7 @@ Descriptor open_again(const FileId& file, const std::vector<int>& open) {
 Result<void> copy(int from, const std::string& path) {
   const Descriptor to(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   const auto failed = [&] { return tl::unexpected<Error>(disk_error(errno, path)); };
-  if (to < 0) return failed();
+  if (!to) return failed();
   std::vector<char> piece(kPiece);
   for (off_t at = 0;;) {
     const ssize_t got = ::pread(from, piece.data(), piece.size(), at);
@@ -72,13 +59,13 @@ Result<void> copy(int from, const std::string& path) {
     if (got < 0) return failed();
     if (got == 0) break;
     for (ssize_t done = 0; done < got;) {
-      const ssize_t put = ::pwrite(to, piece.data() + done, static_cast<std::size_t>(got - done), at + done);
+      const ssize_t put = ::pwrite(to.get(), piece.data() + done, static_cast<std::size_t>(got - done), at + done);
       if (put < 0 && errno != EINTR) return failed();
       done += std::max<ssize_t>(put, 0);
     }
     at += got;
   }
-  if (::fsync(to) != 0) return failed();
+  if (::fsync(to.get()) != 0) return failed();
   return {};
 }
 
@@ -91,12 +78,12 @@ Result<void> exchange_under(const std::vector<int>& open, const std::string& pat
     constexpr int kKept = O_ACCMODE | O_APPEND | O_DIRECT | O_DSYNC | O_SYNC;
     exchanged.emplace_back(number, Descriptor(::open(path.c_str(), (flags & kKept) | O_CLOEXEC)));
     const Descriptor& next = exchanged.back().second;
-    if (next < 0 || ::lseek(next, ::lseek(number, 0, SEEK_CUR), SEEK_SET) < 0) {
+    if (!next || ::lseek(next.get(), ::lseek(number, 0, SEEK_CUR), SEEK_SET) < 0) {
       return tl::unexpected<Error>(disk_error(errno, path));
     }
   }
   for (const auto& [number, next] : exchanged) {
-    if (::dup3(next, number, O_CLOEXEC) < 0) return tl::unexpected<Error>(disk_error(errno, path));
+    if (::dup3(next.get(), number, O_CLOEXEC) < 0) return tl::unexpected<Error>(disk_error(errno, path));
   }
   return {};
 }
@@ -153,13 +140,13 @@ Result<void> put_back(const std::string& path, const FileId& file) {
   const std::lock_guard lock(*turn);
   const std::vector<int> open = descriptors_of(file);
   const Descriptor source = open_again(file, open);
-  if (source < 0)
-    return fail(Code::not_found, "storage.file.closed", path, "the server does not have it open any more");
+  if (!source) return fail(Code::not_found, "storage.file.closed", path, "the server does not have it open any more");
   HF_CHECK(move_aside(path));
   const std::string folder = fs::path(path).parent_path();
-  if (::linkat(AT_FDCWD, link_of(source).c_str(), AT_FDCWD, path.c_str(), AT_SYMLINK_FOLLOW) == 0) return sync(folder);
+  if (::linkat(AT_FDCWD, link_of(source.get()).c_str(), AT_FDCWD, path.c_str(), AT_SYMLINK_FOLLOW) == 0)
+    return sync(folder);
   const std::string beside = path + ".back";
-  Result<void> done = copy(source, beside);
+  Result<void> done = copy(source.get(), beside);
   if (done) done = exchange_under(open, beside);
   if (done && ::rename(beside.c_str(), path.c_str()) != 0) done = tl::unexpected<Error>(disk_error(errno, path));
   if (!done) {

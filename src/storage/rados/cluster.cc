@@ -118,6 +118,11 @@ Write& Write::bytes(ByteView content) {
   rados_write_op_write_full(operation_.get(), content.data(), content.size());
   return *this;
 }
+Write& Write::bytes_at(std::uint64_t offset, ByteView content) {
+  frees_ = false;
+  rados_write_op_write(operation_.get(), content.data(), content.size(), offset);
+  return *this;
+}
 Write& Write::remove() {
   rados_write_op_remove(operation_.get());
   return *this;
@@ -177,11 +182,11 @@ Read& Read::stat() {
   rados_read_op_stat(out_->operation, &out_->size, nullptr, &out_->results[2]);
   return *this;
 }
-Read& Read::bytes(std::size_t most) {
+Read& Read::bytes(std::size_t most, std::uint64_t offset) {
   HF_ASSERT(most > 0);
   out_->content.resize(most);
   stat();
-  rados_read_op_read(out_->operation, 0, most, out_->content.data(), &out_->got, &out_->results[3]);
+  rados_read_op_read(out_->operation, offset, most, out_->content.data(), &out_->got, &out_->results[3]);
   return *this;
 }
 

@@ -67,6 +67,7 @@ class Write final : public Flight {
   Write& drop_before(ByteView key);
   Write& drop_all();
   Write& bytes(ByteView content);
+  Write& bytes_at(std::uint64_t offset, ByteView content);
   Write& remove();
 
   void start(Cluster& cluster, const std::string& object);
@@ -94,8 +95,8 @@ class Read final : public Flight {
   Read& require_version(std::uint64_t version);
   /// Only the size.
   Read& stat();
-  /// The size, and the bytes if they are no more than `most`, which must not be 0: librados reads everything then.
-  Read& bytes(std::size_t most);
+  /// The size, and up to `most` bytes from `offset` on. `most` must not be 0: librados reads everything then.
+  Read& bytes(std::size_t most, std::uint64_t offset = 0);
 
   void start(const Cluster& cluster, const std::string& object);
 

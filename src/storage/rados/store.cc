@@ -12,6 +12,7 @@
 #include "storage/rados/lockers.h"
 #include "storage/rados/membership.h"
 #include "storage/rados/shelf_keys.h"
+#include "storage/rados/striped_files.h"
 
 namespace holdfast::storage {
 namespace {
@@ -35,6 +36,7 @@ class RadosStore final : public MovableStore, public SharedStore {
         sealed_(*cluster_, maps_, splitter_, Shelf::keys, &shelf_keys_),
         tree_(*cluster_, maps_, splitter_, Shelf::key_tree, nullptr),
         blobs_(*cluster_, maps_),
+        files_(*cluster_, maps_, [this] { return may_write(); }),
         journals_(*cluster_, options.clock ? *options.clock : system_clock_),
         claim_(*cluster_, kHead, options_),
         membership_(*cluster_, keyring_, claim_, cluster_key_, options_) {}
@@ -172,6 +174,8 @@ class RadosStore final : public MovableStore, public SharedStore {
     HF_CHECK(may_write());
     return blobs_.remove(names);
   }
+
+  FileStore& files() override { return files_; }
 
   Result<void> append(std::string_view journal, std::uint64_t position, std::uint32_t count, ByteView packed,
                       std::uint64_t lease) override {
@@ -362,6 +366,7 @@ class RadosStore final : public MovableStore, public SharedStore {
   Maps maps_;
   RadosLockers records_, sealed_, tree_;
   RadosBlobs blobs_;
+  StripedFiles files_;
   RadosJournals journals_;
   Claim claim_;
   Membership membership_;

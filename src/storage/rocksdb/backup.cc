@@ -6,6 +6,7 @@
 
 #include "storage/local/service_mounts.h"
 #include "storage/rocksdb/copy_places.h"
+#include "storage/rocksdb/file_backup.h"
 #include "storage/rocksdb/files.h"
 #include "storage/rocksdb/history.h"
 
@@ -120,7 +121,8 @@ struct Copies {
 /// Keys first, then records: every record is sealed under a key that was there before it, or the record is newer and
 /// its log entry with it. The log last, for an entry is durable before what it speaks of. And last of all the lists,
 /// without which the copies are none.
-Result<void> copy_parts(RocksInstance& records, RocksInstance& keys, RocksLog& log, const Copies& to) {
+Result<void> copy_parts(RocksInstance& records, RocksInstance& keys, RocksLog& log, const FileFolder& files,
+                        std::unique_lock<std::mutex>& upkeep, const Copies& to) {
   HF_TRY(const FileList mark, mark_of_backup(records.path()));
   Turns turns(log);
   HF_CHECK(keys.checkpoint(to.keys));
@@ -129,6 +131,10 @@ Result<void> copy_parts(RocksInstance& records, RocksInstance& keys, RocksLog& l
   turns.wait();
   HF_TRY(FileList of_log, log.checkpoint(to.log));
   of_log.insert(mark.begin(), mark.end());
+  upkeep.unlock();  // Copying the files can take hours, and erasures must not wait for it.
+  HF_TRY(const std::uint64_t file_count, back_up_files(files, to.log.parent_path()));
+  of_log[kFileCountMark] = file_count;
+  if (file_count == 0) of_log.erase(kFileCountMark);
   for (const fs::path& copy : {to.keys, to.records, to.log}) HF_CHECK(sync_files(copy, turns));
   for (const fs::path& copy : {to.keys, to.records, to.log}) {
     turns.wait();
@@ -145,7 +151,8 @@ Result<void> prepare_backup_places(const RocksInstance& records, const std::stri
   return {};
 }
 
-Result<void> backup_parts(RocksInstance& records, RocksInstance& keys, RocksLog& log, const std::string& directory,
+Result<void> backup_parts(RocksInstance& records, RocksInstance& keys, RocksLog& log, const FileFolder& files,
+                          std::unique_lock<std::mutex>& upkeep, const std::string& directory,
                           const std::string& keys_directory) {
   HF_TRY(const auto places, prepare(records, directory, keys_directory));
   const auto& [into, keys_into] = places;
@@ -155,7 +162,8 @@ Result<void> backup_parts(RocksInstance& records, RocksInstance& keys, RocksLog&
     undo.add(copy);
     undo.add(copy.string() + ".tmp");
   }
-  if (auto copied = copy_parts(records, keys, log, copies); !copied) {
+  undo.add(into / kFilesFolder);
+  if (auto copied = copy_parts(records, keys, log, files, upkeep, copies); !copied) {
     Error error = std::move(copied).error();
     if (is_disk_full(error)) {
       error.what = "the disk is full, nothing of the backup is left there, and the server goes on; make room";

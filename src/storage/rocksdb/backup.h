@@ -1,5 +1,6 @@
 #pragma once
 
+#include "storage/local/file_folder.h"
 #include "storage/rocksdb/instance.h"
 #include "storage/rocksdb/log.h"
 
@@ -12,8 +13,10 @@ namespace holdfast::storage {
 Result<void> prepare_backup_places(const RocksInstance& records, const std::string& directory,
                                    const std::string& keys_directory);
 /// Checkpoints of the three, into `directory`/records, `directory`/log and `keys_directory`/keys, which it prepares.
+/// It releases `upkeep`, which is locked, before it copies the files into `directory`/files.
 /// Leaves nothing but the two behind when it fails.
-Result<void> backup_parts(RocksInstance& records, RocksInstance& keys, RocksLog& log, const std::string& directory,
+Result<void> backup_parts(RocksInstance& records, RocksInstance& keys, RocksLog& log, const FileFolder& files,
+                          std::unique_lock<std::mutex>& upkeep, const std::string& directory,
                           const std::string& keys_directory);
 
 }  // namespace holdfast::storage

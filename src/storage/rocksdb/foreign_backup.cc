@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "storage/local/file_folder.h"
 #include "storage/rocksdb/copy_places.h"
 #include "storage/rocksdb/store.h"
 
@@ -28,8 +29,9 @@ Result<void> write_foreign_backup(const Store& source, const CopyOptions& option
   HF_TRY(const CopySize size, begin_copy(source, *copy, options));
   HF_CHECK(copy_store(source, *copy, size, options));
   HF_CHECK(copy->backup(work / "backup", keys_work / "backup"));
-  for (const fs::path& part : {keys / "keys", records / "records", records / "log"}) {
+  for (const fs::path& part : {keys / "keys", records / kFilesFolder, records / "records", records / "log"}) {
     fs::rename(part.parent_path() / "unfinished/backup" / part.filename(), part, failed);
+    if (failed == std::errc::no_such_file_or_directory && part.filename() == kFilesFolder) continue;
     if (failed) return disk_failure(part, failed);
     HF_CHECK(sync_copy(part.parent_path()));
   }

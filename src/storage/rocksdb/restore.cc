@@ -6,6 +6,8 @@
 
 #include "storage/local/disk.h"
 #include "storage/rocksdb/copy_places.h"
+#include "storage/rocksdb/file_backup.h"
+#include "storage/rocksdb/files.h"
 #include "storage/rocksdb/format.h"
 #include "storage/rocksdb/history.h"
 #include "storage/rocksdb/log.h"
@@ -151,6 +153,8 @@ Result<void> restore_rocksdb(const std::string& directory, const std::string& ke
     for (const fs::path& copy : copies.all()) error = of_backup(std::move(error), aside / copy.filename(), copy);
     return tl::unexpected<Error>(std::move(error));
   }
+  HF_TRY(FileList marks, read_list_if_any(copies.log / kListFile));
+  HF_CHECK(restore_files(directory, marks[kFileCountMark], aside));
   HF_CHECK(sync_copy(aside));
   fs::remove(into, failed);  // it is empty, or absent
   if (!failed) fs::rename(aside, into, failed);

@@ -40,6 +40,7 @@ class RocksStore final : public MovableStore {
         tree_lockers_(*parts_.keys, 2),
         log_shelf_(*parts_.log, options.clock ? *options.clock : system_clock_, std::move(parts_.journals),
                    parts_.journal_options, [this] { return parts_.marks(); }),
+        uploads_(std::filesystem::path(parts_.records->path()).parent_path() / kFilesFolder),
         begun_(options.read_only) {}
 
   ~RocksStore() override {
@@ -133,6 +134,8 @@ class RocksStore final : public MovableStore {
     return log_shelf_.delete_blobs(names);
   }
 
+  FileStore& files() override { return uploads_; }
+
   Result<void> append(std::string_view journal, std::uint64_t position, std::uint32_t count, ByteView packed,
                       std::uint64_t lease) override {
     HF_CHECK(begin());
@@ -163,12 +166,14 @@ class RocksStore final : public MovableStore {
     return prepare_backup_places(*parts_.records, directory, keys_directory);
   }
   Result<void> backup(const std::string& directory, const std::string& keys_directory) override {
-    const std::lock_guard lock(upkeep_);
+    // Every file that the copied records name must stay. A second backup waits here, where no erasure waits for it.
+    const auto paused = uploads_.pause_removals();
+    std::unique_lock lock(upkeep_);
     if (files_) {
       files_->look();  // what is gone and open still is put back first, and copied with the rest
       HF_CHECK(files_->health());
     }
-    return backup_parts(*parts_.records, *parts_.keys, log_shelf_, directory, keys_directory);
+    return backup_parts(*parts_.records, *parts_.keys, log_shelf_, uploads_, lock, directory, keys_directory);
   }
 
   Result<void> health() const override {
@@ -230,6 +235,7 @@ class RocksStore final : public MovableStore {
   RocksParts parts_;
   RocksLockers record_lockers_, key_lockers_, tree_lockers_;
   RocksLog log_shelf_;
+  FileFolder uploads_;
   std::mutex upkeep_, begin_;
   std::atomic<bool> begun_;
   std::optional<FileMonitor> files_;  ///< not of one who only looks

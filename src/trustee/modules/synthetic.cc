@@ -21,6 +21,8 @@ constexpr std::array kTexts = {
 std::string spelling(FieldType type, std::mt19937_64& random) {
   const std::uint64_t draw = random();
   switch (type) {
+    case FieldType::file:  // No module reads one.
+      break;
     case FieldType::subject:
       return fmt::format("p{}", draw % 500);
     case FieldType::json:

@@ -40,14 +40,19 @@ bool is_overtaken(const Error& error) {
          error.slug == kReferenceChanged;
 }
 
-Result<Prepared> with_entry(const Trustee::Impl& self, const Caller& caller, const Asked& asked, Disclosure disclosure,
-                            Devices& devices, std::uint64_t records) {
-  const agreement::Flow& flow = asked.flow();
-  if (flow.size_max_bytes && disclosure.payload.size() > *flow.size_max_bytes) {
+Result<void> check_size(const agreement::Flow& flow, std::uint64_t size_bytes) {
+  if (flow.size_max_bytes && size_bytes > *flow.size_max_bytes) {
     return fail(Code::refused, "limit.size", flow.name,
                 "this release would be larger than the " + std::to_string(*flow.size_max_bytes) +
                     " bytes the agreement allows this flow");
   }
+  return {};
+}
+
+Result<Prepared> with_entry(const Trustee::Impl& self, const Caller& caller, const Asked& asked, Disclosure disclosure,
+                            Devices& devices, std::uint64_t records) {
+  const agreement::Flow& flow = asked.flow();
+  HF_CHECK(check_size(flow, disclosure.payload.size()));
   HF_TRY(auto told_of, devices.take());
   Salted proof = salted(disclosure.payload);
   disclosure.salt = std::move(proof.salt);
@@ -105,7 +110,8 @@ Result<std::uint64_t> form_collection(const Trustee::Impl& self, const vault::Su
   return given;
 }
 
-/// Steps 1 to 3. Nothing has been read and nothing is spent when it returns.
+}  // namespace
+
 Result<Asked> ask(const Trustee::Impl& self, const Caller& caller, const std::string& flow_name,
                   const std::string& subject_id, std::optional<std::uint64_t> ticket) {
   HF_TRY(auto active, self.active());
@@ -165,8 +171,6 @@ Result<Asked> ask(const Trustee::Impl& self, const Caller& caller, const std::st
   HF_CHECK(std::move(allowed));
   return Asked{std::move(active), index, subject_id, std::move(subject), now, ticket};
 }
-
-}  // namespace
 
 Result<Prepared> form_release(const Trustee::Impl& self, const Caller& caller, const Asked& asked) {
   const agreement::Plan& plan = *asked.active->plan;

@@ -77,9 +77,7 @@ class PageFormer {
   const agreement::Collection& collection() const { return plan_.collections[given_.collection]; }
   /// A key may name anything. Unless the flow gives it in a form, it goes only to a party that could have given it.
   bool is_depositor() const { return collection().has_depositor(asked_.flow().to); }
-  bool knows_keys() const {
-    return is_depositor() || (given_.key && given_.key->form.kind == agreement::Form::Kind::clear);
-  }
+  Result<void> require_known_keys() const { return trustee::require_known_keys(plan_, asked_.flow(), given_); }
   std::optional<PartialView> view() const { return view_of(plan_, asked_.flow(), given_); }
   bool allows(const vault::StoredRow& row) const { return people_.allows(collection(), row.referenced); }
   std::uint64_t records() const { return records_; }
@@ -122,11 +120,7 @@ class PageFormer {
 
 Result<Disclosure> form_by_key(const Trustee::Impl& self, const Asked& asked, const std::string& key,
                                PageFormer& page) {
-  if (!page.knows_keys()) {
-    return fail(Code::refused, "flow.range", page.collection().name,
-                "a read by key confirms the key, so it needs a party that may deposit into this collection, or a flow "
-                "that gives the key in the clear");
-  }
+  HF_CHECK(page.require_known_keys());
   const auto stored = self.vault->read_row(asked.subject, retention_of(page.collection()), key);
   if (!stored && !vault::is_without_record(stored.error())) return tl::unexpected<Error>(stored.error());
   if (!stored || !page.allows({key, stored->deposited, stored->record, stored->referenced})) {
@@ -178,6 +172,16 @@ Result<Disclosure> form_newest(const Trustee::Impl& self, const Asked& asked, co
 }
 
 }  // namespace
+
+Result<void> require_known_keys(const agreement::Plan& plan, const agreement::Flow& flow,
+                                const agreement::GivenCollection& given) {
+  const agreement::Collection& collection = plan.collections[given.collection];
+  if (collection.has_depositor(flow.to) || (given.key && given.key->form.kind == agreement::Form::Kind::clear))
+    return {};
+  return fail(Code::refused, "flow.range", collection.name,
+              "a read by key confirms the key, so it needs a party that may deposit into this collection, or a flow "
+              "that gives the key in the clear");
+}
 
 Result<Prepared> form_page(const Trustee::Impl& self, const Caller& caller, const Asked& asked,
                            const RecordsWanted& wanted) {

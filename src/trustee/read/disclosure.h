@@ -19,6 +19,7 @@ struct Disclosure {
   std::optional<PartialView> view;       ///< of that record, unless this shows it as it is held
   std::optional<UnixMillis> renews_at;   ///< of an aggregate: until then the same figures are all there is
   std::optional<Pseudonym> pseudonym;    ///< of a flow with `erase-within`: how a notice will name the subject
+  std::size_t files = 0;                 ///< of an export: how many it lists
 };
 
 }  // namespace holdfast::trustee

@@ -216,8 +216,11 @@ Task<Found> Reads::find(Caller caller, std::string flow, std::string wanted, std
 }
 
 void Trustee::Impl::note_taken(const std::string& party, const Error& error) {
-  if (vault::is_taken(error))
-    role.leader().refusals->note(party, "deposit", {}, {Code::refused, error.slug, error.where, error.what});
+  if (vault::is_taken(error)) note_refused_deposit(party, error);
+}
+
+void Trustee::Impl::note_refused_deposit(const std::string& party, const Error& error) {
+  role.leader().refusals->note(party, "deposit", {}, {Code::refused, error.slug, error.where, error.what});
 }
 
 Result<void> Trustee::Impl::refresh_lookups() {

@@ -70,6 +70,21 @@ Result<void> ReferencedPeople::form(std::string& json, const agreement::Collecti
   return disclosure::inspect(former, ByteView(json).substr(object), leaving);
 }
 
+void ReferencedPeople::note_needed(const agreement::Collection& collection,
+                                   std::span<const vault::Referenced> referenced) {
+  for (const vault::Referenced& person : referenced) {
+    const agreement::Field* const field = field_of(collection, person);
+    if (field && depends_on(field, person)) people_.try_emplace(person.pseudonym, collection.name + "." + field->name);
+  }
+}
+
+std::vector<Pseudonym> ReferencedPeople::noted() const {
+  std::vector<Pseudonym> out;
+  out.reserve(people_.size());
+  for (const auto& [person, field] : people_) out.push_back(person);
+  return out;
+}
+
 Result<void> ReferencedPeople::add_entries(const Asked& asked, Prepared& prepared) const {
   if (people_.size() > kMax) {
     return fail(Code::refused, "release.references.many", flow_.name,

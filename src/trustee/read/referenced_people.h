@@ -24,6 +24,9 @@ class ReferencedPeople {
   Result<void> form(std::string& json, const agreement::Collection& collection, const disclosure::RecordFormer& former,
                     ByteView key, const vault::Record& record, std::span<const vault::Referenced> referenced,
                     UnixMillis now);
+  /// For a release of one of the record's files: notes those without whom the record must not leave.
+  void note_needed(const agreement::Collection& collection, std::span<const vault::Referenced> referenced);
+  std::vector<Pseudonym> noted() const;
   /// Adds an entry for each person, modelled on `prepared.entry`. Errors: refused "release.references.many"; those of
   /// Ledger::may_release.
   Result<void> add_entries(const Asked& asked, Prepared& prepared) const;

@@ -37,6 +37,15 @@ struct Prepared {
 Result<agreement::FlowIndex> find_flow(const agreement::Plan& plan, agreement::PartyIndex party,
                                        const std::string& name);
 
+/// Steps 1 to 3. Nothing has been read and nothing is spent when it returns.
+Result<Asked> ask(const Trustee::Impl& self, const Caller& caller, const std::string& flow_name,
+                  const std::string& subject_id, std::optional<std::uint64_t> ticket);
+
+/// refused "limit.size".
+Result<void> check_size(const agreement::Flow& flow, std::uint64_t size_bytes);
+/// A read by key confirms the key. refused "flow.range", unless the recipient may know it.
+Result<void> require_known_keys(const agreement::Plan& plan, const agreement::Flow& flow,
+                                const agreement::GivenCollection& given);
 /// The end of step 6: `disclosure` as formed and inspected, within the flow's size, with the entry that it needs.
 /// Errors: refused "limit.size"; those of Devices::take.
 Result<Prepared> with_entry(const Trustee::Impl& self, const Caller& caller, const Asked& asked, Disclosure disclosure,

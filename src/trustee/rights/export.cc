@@ -25,7 +25,7 @@ json::array list_choices(const std::map<std::string, ledger::Choice>& chosen, co
 
 }  // namespace
 
-Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id) {
+Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, std::vector<ExportedFile>* files) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<Disclosure> {
     HF_TRY(const auto active, impl_->active());
     const auto party = impl_->serves(*active, caller, subject_id);
@@ -37,7 +37,8 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id) {
     const agreement::Plan& plan = *active->plan;
 
     const auto declared = impl_->declared();
-    HF_TRY(const std::string records, export_records(*impl_->vault, *declared, subject));
+    std::vector<ExportedFile> listed;
+    HF_TRY(const std::string records, export_records(*impl_->vault, *declared, subject, files ? *files : listed));
     HF_TRY(const SubjectHistory history,
            read_history(*impl_->role.leader().subject_index, *declared, subject.pseudonym()));
     const auto chosen = impl_->state->ledger([&](const auto& l) { return l.choices(subject.pseudonym()); });
@@ -60,10 +61,13 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id) {
     out.payload += ",\"entries\":" + json::serialize(history.entries) + "}";
 
     Salted proof = salted(out.payload);
+    std::uint64_t size_bytes = out.payload.size();
+    for (std::size_t i = 0; files && i < files->size(); ++i) size_bytes += (*files)[i].file.size_bytes;
     HF_TRY(const auto appended,
-           impl_->append_now(*party, evidence::SubjectExported{subject.pseudonym(), proof.digest, out.payload.size()}));
+           impl_->append_now(*party, evidence::SubjectExported{subject.pseudonym(), proof.digest, size_bytes}));
     out.salt = std::move(proof.salt);
     out.receipt = appended.index;
+    out.files = (files ? *files : listed).size();
     return out;
   });
 }

@@ -9,6 +9,7 @@
 #include "agreement/withholding.h"
 #include "base/json.h"
 #include "disclosure/value.h"
+#include "trustee/files/file_name.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -24,11 +25,13 @@ std::string undeclared_name(std::uint32_t tag) {
 /// One collection of an export, under the names that the newest agreement with that collection or field gives.
 class ExportedCollection {
  public:
-  ExportedCollection(const Declared& declared, vault::CollectionId id) : id_(id), collection_(declared.find(id)) {}
+  ExportedCollection(const Declared& declared, vault::CollectionId id, std::vector<ExportedFile>& files)
+      : id_(id), collection_(declared.find(id)), files_(&files) {}
 
   /// `roles` are the ways in which the record names the person. `owner` is the id of the record's subject, if that is
   /// somebody else.
-  void add(std::span<const std::string> roles, std::string_view owner, const vault::StoredRow& row) {
+  void add(std::span<const std::string> roles, const vault::Subject& holder, std::string_view owner,
+           const vault::StoredRow& row) {
     roles_.insert(roles.begin(), roles.end());
     const bool is_own = roles.front() == kOwnerRole;
     // A collection's only record describes its own subject. If it outlasts the reference, the rest is not about this
@@ -51,8 +54,10 @@ class ExportedCollection {
       const std::string name = name_of(value.tag);
       const auto reference = std::ranges::find(row.referenced, value.tag, &vault::Referenced::field);
       const bool names_erased = reference != row.referenced.end() && reference->is_held();
-      if (!names_erased && is_shown(name, roles) && (!is_only_named || std::ranges::count(roles, name) > 0))
-        add_field(name, value.value);
+      if (names_erased || !is_shown(name, roles) || (is_only_named && std::ranges::count(roles, name) == 0)) continue;
+      add_field(name, value.value);
+      if (auto file = StoredFile::decode(value.value))
+        add_file(*std::move(file), {holder.locker(), holder.pseudonym(), id_, Bytes(row.key), value.tag});
     }
     records_ += "}}";
   }
@@ -94,6 +99,16 @@ class ExportedCollection {
     if (!type || !disclosure::append_json(records_, *type, value)) append_json_string(records_, to_base64(value));
   }
 
+  /// Adds the file's path in the archive to the object that add_field has just written. The number makes it unique.
+  void add_file(StoredFile file, FileAddress address) {
+    std::string path = "files/" + (collection_ ? collection_->name : undeclared_name(id_)) + "/" +
+                       std::to_string(files_->size() + 1) + "-" + safe_file_name(file.name);
+    records_.back() = ',';
+    add_text("path", path);
+    records_.back() = '}';
+    files_->push_back({std::move(path), std::move(file), std::move(address)});
+  }
+
   boost::json::object description() const {
     boost::json::object categories, on_erasure;
     if (!collection_) return {{"categories", categories}};
@@ -118,6 +133,7 @@ class ExportedCollection {
 
   vault::CollectionId id_;
   const agreement::Collection* collection_;
+  std::vector<ExportedFile>* files_;
   std::set<std::string> roles_;
   std::string records_;
 };
@@ -125,10 +141,11 @@ class ExportedCollection {
 /// Collections in the order of their first record.
 class ExportedCollections {
  public:
-  explicit ExportedCollections(const Declared& declared) : declared_(declared) {}
+  ExportedCollections(const Declared& declared, std::vector<ExportedFile>& files)
+      : declared_(declared), files_(files) {}
   ExportedCollection& operator[](vault::CollectionId id) {
     const auto [place, is_new] = places_.try_emplace(id, collections_.size());
-    return is_new ? collections_.emplace_back(declared_, id) : collections_[place->second];
+    return is_new ? collections_.emplace_back(declared_, id, files_) : collections_[place->second];
   }
   bool empty() const { return collections_.empty(); }
   void append_to(std::string& out) const {
@@ -139,17 +156,19 @@ class ExportedCollections {
 
  private:
   const Declared& declared_;
+  std::vector<ExportedFile>& files_;
   std::map<vault::CollectionId, std::size_t> places_;
   std::vector<ExportedCollection> collections_;
 };
 
 }  // namespace
 
-Result<std::string> export_records(const vault::Vault& vault, const Declared& declared, const vault::Subject& subject) {
-  ExportedCollections own(declared), others(declared);
+Result<std::string> export_records(const vault::Vault& vault, const Declared& declared, const vault::Subject& subject,
+                                   std::vector<ExportedFile>& files) {
+  ExportedCollections own(declared, files), others(declared, files);
   const std::vector<std::string> as_owner{std::string(kOwnerRole)};
   const auto add_row = [&](vault::CollectionId id, const vault::StoredRow& row) {
-    return own[id].add(as_owner, {}, row), true;
+    return own[id].add(as_owner, subject, {}, row), true;
   };
   const auto add_record = [&](vault::CollectionId id, const vault::StoredRecord& stored) {
     return add_row(id, {{}, stored.deposited, stored.record, stored.referenced});
@@ -162,7 +181,7 @@ Result<std::string> export_records(const vault::Vault& vault, const Declared& de
       if (each.pseudonym == subject.pseudonym()) roles.push_back(collection.name_of(each.field));
     }
     const vault::StoredRow row{found.key, found.stored.deposited, found.stored.record, found.stored.referenced};
-    collection.add(roles, found.subject.is_hold() ? "" : found.subject_id, row);
+    collection.add(roles, found.subject, found.subject.is_hold() ? "" : found.subject_id, row);
   }));
   std::string out = "\"collections\":";
   own.append_to(out);

@@ -3,12 +3,15 @@
 
 #include <string>
 
+#include "trustee/files/held_file.h"
 #include "trustee/governance/declared.h"
 #include "vault/vault.h"
 
 namespace holdfast::trustee {
 
-/// The JSON member "collections", and "referenced-in" if anybody references the subject.
-Result<std::string> export_records(const vault::Vault& vault, const Declared& declared, const vault::Subject& subject);
+/// The JSON member "collections", and "referenced-in" if anybody references the subject. Adds the files that they
+/// show to `files`.
+Result<std::string> export_records(const vault::Vault& vault, const Declared& declared, const vault::Subject& subject,
+                                   std::vector<ExportedFile>& files);
 
 }  // namespace holdfast::trustee

@@ -19,13 +19,16 @@ struct Objection {
   bool has_records = false;
 };
 
+struct ExportedFile;
+
 /// What a subject may ask for, directly or through a party that serves them, and the notices that follow an erasure.
 class Rights {
  public:
   Rights(Trustee& trustee, Trustee::Impl& impl) : trustee_(trustee), impl_(&impl) {}
 
-  /// Everything held, with categories, and who received what when: JSON.
-  Task<Disclosure> export_subject(Caller caller, std::string subject);
+  /// Everything held, with categories, and who received what when: JSON. If the caller is to get the files too,
+  /// they are added to `files`, and the entry counts their bytes. The JSON has the hash of each.
+  Task<Disclosure> export_subject(Caller caller, std::string subject, std::vector<ExportedFile>* files = nullptr);
   Task<std::uint64_t> restrict(Caller caller, std::string subject);
   Task<std::uint64_t> unrestrict(Caller caller, std::string subject);
   /// What the subject chose about a use of their data, and all beneath it: {"choice":"objected"} or "consented". From

@@ -58,9 +58,15 @@ json::object describe_recipient(const Plan* plan, const evidence::Entry& entry) 
     if (released->lookup) out["found-by"] = json::value_from(*released->lookup);
     if (released->query) out["query"] = *released->query;
     if (released->reference) out["referenced-by"] = *released->reference;
+    if (released->file) {
+      const std::size_t dot = released->file->find('.');
+      out["file"] = *released->file;
+      out["gives"] =
+          json::object{{released->file->substr(0, dot), json::object{{released->file->substr(dot + 1), "clear"}}}};
+    }
     // Such a release has records of one collection only, or names the person in only one.
     if (const auto& name = released->reference ? released->reference : released->query;
-        name && out["gives"].is_object()) {
+        name && !released->file && out["gives"].is_object()) {
       const std::string collection = name->substr(0, name->find('.'));
       out["gives"] = json::object{{collection, json::value(out["gives"].get_object()[collection])}};
     }
@@ -72,7 +78,7 @@ json::object describe_recipient(const Plan* plan, const evidence::Entry& entry) 
   out["channel"] = to_string(disclosed->channel);
   out["countries"] = json::value_from(plan->parties[disclosed->to].countries);
   out["abroad"] = plan->is_abroad(disclosed->to);
-  add_besides(*plan, disclosed->besides, out);
+  add_besides(*plan, out.contains("file") ? std::vector<Datum>() : disclosed->besides, out);
   return out;
 }
 
@@ -114,17 +120,26 @@ class Recipients {
     UnixMillis first = 0, last = 0;
   };
   /// All that the description of an entry depends on.
-  using Shape =
-      std::tuple<std::uint32_t, std::size_t, std::string, std::string, std::optional<std::string>,
-                 std::optional<std::vector<std::string>>, std::optional<std::string>, std::optional<std::string>>;
+  using Shape = std::tuple<std::uint32_t, std::size_t, std::string, std::string, std::optional<std::string>,
+                           std::optional<std::vector<std::string>>, std::optional<std::string>,
+                           std::optional<std::string>, std::optional<std::string>, bool>;
 
   static Shape shape_of(const evidence::Entry& entry) {
     if (const auto* released = std::get_if<evidence::Released>(&entry.event)) {
-      return {entry.agreement,      entry.event.index(), entry.party,     released->flow,
-              released->collection, released->lookup,    released->query, released->reference};
+      return {entry.agreement,  entry.event.index(), entry.party,         released->flow, released->collection,
+              released->lookup, released->query,     released->reference, released->file, released->link.has_value()};
     }
     const auto* const opened = std::get_if<evidence::SessionOpened>(&entry.event);
-    return {entry.agreement, entry.event.index(), entry.party, opened != nullptr ? opened->how : "", {}, {}, {}, {}};
+    return {entry.agreement,
+            entry.event.index(),
+            entry.party,
+            opened != nullptr ? opened->how : "",
+            {},
+            {},
+            {},
+            {},
+            {},
+            false};
   }
 
   const Declared& declared_;
@@ -189,7 +204,7 @@ json::array standing_channels(const Declared& declared, std::uint32_t version_in
         item["to"] = plan.parties[*channel.to].name;
         item["countries"] = json::value_from(plan.parties[*channel.to].countries);
         item["abroad"] = plan.is_abroad(*channel.to);
-      } else {
+      } else if (channel.kind == agreement::Channel::Kind::log) {
         item["linkable"] = plan.auditors.empty();
       }
       if (channel.flow) item["flow"] = plan.flows[*channel.flow].name;

@@ -24,8 +24,9 @@ Result<agreement::CollectionIndex> find_depositable(const Trustee::Impl& self, c
                     did_you_mean(name, known));
   }
   HF_CHECK(agreement::require_depositor(plan, plan.collections[*found], party));
-  // The vault would store a reference unprotected until it knows the agreement.
-  if (self.schema_version != plan.version && plan.collections[*found].has_references()) {
+  // Until the vault knows the agreement, it would store a reference unprotected, and free a file that is needed.
+  const agreement::Collection& collection = plan.collections[*found];
+  if (self.schema_version != plan.version && (collection.has_references() || collection.has_files())) {
     return fail(Code::unavailable, "agreement.adopting", name, "a new agreement is taking effect; try again", 1);
   }
   HF_CHECK(self.clock.known());  // its keep would begin at any time
@@ -33,6 +34,14 @@ Result<agreement::CollectionIndex> find_depositable(const Trustee::Impl& self, c
 }
 
 }  // namespace
+
+Result<void> refuse_erased_retry(const Trustee::Impl& self, std::string_view subject, std::string_view key) {
+  HF_TRY(const bool is_erased, self.vault->answer_erased(subject, key));
+  if (!is_erased) return {};
+  return fail(Code::conflict, "idempotency.erased", "Idempotency-Key",
+              "what this request deposited was erased since, and a retry does not bring it back; to deposit again, use "
+              "a new key");
+}
 
 Result<agreement::CollectionIndex> depositable(Trustee::Impl& self, const Active& active, const Caller& caller,
                                                const std::string& name, const char* operation) {
@@ -137,21 +146,19 @@ Result<DepositRequest> check_writes(Trustee::Impl& self, const Caller& caller, c
 /// Opens the subject if it is there, else makes it on a job thread, since that syncs: unless a
 /// record that is there is expected, so that a deposit that is refused leaves nobody in custody.
 Task<vault::Subject> open_for_deposit(Trustee::Impl& self, const DepositRequest& request) {
-  // Before the subject is opened, which makes one: a late retry must not bring back who was erased.
   if (!request.key.empty()) {
-    const auto is_erased = [&] { return self.vault->answer_erased(request.subject, request.key); };
-    HF_CO_TRY(const bool erased, co_await self.readers.run(is_erased));
-    if (erased) {
-      co_return fail(Code::conflict, "idempotency.erased", "Idempotency-Key",
-                     "what this request deposited was erased since, and a retry does not bring it back; to deposit "
-                     "anew, use a new key");
-    }
+    const auto check = [&] { return refuse_erased_retry(self, request.subject, request.key); };
+    HF_CO_CHECK(co_await self.readers.run(check));
   }
   const std::optional<Error> if_unknown = request.writes.front().if_unknown();
   const auto open = [&] {
     return if_unknown ? self.open_with_records(request.subject) : self.vault->open(request.subject);
   };
   auto opened = co_await self.readers.run(open);
+  if (const std::optional<Pseudonym> owner = request.writes.front().owner()) {
+    if (opened ? opened->pseudonym() != owner : vault::is_unknown(opened.error()) && !if_unknown)
+      co_return vault::unknown_subject();
+  }
   if (opened || !vault::is_unknown(opened.error())) co_return opened;
   if (if_unknown) co_return of_write(*if_unknown, 0, request.writes.size());
   co_return co_await await_job(self.jobs, [&] { return self.vault->open_or_create(request.subject); });
@@ -175,7 +182,7 @@ void note_failed_write(Trustee::Impl& self, const DepositRequest& request, std::
                                   error.code == Code::invalid || error.code == Code::refused;
   // note_taken logs the refusal of a unique value.
   if (!depends_on_records || vault::is_taken(error) || (index == 0 && error.slug != "record.overflow")) return;
-  self.role.leader().refusals->note(request.party, "deposit", {}, {Code::refused, error.slug, error.where, error.what});
+  self.note_refused_deposit(request.party, error);
 }
 
 /// `draft` stays empty if the request is a retry, whose stored result is returned.
@@ -289,47 +296,6 @@ Task<Deposit> Writes::write(Caller caller, std::string subject, std::vector<Writ
     // If another agreement came into force before the entry was admitted, the request is judged by that one.
     if (out || !ledger::is_of_other_agreement(out.error()) || tries == 3) co_return out;
   }
-}
-
-Task<Deposit> Writes::put_record(Caller caller, std::string collection, std::string subject, std::string json,
-                                 vault::Expect expect, std::optional<std::string> idempotency_key,
-                                 std::optional<PartialView> seen, std::vector<KnownVersion> alternatives) {
-  return write(std::move(caller), std::move(subject),
-               {{Write::Op::put,
-                 std::move(collection),
-                 {},
-                 std::move(json),
-                 {expect, std::move(seen), std::move(alternatives)}}},
-               std::move(idempotency_key));
-}
-
-Task<Deposit> Writes::merge_record(Caller caller, std::string collection, std::string subject, std::string json,
-                                   vault::Expect expect, std::optional<std::string> idempotency_key,
-                                   std::vector<KnownVersion> alternatives) {
-  return write(std::move(caller), std::move(subject),
-               {{Write::Op::merge, std::move(collection), {}, std::move(json), {expect, {}, std::move(alternatives)}}},
-               std::move(idempotency_key));
-}
-
-Task<Deposit> Writes::append_row(Caller caller, std::string collection, std::string subject, std::string key,
-                                 std::string json, std::optional<std::string> idempotency_key, Whom whom) {
-  const vault::Expect expect = whom == Whom::held ? vault::Expect::present() : vault::Expect::anything();
-  return write(std::move(caller), std::move(subject),
-               {{Write::Op::create, std::move(collection), std::move(key), std::move(json), {expect}}},
-               std::move(idempotency_key));
-}
-
-Task<Deposit> Writes::merge_row(Caller caller, std::string collection, std::string subject, std::string key,
-                                std::string json, std::optional<std::string> idempotency_key) {
-  return write(std::move(caller), std::move(subject),
-               {{Write::Op::merge, std::move(collection), std::move(key), std::move(json)}},
-               std::move(idempotency_key));
-}
-
-Task<Deposit> Writes::remove_row(Caller caller, std::string collection, std::string subject, std::string key,
-                                 std::optional<std::string> idempotency_key) {
-  return write(std::move(caller), std::move(subject), {{Write::Op::remove, std::move(collection), std::move(key), {}}},
-               std::move(idempotency_key));
 }
 
 }  // namespace holdfast::trustee

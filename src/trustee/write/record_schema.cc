@@ -96,7 +96,8 @@ vault::Schema schema_of(const agreement::Plan& plan) {
       first.unique = index.unique;  // One direction is enough to check.
       schema.indexes.push_back(std::move(first));
     }
-    if (!schema.references.empty() || !schema.indexes.empty()) out.collections.push_back(std::move(schema));
+    if (!schema.references.empty() || !schema.indexes.empty() || collection.has_files())
+      out.collections.push_back(std::move(schema));
   }
   return out;
 }

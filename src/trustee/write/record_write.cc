@@ -60,6 +60,29 @@ Result<std::optional<PartialView>> evaluate(const Precondition& given, const std
   return has_seen_all ? std::nullopt : tags.back().view;
 }
 
+/// A write names a file only by its id, and can do so only to keep the file that the record has in that field.
+Result<void> keep_named_files(const agreement::Collection& collection, const std::optional<vault::StoredRecord>& held,
+                              vault::Record& record) {
+  for (const agreement::Field& field : collection.fields) {
+    const Bytes* const named = field.is_file() ? record.find(field.tag) : nullptr;
+    if (!named || named->empty()) continue;
+    const Bytes* const stored = held ? held->record.find(field.tag) : nullptr;
+    const auto file = stored ? StoredFile::decode(*stored) : std::nullopt;
+    if (!file || to_hex(file->id.view()) != *named) {
+      return fail(Code::conflict, "record.file.other", field.name,
+                  "the record does not have this file in this field, so nothing was changed. Read the record again, or "
+                  "upload the file");
+    }
+    record.set(field.tag, *stored);
+  }
+  return {};
+}
+
+Result<vault::Record> attached(const agreement::Collection& collection, const Attachment& attachment) {
+  HF_TRY(const agreement::Field* const field, find_file_field(collection, attachment.field));
+  return vault::Record{{{field->tag, attachment.file.encode()}}};
+}
+
 Result<std::optional<vault::StoredRecord>> if_held(Result<vault::StoredRecord> read) {
   if (read) return std::optional(*std::move(read));
   if (vault::is_without_record(read.error())) return std::optional<vault::StoredRecord>();
@@ -71,14 +94,8 @@ Result<std::optional<vault::StoredRecord>> if_held(Result<vault::StoredRecord> r
 Result<RecordWrite> RecordWrite::check(const agreement::Plan& plan, agreement::CollectionIndex index,
                                        const Write& write) {
   const agreement::Collection& collection = plan.collections[index];
-  if (collection.key && !write.key) {
-    return fail(Code::invalid, "collection.append_only", collection.name,
-                "this collection holds many records a subject; append to …/records/{" + *collection.key + "}");
-  }
-  if (!collection.key && (write.key || write.op == WriteOp::create || write.op == WriteOp::remove)) {
-    return fail(Code::invalid, "collection.single", collection.name,
-                "this collection holds one record a subject; PUT it without a key");
-  }
+  const bool is_of_row = write.op == WriteOp::create || write.op == WriteOp::remove;
+  HF_CHECK(check_addressing(collection, is_of_row && !collection.key ? std::optional<std::string>("") : write.key));
   const Expected expected = write.precondition.expect.kind;
   const bool needs_row = write.key && (write.op == WriteOp::merge || write.op == WriteOp::remove);
   if ((needs_row && expected == Expected::absent) ||
@@ -87,9 +104,12 @@ Result<RecordWrite> RecordWrite::check(const agreement::Plan& plan, agreement::C
         Code::invalid, "request.precondition", expected == Expected::absent ? "If-None-Match" : "If-Match",
         "nothing was changed: this condition does not apply to this kind of write; send it without the condition");
   }
-  if (write.key) HF_CHECK(check_key(collection, *write.key));
   RecordWrite out(plan, index, write);
   if (write.op == WriteOp::remove) return out;
+  if (write.attachment) {
+    HF_TRY(out.received_, attached(collection, *write.attachment));
+    return out;
+  }
   HF_TRY(out.received_,
          record_from_json(collection, write.json, write.op == WriteOp::merge ? NoValue::told : NoValue::left_out));
   HF_CHECK(write.op == WriteOp::increment ? check_increment(collection, out.received_)
@@ -102,6 +122,7 @@ std::string RecordWrite::fingerprint() const {
   std::string condition = fingerprint_of(expect, write_->op == WriteOp::put ? seen : std::nullopt);
   if (write_->op == WriteOp::merge) condition += ":merge";
   if (write_->op == WriteOp::increment) condition += ":increment";
+  if (write_->op == WriteOp::attach) condition += ":attach";
   for (const KnownVersion& each : alternatives)
     condition += "," + fingerprint_of(vault::Expect::at(each.version), each.view);
   if (!write_->key) return condition;
@@ -125,6 +146,11 @@ std::optional<Error> RecordWrite::if_unknown() const {
   return expects_record(expect) ? std::optional(nobody_there()) : std::nullopt;
 }
 
+std::optional<Pseudonym> RecordWrite::owner() const {
+  const std::optional<Attachment>& attachment = write_->attachment;
+  return attachment ? std::optional(attachment->owner) : std::nullopt;
+}
+
 evidence::Event RecordWrite::event(const Pseudonym& subject) const {
   const std::string& name = collection().name;
   if (write_->op == WriteOp::remove) return evidence::RecordRemoved{name, subject};
@@ -138,9 +164,11 @@ Result<vault::Record> RecordWrite::changed(const std::optional<vault::StoredReco
   if (write_->op == WriteOp::merge && !held && !says_anything(received_))
     return tl::unexpected<Error>(nothing_to_change(write_->precondition.expect));
   HF_TRY(const auto seen, evaluate(write_->precondition, held));
+  vault::Record received = received_;
+  if (write_->op != WriteOp::attach) HF_CHECK(keep_named_files(collection(), held, received));
   if (write_->op == WriteOp::put) {
     if (held && seen) HF_CHECK(check_seen(*plan_, collection_, *seen, held->record));
-    vault::Record out = received_;
+    vault::Record out = std::move(received);
     if (!held || write_->precondition.expect.kind != Expected::version) return out;
     // The writer has read the record without these references, so leaving them out is no request to remove them.
     for (const vault::Referenced& person : held->referenced) {
@@ -151,7 +179,7 @@ Result<vault::Record> RecordWrite::changed(const std::optional<vault::StoredReco
     return out;
   }
   vault::Record out = held ? held->record : vault::Record();
-  if (write_->op == WriteOp::merge) merge(received_, out);
+  if (write_->op == WriteOp::merge || write_->op == WriteOp::attach) merge(received, out);
   if (write_->op == WriteOp::increment) HF_CHECK(increment(collection(), received_, out));
   return out;
 }
@@ -169,10 +197,17 @@ Result<Deposit> RecordWrite::create_row(const vault::Vault& vault, vault::Draft&
 
 Result<Deposit> RecordWrite::apply_to_row(const vault::Vault& vault, vault::Draft& draft,
                                           const IsHidden& is_hidden) const {
-  if (write_->op == WriteOp::create) return create_row(vault, draft, received_);
+  if (write_->op == WriteOp::create) {
+    vault::Record record = received_;
+    HF_CHECK(keep_named_files(collection(), std::nullopt, record));
+    return create_row(vault, draft, std::move(record));
+  }
   const vault::Retention retention = retention_of(collection());
   const std::string key = write_->key.value_or("");
   HF_TRY(const auto held, if_held(vault.read_row(draft, retention, key)));
+  if (const auto& attachment = write_->attachment; !held && attachment && attachment->needs_record)
+    return fail(Code::conflict, "file.record.removed", "",
+                "the record was removed during the upload, so the file was not stored");
   const bool needs_row = write_->op == WriteOp::merge || write_->op == WriteOp::remove;
   if (!held && needs_row) {
     if (write_->precondition.expect.kind == Expected::version) return vault::wrong_version();
@@ -197,7 +232,8 @@ Result<Deposit> RecordWrite::apply_to_row(const vault::Vault& vault, vault::Draf
 Result<Deposit> RecordWrite::apply(const vault::Vault& vault, vault::Draft& draft, const IsHidden& is_hidden) const {
   if (write_->key) return apply_to_row(vault, draft, is_hidden);
   const vault::Retention retention = retention_of(collection());
-  const bool is_blind = write_->op == WriteOp::put && write_->precondition.expect.kind == Expected::anything;
+  const bool is_blind =
+      write_->op == WriteOp::put && write_->precondition.expect.kind == Expected::anything && !collection().has_files();
   Result<vault::Record> record;
   if (!is_blind) {
     HF_TRY(const auto held, if_held(vault.read(draft, retention)));

@@ -6,6 +6,10 @@
 
 namespace holdfast::trustee {
 
+/// A late retry must not bring back who was erased, so this comes before the subject is opened, which makes one. `key`
+/// is the idempotency key with its party. conflict "idempotency.erased".
+Result<void> refuse_erased_retry(const Trustee::Impl& self, std::string_view subject, std::string_view key);
+
 /// A write that has been checked against the agreement. It borrows the plan and the write.
 class RecordWrite {
  public:
@@ -19,6 +23,8 @@ class RecordWrite {
   std::string fingerprint() const;
   /// The error if the subject has no records. Nothing if the write then creates the subject.
   std::optional<Error> if_unknown() const;
+  /// Set if the write is only for the subject who has this pseudonym.
+  std::optional<Pseudonym> owner() const;
   evidence::Event event(const Pseudonym& subject) const;
   /// True for a referenced person whom the writer's reads leave out.
   using IsHidden = std::function<bool(const vault::Referenced&)>;

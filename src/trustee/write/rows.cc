@@ -89,6 +89,13 @@ using Aside = std::vector<std::pair<std::string_view, std::string*>>;
 /// All that is wrong with a row, so that it is mended in one go. Empty: nothing.
 using Faults = std::vector<Error>;
 
+/// The id in the object that a read gives for a file.
+std::optional<std::string> file_id_in(const agreement::Field& field, const json::value& value) {
+  const json::value* const id = field.is_file() && value.is_object() ? value.get_object().if_contains("id") : nullptr;
+  if (!id || !id->is_string() || id->get_string().empty()) return std::nullopt;
+  return std::string(id->get_string());
+}
+
 /// Fields go into `out`, whose memory is used again.
 Faults read_object(const agreement::Collection& collection, std::string_view text, const json::object& object,
                    const Aside& aside, NoValue no_value, vault::Record& out) {
@@ -121,6 +128,8 @@ Faults read_object(const agreement::Collection& collection, std::string_view tex
       faults.push_back(unknown_field(collection, member, !aside.empty()).value());
     } else if (value.is_null()) {
       out.set(field->tag, {});
+    } else if (const auto id = aside.empty() ? file_id_in(*field, value) : std::nullopt) {
+      out.set(field->tag, *id);
     } else if (auto set = set_field(*field, disclosure::value_from_json(field->type, value, digits), out); !set) {
       faults.push_back(std::move(set).error());
     }
@@ -396,6 +405,28 @@ Result<void> check_key(const agreement::Collection& collection, std::string_view
   auto fine = vault::check_row_key(key);
   if (!fine) fine.error().where = *collection.key;
   return fine;
+}
+
+Result<void> check_addressing(const agreement::Collection& collection, const std::optional<std::string>& key) {
+  if (collection.key && !key) {
+    return fail(
+        Code::invalid, "collection.append_only", collection.name,
+        "this collection holds many records a subject; name one by its key, as in …/records/{" + *collection.key + "}");
+  }
+  if (!collection.key && key) {
+    return fail(Code::invalid, "collection.single", collection.name,
+                "this collection holds one record a subject; name it without a key");
+  }
+  return key ? check_key(collection, *key) : Result<void>();
+}
+
+Result<const agreement::Field*> find_file_field(const agreement::Collection& collection, std::string_view name) {
+  const agreement::Field* const field = find_field(collection, name);
+  if (field == nullptr) return unknown_field(collection, name, false);
+  if (field->is_file()) return field;
+  return fail(
+      Code::invalid, "file.field", field->name,
+      "this field is of type " + std::string(to_string(field->type)) + ", and only one of type file holds a file");
 }
 
 Result<vault::Record> record_from_json(const agreement::Collection& collection, std::string_view text,

@@ -33,8 +33,14 @@ enum class NoValue : std::uint8_t {
 /// A record from a JSON object of the collection's fields. Errors: invalid "record.json" (at a byte, from 1),
 /// "record.field.unknown" (with near names), and those of disclosure's values; `where` is the field. None repeats a
 /// value. The first fault, which tells of the others too.
+/// A file's value is only the id that the text names, which the caller must replace.
 Result<vault::Record> record_from_json(const agreement::Collection& collection, std::string_view json,
                                        NoValue no_value = NoValue::left_out);
+/// A collection with a key needs one, and no other takes one. invalid "collection.append_only", "collection.single"; as
+/// check_key.
+Result<void> check_addressing(const agreement::Collection& collection, const std::optional<std::string>& key);
+/// invalid "record.field.unknown", "file.field".
+Result<const agreement::Field*> find_file_field(const agreement::Collection& collection, std::string_view name);
 
 /// Can this be a row's key in an append-only collection? invalid "vault.row.key", at the key's name.
 Result<void> check_key(const agreement::Collection& collection, std::string_view key);

@@ -20,6 +20,12 @@ void SubjectTurns::wait(const LockerId& locker, std::function<void(Turn)> grante
   granted(turn_of(locker));
 }
 
+bool SubjectTurns::is_awaited(const LockerId& locker) {
+  const std::lock_guard lock(mutex_);
+  const auto queue = waiting_.find(locker);
+  return queue != waiting_.end() && !queue->second.empty();
+}
+
 void SubjectTurns::pass_on(const LockerId& locker) {
   std::function<void(Turn)> next;
   {

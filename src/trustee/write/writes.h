@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/stored_file.h"
 #include "trustee/loops/task.h"
 #include "trustee/read/partial_view.h"
 #include "trustee/trustee.h"
@@ -35,6 +36,14 @@ struct Precondition {
   std::vector<KnownVersion> alternatives = {};     ///< the rest of an If-Match list
 };
 
+/// An uploaded file on its way into a record.
+struct Attachment {
+  std::string field;
+  StoredFile file;
+  Pseudonym owner;            ///< for whom it was uploaded; nobody who has the same id after an erasure gets it
+  bool needs_record = false;  ///< the row was there when the upload began, and must not come back with only the file
+};
+
 /// One change to one record.
 struct Write {
   enum class Op : std::uint8_t {
@@ -43,11 +52,13 @@ struct Write {
     merge,      ///< changes the fields that are given (RFC 7396); a row must exist
     remove,     ///< of a row
     increment,  ///< adds the given numbers to the fields; a missing record or field counts as 0
+    attach,     ///< sets one field to `attachment`, and creates the record if there is none
   } op = Op::put;
   std::string collection;
   std::optional<std::string> key;  ///< of a row
   std::string json;                ///< an object of fields
   Precondition precondition{};
+  std::optional<Attachment> attachment{};
 };
 inline constexpr std::size_t kWritesMax = 100;  ///< of one request
 
@@ -107,32 +118,9 @@ class Writes {
   explicit Writes(Trustee::Impl& impl) : impl_(&impl) {}
 
   /// Applies all of the writes to one subject in order, or none. With `idempotency_key` a retry returns what the first
-  /// call returned. The five functions below are single writes.
+  /// call returned.
   Task<Deposit> write(Caller caller, std::string subject, std::vector<Write> writes,
                       std::optional<std::string> idempotency_key);
-  /// One record of a collection without a key. `json` is an object of fields. With `idempotency_key` a retry
-  /// answers what the first call answered. `seen`: all that the writer has seen of the record. conflict "record.unseen"
-  /// when what is held has more. `alternatives`: further versions that satisfy `expect`.
-  Task<Deposit> put_record(Caller caller, std::string collection, std::string subject, std::string json,
-                           vault::Expect expect, std::optional<std::string> idempotency_key,
-                           std::optional<PartialView> seen = std::nullopt, std::vector<KnownVersion> alternatives = {});
-  /// The same record, changed by the fields in `json` alone: RFC 7396. not_found "vault.record.unknown" when there is
-  /// none and nothing is said.
-  Task<Deposit> merge_record(Caller caller, std::string collection, std::string subject, std::string json,
-                             vault::Expect expect, std::optional<std::string> idempotency_key,
-                             std::vector<KnownVersion> alternatives = {});
-  /// One row of an append-only collection; `idempotency_key` likewise. conflict "vault.record.version" when it is for
-  /// somebody held, and nobody is.
-  Task<Deposit> append_row(Caller caller, std::string collection, std::string subject, std::string key,
-                           std::string json, std::optional<std::string> idempotency_key = std::nullopt,
-                           Whom whom = Whom::anybody);
-  /// One row that is there says something else from now on: what `json` says (RFC 7396), and the rest as before. It is
-  /// kept for as long as before. not_found "vault.record.unknown".
-  Task<Deposit> merge_row(Caller caller, std::string collection, std::string subject, std::string key, std::string json,
-                          std::optional<std::string> idempotency_key = std::nullopt);
-  /// The row is held no more. not_found "vault.record.unknown".
-  Task<Deposit> remove_row(Caller caller, std::string collection, std::string subject, std::string key,
-                           std::optional<std::string> idempotency_key = std::nullopt);
   /// Who may not deposit is refused here, before any byte is taken.
   Result<std::unique_ptr<Import>> import(const Caller& caller, const std::string& collection, ImportFormat format,
                                          std::optional<std::string> idempotency_key, ImportTerms terms = {});

@@ -71,10 +71,6 @@ std::string end_of_output(int file) {
 
 }  // namespace
 
-Descriptor::~Descriptor() {
-  if (number_ >= 0) close(number_);
-}
-
 tl::unexpected<Error> system_failure(const std::string& action) {
   const std::string reason = std::strerror(errno);
   return fail(Code::unavailable, "workload.system", "", "cannot " + action + ": " + reason);

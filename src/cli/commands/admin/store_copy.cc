@@ -136,6 +136,7 @@ void print_copied(const storage::StoreSum& sum, const server::Config& source, co
   row("records", sum.records);
   row("files", sum.blobs);
   row("entries", sum.entries);
+  if (sum.uploads.count > 0) row("uploads", sum.uploads);
   print_line("");
   print_line(fmt::format("next, in {}:", dir.config()));
   for (const std::string& line : lines_for(target, dir.path())) print_line("  " + line);
@@ -174,7 +175,8 @@ Result<int> copy(const StoreCopyOptions& options, bool wants_json) {
   HF_TRY(const storage::CopySize size, of_copy(storage::begin_copy(*from, *to, how), options.to));
   if (!wants_json) {
     print_line(
-        fmt::format("{} and {} are to be copied to {}{}", counted(size.lockers, "locker", "lockers"),
+        fmt::format("{}{} and {} are to be copied to {}{}", counted(size.lockers, "locker", "lockers"),
+                    size.uploads == 0 ? "" : ", " + counted(size.uploads, "upload", "uploads"),
                     counted(size.blobs, "file", "files"), options.to,
                     size.there == 0 ? "" : fmt::format("; {} of them are there already", with_commas(size.there))));
     std::fflush(stdout);
@@ -191,6 +193,7 @@ Result<int> copy(const StoreCopyOptions& options, bool wants_json) {
                           {"records", as_json(sum.records)},
                           {"files", as_json(sum.blobs)},
                           {"entries", as_json(sum.entries)},
+                          {"uploads", as_json(sum.uploads)},
                           {"configuration", std::move(lines)}});
   return exit_ok;
 }

@@ -313,7 +313,7 @@ void show_as_text(const Plan& plan, const std::vector<std::string>& signers) {
     print_line(fmt::format("  {:16} {}{} for {}: {}", flow.name, whom, plan.parties[flow.to].name, flow.use,
                            kind_of(plan, flow)));
     if (!flow.finds.empty()) print_line(fmt::format("  {:16}   {}", "", agreement::describe_finds(plan, flow)));
-    for (const std::string& each : agreement::describe_data_access(flow))
+    for (const std::string& each : agreement::describe_data_access(plan, flow))
       print_line(fmt::format("  {:16}   {}", "", each));
     if (flow.basis != agreement::Basis::unsaid) {
       print_line(fmt::format("  {:16}   {}", "", agreement::describe_basis(flow)));
@@ -478,6 +478,7 @@ void show_as_json(const Plan& plan, const std::vector<std::string>& signers) {
     if (!flow.queries.empty()) one["queries"] = json::value_from(agreement::names_of(flow.queries));
     if (!flow.counts.empty()) one["counts"] = json::value_from(agreement::names_of(flow.counts));
     if (flow.legal_hold) one["legal_hold"] = true;
+    if (flow.links) one["links_s"] = std::chrono::seconds(*flow.links).count();
     flows.push_back(std::move(one));
   }
   json::object out{{"agreement", plan.agreement},        {"version", plan.version},

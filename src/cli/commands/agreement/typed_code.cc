@@ -48,6 +48,9 @@ std::pair<TypeNames, Notes> released(FieldType type) {
       return {kString, {}};
     case FieldType::subject:
       return {kString, {"a subject's id"}};
+    case FieldType::file:
+      return {{"{ id: string; name: string; type: string; size: number; sha256: string }", "dict[str, object]"},
+              {"describes a file, whose bytes are uploaded and downloaded apart from the record"}};
     case FieldType::json:
       return {{"unknown", "object"}, {"any JSON value"}};
     case FieldType::float_:
@@ -102,6 +105,7 @@ std::pair<TypeNames, Notes> deposited(FieldType type) {
     case FieldType::json:
     case FieldType::raw_text:
     case FieldType::subject:
+    case FieldType::file:
       break;
   }
   return released(type);

@@ -18,9 +18,11 @@ constexpr std::size_t kDisclosureRowsMax = 16'384;
 /// `gives`.
 std::string disclosure_shape(const evidence::Entry& entry) {
   if (const auto* released = std::get_if<evidence::Released>(&entry.event)) {
-    if (!released->lookup && !released->collection && !released->query && !released->reference) return {};
-    return fmt::format("{} {} {} {} {}", released->flow, released->collection.value_or(""),
-                       released->query.value_or(""), released->reference.value_or(""),
+    if (!released->lookup && !released->collection && !released->query && !released->reference && !released->file)
+      return {};
+    return fmt::format("{} {} {} {} {} {} {}", released->flow, released->file.value_or(""), released->link.has_value(),
+                       released->collection.value_or(""), released->query.value_or(""),
+                       released->reference.value_or(""),
                        fmt::join(released->lookup.value_or(std::vector<std::string>()), ","));
   }
   if (const auto* answered = std::get_if<evidence::QueryAnswered>(&entry.event)) {
@@ -36,7 +38,10 @@ std::string occasion_of(const evidence::Entry& entry) {
     return (answered->result == "count" ? ", count of " : ", empty result of ") + answered->query;
   const auto* released = std::get_if<evidence::Released>(&entry.event);
   if (!released) return {};
-  return (released->query ? ", query " + *released->query : "") +
+  const std::string file = released->link   ? ", by a link that anybody who holds it can use"
+                           : released->file ? ", the file itself"
+                                            : "";
+  return file + (released->query ? ", query " + *released->query : "") +
          (released->reference ? ", the person in " + *released->reference : "");
 }
 

@@ -8,6 +8,7 @@
 #include <unordered_set>
 
 #include "base/plain.h"
+#include "cli/commands/data/file_transfer.h"
 #include "cli/commands/data/subject_list.h"
 #include "cli/commands/data/subject_misses.h"
 #include "cli/commands/groups.h"
@@ -24,7 +25,7 @@ namespace {
 
 struct SubjectOptions {
   std::string subject, from, encoding, out;
-  bool yes = false, lift = false, html = false;
+  bool yes = false, lift = false, html = false, zip = false;
   ClientOptions client;
 };
 
@@ -47,7 +48,21 @@ void warn_of_unreached(std::string_view workloads) {
                   to_plain(workloads)));
 }
 
+Result<int> save_archive(const SubjectOptions& options, bool as_json) {
+  if (options.out != "-") HF_CHECK(require_output(options.out, files_of(options.client)));
+  HF_TRY(Client client, Client::create(options.client));
+  HF_TRY(const auto response, download_to(client, path_of(options, "/export.zip"), {kIdsAsWritten}, options.out));
+  const std::string_view receipt = response.header("holdfast-receipt"), salt = response.header("holdfast-salt");
+  if (options.out != "-") {
+    print_line(as_json ? fmt::format(R"({{"receipt":{},"salt":"{}"}})", receipt, salt)
+                       : options.out + ": export.json and the files that it lists");
+  }
+  fmt::print(stderr, "receipt {}, salt {}\n", receipt, salt);
+  return exit_ok;
+}
+
 Result<int> export_subject(const SubjectOptions& options, bool as_json) {
+  if (options.zip) return save_archive(options, as_json);
   // First, since that it was asked for goes on record, and who received it is told by it.
   HF_CHECK(require_output(options.out, files_of(options.client)));
   HF_TRY(Client client, Client::create(options.client));
@@ -66,6 +81,8 @@ Result<int> export_subject(const SubjectOptions& options, bool as_json) {
                                      lists_workloads(answer.body) ? "in the vault " : ""));
   }
   fmt::print(stderr, "receipt {}, salt {}\n", answer.header("holdfast-receipt"), answer.header("holdfast-salt"));
+  if (const std::string_view files = answer.header("holdfast-files"); !files.empty())
+    fmt::print(stderr, "this export only describes the subject's files ({}); add --zip to get them\n", to_plain(files));
   if (!answer.header("holdfast-other-spellings").empty()) {
     fmt::print(
         stderr,
@@ -236,8 +253,12 @@ void add_subject(CLI::App& program, Session& session) {
                                   "  holdfast export u-1007 --as app-us -o u-1007.json\n"
                                   "  holdfast export u-1007 --as subject-u-1007 --html -o u-1007.html",
                                   [&session, options] { return export_subject(*options, session.json); });
-  exporting->add_option("--output,-o", options->out, "Write the export to this file, mode 0600");
-  exporting->add_flag("--html", options->html, "Write an HTML page to read and print");
+  CLI::Option* const output =
+      exporting->add_option("--output,-o", options->out, "Write the export to this file, mode 0600");
+  CLI::Option* const html = exporting->add_flag("--html", options->html, "Write an HTML page to read and print");
+  exporting->add_flag("--zip", options->zip, "Write a ZIP archive with the export and the subject's files")
+      ->needs(output)
+      ->excludes(html);
   CLI::App* const erasing = add_command(program, session, "erase", "Erase subjects from records, keys and files",
                                         "  holdfast erase u-1007 --as app-us\n"
                                         "  holdfast erase --from ids.txt --yes --as app-us > receipts.ndjson",

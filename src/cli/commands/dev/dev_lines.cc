@@ -43,6 +43,8 @@ json::value made_up(const agreement::Field& field) {
     case FieldType::raw_text:
     case FieldType::subject:
       return "example";
+    case FieldType::file:  // It is uploaded after the record.
+      return nullptr;
     case FieldType::json:
       return json::object{{"example", true}};
     case FieldType::float_:

@@ -107,9 +107,9 @@ Result<void> check_gateway_names(const workload::GatewayOptions& gateway, const 
 }
 
 /// One process runs a workload in a state folder, because two would write to the same volumes.
-Result<workload::Descriptor> lock_workload(const std::string& folder) {
+Result<Descriptor> lock_workload(const std::string& folder) {
   HF_CHECK(workload::make_folder(folder));
-  workload::Descriptor lock(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  Descriptor lock(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (lock && flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return lock;
   return fail(Code::conflict, "workload.running", folder,
               "another process runs this workload on this machine; stop it with 'holdfast workload stop'");
@@ -203,7 +203,7 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   const std::string folder = state + "/workloads/" + options.name;
   HF_TRY(sealed::ModuleStatement release, control.fetch_release());
   HF_CHECK(check_gateway_names(launch.gateway, control.listed()));
-  HF_TRY(const workload::Descriptor lock, lock_workload(folder));
+  HF_TRY(const Descriptor lock, lock_workload(folder));
   while (true) {
     launch.spec = release.workload.value_or(sealed::WorkloadSpec{});
     HF_CHECK(import_missing_images(options, launch, folder));

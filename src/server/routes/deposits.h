@@ -1,0 +1,15 @@
+// What the routes that write one record have in common.
+#pragma once
+
+#include "server/routes/routes.h"
+#include "trustee/write/writes.h"
+
+namespace holdfast::server {
+
+/// invalid "request.precondition".
+Result<trustee::Precondition> precondition_of(const Exchange& exchange);
+std::string_view name_of(trustee::Deposit::Outcome outcome);
+/// `more` are further members of the JSON object, each after a comma.
+void answer_deposit(Exchange& exchange, const trustee::Deposit& deposit, std::string_view more = {});
+
+}  // namespace holdfast::server

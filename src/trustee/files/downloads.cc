@@ -1,0 +1,337 @@
+#include "trustee/files/downloads.h"
+
+#include <algorithm>
+
+#include "agreement/files.h"
+#include "trustee/files/links.h"
+#include "trustee/held.h"
+#include "trustee/read/referenced_people.h"
+#include "trustee/rights/export_records.h"
+#include "trustee/rights/rights.h"
+#include "trustee/write/rows.h"
+
+namespace holdfast::trustee {
+namespace {
+
+constexpr std::chrono::milliseconds kRecordCheckedEvery{250};
+constexpr std::chrono::minutes kOwnLinkLifetime{30}, kArchiveLinkLifetime{2};
+/// An export also has what is past its keep and not swept yet, and what no agreement declares any more.
+constexpr std::chrono::seconds kAnyAge = std::chrono::seconds::max();
+
+UnixMillis time_after(const Trustee::Impl& self, std::chrono::milliseconds span) {
+  const UnixMillis now = self.clock.now();
+  return self.state->ledger([now](const ledger::Ledger& ledger) { return ledger.time(now); }) + span.count();
+}
+
+tl::unexpected<Error> no_file(const std::string& where) {
+  return fail(Code::not_found, "file.none", where, "there is no such file; it was never uploaded, or has been removed");
+}
+
+struct HeldFile {
+  StoredFile file;
+  vault::StoredRecord stored;
+};
+
+/// Nothing if the record or its file is not there.
+Result<std::optional<HeldFile>> read_held_file(const Trustee::Impl& self, const vault::Subject& subject,
+                                               const FileAddress& address, std::chrono::seconds keep) {
+  const vault::Retention retention{address.collection, keep};
+  auto stored = address.key.empty() ? self.vault->read(subject, retention)
+                                    : self.vault->read_row(subject, retention, address.key);
+  if (!stored && !vault::is_without_record(stored.error())) return tl::unexpected<Error>(stored.error());
+  const Bytes* const value = stored ? stored->record.find(address.field) : nullptr;
+  auto file = value ? StoredFile::decode(*value) : std::nullopt;
+  if (!file) return std::optional<HeldFile>();
+  return std::optional(HeldFile{*std::move(file), *std::move(stored)});
+}
+
+/// The file at `address`, if it is still the one with this id. A hold that has ended holds nothing.
+Result<HeldFile> read_again(const Trustee::Impl& self, const FileAddress& address, const StoredFileId& id,
+                            std::chrono::seconds keep) {
+  const auto subject = self.vault->open_locker(address.locker);
+  if (!subject && !vault::is_unknown(subject.error())) return tl::unexpected<Error>(subject.error());
+  if (!subject || subject->pseudonym() != address.owner) return link_ended();
+  if (subject->is_hold() && keep != kAnyAge && !self.vault->read_hold(*subject)) return link_ended();
+  auto held = read_held_file(self, *subject, address, keep);
+  if (!held && !vault::is_erased_since(held.error())) return tl::unexpected<Error>(held.error());
+  std::optional<HeldFile> found = held ? *std::move(held) : std::nullopt;
+  if (!found || found->file.id != id) return link_ended();
+  return *std::move(found);
+}
+
+/// Adds everybody whose erasure removes the record.
+void add_people(const vault::StoredRecord& stored, Permit& permit) {
+  for (const vault::Referenced& person : stored.referenced) {
+    if (person.on_erasure == vault::OnErasure::remove) permit.people.push_back(person.pseudonym);
+  }
+}
+
+std::unique_ptr<Download> start_download(Trustee::Impl& self, StoredFile file, const Permit& permit,
+                                         FileAddress address, std::chrono::seconds keep) {
+  const auto is_held = [&self, address = std::move(address), id = file.id, keep]() -> Result<void> {
+    HF_CHECK(read_again(self, address, id, keep));
+    return {};
+  };
+  return std::make_unique<Download>(self, std::move(file), permit.as_check(self), is_held);
+}
+
+/// The permit's first person is the address's owner.
+Bytes link_target(const FileAddress& address, const StoredFileId& id, std::uint32_t agreement) {
+  Bytes out = Bytes(address.locker.view()).append(id.view());
+  put_u32(out, agreement);
+  put_u32(out, address.collection);
+  put_u32(out, address.field);
+  return out.append(address.key);
+}
+
+struct PreparedFile {
+  Prepared prepared;
+  StoredFile file;
+  FileAddress address;
+  Permit permit;
+  std::chrono::seconds keep{0}, lifetime{0};
+};
+
+/// What a caller asks of a flow.
+struct FileRequest {
+  Caller caller;
+  std::string flow;
+  FilePlace place;
+  std::optional<std::uint64_t> ticket;
+  bool is_link = false;
+  std::optional<std::chrono::seconds> lifetime{};
+};
+
+/// Step 2 for the file. It depends on the agreement alone, so it tells nothing of the subject.
+Result<agreement::Datum> find_requested(const agreement::Plan& plan, const agreement::Flow& flow,
+                                        const FileRequest& request) {
+  const FilePlace& place = request.place;
+  const auto datum = find_given_file(plan, flow, place.collection + "." + place.field);
+  if (!datum) {
+    std::string names;
+    for (const agreement::Datum& each : given_files(plan, flow))
+      names += (names.empty() ? "" : ", ") + name_of(plan, each);
+    return fail(Code::refused, "flow.file", flow.name,
+                "this flow gives no file of that name (it gives: " + (names.empty() ? "none" : names) + ")");
+  }
+  const agreement::Collection& collection = plan.collections[datum->collection];
+  HF_CHECK(check_addressing(collection, place.key));
+  const auto given = std::ranges::find(flow.gives, datum->collection, &agreement::GivenCollection::collection);
+  if (place.key) HF_CHECK(require_known_keys(plan, flow, *given));
+  if (!request.is_link || (flow.links && request.lifetime <= flow.links)) return *datum;
+  return fail(Code::refused, "flow.links", flow.name,
+              flow.links ? "this flow makes only " + describe_links(plan, flow)
+                         : "this flow makes no links; the agreement must say so, as with 'links: 15m'");
+}
+
+/// Steps 1 to 6.
+Result<PreparedFile> prepare_file(const Trustee::Impl& self, const FileRequest& request) {
+  HF_TRY(const Asked asked, ask(self, request.caller, request.flow, request.place.subject, request.ticket));
+  const agreement::Plan& plan = *asked.active->plan;
+  const agreement::Flow& flow = asked.flow();
+  HF_TRY(const agreement::Datum datum, find_requested(plan, flow, request));
+  const agreement::Collection& collection = plan.collections[datum.collection];
+  PreparedFile out;
+  out.address = {asked.subject.locker(), asked.subject.pseudonym(), collection.tag, request.place.key.value_or(""),
+                 collection.fields[datum.field].tag};
+  HF_TRY(auto held, read_held_file(self, asked.subject, out.address, collection.keep));
+  ReferencedPeople people(self, flow);
+  if (!held || !people.allows(collection, held->stored.referenced)) {
+    HF_CHECK(self.require_known(asked.subject.locker(), asked.subject.pseudonym()));
+    return no_file(name_of(plan, datum));
+  }
+  HF_CHECK(self.clock.may_leave(held->stored.deposited, collection.keep));
+  HF_CHECK(check_size(flow, held->file.size_bytes));
+  people.note_needed(collection, held->stored.referenced);
+  Devices devices(plan, flow, asked.subject);
+  vault::Record spare;
+  devices.add(datum.collection, as_declared(collection.fields, held->stored.record, spare),
+              collection.key ? out.address.key : std::to_string(held->stored.version));
+  Disclosure disclosure;
+  disclosure.payload = to_hex(held->file.sha256.view());
+  HF_TRY(out.prepared, with_entry(self, request.caller, asked, std::move(disclosure), devices, 1));
+  auto& event = std::get<evidence::Released>(out.prepared.entry.event);
+  event.file = name_of(plan, datum);
+  event.size_bytes = held->file.size_bytes;
+  out.lifetime = request.lifetime.value_or(flow.links.value_or(std::chrono::minutes(0)));
+  if (request.is_link) event.link = static_cast<std::uint64_t>(out.lifetime.count());
+  HF_CHECK(people.add_entries(asked, out.prepared));
+  out.permit.by_flow = {plan.version, asked.index, asked.ticket};
+  out.permit.people = people.noted();
+  out.permit.people.insert(out.permit.people.begin(), asked.subject.pseudonym());
+  out.file = std::move(held->file);
+  out.keep = collection.keep;
+  return out;
+}
+
+/// Steps 1 to 7.
+Task<PreparedFile> record_file(Trustee::Impl& self, const FileRequest& request) {
+  const auto prepare = [&] { return prepare_file(self, request); };
+  for (int tries = 1;; ++tries) {
+    Result<PreparedFile> out = co_await self.readers.run(prepare);
+    Result<evidence::Appended> appended;
+    if (out) appended = co_await record_release(self, out->prepared);
+    if (out && appended) {
+      if (out->prepared.witnessed) HF_CO_CHECK(co_await self.seen(out->prepared.witnessed, appended->index));
+      out->prepared.disclosure.receipt = appended->index;
+      out->permit.since = appended->index;
+      co_return out;
+    }
+    const Error& error = out ? appended.error() : out.error();
+    if (is_overtaken(error) && tries < kTriesMax) continue;
+    self.refuse(request.caller, "disclose", request.flow, error);
+    co_return tl::unexpected<Error>(error);
+  }
+}
+
+/// A party that serves subjects gets their files in the archive, and no link that anybody could use.
+Result<vault::Subject> open_self(Trustee::Impl& self, const Caller& caller, const std::string& subject) {
+  HF_CHECK(self.speaks_for(caller, "export", subject));
+  if (caller.kind == Caller::Kind::subject) return self.open_known(subject);
+  return fail(Code::refused, "caller.self", caller.name,
+              "only the subject can get this link; a party downloads /v1/subjects/{subject}/export.zip");
+}
+
+Result<FileLink> link_own_file(Trustee::Impl& self, const Caller& caller, const std::string& subject_id,
+                               const std::string& id) {
+  HF_TRY(const vault::Subject subject, open_self(self, caller, subject_id));
+  HF_TRY(const auto active, self.active());
+  std::vector<ExportedFile> files;
+  HF_CHECK(export_records(*self.vault, *self.declared(), subject, files));
+  const auto found =
+      std::ranges::find_if(files, [&](const ExportedFile& each) { return to_hex(each.file.id.view()) == id; });
+  if (found == files.end()) return no_file("");
+  FileLink out{{}, {}, time_after(self, kOwnLinkLifetime), found->file.json()};
+  Salted proof = salted(to_hex(found->file.sha256.view()));
+  const evidence::SubjectExported event{subject.pseudonym(), proof.digest, found->file.size_bytes};
+  HF_TRY(const auto appended, self.append_now(std::string(kSubjectItself), event));
+  out.disclosure.receipt = appended.index;
+  out.disclosure.salt = std::move(proof.salt);
+  const Permit permit{appended.index, {}, {}, {found->address.owner, subject.pseudonym()}};
+  out.token = seal_link(self, LinkKind::file,
+                        {permit, out.expires, link_target(found->address, found->file.id, active->plan->version)});
+  return out;
+}
+
+Result<std::unique_ptr<Download>> open_linked(Trustee::Impl& self, std::string_view token) {
+  HF_TRY(const auto active, self.active());
+  HF_TRY(LinkContent link, open_link(self, LinkKind::file, token));
+  ByteReader in(link.target);
+  FileAddress address;
+  address.owner = link.permit.people.front();
+  address.locker = LockerId::from(in.take(LockerId::kSize)).value_or(LockerId());
+  const StoredFileId id = StoredFileId::from(in.take(StoredFileId::kSize)).value_or(StoredFileId());
+  if (in.u32() != active->plan->version) return link_ended();
+  address.collection = in.u32();
+  address.field = in.u32();
+  address.key = in.take(in.left());
+  const std::optional<Permit::ByFlow> by_flow = link.permit.by_flow;
+  if (!by_flow) {
+    HF_TRY(HeldFile held, read_again(self, address, id, kAnyAge));
+    add_people(held.stored, link.permit);
+    return start_download(self, std::move(held.file), link.permit, std::move(address), kAnyAge);
+  }
+  const agreement::Plan& plan = *active->plan;
+
+  const auto& collection = *std::ranges::find(plan.collections, address.collection, &agreement::Collection::tag);
+  HF_TRY(HeldFile held, read_again(self, address, id, collection.keep));
+  HF_CHECK(self.clock.may_leave(held.stored.deposited, collection.keep));
+  // The record may have come to name somebody for whom the link has no entry.
+  ReferencedPeople people(self, plan.flows[by_flow->flow]);
+  people.note_needed(collection, held.stored.referenced);
+  const auto has_entry = [&](const Pseudonym& person) { return std::ranges::count(link.permit.people, person) > 0; };
+  if (!people.allows(collection, held.stored.referenced) || !std::ranges::all_of(people.noted(), has_entry))
+    return link_ended();
+  return start_download(self, std::move(held.file), link.permit, std::move(address), collection.keep);
+}
+
+}  // namespace
+
+Download::Download(Trustee::Impl& impl, StoredFile file, TransferCheck check, std::function<Result<void>()> is_held)
+    : impl_(&impl),
+      reader_(impl.store.files(), std::move(file)),
+      check_(std::move(check)),
+      is_held_(std::move(is_held)) {}
+
+Task<std::span<const Bytes>> Download::read(std::uint64_t offset, std::uint64_t end) {
+  const auto work = [&]() -> Result<std::span<const Bytes>> {
+    auto parts = reader_.read(offset, end);
+    const auto now = std::chrono::steady_clock::now();
+    if (parts && now - held_at_ < kRecordCheckedEvery) return parts;
+    // A file that its record has lost may be freed already, which is no damage.
+    HF_CHECK(is_held_());
+    held_at_ = now;
+    return parts;
+  };
+  co_return co_await await_job(impl_->role.leader().files.threads(), work);
+}
+
+Task<ReleasedFile> Downloads::release(Caller caller, std::string flow, FilePlace place,
+                                      std::optional<std::uint64_t> ticket) {
+  const FileRequest request{std::move(caller), std::move(flow), std::move(place), ticket};
+  HF_CO_TRY(PreparedFile done, co_await record_file(*impl_, request));
+  co_return ReleasedFile{std::move(done.prepared.disclosure),
+                         start_download(*impl_, std::move(done.file), done.permit, std::move(done.address), done.keep)};
+}
+
+Task<FileLink> Downloads::make_link(Caller caller, std::string flow, FilePlace place,
+                                    std::optional<std::chrono::seconds> lifetime, std::optional<std::uint64_t> ticket) {
+  const FileRequest request{std::move(caller), std::move(flow), std::move(place), ticket, true, lifetime};
+  // The clock is read first, so that the link ends no later than its entry says.
+  const UnixMillis begun = time_after(*impl_, {});
+  HF_CO_TRY(PreparedFile done, co_await record_file(*impl_, request));
+  const UnixMillis expires = begun + std::chrono::milliseconds(done.lifetime).count();
+  std::string token =
+      seal_link(*impl_, LinkKind::file,
+                {done.permit, expires,
+                 link_target(done.address, done.file.id, done.permit.by_flow.value_or(Permit::ByFlow()).agreement)});
+  co_return FileLink{std::move(done.prepared.disclosure), std::move(token), expires, done.file.json()};
+}
+
+Task<FileLink> Downloads::make_own_link(Caller caller, std::string subject, std::string id) {
+  const auto work = [&] { return link_own_file(*impl_, caller, subject, id); };
+  co_return co_await await_job(impl_->jobs, work);
+}
+
+Task<std::unique_ptr<Download>> Downloads::follow_link(std::string token) {
+  const auto work = [&] { return open_linked(*impl_, token); };
+  co_return co_await impl_->readers.run(work);
+}
+
+Task<Archive> Downloads::export_archive(Caller caller, std::string subject) {
+  Archive out;
+  const auto open = [&] { return impl_->vault->open(subject); };
+  const Result<vault::Subject> opened =
+      co_await impl_->readers.run(open);  // The export reports a failure, if the caller may know it.
+  out.check = Permit{0, {}, {}, {opened ? opened->pseudonym() : Pseudonym()}}.as_check(*impl_);
+  HF_CO_TRY(out.disclosure,
+            co_await trustee_.rights().export_subject(std::move(caller), std::move(subject), &out.files));
+  co_return out;
+}
+
+Task<std::unique_ptr<Download>> Downloads::open_exported(std::string subject, ExportedFile exported) {
+  const auto work = [&]() -> Result<std::unique_ptr<Download>> {
+    HF_TRY(const vault::Subject reader, impl_->vault->open(subject));
+    HF_TRY(HeldFile held, read_again(*impl_, exported.address, exported.file.id, kAnyAge));
+    Permit permit{0, {}, {}, {exported.address.owner, reader.pseudonym()}};
+    add_people(held.stored, permit);
+    return start_download(*impl_, std::move(held.file), permit, exported.address, kAnyAge);
+  };
+  co_return co_await impl_->readers.run(work);
+}
+
+Task<FileLink> Downloads::make_archive_link(Caller caller, std::string subject) {
+  const auto work = [&]() -> Result<FileLink> {
+    HF_TRY(const vault::Subject opened, open_self(*impl_, caller, subject));
+    const LinkContent link{{0, {}, {}, {opened.pseudonym()}}, time_after(*impl_, kArchiveLinkLifetime), subject};
+    return FileLink{{}, seal_link(*impl_, LinkKind::archive, link), link.expires, {}};
+  };
+  co_return co_await impl_->readers.run(work);
+}
+
+Result<Caller> Downloads::archive_owner(std::string_view token) const {
+  HF_TRY(LinkContent link, open_link(*impl_, LinkKind::archive, token));
+  return Caller{Caller::Kind::subject, std::move(link.target)};
+}
+
+}  // namespace holdfast::trustee

@@ -1,0 +1,97 @@
+#include "trustee/files/links.h"
+
+#include <algorithm>
+
+#include "ledger/interruptions.h"
+#include "trustee/read/cursor.h"
+
+namespace holdfast::trustee {
+namespace {
+
+constexpr std::string_view kLinkKeyPurpose = "links to files";
+
+Bytes link_context(const Trustee::Impl& self, LinkKind kind) {
+  Bytes out(1, static_cast<char>(kind));
+  put_u64(out, static_cast<std::uint64_t>(self.vault->restored_at().value_or(0)));
+  return out;
+}
+
+bool flow_allows(const ledger::Ledger& ledger, const Permit& permit, const Permit::ByFlow& by, UnixMillis now) {
+  const agreement::Plan& plan = *ledger.plan();
+  if (plan.version != by.agreement) return false;
+  const agreement::Flow& flow = plan.flows[by.flow];
+  const ledger::Interruptions& interruptions = ledger.interruptions();
+  if (!ledger.may_flow(by.flow, now) || !ledger.by_ticket(by.flow, by.ticket, now)) return false;
+  if (interruptions.of_flow(flow.name, permit.since) || interruptions.of_party(plan, flow.to, permit.since))
+    return false;
+  return std::ranges::all_of(permit.people, [&](const Pseudonym& person) {
+    return ledger.may_use(flow, person, person != permit.people.front()) &&
+           !interruptions.of_subject(person, permit.since);
+  });
+}
+
+bool party_allows(const ledger::Ledger& ledger, const Permit& permit, UnixMillis now) {
+  const auto party = ledger.plan()->find_party(permit.party);
+  const ledger::Interruptions& interruptions = ledger.interruptions();
+  return party && ledger.may_receive(permit.party, now) &&
+         !interruptions.of_party(*ledger.plan(), *party, permit.since) && !ledger.restricted(permit.people.front()) &&
+         !interruptions.of_subject(permit.people.front(), permit.since);
+}
+
+}  // namespace
+
+tl::unexpected<Error> link_ended() {
+  return fail(Code::not_found, "file.link.ended", "",
+              "this link has expired or is no longer valid; get a new one from the app that gave it to you");
+}
+
+Result<void> Permit::check(const Trustee::Impl& self) const {
+  HF_CHECK(self.clock.known());
+  const UnixMillis now = self.clock.now();
+  const bool is_allowed = self.state->ledger([&](const ledger::Ledger& ledger) {
+    const auto is_erased = [&](const Pseudonym& person) { return ledger.erasing(person) || ledger.erased(person); };
+    return ledger.plan() && std::ranges::none_of(people, is_erased) &&
+           (!by_flow || flow_allows(ledger, *this, *by_flow, now)) &&
+           (party.empty() || party_allows(ledger, *this, now));
+  });
+  return is_allowed ? Result<void>() : link_ended();
+}
+
+std::string seal_link(const Trustee::Impl& self, LinkKind kind, const LinkContent& content) {
+  const Permit& permit = content.permit;
+  const Permit::ByFlow by = permit.by_flow.value_or(Permit::ByFlow());
+  Bytes out;
+  put_u64(out, static_cast<std::uint64_t>(content.expires));
+  put_u64(out, permit.since);
+  for (const std::uint64_t number :
+       {std::uint64_t{by.agreement}, std::uint64_t{by.flow}, by.ticket ? *by.ticket + 1 : 0})
+    put_varint(out, number);
+  put_sized(out, permit.party);
+  put_sized(out, content.target);
+  for (const Pseudonym& person : permit.people) out.append(person.view());
+  return seal_cursor(self.vault->derive_secret(kLinkKeyPurpose), link_context(self, kind), out);
+}
+
+Result<LinkContent> open_link(const Trustee::Impl& self, LinkKind kind, std::string_view token, const Caller& caller) {
+  const auto plaintext = unseal_cursor(self.vault->derive_secret(kLinkKeyPurpose), link_context(self, kind), token);
+  if (!plaintext) return link_ended();
+  ByteReader in(*plaintext);
+  LinkContent out;
+  out.expires = static_cast<UnixMillis>(in.u64());
+  out.permit.since = in.u64();
+  Permit::ByFlow by{static_cast<std::uint32_t>(in.varint()), static_cast<agreement::FlowIndex>(in.varint()), {}};
+  if (const std::uint64_t ticket = in.varint(); ticket > 0) by.ticket = ticket - 1;
+  if (by.agreement > 0) out.permit.by_flow = by;
+  out.permit.party = in.sized();
+  out.target = in.sized();
+  while (const auto person = Pseudonym::from(in.take(Pseudonym::kSize))) out.permit.people.push_back(*person);
+  if (caller.kind == Caller::Kind::party && caller.name == out.permit.party) out.permit.party.clear();
+  HF_CHECK(out.permit.check(self));
+  // The log's time never goes back, so setting the clock back revives no link for long.
+  const UnixMillis now = self.clock.now();
+  if (self.state->ledger([now](const ledger::Ledger& ledger) { return ledger.time(now); }) >= out.expires)
+    return link_ended();
+  return out;
+}
+
+}  // namespace holdfast::trustee
