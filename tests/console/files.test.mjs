@@ -114,6 +114,8 @@ test("the public pages accept and describe downloads and links", () =>
         await page.locator(`.drop .verdict.${verdict}`, { hasText: name }).waitFor();
       }
 
+      await page.goto(`${server.url}#/`);
+      await page.getByText("Some files also reach anybody who holds a link, in any country").waitFor();
       await page.goto(`${server.url}#/agreement`);
       await region(page, "Files that leave by links").waitFor();
       assert.deepEqual(await region(page, "Files that leave by links").getByRole("cell").allTextContents(), [

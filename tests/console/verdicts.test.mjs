@@ -27,7 +27,7 @@ const SLUGS_OF_FINDING = {
   party: ["party.wrong"], depositor: ["deposit.party", "deposit.undeclared"], collection: ["deposit.single", "release.collection"],
   flow: ["release.undeclared", "release.product", "job.undeclared"], "flow-kind": ["release.run", "release.aggregate"], recipient: ["release.recipient"],
   form: ["release.form"], lookup: ["release.lookup"], size: ["release.size", "job.size"], ended: ["agreement.ended", "flow.ended"],
-  query: ["release.query"], reference: ["release.reference"], hold: ["hold.undeclared"],
+  query: ["release.query"], reference: ["release.reference"], hold: ["hold.undeclared"], file: ["release.file"], link: ["release.link"],
   erased: ["subject.erased"], "erasure-unasked": ["erasure.unasked"], restricted: ["subject.restricted"], objected: ["subject.objected"], unconsented: ["subject.unconsented"],
   "job-running": ["job.running"], "job-unknown": ["job.unknown", "job.ended"], "job-agreement": ["job.agreement"], "job-product": ["job.product"],
   workload: ["workload.undeclared"], "workload-destination": ["workload.destination"], "workload-release": ["workload.release"],

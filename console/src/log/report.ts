@@ -510,7 +510,8 @@ export class Reporter {
   }
 
   private discloseByFlow(index: number, entry: Entry, channel: string, flow: FlowRow): void {
-    const figure = [flow.trace.figure.replace("flow", channel), entry.lookup?.join("+"), entry.collection, entry.query, entry.reference, entry.file].filter(Boolean).join(":");
+    const figure = [flow.trace.figure.replace("flow", channel), entry.lookup?.join("+"), entry.collection, entry.query, entry.reference, entry.file,
+                    entry.reference && entry.link !== undefined && "link"].filter(Boolean).join(":");
     this.disclose(index, entry, channel, figure, flow);
   }
 

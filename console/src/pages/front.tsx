@@ -93,7 +93,8 @@ function Below({ plan }: { plan: Plan }): VNode | null {
   return (
     <>
       <h2>{t.front.reaches}</h2>
-      <p class="soft">{t.front.reachesText} {plan.workloads.length > 0 && `${t.workloads.matrixText} `}<a href={linkTo("agreement")}>{t.front.matrix}</a></p>
+      <p class="soft">{t.front.reachesText} {plan.workloads.length > 0 && `${t.workloads.matrixText} `}
+        {plan.flows.some(({ links }) => links) && `${t.files.links.overview} `}<a href={linkTo("agreement")}>{t.front.matrix}</a></p>
       <ul class="cards wide">
         {sheet.columns.map((party, column) => <Reach key={party.name} plan={plan} sheet={sheet} column={column} />)}
       </ul>

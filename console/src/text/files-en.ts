@@ -11,6 +11,7 @@ export const files = {
     terms: (names: string, lifetime: string) =>
       `Anybody who holds a link to ${names} can download that file, from any country. A link lasts up to ${lifetime}.`,
     short: (lifetime: string) => `Links to files, up to ${lifetime} each`,
+    overview: "Some files also reach anybody who holds a link, in any country.",
     matrix: "Some files also reach anybody who holds a link. They are listed under “Files that leave by links”.",
     border: "A link to a file counts as one release to the party that made it. Anybody who holds the link can use it, also abroad.",
   },

@@ -12,6 +12,7 @@ export const files: typeof english.files = {
     terms: (names, lifetime) =>
       `Quiconque détient un lien vers ${names} peut télécharger ce fichier, depuis tout pays. Un lien dure au plus ${lifetime}.`,
     short: (lifetime) => `Liens vers des fichiers, au plus ${lifetime} chacun`,
+    overview: "Certains fichiers parviennent aussi à quiconque détient un lien, dans tout pays.",
     matrix: "Certains fichiers parviennent aussi à quiconque détient un lien. Ils figurent sous « Fichiers transmis par lien ».",
     border: "Un lien vers un fichier compte comme une remise à la partie qui l’a créé. Quiconque le détient peut l’utiliser, même à l’étranger.",
   },

@@ -48,13 +48,14 @@ const isUnnamed = (channel: string): boolean => channel === "count" || channel =
 const detailOf = ({ figure }: Trace): string => figure.split(":").slice(2).filter((part) => part.includes(".")).join(", ");
 
 function Disclosures({ label, all, sources }: { label: string; all: DisclosureTold[]; sources: Trace[] }): VNode {
-  const { t: { report: t, partial, handovers, colon, dataModel: { report: { channels } } }, number, day } = useWords();
+  const { t: { report: t, partial, handovers, colon, files, dataModel: { report: { channels } } }, number, day } = useWords();
   return (
     <Table name={label + colon + t.besides.title} heads={[[t.besides.title], [t.besides.learned], [t.number, true], [t.people, true], [t.first], [t.last], [t.entries]]}>
       {all.map(({ channel, flow, agreement, learned, subjects, first, last, from }) => (
         <tr key={from.figure}>
           <th scope="row" class="channel">{handovers[channel] ?? (channels[channel] ?? (channel === "lookup" ? t.besides.lookup : t.besides.page))(plain(flow))}
-            {channel in channels && <small>{plain(detailOf(from))}</small>}<small>{t.version(agreement)}</small></th>
+            {channel in channels && <small>{plain(detailOf(from))}</small>}
+            {channel === "reference" && from.figure.endsWith(":link") && <small>{files.links.label}</small>}<small>{t.version(agreement)}</small></th>
           <td>{flow ? <span lang="en">{learned.map(({ name }) => plain(name)).join(", ")}</span> : t.besides.everything}</td>
           <td class="n">{number(from.entries)}</td><td class="n">{isUnnamed(channel) ? "–" : subjects === null ? partial.unknown : number(subjects)}</td>
           <td class="form">{day(first)}</td><td class="form">{day(last)}</td><td><Source of={from} all={sources} /></td>
