@@ -16,8 +16,8 @@ from test_sign_in import OWN, Browser, link
 from workload_api import JSON, PARTY, SECTION, Gateway, Release, approve, container, with_workload
 
 LIMIT = 1 << 20
-#: Each documented operation with a path that fits it.
-OPERATIONS = {name: (method, re.sub(r"\{[^}]+\}", "1", path)) for name, (method, path) in documented_operations().items()}
+#: Each documented operation with a path that fits it. A response to HEAD has no error code, and the other methods of its path stand for it.
+OPERATIONS = {name: (method, re.sub(r"\{[^}]+\}", "1", path)) for name, (method, path) in documented_operations().items() if method != "HEAD"}
 #: Listed by hand, so that a new route under one of the server's prefixes does not reach workloads unnoticed.
 FOR_WORKLOADS = {
     "disclose", "discloseRecord", "discloseRecords", "discloseBatch", "find", "aggregate", "query", "count", "putKeyedRecord", "writeRecords",
@@ -25,6 +25,10 @@ FOR_WORKLOADS = {
     "listSubjects", "listUnfit", "followChanges",
     "exportSubject", "linkSubject", "restrict", "unrestrict", "showChoices", "choose", "withdrawChoice", "objectMany", "erase", "eraseMany",
     "notices", "acknowledgeNotices", "receipt", "entry", "privatePart", "showAgreement",
+    "uploadFile", "uploadRecordFile", "createUpload", "createRecordUpload", "continueUpload", "endUpload", "overrideUpload",
+    "describeUploads", "downloadFile", "downloadRecordFile", "exportArchive",
+    # These reach their handlers, which give a workload no link.
+    "linkFile", "linkRecordFile", "linkOwnFile", "linkArchive",
     # Public routes that only read.
     "tickets", "orders", "checkpoint", "tile", "adoptedAgreement", "moduleStatement", "order", "verifierKey", "alive", "ready", "metrics",
     "openapi", "console", "logAddress", "consoleFile"}
@@ -113,7 +117,7 @@ def released(tmp_path_factory):
 
 
 def outcome(answer):
-    return answer.code if answer.status >= 400 else answer.status
+    return answer.code if answer.status >= 400 and answer.body else answer.status
 
 
 def outcomes(client, headers=None):

@@ -118,7 +118,8 @@ export class UploadBody {
   close(): void {
     const source = this.#source;
     if (!(source instanceof Readable)) return;
-    if ("httpVersion" in source) source.resume();
+    // Unlike resume(), a listener also discards the rest once the upload's iterator has let go.
+    if ("httpVersion" in source) source.on("data", () => undefined);
     else source.destroy();
   }
 
