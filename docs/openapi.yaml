@@ -1148,7 +1148,7 @@ paths:
         '200':
           description: The upload is complete if its offset equals its length.
           headers:
-            Upload-Metadata: {description: 'The file''s `filename` and `filetype` in base64, until the upload is complete', schema: {type: string}}
+            Upload-Metadata: {description: 'The file''s `filename` and `filetype` in base64, until the upload is complete. Only the depositor''s certificate gets it', schema: {type: string}}
             Upload-Offset: {$ref: '#/components/headers/UploadOffset'}
             Upload-Length: {$ref: '#/components/headers/UploadLength'}
             Upload-Expires: {$ref: '#/components/headers/UploadExpires'}

@@ -68,6 +68,7 @@ def exercise_tus(call, app, nobody):
             call(nobody, method, path, body, {**chunk, **headers})
     call(app, "HEAD", path, None, TUS)  # The depositor also gets the receipt.
     path = create()
+    call(app, "HEAD", path, None, TUS)  # And the metadata of an unfinished upload.
     for method in ("OPTIONS", "HEAD", "DELETE"):
         for target, headers in (("/v1/uploads/none", TUS), (path, {}), (path, TUS)):
             call(nobody, method, target, None, headers)
