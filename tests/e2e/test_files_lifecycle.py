@@ -15,6 +15,7 @@ import pytest
 
 from holdfast import Client, Holdfast, run
 from media import TUS, Media, content, download_path, stored_files, upload_path, with_media
+from reconnecting import ReconnectingClient
 from test_social_lifecycle import back_up
 from transfers import LARGE_BYTES, OpenUpload, SlowDownload, StalledDownload
 
@@ -50,7 +51,7 @@ class Site(Holdfast):
         return self
 
     def client(self, profile: str | None = None) -> Client:
-        self.clients.append(super().client(profile))
+        self.clients.append(ReconnectingClient(self.url, self.context(profile)))
         return self.clients[-1]
 
     def stop(self) -> int:

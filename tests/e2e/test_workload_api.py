@@ -12,6 +12,7 @@ import pytest
 
 from holdfast import Client, Holdfast, disclose, run
 from leaks.routes import documented_operations
+from reconnecting import ReconnectingClient
 from test_sign_in import OWN, Browser, link
 from workload_api import JSON, PARTY, SECTION, Gateway, Release, approve, container, with_workload
 
@@ -33,17 +34,6 @@ FOR_WORKLOADS = {
     "tickets", "orders", "checkpoint", "tile", "adoptedAgreement", "moduleStatement", "order", "verifierKey", "alive", "ready", "metrics",
     "openapi", "console", "logAddress", "consoleFile"}
 LOG_READ = json.dumps({"digest": "ab" * 32, "size_bytes": 918273645})
-
-
-class ReconnectingClient(Client):
-    """The server resets the connections of a caller that has lost its access. OpenSSL can report that as its own error."""
-
-    def call(self, method, path, body=None, headers=None, retry=True):
-        try:
-            return super().call(method, path, body, headers, retry)
-        except ssl.SSLEOFError:
-            self.close()
-            return super().call(method, path, body, headers, retry=False)
 
 
 class Site(Holdfast):

@@ -11,7 +11,7 @@ KEYS = {"messages": ("message", "user.device.cookie_id"), "reports": ("case", "u
 REFERENCES = {"messages": ("sender", "remove"), "reports": ("accused", "keep")}
 #: The field of each collection's index `by-value`. That of messages is unique.
 INDEXED = {"messages": "topic", "reports": "place"}
-WITHHELD_FROM_ALL, WITHHELD_FROM_ACCUSED = "extra", ("complaint", "case")
+WITHHELD_FROM_ALL, WITHHELD_FROM_ACCUSED = "extra", ("complaint", "case", "evidence")
 HOLD_FLOW, INDEX_FLOWS = "moderation", ("timeline", "partner", "moderation")
 #: A float cannot spell the prefix of the other markers.
 FLOAT_PREFIX = "735560"

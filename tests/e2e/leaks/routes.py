@@ -4,9 +4,11 @@ from typing import NamedTuple
 
 import yaml
 from holdfast import ROOT
+from media import TUS
 
 from . import linked
-from .world import FIELDS, KEYS, MODULE, PEOPLE, SPARE, USE, WORKLOAD
+from .files import CHUNK, LINK_CHANNEL
+from .world import FIELDS, FILES, KEYS, MODULE, PEOPLE, SPARE, USE, WORKLOAD
 
 JSON, NDJSON, TEXT = ({"Content-Type": media} for media in ("application/json", "application/x-ndjson", "text/plain"))
 #: The people whom the routes read. The leaver is left out because each erasure also ends their history.
@@ -181,8 +183,55 @@ def import_rows(search, party):
         yield Request({"collection": collection}, lines(rows), NDJSON)
 
 
+# ---- files
+@route("downloadFile", "downloadRecordFile", "linkFile", "linkRecordFile", channel="flow")
+def read_file(search, party):
+    world, is_keyed = search.world, "{key}" in search.operations[search.operation][1]
+    places = [search.files.place_of(body) for body, _ in world.files if body.person in READ]
+    for flow, terms in world.flows.items():
+        wanted = [each for each in places if bool(each.key) == is_keyed and each.collection in terms.get("gives", FIELDS)]
+        for place in guesses(search, party, flow, wanted):
+            yield Request(place.parameters(flow=flow), confirms=(200, place.key) if is_keyed else ())
+
+
+@route("downloadLinkedFile", channel=LINK_CHANNEL)
+def follow_link(search, party):
+    return (Request({"token": token}) for token in (UNKNOWN, *search.files.links.values()))
+
+
+@route("uploadFile", "uploadRecordFile", "createUpload", "createRecordUpload", channel="deposit-results")
+def upload_file(search, party):
+    """An upload that succeeds, and one whose condition guesses a key."""
+    method, template = search.operations[search.operation]
+    collection = "invites" if "{key}" in template else "profile"
+    place = {"collection": collection, "field": FILES[collection][0], "subject": "scratch", "key": "upload"}
+    yield Request(place, "x", TEXT) if method == "PUT" else Request(place, None, {**TUS, "Upload-Length": "3"})
+    if method == "POST" and search.answer.status == 201:
+        search.known["upload"] = search.files.take_token(search.answer.json()["path"])
+    if search.operation == "uploadRecordFile":
+        key = search.world.key("plain", collection)
+        yield Request({**place, "subject": search.world.id("plain"), "key": key.text}, "x", {**TEXT, "If-None-Match": "*"}, confirms=(412, key))
+
+
+@route("uploadOffset", "continueUpload", "overrideUpload", "describeUploads", "endUpload")
+def use_upload(search, party):
+    """The unfinished upload has markers. It is at another offset, so these requests leave it as it is."""
+    body = "" if search.operations[search.operation][0] in ("PATCH", "POST") else None
+    headers = {**CHUNK, "X-HTTP-Method-Override": "PATCH"}
+    yield Request({"token": search.known.get("upload", UNKNOWN)}, body, headers)
+    if search.operation != "endUpload":
+        yield Request({"token": search.files.unfinished_token}, body, headers)
+
+
+@route("linkOwnFile", "linkArchive", "downloadLinkedArchive", "allowRanges")
+def ask_for_subject_s_link(search, party):
+    """No party gets these links, and no other link's token opens an archive."""
+    token = next(iter(search.files.links.values()), search.files.unfinished_token)
+    yield Request({"subject": search.world.id("plain"), "id": search.known["file"], "token": token})
+
+
 # ---- people's rights
-@route("exportSubject", channel="exports")
+@route("exportSubject", "exportArchive", channel="exports")
 @route("linkSubject", channel="link")
 @route("showChoices", channel="choices")
 def read_subject(search, party):

@@ -9,9 +9,11 @@ import subprocess
 from typing import NamedTuple
 
 from holdfast import HANG_SECONDS, ROOT, SMALLEST_MODULE, Answer, Client, Holdfast, run
+from reconnecting import ReconnectingClient
 
 from . import linked
 from .activity import GATEWAY, Activity
+from .files import FOR_SUBJECTS, LINK_CHANNEL, NEED_LINKS, Files, unpacked
 from .routes import ALWAYS_REFUSED, JSON, NEED_AUDITORS, NEED_WORKLOAD, ROUTES, TEXT, Request, documented_operations
 from .views import Views
 from .world import CLEAR, FIELDS, KEYS, MODULE, OUTSIDER, OVERSEER, PARTIES, PEOPLE, SPARE, TRUSTEE, USE, Marker, World
@@ -78,13 +80,15 @@ class Search:
     def __init__(self, folder, seed, module):
         self.server, self.module = Holdfast(folder), module
         self.world = World(seed, self.server.agreement())
-        self.operations = documented_operations()
+        self.operations, self.files = documented_operations(), Files(self)
         self.operation, self.state, self.answer, self.ticket, self.activity = None, OPEN, None, None, None
         self.clients, self.cursors, self.known, self.receipts, self.exports = {}, {}, {}, [], {}
         self.sightings, self.called, self.succeeded, self.public_log, self.faults = set(), set(), set(), set(), []
 
     def run(self):
         """Returns the faults; each begins with the name of the check that found it."""
+        with open(self.server.dir / "holdfast.yaml", "a") as config:
+            config.write("log-level: debug\n")
         self.server.start(adopt=False)
         try:
             self.prepare()
@@ -100,6 +104,7 @@ class Search:
                 self.call_every_route(party)
                 self.order("resume", party)
             self.exports.update({person: self.export(person) for person in PEOPLE if person != "erased"})
+            self.faults += [*self.files.check_own_links(), *self.files.check_at_rest()]
             return sorted({*self.faults, *self.check_coverage(), *self.check_states(), *Views(self).check()})
         finally:
             for client in self.clients.values():
@@ -111,7 +116,8 @@ class Search:
         server, world = self.server, self.world
         server.adopt(edit=lambda _: world.text())
         run("key", "certificate", "--party", OUTSIDER, "--dir", server.dir, "-o", server.dir / "clients" / OUTSIDER)
-        self.clients = {**{party: server.client(party) for party in PARTIES}, ANONYMOUS: server.client()}
+        contexts = {**{party: server.context(party) for party in PARTIES}, ANONYMOUS: server.context()}
+        self.clients = {party: ReconnectingClient(server.url, context) for party, context in contexts.items()}
         self.prepare_documents()
         if "workloads" in world.document:
             self.activity = Activity(self)
@@ -124,6 +130,10 @@ class Search:
         for record in linked.RECORDS:
             path = f"/v1/collections/{record.collection}/subjects/{world.id(record.owner)}/records/{world.linked_marker(record).text}"
             self.must(world.collections[record.collection]["from"][0], "PUT", path, json.dumps(world.linked_fields(record)), JSON)
+        for person in PEOPLE:
+            self.files.plant(person, in_linked_records=True)
+        self.files.begin_upload()
+        self.known["file"] = re.search(r'"id": "([0-9a-f]{16,})", "name"', json.dumps(self.export("plain")))[1]
         refused = self.clients[TRUSTEE].call("POST", "/v1/agreement", self.known["retyping version"], TEXT)
         assert refused.code == "agreement.type.held", refused.body  # From now on listUnfit has people to list.
         serving, copier = world.document["subjects"]["served-by"][0], world.recipient("copies")
@@ -168,6 +178,11 @@ class Search:
                 method, path = "POST", f"{path}/records/{world.key(person, collection).text}"
             record = {SPARE: "planted", **{field: world.marker(person, collection, field).text for field in fields}}
             self.must(world.collections[collection]["from"][0], method, path, json.dumps(record), JSON)
+        self.files.plant(person)
+
+    def fetch_anonymously(self, path):
+        answer = self.must(ANONYMOUS, "GET", path)
+        return answer.body + repr(answer.headers.items()).encode() + unpacked(answer)
 
     def order(self, *words, signer=OVERSEER):
         return json.loads(run(*words, "--key", self.server.folder / f"{signer}.key", "--server", self.server.evidence_url, "--json").stdout)
@@ -216,7 +231,8 @@ class Search:
         received = self.answer.body + repr(self.answer.headers.items()).encode()
         if self.answer.status < 400:
             self.succeeded.add(self.operation)
-            received += self.note_success(party, request)
+            received += self.note_success(party, request) + unpacked(self.answer)
+        self.files.note(party, received)
         if self.activity:
             self.activity.note(party, received)
         sent = f"{path} {body}"
@@ -226,15 +242,18 @@ class Search:
         if (channel, party) == ("module-log", TRUSTEE):  # The trustee runs the modules, so their logs are in its custody.
             channel = "custody"
         flow = request.parameters.get("flow", "")
+        if channel == LINK_CHANNEL:
+            self.files.linked.update(marker for marker, _ in found)
+            return
+        person = next((each for each in PEOPLE if self.world.id(each) == request.parameters.get("subject")), None)
         for marker, level in found:
-            way = self.note_exported(request, marker, channel) if channel in ("exports", "link") else channel
+            way = self.note_exported(person, marker, channel) if channel in ("exports", "link") else channel
             self.sightings.add(Sighting(party, marker, level, way, flow, self.operation, self.state))
         if (self.state, flow) == (SPENT, "desk") and self.operation != "aggregate":
             self.note_spent_refusals(sent)
 
-    def note_exported(self, request, marker, channel):
+    def note_exported(self, person, marker, channel):
         """Returns the marker's channel: another person's marker leaves by a channel of its own."""
-        person = next(each for each in PEOPLE if self.world.id(each) == request.parameters["subject"])
         if marker.field == linked.WITHHELD_FROM_ALL or (marker.field in linked.WITHHELD_FROM_ACCUSED and person != marker.person):
             self.faults.append(f"withheld: {self.operation} of '{person}' has {marker.name}")
         if marker.kind != "id" and person not in marker.people | {marker.record and marker.record.cc}:
@@ -247,6 +266,8 @@ class Search:
             self.faults.append(f"suspension: {self.operation} succeeded for {party}")
         if self.operation in ("tile", "entry", "receipt"):
             self.public_log.add(self.answer.body)
+        if self.operation in ("linkFile", "linkRecordFile"):
+            return self.files.take_link(request.parameters)
         return self.open_link(request.parameters["subject"]) if self.operation == "linkSubject" else b""
 
     def open_link(self, subject):
@@ -274,12 +295,16 @@ class Search:
     def check_coverage(self):
         yield from uncalled(self.operations, self.called)
         excused = ALWAYS_REFUSED | (set() if "auditors" in self.world.document else NEED_AUDITORS) | (set() if self.activity else NEED_WORKLOAD)
+        excused |= FOR_SUBJECTS | (set() if self.world.has_links else NEED_LINKS)
         for operation in ROUTES.keys() - self.succeeded - excused:
             yield f"coverage: {operation} succeeded for nobody, so its response was not searched"
         for channel in CARRYING - {each.channel for each in self.sightings}:
             yield f"coverage: no marker was seen on the channel {channel}, which must carry some"
         for field in linked.FIELDS["messages"].keys() - {each.marker.field for each in self.sightings if each.flow}:
             yield f"coverage: no flow returned the marker of messages.{field}"
+        for operation in ("downloadFile", "downloadRecordFile", "exportArchive"):
+            if not {body for body, _ in self.world.files} & {each.marker for each in self.sightings if each.operation == operation}:
+                yield f"coverage: {operation} returned the bytes of no file"
         if not any(each.marker.kind == "id" and each.channel == "query" for each in self.sightings):
             yield "coverage: no query named a person"
         if not any(each.marker.person == "erased" and each.flow == linked.HOLD_FLOW for each in self.sightings):

@@ -8,6 +8,9 @@ from . import linked
 from .routes import JSON
 from .world import CLEAR, GENERALISED, KEYS, OUTSIDER, OVERSEER, PARTIES
 
+#: `check` shows at most 100 findings, and one prohibition can have several.
+PROHIBITIONS_PER_CHECK = 10
+
 
 def levels_of(form):
     """The levels at which a marker can be seen in a field of this form."""
@@ -88,8 +91,11 @@ class Views:
     def check_absolute_answers(self):
         """The outsider receives no marker (`Search.check_states`). `ask` may call that "nothing" only if the log is private."""
         is_private = "auditors" in self.world.document
-        for question, absolute in ((f"what can {OUTSIDER} learn", f"'{OUTSIDER}' can learn nothing."),
-                                   ("can GB learn user", "No: nothing of user can reach GB, in any form.")):
+        category = "user.contact" if self.world.has_links else "user"  # A link can reach the outsider too, and files.py checks that.
+        questions = {f"can GB learn {category}": f"No: nothing of {category} can reach GB, in any form."}
+        if not self.world.has_links:
+            questions[f"what can {OUTSIDER} learn"] = f"'{OUTSIDER}' can learn nothing."
+        for question, absolute in questions.items():
             answer = json.loads(run("agreement", "ask", question, self.search.server.folder / "agreement-1.yaml", "--json", check=False).stdout)
             if not answer.items() <= self.ask(question).items():
                 yield f"ask: {question}: the command and the route disagree"
@@ -101,6 +107,10 @@ class Views:
     def check_prohibitions(self):
         """Adds a prohibition of everything that a party received. `check` must find each of them broken."""
         wanted = sorted({(each.marker.category, each.party) for each in self.sightings if each.marker.category and not self.is_own_deposit(each)})
+        for first in range(0, len(wanted), PROHIBITIONS_PER_CHECK):
+            yield from self.check_broken(wanted[first:first + PROHIBITIONS_PER_CHECK])
+
+    def check_broken(self, wanted):
         text, path = self.world.text() + "prohibitions:\n", self.search.server.folder / "prohibited.yaml"
         path.write_text(text + "".join(f"  - {{never: {category}, to: {{party: {party}}}}}\n" for category, party in wanted))
         findings = json.loads(run("agreement", "check", path, "--json", check=False).stdout).get("findings", [])
@@ -114,6 +124,7 @@ class Views:
         report = json.loads(server.report("--json", *(("--dir", server.dir, "--as", OVERSEER) if "auditors" in self.world.document else ())))
         if self.search.activity:
             yield from self.search.activity.check(self.ask, report)
+        yield from self.search.files.check_links(self.ask, report)
         facts = by_level(facts_in_report(report))
         standing = {each["channel"] for each in report["channels"]}
         totals = {(each["party"]["name"], reached["category"]) for each in report["recipients"] for reached in each["categories"]}

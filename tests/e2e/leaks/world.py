@@ -17,6 +17,9 @@ PARTIES = (*RECIPIENTS, OUTSIDER)
 FIELDS = {"profile": {"name": "user.name", "email": "user.contact.email", "job": "user.job_title"},
           "invites": {"note": "user.content.private", "city": "user.contact.address.city"}}
 KEYS = {"invites": ("guest", "user.contact.phone_number")}
+#: By collection: its field of type file, and the category. A file has one marker in its bytes and another in its name.
+FILES = {"profile": ("portrait", "user.content.self_image"), "invites": ("scan", "user.government_id.passport_number"),
+         "messages": ("attachment", "user.behavior.search_history"), "reports": ("evidence", "user.criminal_history")}
 ID_CATEGORY = "user.unique_id"
 #: Each collection has this field without a marker, so that the search can write without destroying one.
 SPARE = "spare"
@@ -65,6 +68,7 @@ class World:
         self.flows, self.collections = self.document["flows"], self.document["collections"]
         self.markers = [marker for person in PEOPLE for marker in self.make_markers(person)]
         self.add_linked_records()
+        self.add_files()
         self.prefixes = spellings(PREFIX) | spellings(linked.FLOAT_PREFIX)
         self.spellings = {marker: spellings(marker.text) for marker in self.markers}
 
@@ -109,6 +113,24 @@ class World:
             for field, (kind, category) in {**linked.FIELDS[record.collection], key: ("text", key_category)}.items():
                 text = f"{linked.FLOAT_PREFIX}{chance.randrange(10**7):07}.25" if kind == "float" else f"{PREFIX}{chance.getrandbits(64):016x}"
                 self.markers.append(Marker(text, record.owner, "key" if field == key else "field", record.collection, field, category, record))
+
+    def add_files(self):
+        #: With links, `ask` predicts the files for everybody, so only the seeds without them can find a gap in another channel.
+        self.has_links, self.files = self.seed % 3 == 1, []
+        for collection, (field, category) in FILES.items():
+            self.collections[collection]["fields"][field] = {"type": "file", "category": category}
+            owners = [(each.owner, each) for each in linked.RECORDS if each.collection == collection] or [(each, None) for each in PEOPLE]
+            for person, record in owners:
+                body, name = (Marker(f"{PREFIX}{self.chance.getrandbits(64):016x}", person, "field", collection, field, category, record)
+                              for _ in range(2))
+                self.files.append((body, name))
+                self.markers += [body, name]
+        for name, flow in self.flows.items():
+            for collection, fields in flow.get("gives", {}).items():
+                is_clear = name in ("pages", "desk", "timeline", linked.HOLD_FLOW) or self.chance.random() < 0.5
+                fields[FILES[collection][0]] = "clear" if is_clear else "redacted"
+            if self.has_links and name in ("pages", "desk", "timeline"):
+                flow["links"] = "1h"
 
     def make_collection(self, name):
         fields = {field: {"type": "text", "category": category} for field, category in {**FIELDS[name], SPARE: "user.account.settings"}.items()}
