@@ -180,7 +180,7 @@ def test_a_pause_hides_a_person_until_it_ends(join, moderator):
 
 def test_long_lists_are_paged(join, moderator):
     assert [page.count('class="member"') - 1 for page in moderator.pages("/post?id=post-0")] == [20, 6]
-    posts = re.findall(r'/post\?id=(post-\w+)"', "".join(moderator.pages("/posts")))
+    posts = re.findall(r'/post\?id=(post-\w+)">', "".join(moderator.pages("/posts")))
     assert len(posts) == len(set(posts)) == 49
     talker = join("talker")
     for number in range(22):
