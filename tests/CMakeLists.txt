@@ -46,8 +46,9 @@ if(NOT HOLDFAST_SANITIZE)
   holdfast_pytest(fault_first_start fault/test_first_start.py)
   holdfast_pytest(fault_clock fault/test_clock.py)
   holdfast_pytest(fault_social fault/test_social_faults.py)
+  holdfast_pytest(fault_files fault/test_file_faults.py)
   set_tests_properties(fault_campaign PROPERTIES TIMEOUT 7200 PROCESSORS 2 COST 300)
-  set_tests_properties(fault_campaign fault_memory fault_first_start fault_clock fault_social PROPERTIES LABELS e2e
+  set_tests_properties(fault_campaign fault_memory fault_first_start fault_clock fault_social fault_files PROPERTIES LABELS e2e
     ENVIRONMENT "HOLDFAST_BINARY=$<TARGET_FILE:holdfast>;HOLDFAST_FAULTY_FS=$<TARGET_FILE:faulty_fs>;PYTHONDONTWRITEBYTECODE=1")
   add_subdirectory(negative)
 endif()

@@ -21,7 +21,7 @@ NOT_ERRORS = re.compile(r"log_?\.event$|^bad_statement$")
 # Literals of a code's shape that are none: Fideslang's terms, the engine's properties and files, fields of a statement and
 # of examples. The kinds of entries are read from the room that has them.
 OTHER_LITERALS = re.compile(r"(user|essential|rocksdb|predicate|holdfast|src|profile|views|org)\.|(subject\.name|root\.keys|cluster\.key|agreement\.yaml|people\.csv"
-                            r"|ca\.crt|client\.crt|client\.key|index\.json|manifest\.json|sandbox\.internal)$")
+                            r"|ca\.crt|client\.crt|client\.key|export\.json|index\.json|manifest\.json|sandbox\.internal)$")
 ENTRY_KINDS = ROOT / "src/evidence/formats/entry.cc"
 # "source code" of failures that no request is answered with: commands' own, those of a start, and bounds that callers are held to
 # before.

@@ -227,7 +227,10 @@ def test_the_command_line_uploads_downloads_links_and_exports(server, app, tmp_p
     data = content(2_000_000)
     (tmp_path / "My Clip.MP4").write_bytes(data)
     assert "as video/mp4" in server.cli("file", "put", "clips.video", "typist", tmp_path / "My Clip.MP4", "--record", "k").stdout
-    server.cli("file", "get", "watch", "clips.video", "typist", "--record", "k", "-o", tmp_path / "copy")
+    got = json.loads(server.cli("file", "get", "watch", "clips.video", "typist", "--record", "k", "-o", tmp_path / "copy", "--json").stdout)
+    run("log", "proof", got["receipt"], "--log", server.evidence_url, "-o", tmp_path / "proof")
+    run("log", "check-receipt", tmp_path / "proof", "--log", server.evidence_url, "--log-key", server.dir / "keys/log.vkey",
+        "--payload", tmp_path / "copy", "--salt", got["salt"])
     assert (tmp_path / "copy").read_bytes() == data
     url = server.cli("file", "link", "watch", "clips.video", "typist", "--record", "k").stdout.strip()
     assert app.browser.call("GET", urllib.parse.urlsplit(url).path).body == data
@@ -240,11 +243,12 @@ def test_the_command_line_uploads_downloads_links_and_exports(server, app, tmp_p
     assert (missing.returncode, list(tmp_path.glob("none*"))) == (5, [])
 
 
-def test_the_report_counts_downloads_and_links(server, app):
+def test_the_report_and_the_verifier_show_downloads_and_links(server, app):
     app.upload("members.avatar", "counted", b"x")
     app.download("members.avatar", "counted")
     app.link("members.avatar", "counted")
     assert {"file", "file-link"} <= {each["channel"] for each in json.loads(server.report("--json"))["disclosures"]}
+    assert "members.avatar (flow watch, by a link that anybody who holds it can use)" in server.verify().stdout
 
 
 @pytest.mark.parametrize("old, new, code", [

@@ -26,7 +26,7 @@ constexpr std::string_view kTusFields = "Tus-Resumable: 1.0.0\r\nTus-Version: 1.
 const std::string& linked_upload_fields() {
   static const std::string fields = std::string(kTusFields) +
                                     "Access-Control-Allow-Origin: *\r\nAccess-Control-Expose-Headers: Upload-Offset, "
-                                    "Upload-Length, Upload-Expires, Upload-Metadata,  "
+                                    "Upload-Length, Upload-Expires,  "
                                     "Tus-Resumable, Tus-Version, Tus-Extension, Tus-Max-Size\r\n";
   return fields;
 }
@@ -158,7 +158,8 @@ Task<void> tell_offset(Service& service, Exchange& exchange) {
   HF_CO_TRY(const auto upload, co_await resume_upload(service, exchange));
   HF_CO_CHECK(co_await upload->save());
   set_upload_fields(exchange, *upload);
-  if (const StoredFile& file = upload->file(); !upload->deposit())
+  // The name is personal data, so a link alone does not get it.
+  if (const StoredFile& file = upload->file(); !upload->deposit() && upload->is_by_depositor())
     exchange.set_field("Upload-Metadata",
                        fmt::format("filename {},filetype {}", to_base64(file.name), to_base64(file.media_type)));
   exchange.answer(200, "", "");

@@ -295,7 +295,6 @@ Task<std::unique_ptr<Upload>> Uploads::begin(Caller caller, NewUpload wanted) {
   HF_CO_CHECK(check_file_size(wanted.size_bytes.value_or(0)));
   if (wanted.name.size() > kFileNameBytesMax || !is_utf8(wanted.name))
     co_return fail(Code::invalid, "file.name", "", "a file's name is at most 1024 bytes of UTF-8");
-
   const auto create = [&]() -> Result<std::unique_ptr<Upload>> {
     HF_TRY(vault::Subject owner, open_upload_owner(*impl_, caller, wanted));
     HF_TRY(const bool needs_record, has_row(*impl_, owner, collection, wanted.place.key));
@@ -323,7 +322,6 @@ Task<std::unique_ptr<Upload>> Uploads::resume(Caller caller, std::string token) 
   if (!may_continue(*active->plan, state, !link.permit.party.empty())) co_return link_ended();
   auto upload = std::make_unique<RunningUpload>(*impl_, trustee_.writes(), std::move(state), std::move(stored->owner));
   upload->take_over(std::move(token), std::move(link.permit), std::move(turn), stored->expires);
-
   co_return std::unique_ptr<Upload>(std::move(upload));
 }
 

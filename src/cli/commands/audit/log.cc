@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <fstream>
 #include <memory>
 
 #include "base/file.h"
@@ -104,12 +105,25 @@ Result<int> show_proof(const LogOptions& options, bool as_json) {
   return exit_ok;
 }
 
+/// The entry of a downloaded file commits to the file's hash. The file may be too large to be read at once.
+Result<std::string> hash_in_hex(const std::string& path) {
+  HF_CHECK(require_input(path));
+  std::ifstream in(path, std::ios::binary);
+  Sha256 hash;
+  for (std::array<char, 65536> piece{}; in.read(piece.data(), piece.size()) || in.gcount() > 0;)
+    hash.add({piece.data(), static_cast<std::size_t>(in.gcount())});
+  if (!in.eof()) return fail(Code::invalid, "file.io", path, "cannot read this file");
+  return to_hex(hash.finish().view());
+}
+
 /// Does the entry stand for just this payload? The salt came with it, and only its recipient has both.
 Result<void> check_payload(const LogOptions& options, ByteView salt, const Bytes& entry) {
-  HF_TRY(const std::string payload, read_input(options.payload));
   HF_TRY(const auto decoded, evidence::Entry::decode(entry));
+  const auto* const released = std::get_if<evidence::Released>(&decoded.event);
+  HF_TRY(const std::string payload,
+         released && released->file ? hash_in_hex(options.payload) : read_input(options.payload));
   const Hash* digest = nullptr;
-  if (const auto* released = std::get_if<evidence::Released>(&decoded.event)) digest = &released->digest;
+  if (released) digest = &released->digest;
   if (const auto* answered = std::get_if<evidence::QueryAnswered>(&decoded.event)) digest = &answered->digest;
   if (const auto* summed = std::get_if<evidence::AggregateReleased>(&decoded.event)) digest = &summed->digest;
   if (const auto* exported = std::get_if<evidence::SubjectExported>(&decoded.event)) digest = &exported->digest;
