@@ -263,7 +263,7 @@ Task<std::span<const Bytes>> Download::read(std::uint64_t offset, std::uint64_t 
     held_at_ = now;
     return parts;
   };
-  co_return co_await await_job(impl_->role.leader().files.threads(), work);
+  co_return co_await await_long_job(impl_->role.leader().files.download_threads(), work);
 }
 
 Task<ReleasedFile> Downloads::release(Caller caller, std::string flow, FilePlace place,

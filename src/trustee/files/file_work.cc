@@ -1,6 +1,7 @@
 #include "trustee/files/file_work.h"
 
 #include "base/pause.h"
+#include "storage/shared.h"
 #include "trustee/impl.h"
 
 namespace holdfast::trustee {
@@ -12,7 +13,17 @@ constexpr UnixMillis kUploadsCheckedEveryMs = 600'000;
 /// Checking the uploads takes at most this share of the collector's time, however many there are.
 constexpr int kCheckShare = 20;
 
+constexpr unsigned kUploadThreads = 8, kRemoteDownloadThreads = 16;
+
+/// A local read mostly computes, and more threads than cores would add up to a larger share of the processor.
+unsigned download_thread_count(storage::Store& store) {
+  return storage::shared(store) ? kRemoteDownloadThreads : std::max(2U, std::thread::hardware_concurrency());
+}
+
 }  // namespace
+
+FileWork::FileWork(Trustee::Impl& self)
+    : self_(self), download_threads_(download_thread_count(self.store)), upload_threads_(kUploadThreads) {}
 
 void FileWork::start() {
   collector_ = std::jthread([this](const std::stop_token& stop) { collect(stop); });
@@ -20,7 +31,8 @@ void FileWork::start() {
 
 void FileWork::join() {
   collector_ = {};
-  threads_.join();
+  download_threads_.join();
+  upload_threads_.join();
 }
 
 void FileWork::note_upload(UnixMillis expires) {

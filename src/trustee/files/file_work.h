@@ -14,12 +14,14 @@ namespace holdfast::trustee {
 class FileWork {
  public:
   /// `self` must outlive it.
-  explicit FileWork(Trustee::Impl& self) : self_(self) {}
+  explicit FileWork(Trustee::Impl& self);
   void start();
   void join();
 
-  /// They wait for the disk or the cluster, so that no event loop does.
-  boost::asio::thread_pool& threads() { return threads_; }
+  /// These wait for the disk or the cluster, so that no event loop does. Those of downloads have a low priority, so
+  /// that records are served first. Those of uploads take locks that deposits wait for, and keep the usual one.
+  boost::asio::thread_pool& download_threads() { return download_threads_; }
+  boost::asio::thread_pool& upload_threads() { return upload_threads_; }
   /// One request at a time works on an upload.
   SubjectTurns& turns() { return turns_; }
   static LockerId turn_of(const StoredFileId& upload) { return {upload.bytes}; }
@@ -27,14 +29,12 @@ class FileWork {
   void note_upload(UnixMillis expires);
 
  private:
-  static constexpr std::size_t kThreads = 16;
-
   void collect(const std::stop_token& stop);
   Result<void> drop_ended_uploads(bool after_erasure);
 
   Trustee::Impl& self_;
   SubjectTurns turns_;
-  boost::asio::thread_pool threads_{kThreads};
+  boost::asio::thread_pool download_threads_, upload_threads_;
   std::atomic<bool> has_files_ = false;
   std::atomic<UnixMillis> uploads_due_ = 0;  ///< the earliest time at which an upload may have ended
   std::jthread collector_;

@@ -131,7 +131,7 @@ class RunningUpload final : public Upload {
     HF_CO_CHECK(check_file_size(file().size_bytes + bytes.size(), size_bytes()));
     if (bytes.empty()) co_return Result<void>{};
     const auto append = [&] { return writer_->append(bytes); };
-    HF_CO_CHECK(co_await await_job(work_.threads(), append));
+    HF_CO_CHECK(co_await await_job(work_.upload_threads(), append));
     const bool is_due = file().size_bytes - saved_bytes_ >= kSaveEveryBytes ||
                         std::chrono::steady_clock::now() - saved_at_ >= kSaveEvery;
     if (is_due && state_.wanted.is_resumable && file().size_bytes != size_bytes()) co_return co_await save();
@@ -147,7 +147,7 @@ class RunningUpload final : public Upload {
       state_.progress = writer_->state();
       return store();
     };
-    co_return co_await await_job(work_.threads(), sync);
+    co_return co_await await_job(work_.upload_threads(), sync);
   }
 
   Task<void> finish() override {
@@ -160,7 +160,7 @@ class RunningUpload final : public Upload {
       state_.progress = received_.encode();
       return state_.wanted.is_resumable ? store() : Result<void>();
     };
-    if (state_.stage == Stage::receiving) HF_CO_CHECK(co_await await_job(work_.threads(), complete));
+    if (state_.stage == Stage::receiving) HF_CO_CHECK(co_await await_job(work_.upload_threads(), complete));
     Result<Deposit> deposited = co_await attach();
     const bool can_retry =
         !deposited && (deposited.error().code == Code::unavailable || vault::is_overtaken(deposited.error()));
@@ -174,12 +174,12 @@ class RunningUpload final : public Upload {
     state_.stage = Stage::deposited;
     state_.receipt = deposited->receipt;
     const auto note = [&] { return store(); };
-    co_return co_await await_job(work_.threads(), note);
+    co_return co_await await_job(work_.upload_threads(), note);
   }
 
   Task<void> drop() override {
     const auto work = [&] { return self_.vault->drop_uploads({&file().id, 1}); };
-    co_return co_await await_job(work_.threads(), work);
+    co_return co_await await_job(work_.upload_threads(), work);
   }
 
  private:
@@ -304,7 +304,7 @@ Task<std::unique_ptr<Upload>> Uploads::begin(Caller caller, NewUpload wanted) {
     HF_CHECK(upload->create());
     return upload;
   };
-  co_return co_await await_job(impl_->role.leader().files.threads(), create);
+  co_return co_await await_job(impl_->role.leader().files.upload_threads(), create);
 }
 
 Task<std::unique_ptr<Upload>> Uploads::resume(Caller caller, std::string token) {
@@ -314,7 +314,7 @@ Task<std::unique_ptr<Upload>> Uploads::resume(Caller caller, std::string token) 
   const auto wait = [&](auto granted) { work.turns().wait(FileWork::turn_of(id), std::move(granted)); };
   SubjectTurns::Turn turn = co_await await_callback<SubjectTurns::Turn>(wait);
   const auto load = [&] { return impl_->vault->load_upload(id); };
-  HF_CO_TRY(std::optional<vault::StoredUpload> stored, co_await await_job(work.threads(), load));
+  HF_CO_TRY(std::optional<vault::StoredUpload> stored, co_await await_job(work.upload_threads(), load));
   if (!stored) co_return link_ended();
   UploadState state = UploadState::decode(stored->state);
   wipe(stored->state);
