@@ -143,6 +143,7 @@ void Session::heed_orders() {
 }
 
 void Session::watch(std::function<Result<void>()> check) {
+  if (!check) return transfers_.pop_back();
   if (transport_.unsent() == 0) transfers_.clear();
   // A client that pipelines requests and reads no response must not make the list grow.
   if (transfers_.size() == kWatchedTransfersMax) transfers_.erase(transfers_.begin());

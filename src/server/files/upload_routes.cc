@@ -64,6 +64,7 @@ Async<Received> receive_body(Exchange& exchange, trustee::Upload& upload) {
     if (const Result<void> allowed = check(); !allowed)
       (allowed.error().code == Code::conflict ? out.stream : out.stored) = allowed;
   }
+  exchange.watch({});  // The response holds nothing of the file, so nothing is left to cut.
   co_return out;
 }
 

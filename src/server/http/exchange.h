@@ -48,7 +48,8 @@ class Wire {
   virtual std::string_view date() const = 0;
   /// Null where there is no TLS connection.
   virtual const Peer* peer() const { return nullptr; }
-  /// Resets the connection as soon as `check` fails, until the request is over and its response has arrived.
+  /// Resets the connection as soon as `check` fails, until the request is over and its response has arrived. An
+  /// empty function withdraws the last check.
   virtual void watch(std::function<Result<void>()> /*check*/) {}
   virtual bool is_head() const { return false; }
 };

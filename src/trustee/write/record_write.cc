@@ -216,8 +216,10 @@ Result<Deposit> RecordWrite::apply_to_row(const vault::Vault& vault, vault::Draf
   HF_TRY(vault::Record record, changed(held, is_hidden));
   if (!held) {
     HF_TRY(Deposit out, create_row(vault, draft, std::move(record)));
-    HF_TRY(const vault::StoredRecord created, vault.read_row(draft, retention, key));
-    out.version = created.version;
+    // The row is missing only if background work has overtaken the draft. Its commit then fails, and it is drafted
+    // again.
+    HF_TRY(const auto created, if_held(vault.read_row(draft, retention, key)));
+    if (created) out.version = created->version;
     return out;
   }
   const auto replacement = write_->op == WriteOp::remove ? std::nullopt : std::optional(record);
