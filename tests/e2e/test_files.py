@@ -169,7 +169,8 @@ def test_a_repeated_upload_with_one_key_is_stored_once(server, app):
 
 
 @pytest.mark.parametrize("declared, served, disposition", [
-    ("video/webm", "video/webm", "inline"), ("image/svg+xml", "image/svg+xml", "attachment"), ("image/x+xml", "application/octet-stream", "attachment"),
+    ("video/webm", "video/webm", "inline"), ("image/svg+xml", "image/svg+xml", "attachment"),
+    ("image/x+xml", "application/octet-stream", "attachment"),
     ("text/html", "application/octet-stream", "attachment"), ("text/javascript", "application/octet-stream", "attachment"),
     ("image/png,text/html", "application/octet-stream", "attachment")])
 def test_nothing_is_served_as_a_page_and_names_stay_text(app, declared, served, disposition):
@@ -177,7 +178,8 @@ def test_nothing_is_served_as_a_page_and_names_stay_text(app, declared, served, 
     headers = app.browser.call("GET", app.link("members.avatar", "scripter")["path"]).headers
     assert (headers["content-type"], headers["x-content-type-options"]) == (served, "nosniff")
     assert headers["content-security-policy"].startswith("sandbox;") and "set-cookie" not in headers
-    assert headers["content-disposition"] == f"{disposition}; filename=\"__a___Set-Cookie_ ___.html\"; filename*=UTF-8''__a___Set-Cookie_%20%C3%A9_.html"
+    names = "filename=\"__a___Set-Cookie_ ___.html\"; filename*=UTF-8''__a___Set-Cookie_%20%C3%A9_.html"
+    assert headers["content-disposition"] == f"{disposition}; {names}"
 
 
 @pytest.mark.parametrize("damage", ["truncated", "reordered", "swapped", "flipped", "missing"])
