@@ -1,6 +1,7 @@
 #include "base/result.h"
 #include "base/stored_file.h"
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using holdfast::StoredFile;
   const auto file = StoredFile::decode({reinterpret_cast<const char*>(data), size});

@@ -337,6 +337,7 @@ class MemoryStore final : public MovableStore, private FileStore {
     return next.version();
   }
 
+  using MovableStore::list;
   FileStore& files() override { return *this; }
   Result<void> create(const StoredFileId& id, std::uint64_t) override {
     return write([&](Content& content) { return content.files.try_emplace(id), Result<void>(); });

@@ -2,6 +2,7 @@
 #include "server/files/file_fields.h"
 #include "trustee/files/file_name.h"
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace holdfast;
   const std::string text(reinterpret_cast<const char*>(data), size);

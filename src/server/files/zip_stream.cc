@@ -40,8 +40,8 @@ Result<void> ZipStream::begin_file(const std::string& path, std::uint64_t size_b
   archive_entry_set_size(entry.get(), static_cast<la_int64_t>(size_bytes));
   archive_entry_set_mtime(entry.get(), std::time(nullptr), 0);
   // libarchive marks a name as UTF-8 only if the thread's locale is.
-  static const locale_t kUtf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);  // NOLINT(misc-misplaced-const)
-  locale_t before = uselocale(kUtf8);
+  static const locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);  // NOLINT(misc-misplaced-const)
+  locale_t before = uselocale(utf8);
   const int written = archive_write_header(archive_, entry.get());
   uselocale(before);
   return zip_outcome(written == ARCHIVE_OK);

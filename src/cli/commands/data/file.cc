@@ -76,9 +76,10 @@ class ResumingUpload {
   /// Returns the last response, which has the receipt.
   Result<fetch::Response> run(const std::string& path, const std::string& metadata) {
     HF_TRY(
-        const fetch::Response created,
-        client_.call("POST", path, {},
-                     {kTus, {"Upload-Length", std::to_string(size_)}, {"Upload-Metadata", metadata}, kIdsAsWritten}));
+        fetch::Response created,
+        client_.call(
+            "POST", path, {},
+            {tus_version(), {"Upload-Length", std::to_string(size_)}, {"Upload-Metadata", metadata}, kIdsAsWritten}));
     if (size_ == 0) return created;
     const std::string location(created.header("location"));
     Result<fetch::Response> response = send_from(location, 0);
@@ -86,7 +87,7 @@ class ResumingUpload {
     for (int failures = 0; !response && can_resume(response.error()) && failures < kResumesMax; ++failures) {
       print_warning("the upload was interrupted, and will be resumed: " + response.error().text());
       std::this_thread::sleep_for(std::chrono::seconds(1 << failures));
-      response = client_.call("HEAD", location, {}, {kTus});
+      response = client_.call("HEAD", location, {}, {tus_version()});
       if (!response) continue;
       const std::string_view text = response->header("upload-offset");
       std::uint64_t offset = 0;
@@ -98,7 +99,7 @@ class ResumingUpload {
   }
 
  private:
-  static inline const std::pair<std::string, std::string> kTus{"Tus-Resumable", "1.0.0"};
+  static std::pair<std::string, std::string> tus_version() { return {"Tus-Resumable", "1.0.0"}; }
 
   static bool can_resume(const Error& error) {
     return error.code == Code::unavailable && error.retry_after_s != kRetryNever;
@@ -127,7 +128,7 @@ class ResumingUpload {
     };
     return client_.upload(
         "PATCH", location, source,
-        {kTus, {"Upload-Offset", std::to_string(start)}, {"Content-Type", "application/offset+octet-stream"}});
+        {tus_version(), {"Upload-Offset", std::to_string(start)}, {"Content-Type", "application/offset+octet-stream"}});
   }
 
   Client& client_;
