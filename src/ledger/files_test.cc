@@ -10,7 +10,7 @@ class Files : public testing::LogTest {
   Files() {
     const std::string flow = ":\n    to: app\n    use: essential.service\n    gives: {profile: {avatar: clear}}\n";
     adopt(1,
-          "subjects: {country: US, served-by: app}\n" + parties("US") +
+          "subjects: {country: US, served-by: [app]}\n" + parties("US") +
               "collections:\n  profile:\n    from: [app]\n    keep: 5y\n    fields:\n"
               "      avatar: {type: file, category: user.content}\n      scan: {type: file, category: user.content}\n"
               "flows:\n  plain" +
