@@ -94,6 +94,8 @@ struct Party {
   std::vector<PartyIndex> shares_with;     ///< to whom it may pass on everything that it gets
   std::uint32_t line = 0;                  ///< in the document, 1-based
   std::string safeguard{};                 ///< for transfers to it (GDPR 46): declared, not proven; empty: none
+  std::string legal_name{};                ///< the registered name that people see; empty if the agreement gives none
+  std::string contact{};                   ///< where people can reach it; empty if the agreement gives none
 };
 
 /// How people are found by a field of theirs: its value as people type it (docs/agreement.md).
