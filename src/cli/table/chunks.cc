@@ -151,9 +151,14 @@ Result<void> scan_json(PreviewedText& text, bool is_preview,
 
 }  // namespace
 
-std::uint64_t Chunk::row_of(std::uint64_t line) const {
+std::optional<std::size_t> Chunk::index_of(std::uint64_t line) const {
   const std::uint64_t first = format == Format::csv ? 2 : 1;
-  return line >= first && line - first < rows.size() ? rows[line - first] : 0;
+  return line >= first && line - first < rows.size() ? std::optional(line - first) : std::nullopt;
+}
+
+std::uint64_t Chunk::row_of(std::uint64_t line) const {
+  const auto index = index_of(line);
+  return index ? rows[*index] : 0;
 }
 
 Result<ReadSummary> read_csv_chunks(const std::string& path, const agreement::Collection& collection,

@@ -22,6 +22,7 @@ namespace holdfast::cli {
 struct RowProblem {
   std::uint64_t row = 0;
   std::string field, code, detail;
+  std::uint64_t ctid = 0;  ///< of a row in a PostgreSQL table: its page, then 16 bits for its item; otherwise 0
 };
 
 /// A piece of a file on its way to the server.
@@ -32,10 +33,16 @@ struct Chunk {
   std::vector<std::uint64_t> rows;   ///< of the file, for each row of `body`
   std::vector<RowProblem> problems;  ///< of rows that are not in it, some with several
   std::uint64_t rejected = 0;        ///< how many rows these are
-  std::uint64_t file_bytes = 0;      ///< of the file, read up to here
+  std::uint64_t file_bytes = 0;      ///< of the file, read up to here; of a database, its rows
+  // Only from a database:
+  std::vector<std::uint64_t> ctids;  ///< for each row of `body`, as in RowProblem
+  std::uint64_t skipped = 0;         ///< rows that are not in it because an earlier run imported them
+  bool only_held = false;            ///< its rows must not create a subject
 
   /// The row of the file that the server calls `line`; 0 when there is none. Of a table its header is line 1.
   std::uint64_t row_of(std::uint64_t line) const;
+  /// The position of that line in `rows`.
+  std::optional<std::size_t> index_of(std::uint64_t line) const;
 };
 /// Rows of a chunk: the first are small, so that the server has something to do at once; the larger, the more rows of
 /// one person meet in one and go to disk together.

@@ -104,18 +104,6 @@ Result<Pairs> pairs_by_name(const agreement::Collection& collection, const std::
   return pairs;
 }
 
-/// As RFC 4180 has it. Spaces are quoted too: some parsers take those around a cell for nothing.
-void append_text(std::string& out, std::string_view cell) {
-  const auto plain = [](char c) { return c != ',' && c != '"' && c != '\r' && c != '\n' && c != ' ' && c != '\t'; };
-  if (std::all_of(cell.begin(), cell.end(), plain)) {
-    out += cell;
-    return;
-  }
-  const std::size_t start = out.size(), most = 2 * cell.size() + 2;
-  out.resize(start + most);
-  out.resize(start + csv_write2(out.data() + start, most, cell.data(), cell.size(), '"'));
-}
-
 constexpr std::size_t kRecordBytesMax = 1u << 20;
 constexpr std::size_t kVersionBytesMax = 4;  ///< "12.0" may be one
 
@@ -162,6 +150,17 @@ bool is_fraction_id(std::string_view id) {
 }
 
 }  // namespace
+
+void append_csv_cell(std::string& out, std::string_view cell) {
+  const auto plain = [](char c) { return c != ',' && c != '"' && c != '\r' && c != '\n' && c != ' ' && c != '\t'; };
+  if (std::all_of(cell.begin(), cell.end(), plain)) {
+    out += cell;
+    return;
+  }
+  const std::size_t start = out.size(), most = 2 * cell.size() + 2;
+  out.resize(start + most);
+  out.resize(start + csv_write2(out.data() + start, most, cell.data(), cell.size(), '"'));
+}
 
 Error row_too_large() { return {Code::invalid, "record.large", "", "one row is at most 1 MiB"}; }
 
@@ -246,11 +245,18 @@ const TypedCell& RowMapper::typed_of(const Target& target, const TableRow& row) 
   return row.typed.empty() ? kText : row.typed[target.column];
 }
 
+std::vector<MappedColumn> RowMapper::columns() const {
+  std::vector<MappedColumn> out;
+  out.reserve(targets_.size());
+  for (const Target& target : targets_) out.push_back({target.column, target.reader, target.required});
+  return out;
+}
+
 std::string RowMapper::header() const {
   std::string out;
   for (const Target& target : targets_) {
     if (!out.empty()) out.push_back(',');
-    append_text(out, target.reader.name());
+    append_csv_cell(out, target.reader.name());
   }
   return out + "\n";
 }
@@ -307,7 +313,7 @@ std::vector<Error> RowMapper::append(const TableRow& row, std::string& out) {
       const bool fits = more && !__builtin_add_overflow(*target.sum, *more, &sum);
       target.sum = fits ? std::optional(sum) : std::nullopt;
     }
-    append_text(out, value);
+    append_csv_cell(out, value);
   }
   out.push_back('\n');
   any_row_ = true;

@@ -55,6 +55,16 @@ struct Oddities {
 /// The fault of a row that exceeds the limit on a record.
 Error row_too_large();
 
+/// Appends one cell as RFC 4180 has it. Spaces are quoted too: some parsers drop those around a cell.
+void append_csv_cell(std::string& out, std::string_view cell);
+
+/// A column that is imported, with the reader for its field.
+struct MappedColumn {
+  std::size_t column = 0;
+  ColumnReader reader;
+  bool required = false;  ///< the subject and the key
+};
+
 /// Does it hold a date of birth?
 bool is_birth(const agreement::Field& field);
 
@@ -77,6 +87,8 @@ class RowMapper {
   void settle();
   std::string_view subject_of(const TableRow& row) const { return cell_of(targets_.front(), row); }
 
+  /// In the order of header(): the subject first, and the key last.
+  std::vector<MappedColumn> columns() const;
   /// Columns that no field takes.
   const std::vector<std::string>& left_out() const { return left_out_; }
   const Oddities& oddities() const { return oddities_; }

@@ -84,7 +84,7 @@ Task<void> list_unfit(Service& service, Exchange& exchange) {
   return list_subjects_of(service, exchange, trustee::kUnfitCursor);
 }
 
-std::string to_json(const trustee::ImportSummary& summary) {
+std::string to_json(const trustee::ImportSummary& summary, trustee::Sync sync) {
   std::string out = fmt::format(R"({{"rows":{},"accepted":{},"unchanged":{},"rejected":{})", summary.rows,
                                 summary.accepted, summary.unchanged, summary.rejected);
   if (summary.last_receipt > 0) {  // entry 0 is the first adoption
@@ -94,6 +94,10 @@ std::string to_json(const trustee::ImportSummary& summary) {
   fmt::format_to(std::back_inserter(out),
                  R"(,"created":{},"changed":{},"replaced":{},"emptied":{},"without_values":{})", summary.created,
                  summary.changed, summary.replaced, summary.emptied, summary.without_values);
+  if (sync != trustee::Sync::off) {
+    fmt::format_to(std::back_inserter(out), R"(,"rejected_lines":[{}],"absent_lines":[{}])",
+                   fmt::join(summary.rejected_lines, ","), fmt::join(summary.absent_lines, ","));
+  }
   out += R"(,"errors":[)";
   for (const auto& problem : summary.problems) {
     if (out.back() != '[') out.push_back(',');
@@ -103,6 +107,28 @@ std::string to_json(const trustee::ImportSummary& summary) {
   return out + "]}\n";
 }
 
+Result<trustee::Sync> sync_of(const Exchange& exchange) {
+  constexpr std::string_view kField = "Holdfast-Sync";
+  const std::string_view given = exchange.field(kField);
+  if (given.data() == nullptr) return trustee::Sync::off;
+  if (given == "skip-erased") return trustee::Sync::skip_erased;
+  if (given == "all") return trustee::Sync::all;
+  return fail(Code::invalid, "request.sync", std::string(kField), "expected skip-erased or all, or no such header");
+}
+
+Task<void> get_sync_basis(Service& service, Exchange& exchange) {
+  HF_CO_TRY(const trustee::SyncBasis basis,
+            service.trustee.writes().sync_basis(exchange.caller(), exchange.parameter(0)));
+  const std::string restored = basis.restored_at ? json_string(to_rfc3339(*basis.restored_at)) : "null";
+  exchange.set_field("Cache-Control", "no-store");
+  exchange.answer(200, kJson,
+                  fmt::format(R"({{"key":"{}","erasures":{},"time":"{}","remembered_since":"{}","restored_at":{}}})"
+                              "\n",
+                              to_base64(basis.key.view()), basis.erasures, to_rfc3339(basis.now),
+                              to_rfc3339(basis.remembered_since), restored));
+  co_return Result<void>{};
+}
+
 Task<void> import_body(Service& service, Exchange& exchange, bool merge) {
   HF_CO_CHECK(exchange.require_media(kNdjson, kCsv));
   const bool csv = media_type(exchange.field(http::field::content_type)) == kCsv;
@@ -110,16 +136,17 @@ Task<void> import_body(Service& service, Exchange& exchange, bool merge) {
   const auto format = csv ? trustee::ImportFormat::csv : trustee::ImportFormat::ndjson;
   HF_CO_TRY(const bool as_written, ids_as_written(exchange));
   const trustee::Whom whom = whom_of(exchange);
+  HF_CO_TRY(const trustee::Sync sync, sync_of(exchange));
   HF_CO_TRY(std::unique_ptr<trustee::Import> import,
             service.trustee.writes().import(exchange.caller(), exchange.parameter(0), format, std::move(key),
-                                            {.merge = merge, .as_written = as_written, .whom = whom}));
+                                            {.merge = merge, .as_written = as_written, .whom = whom, .sync = sync}));
   while (true) {
     HF_CO_TRY(std::string piece, co_await exchange.piece());
     if (piece.empty()) break;
     HF_CO_CHECK(co_await import->write(std::move(piece)));  // waits while the vault is behind, and so does the caller
   }
   HF_CO_TRY(const trustee::ImportSummary summary, co_await import->finish());
-  exchange.answer(200, kJson, to_json(summary));
+  exchange.answer(200, kJson, to_json(summary, sync));
   co_return Result<void>{};
 }
 
@@ -182,6 +209,10 @@ std::vector<Operation> collection_routes() {
        Discloses::by(Via::listing),
        Audience::certificate,
        list_unfit},
+      {{"GET", "/v1/collections/{collection}/sync"},
+       Discloses::by(Via::deposit_results),
+       Audience::certificate,
+       get_sync_basis},
       {{"POST", "/v1/collections/{collection}/import"},
        Discloses::by(Via::deposit_results),
        Audience::certificate,

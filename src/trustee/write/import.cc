@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <deque>
+#include <forward_list>
 #include <span>
 #include <unordered_map>
 #include <utility>
@@ -50,6 +51,10 @@ bool covers(const vault::Record& later, const vault::Record& earlier) {
                              [&](const vault::FieldValue& field) { return later.find(field.tag) != nullptr; });
 }
 
+bool is_absent(const Error& error) {
+  return vault::is_unknown(error) || vault::is_being_erased(error) || error.slug == "subject.erased";
+}
+
 /// The rows of one batch that belong to one subject, in their order.
 struct Group {
   std::string_view subject;
@@ -87,9 +92,9 @@ class ImportStream final : public Import {
         party_(std::move(party)),
         key_(std::move(key)),
         terms_(terms),
-        begun_(self.vault->erasures()),
+        begun_(terms.sync == Sync::skip_erased ? 0 : self.vault->erasures()),
         share_(self.import_bytes) {
-    terms_.merge = terms_.merge && !collection_.append_only();
+    terms_.merge = terms_.merge && (!collection_.append_only() || terms_.sync != Sync::off);
     received_.add(party_).add("\n").add(collection_.name).add(format == ImportFormat::csv ? "\ncsv\n" : "\nndjson\n");
     if (terms_.merge) received_.add("merge\n");
     if (terms_.whom == Whom::held) received_.add("held\n");
@@ -97,7 +102,8 @@ class ImportStream final : public Import {
     const auto row = [this](IncomingRow&& incoming) { hold(incoming); };
     const auto problem = [this](std::uint64_t line, const Error& error) { reject(line, error); };
     const NoValue no_value = terms_.merge ? NoValue::told : NoValue::left_out;
-    reader_ = format == ImportFormat::csv ? RowReader::csv(collection_, row, problem, no_value)
+    const QuotedEmpty quoted_empty = terms_.sync == Sync::off ? QuotedEmpty::no_value : QuotedEmpty::value;
+    reader_ = format == ImportFormat::csv ? RowReader::csv(collection_, row, problem, no_value, quoted_empty)
                                           : RowReader::ndjson(collection_, row, problem, no_value);
   }
 
@@ -148,7 +154,11 @@ class ImportStream final : public Import {
     if (std::exchange(rejected_line_, line) != line) {
       ++summary_.rows;
       ++summary_.rejected;
+      if (terms_.sync != Sync::off && summary_.rejected <= kImportBatchRows) {
+        (is_absent(error) ? summary_.absent_lines : summary_.rejected_lines).push_back(line);
+      }
     }
+    if (terms_.sync != Sync::off && is_absent(error)) return;  // they would crowd out the other errors
     if (summary_.problems.size() < kImportProblemsMax) {
       summary_.problems.push_back({line, error.where, std::string(error.slug), error.what});
     }
@@ -220,7 +230,7 @@ class ImportStream final : public Import {
     std::vector<Group> groups = grouped(order);
     HF_CHECK(leave_out_erased(groups));
     if (terms_.whom == Whom::held) HF_CHECK(leave_out_unknown(groups));
-    if (terms_.merge) HF_CHECK(leave_out_unheard_of(groups));
+    if (terms_.merge && !collection_.append_only()) HF_CHECK(leave_out_unheard_of(groups));
     set_rivals_aside(groups);
     for (std::span<const Group> rest(groups); !rest.empty();) {
       // What is deposited already stays, and is found unchanged when it comes again.
@@ -565,19 +575,43 @@ class ImportStream final : public Import {
 
   /// Puts a group's rows into its draft.
   Result<Filled> fill(vault::Draft& draft, const Group& group) {
+    if (collection_.append_only()) return fill_keyed(draft, group);
     if (terms_.merge) return fill_merged(draft, group);
     Filled filled;
-    if (!collection_.append_only()) {
-      for (const std::uint32_t i : group.rows) {
-        HF_TRY(const auto put, self_.vault->put_encoded(draft, retention_of(collection_), parts_of(i).record));
-        count_put(put.kind, filled.accepted() > 0, filled);
-        filled.emptied += put.dropped;
-      }
-      return filled;
+    for (const std::uint32_t i : group.rows) {
+      HF_TRY(const auto put, self_.vault->put_encoded(draft, retention_of(collection_), parts_of(i).record));
+      count_put(put.kind, filled.accepted() > 0, filled);
+      filled.emptied += put.dropped;
     }
+    return filled;
+  }
+
+  /// Changes the record that has this row's key.
+  Result<void> update_keyed(vault::Draft& draft, const vault::EncodedRow& row, Filled& filled) {
+    vault::Record given;
+    HF_CHECK(vault::decode_record(row.record, given));
+    const auto change = [&](const vault::Record& held) -> Result<std::optional<vault::Record>> {
+      vault::Record out = terms_.merge ? held : vault::Record();
+      merge(given, out);
+      for (const vault::FieldValue& field : held.values) filled.emptied += out.find(field.tag) == nullptr ? 1 : 0;
+      return std::optional(std::move(out));
+    };
+    HF_TRY(const auto outcome, self_.vault->change_row(draft, retention_of(collection_), row.key, change));
+    ++(outcome == vault::RowOutcome::unchanged ? filled.unchanged : filled.changed);
+    return {};
+  }
+
+  Result<Filled> fill_keyed(vault::Draft& draft, const Group& group) {
+    Filled filled;
     std::vector<vault::EncodedRow> rows;
+    std::forward_list<Bytes> stripped;  // a new record has no place for a merge's removals
     rows.reserve(group.rows.size());
-    for (const std::uint32_t row : group.rows) rows.push_back(parts_of(row));
+    for (const std::uint32_t row : group.rows) {
+      rows.push_back(parts_of(row));
+      if (!terms_.merge || !removes_anything(rows.back().record)) continue;
+      HF_TRY(Bytes values, without_removals(rows.back().record));
+      rows.back().record = stripped.emplace_front(std::move(values));
+    }
     vault::RowErrors refusals;
     HF_TRY(const auto outcomes, self_.vault->append_encoded(draft, retention_of(collection_), rows, &refusals));
     auto refusal = refusals.begin();
@@ -587,6 +621,10 @@ class ImportStream final : public Import {
       if (outcomes[i] == vault::AppendOutcome::refused)
         filled.refused.emplace_back(group.rows[i], std::move(*refusal++));
       if (outcomes[i] != vault::AppendOutcome::exists) continue;
+      if (terms_.sync != Sync::off) {
+        HF_CHECK(update_keyed(draft, parts_of(group.rows[i]), filled));
+        continue;
+      }
       filled.refused.emplace_back(group.rows[i],
                                   Error{Code::conflict, "vault.record.exists", *collection_.key,
                                         "another record stands under this key, and an import never replaces one"});
@@ -643,9 +681,22 @@ Result<std::unique_ptr<Import>> Writes::import(const Caller& caller, const std::
                                                std::optional<std::string> idempotency_key, ImportTerms terms) {
   HF_TRY(auto active, impl_->active());
   HF_TRY(const auto index, depositable(*impl_, *active, caller, collection));
+  if (idempotency_key && terms.sync != Sync::off) {
+    return fail(Code::invalid, "request.sync", "Idempotency-Key",
+                "an import with Holdfast-Sync can be repeated as it is; send it without this header");
+  }
   const std::string key = idempotency_key ? caller.name + "\nimport\n" + *idempotency_key : std::string();
   return std::unique_ptr<Import>(
       std::make_unique<ImportStream>(*impl_, std::move(active), index, caller.name, format, key, terms));
+}
+
+Result<SyncBasis> Writes::sync_basis(const Caller& caller, const std::string& collection) {
+  HF_TRY(const auto active, impl_->active());
+  HF_CHECK(depositable(*impl_, *active, caller, collection));
+  const vault::Vault& vault = *impl_->vault;
+  const UnixMillis now = impl_->clock.now();
+  return SyncBasis{vault.derive_secret("import state of " + caller.name), vault.erasures(), now,
+                   now - std::chrono::milliseconds(vault::kIdempotencyKept).count(), vault.restored_at()};
 }
 
 }  // namespace holdfast::trustee

@@ -18,6 +18,23 @@ bool says_anything(ByteView record) {
   return false;
 }
 
+bool removes_anything(ByteView change) {
+  vault::FieldReader fields(change);
+  while (fields.next()) {
+    if (fields.value().empty()) return true;
+  }
+  return false;
+}
+
+Result<Bytes> without_removals(ByteView change) {
+  vault::Record record;
+  HF_CHECK(vault::decode_record(change, record));
+  std::erase_if(record.values, [](const vault::FieldValue& field) { return field.value.empty(); });
+  Bytes out;
+  HF_CHECK(vault::encode_record(record, out));
+  return out;
+}
+
 std::uint64_t merge(const vault::Record& change, vault::Record& held) {
   std::uint64_t emptied = 0;
   for (const vault::FieldValue& field : change.values) {

@@ -16,6 +16,11 @@ namespace holdfast::trustee {
 bool says_anything(const vault::Record& record);
 bool says_anything(ByteView record);
 
+/// True if an encoded change removes the value of a field.
+bool removes_anything(ByteView change);
+/// The encoded record that `change` makes where none is held.
+Result<Bytes> without_removals(ByteView change);
+
 /// Puts what `change` says into `held`. Answers how many values went and have none in their place.
 std::uint64_t merge(const vault::Record& change, vault::Record& held);
 

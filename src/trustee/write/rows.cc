@@ -248,9 +248,15 @@ class NdjsonReader final : public RowReader {
 
 class CsvReader final : public RowReader {
  public:
-  CsvReader(const agreement::Collection& collection, OnRow row, OnProblem problem, NoValue no_value)
-      : collection_(collection), row_(std::move(row)), problem_(std::move(problem)), no_value_(no_value) {
-    HF_ASSERT(csv_init(&parser_, CSV_STRICT | CSV_STRICT_FINI) == 0);
+  CsvReader(const agreement::Collection& collection, OnRow row, OnProblem problem, NoValue no_value,
+            QuotedEmpty quoted_empty)
+      : collection_(collection),
+        row_(std::move(row)),
+        problem_(std::move(problem)),
+        no_value_(no_value),
+        quoted_empty_(quoted_empty) {
+    // With CSV_EMPTY_IS_NULL, an empty cell without quotes arrives as a null pointer.
+    HF_ASSERT(csv_init(&parser_, CSV_STRICT | CSV_STRICT_FINI | CSV_EMPTY_IS_NULL) == 0);
     csv_set_blk_size(&parser_, 16 * 1024);  // The default of 128 bytes reallocates a long cell thousands of times.
     // RFC 4180 §2: spaces are part of a cell. The library would cut them off.
     csv_set_space_func(&parser_, [](unsigned char) { return 0; });
@@ -324,7 +330,7 @@ class CsvReader final : public RowReader {
     const std::size_t at = cells_++;
     if (at >= columns_.size()) return;
     const std::size_t column = columns_[at];
-    if (text.empty()) {
+    if (text.empty() && (text.data() == nullptr || quoted_empty_ == QuotedEmpty::no_value)) {
       const bool told = no_value_ == NoValue::told && column != kSubject && column != kKey;
       if (told) incoming_.record.set(collection_.fields[column].tag, {});
       return;
@@ -392,6 +398,7 @@ class CsvReader final : public RowReader {
   std::string held_;
   std::vector<std::size_t> columns_;  ///< by cell: index of the field, kSubject or kKey
   NoValue no_value_;
+  QuotedEmpty quoted_empty_;
   IncomingRow incoming_;
   Faults faults_;
   Result<void> failed_;
@@ -446,8 +453,8 @@ std::unique_ptr<RowReader> RowReader::ndjson(const agreement::Collection& collec
 }
 
 std::unique_ptr<RowReader> RowReader::csv(const agreement::Collection& collection, OnRow row, OnProblem problem,
-                                          NoValue no_value) {
-  return std::make_unique<CsvReader>(collection, std::move(row), std::move(problem), no_value);
+                                          NoValue no_value, QuotedEmpty quoted_empty) {
+  return std::make_unique<CsvReader>(collection, std::move(row), std::move(problem), no_value, quoted_empty);
 }
 
 }  // namespace holdfast::trustee

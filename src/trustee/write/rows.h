@@ -30,6 +30,9 @@ enum class NoValue : std::uint8_t {
   told,      ///< a value of no bytes, which no stored one is, for whoever changes what is held by it
 };
 
+/// What "" means in CSV. PostgreSQL uses it to tell an empty text from NULL.
+enum class QuotedEmpty : std::uint8_t { no_value, value };
+
 /// A record from a JSON object of the collection's fields. Errors: invalid "record.json" (at a byte, from 1),
 /// "record.field.unknown" (with near names), and those of disclosure's values; `where` is the field. None repeats a
 /// value. The first fault, which tells of the others too.
@@ -62,7 +65,8 @@ class RowReader {
                                            NoValue no_value = NoValue::left_out);
   /// RFC 4180 with a header line of those names; a byte-order mark is taken.
   static std::unique_ptr<RowReader> csv(const agreement::Collection& collection, OnRow row, OnProblem problem,
-                                        NoValue no_value = NoValue::left_out);
+                                        NoValue no_value = NoValue::left_out,
+                                        QuotedEmpty quoted_empty = QuotedEmpty::no_value);
 };
 
 }  // namespace holdfast::trustee

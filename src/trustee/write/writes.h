@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/secret.h"
 #include "base/stored_file.h"
 #include "trustee/loops/task.h"
 #include "trustee/read/partial_view.h"
@@ -80,6 +81,9 @@ struct ImportSummary {
     std::string field, code, detail;
   };
   std::vector<Problem> problems;  ///< the first kImportProblemsMax
+  /// Only with Sync: the rejected rows, in no order. Each is in one list: `absent_lines` has those whose subject was
+  /// erased or is not held. The lists end after kImportBatchRows lines in all.
+  std::vector<std::uint64_t> rejected_lines, absent_lines;
 };
 inline constexpr std::size_t kImportProblemsMax = 100;
 /// So many rows wait for each other: the more, the more of one subject's rows share one opening and one sealing.
@@ -91,13 +95,31 @@ enum class ImportFormat : std::uint8_t { ndjson, csv };
 struct AnsweredId;  // spelling.h
 struct IdDoubt;
 
+/// An import that mirrors a database. A row changes the record that has its key, a quoted empty CSV cell is an empty
+/// value, and the summary lists all rejected lines. It takes no idempotency key.
+enum class Sync : std::uint8_t {
+  off,
+  skip_erased,  ///< also rejects subjects who were erased before it began, for as long as the vault remembers them
+  all,
+};
+
+/// What a depositor needs to keep state between imports.
+struct SyncBasis {
+  Key256 key;  ///< for hashing that state; the same for one party throughout the life of the store
+  std::uint64_t erasures = 0;
+  UnixMillis now = 0;
+  UnixMillis remembered_since = 0;  ///< Sync::skip_erased covers all erasures after this time
+  std::optional<UnixMillis> restored_at;
+};
+
 /// How rows are taken that come out of a file of somebody's.
 struct ImportTerms {
   /// A field that a row does not have stays as it is held, and one that it has without a value goes: RFC 7396.
-  /// Otherwise a row is the whole record. Of an append-only collection a row always is.
+  /// Otherwise a row is the whole record. Of an append-only collection a row always is, unless with `sync`.
   bool merge = false;
   bool as_written = false;  ///< each subject is found as Writes::find_spelling does
   Whom whom = Whom::anybody;
+  Sync sync = Sync::off;
 };
 
 /// A stream of rows into one collection: NDJSON objects or CSV with a header, with the members `subject`, for an
@@ -124,6 +146,8 @@ class Writes {
   /// Who may not deposit is refused here, before any byte is taken.
   Result<std::unique_ptr<Import>> import(const Caller& caller, const std::string& collection, ImportFormat format,
                                          std::optional<std::string> idempotency_key, ImportTerms terms = {});
+  /// Refuses those whom import() refuses.
+  Result<SyncBasis> sync_basis(const Caller& caller, const std::string& collection);
 
   /// The id of whom a person means that wrote `id`, into a table or on a command line: just this one, if there is such
   /// a subject; otherwise without the spaces around it and in Unicode's form NFC, or NFD if only that is there. Two
