@@ -739,6 +739,39 @@ paths:
         '415': {$ref: '#/components/responses/Media'}
         '500': {$ref: '#/components/responses/Failed'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/collections/{collection}/sync:
+    parameters: [{$ref: '#/components/parameters/collection'}]
+    get:
+      tags: [collections]
+      operationId: syncBasis
+      summary: Get what a repeated import needs for its state
+      description: |
+        For a depositor of the collection that remembers which rows and subjects it has imported, as `holdfast import` does for a
+        database. Hash that state under `key`, and do not store the key, so that the state alone reveals nobody.
+      responses:
+        '200':
+          description: The same for every collection of the caller.
+          headers: {traceparent: {$ref: '#/components/headers/Traceparent'}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [key, erasures, time, remembered_since, restored_at]
+                properties:
+                  key: {type: string, description: '32 bytes in base64. It depends only on the store and the party'}
+                  erasures: {type: integer, description: 'Grows with each batch of erasures, and is 0 before the first'}
+                  time: {type: string, format: date-time, description: The server's time}
+                  remembered_since: {type: string, format: date-time, description: '`Holdfast-Sync: skip-erased` covers all erasures after this time'}
+                  restored_at: {type: [string, 'null'], format: date-time, description: When the store was last restored from a backup}
+              example:
+                key: 3q2+7wAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=
+                erasures: 2
+                time: '2026-12-02T10:00:00.000Z'
+                remembered_since: '2026-12-01T10:00:00.000Z'
+                restored_at: null
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/collections/{collection}/import:
     parameters: [{$ref: '#/components/parameters/collection'}]
     post:
@@ -759,6 +792,7 @@ paths:
         same key, so that older data does not recreate an erased subject. If a new agreement comes into force during the import, the import
         stops with 409 `agreement.version.stale`. Send it again.
       parameters:
+        - {$ref: '#/components/parameters/Sync'}
         - {$ref: '#/components/parameters/IfHeld'}
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {$ref: '#/components/parameters/SubjectIds'}
@@ -807,9 +841,10 @@ paths:
       summary: Update records in bulk
       description: |
         Works like POST, but each row is a JSON Merge Patch (RFC 7396). An omitted field keeps its value. A field set to null, or an empty
-        CSV cell, removes the value. The retention period restarts for the whole record. This operation does not change existing records in
-        a collection with a key: it treats such rows as POST does.
+        CSV cell, removes the value. The retention period restarts for the whole record. Without `Holdfast-Sync`, this operation does not
+        change existing records in a collection with a key: it treats such rows as POST does.
       parameters:
+        - {$ref: '#/components/parameters/Sync'}
         - {$ref: '#/components/parameters/IfHeld'}
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {$ref: '#/components/parameters/SubjectIds'}
@@ -2919,6 +2954,14 @@ components:
         missing, the ticket is not open, or the ticket has reached its limit on subjects.
       schema: {type: integer, minimum: 0}
       example: 1041
+    Sync:
+      name: Holdfast-Sync
+      in: header
+      description: |
+        For an import that mirrors a database. A row replaces (POST) or updates (PATCH) the record that has its key. In CSV, `""` is an
+        empty value. The response lists every rejected line. With `skip-erased`, rows for anyone erased in the last 24 hours are also
+        rejected. The request takes no Idempotency-Key (400 `request.sync`).
+      schema: {type: string, enum: [skip-erased, all]}
     SubjectIds:
       name: Holdfast-Subject-Ids
       in: header
@@ -3397,6 +3440,14 @@ components:
         replaced: {type: integer, description: The number of accepted rows that a later row for the same subject replaced within the same batch}
         emptied: {type: integer, description: The number of stored values that were removed because a row had no value for them}
         without_values: {type: integer, description: The number of rows that had no values and whose subject had no stored data. These rows created nothing}
+        absent_lines:
+          type: array
+          items: {type: integer}
+          description: With `Holdfast-Sync`, the rejected lines whose subject was erased or is not held. They are not in `errors`
+        rejected_lines:
+          type: array
+          items: {type: integer}
+          description: With `Holdfast-Sync`, the other rejected lines. The two lists have at most 262,144 lines together
         errors:
           type: array
           maxItems: 100

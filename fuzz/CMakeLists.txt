@@ -54,6 +54,7 @@ holdfast_fuzz(ring sealed/trustee_ring_fuzz.cc USES sealed)
 holdfast_fuzz(module_submission trustee/modules/submission_fuzz.cc USES trustee_modules)
 holdfast_fuzz(config config/config_fuzz.cc USES config)
 holdfast_fuzz(chunks cli/table/chunks_fuzz.cc USES cli_table)
+holdfast_fuzz(copy_line cli/postgres/copy_line_fuzz.cc USES cli_postgres)
 holdfast_fuzz(cell_format cli/table/cell_format_fuzz.cc USES cli_table)
 # Rooms that clang 14 cannot build whole: the parser's own files.
 holdfast_fuzz(rows trustee/write/rows_fuzz.cc ALSO trustee/write/rows.cc USES vault disclosure agreement Boost::json csv)

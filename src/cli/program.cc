@@ -6,13 +6,16 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <cstring>
 #include <exception>
 #include <filesystem>
 #include <iostream>
+#include <span>
 
 #include "base/near.h"
 #include "cli/commands/groups.h"
 #include "cli/commands/orders/order.h"
+#include "cli/postgres/url.h"
 
 namespace holdfast::cli {
 namespace {
@@ -107,6 +110,32 @@ void reserve_closed_streams() {
   }
 }
 
+/// Other users can read the arguments in the process list until they are overwritten.
+void hide_passwords(int argc, char** argv) {
+  for (char* const word : std::span(argv, static_cast<std::size_t>(argc))) {
+    const std::size_t size = std::strlen(word);
+    const std::string shown = postgres::without_password(word);
+    if (shown.size() < size) std::fill(std::ranges::copy(shown, word).out, word + size, '\0');
+  }
+}
+
+/// An error can quote an argument, for example a database URL that was given in the wrong place.
+Error without_passwords(Error error, const std::vector<std::string>& arguments) {
+  for (const std::string& argument : arguments) {
+    const bool has_value = argument.starts_with("--") && argument.find('=') != std::string::npos;
+    for (const std::string& word : {argument, has_value ? argument.substr(argument.find('=') + 1) : ""}) {
+      const std::string shown = postgres::without_password(word);
+      if (shown == word) continue;
+      for (std::string* const text : {&error.where, &error.what}) {
+        for (std::size_t at = 0; (at = text->find(word, at)) != std::string::npos; at += shown.size()) {
+          text->replace(at, word.size(), shown);
+        }
+      }
+    }
+  }
+  return error;
+}
+
 bool json_wanted(int argc, char** argv) {
   return std::find(argv, argv + argc, std::string_view("--json")) != argv + argc;
 }
@@ -159,22 +188,23 @@ bool is_proof(const std::string& path) { return path == " verify" || path == " r
 
 int run(int argc, char** argv) try {
   reserve_closed_streams();
+  const std::vector<std::string> arguments(argv + 1, argv + argc);
+  hide_passwords(argc - 1, argv + 1);
   Session session;
   const auto program = make_program(session);
-  const std::vector<std::string> arguments(argv + 1, argv + argc);
   const bool json = json_wanted(argc, argv);
   if (arguments.empty()) {
     std::cout << program->help();
     return exit_usage;
   }
   if (const auto unknown = find_unknown_command(*program, arguments)) {
-    print_error(*unknown, json);
+    print_error(without_passwords(*unknown, arguments), json);
     return exit_usage;
   }
   const auto refuse = [&](std::string_view why) {
     const std::string path = path_to(*program, arguments), command = "holdfast" + path;
     const std::string what = fmt::format("{}{}; see '{} --help'", why, dash_advice(*program, arguments), command);
-    print_error(usage_error(command, what), json);
+    print_error(without_passwords(usage_error(command, what), arguments), json);
     return is_proof(path) ? exit_error : exit_usage;
   };
   try {
@@ -188,7 +218,7 @@ int run(int argc, char** argv) try {
   const bool told = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
   if (done && told) return *done;
   const Error error = done ? answer_lost().value() : done.error();
-  print_error(error, session.json);
+  print_error(without_passwords(error, arguments), session.json);
   // Whoever tries again on 3 would have done twice what was done.
   return done || is_proof(path_to(*program, arguments)) ? exit_error : exit_code_of(error);
 } catch (const std::filesystem::filesystem_error& wrong) {

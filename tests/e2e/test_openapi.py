@@ -201,6 +201,9 @@ def exercise(call, one, app, oracle, operator, nobody):
         call(app, method, "/v1/collections/views/import", "zip\n1\n", {"Content-Type": "text/csv"})
         call(operator, method, "/v1/collections/views/import", rows, NDJSON)
         call(nobody, method, "/v1/collections/views/import", rows, NDJSON)
+        call(app, method, "/v1/collections/views/import", rows, {**NDJSON, "Holdfast-Sync": "skip-erased"})
+    for client in (app, operator, nobody):
+        call(client, "GET", "/v1/collections/views/sync")
     call(app, "GET", "/v1/flows/account/subjects/p1")
     call(app, "GET", "/v1/flows/account/subjects/p99")
     for client, flow in ((operator, "sums"), (app, "sums"), (nobody, "sums"), (operator, "none")):

@@ -37,14 +37,16 @@ tl::unexpected<Error> statement_error(const PGconn* connection, const PGresult* 
   // The message depends on the server's language, but the name of the function that raised it does not.
   if (error_field(result, PG_DIAG_SOURCE_FUNCTION) == "check_enable_rls") {
     return fail(Code::refused, "cli.postgres.row_security", where,
-                message + "; rows could be missing. Connect as a role with BYPASSRLS");
+                message +
+                    "; rows could be missing. Connect as a role with BYPASSRLS, or pass --row-security to import only "
+                    "the rows that this role sees");
   }
   if (state == "42501") {
     return fail(Code::refused, "cli.postgres.denied", where, message + "; grant SELECT to this role, or use another");
   }
   // An error with a position comes from the statement's text. Of the others, only these classes never quote data.
   const bool is_about_statement = !error_field(result, PG_DIAG_STATEMENT_POSITION).empty() || kind == "42" ||
-                                  kind == "0A" || kind == "25" || kind == "3F" || kind == "55" || state == "08P01";
+                                  kind == "0A" || kind == "25" || kind == "3F" || kind == "55";
   if (is_about_statement) return fail(Code::invalid, "cli.postgres.query", where, "PostgreSQL reports: " + message);
   const bool is_encoding = state == "22021" || state == "22P05";
   return fail(Code::invalid, "cli.postgres.value", where,

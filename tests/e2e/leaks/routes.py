@@ -183,6 +183,12 @@ def import_rows(search, party):
         yield Request({"collection": collection}, lines(rows), NDJSON)
 
 
+@route("syncBasis")
+def sync_basis(search, party):
+    for collection in FIELDS:
+        yield Request({"collection": collection})
+
+
 # ---- files
 @route("downloadFile", "downloadRecordFile", "linkFile", "linkRecordFile", channel="flow")
 def read_file(search, party):

@@ -1,5 +1,6 @@
 // holdfast import
 #include <fmt/format.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 #include <array>
@@ -17,14 +18,17 @@
 #include "base/near.h"
 #include "base/plain.h"
 #include "base/secret.h"
+#include "cli/commands/data/import_database.h"
 #include "cli/commands/data/import_dry_run.h"
 #include "cli/commands/data/import_sum.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
+#include "cli/frame/interruption.h"
 #include "cli/frame/progress.h"
 #include "cli/table/chunks.h"
 #include "cli/workdir/certificates.h"
+#include "cli/workdir/workdir.h"
 #include "ledger/ledger.h"
 #include "server/http/problem.h"
 
@@ -38,6 +42,10 @@ struct ImportOptions {
   bool replace = false, if_exists = false, dry_run = false;
   MappingOptions mapping;
   ClientOptions client;
+  DatabaseOptions database;
+  bool row_security = false;
+
+  bool from_database() const { return postgres::is_url(file); }
 };
 
 /// Between the thread that reads the file and those that talk to the server: one chunk that waits, no more.
@@ -113,9 +121,13 @@ class Uploader {
   Uploader(const ImportOptions& options, bool append_only)
       : append_only_(append_only),
         if_exists_(options.if_exists),
+        sync_(!options.from_database()         ? ""
+              : options.database.sync.recreate ? "all"
+                                               : "skip-erased"),
         run_(to_hex(random_bytes(16))),
-        method_(options.replace || append_only ? "POST"
-                                               : "PATCH"),  // which keeps the fields that the file does not have
+        method_(options.replace || (append_only && sync_.empty())
+                    ? "POST"
+                    : "PATCH"),  // which keeps the fields that the file does not have
         path_(fmt::format("/v1/collections/{}/import", percent_encode(options.collection))) {}
 
   /// Thread-safe, with a client each. The chunk's last byte, and with it the whole, goes out when its turn has come.
@@ -124,9 +136,14 @@ class Uploader {
     // Names this run, not the file: importing it again another day, after an erasure say, is another deposit, and rows
     // that are there already are recognised by their content.
     fetch::Headers headers{{"Content-Type", chunk.format == Chunk::Format::csv ? "text/csv" : "application/x-ndjson"},
-                           kIdsAsWritten,
-                           {"Idempotency-Key", fmt::format("{}-{}", run_, chunk.number)}};
-    if (if_exists_) headers.emplace_back("If-Match", "*");
+                           kIdsAsWritten};
+    if (sync_.empty()) {
+      headers.emplace_back("Idempotency-Key", fmt::format("{}-{}", run_, chunk.number));
+    } else {
+      // A person who is held has returned since any earlier erasure.
+      headers.emplace_back("Holdfast-Sync", chunk.only_held ? "all" : sync_);
+    }
+    if (if_exists_ || chunk.only_held) headers.emplace_back("If-Match", "*");
     // A server that is short of memory deposits what has come of a chunk. Of a person's one record the last row counts,
     // so there nothing may come before its turn.
     if (!append_only_) HF_CHECK(turns.wait(chunk.number));
@@ -157,7 +174,7 @@ class Uploader {
 
  private:
   const bool append_only_, if_exists_;
-  const std::string run_, method_, path_;
+  const std::string sync_, run_, method_, path_;
 };
 
 Result<agreement::Collection> find_collection(Client& client, const ImportOptions& options) {
@@ -190,29 +207,34 @@ bool is_table(const ImportOptions& options) {
 /// Hands a chunk over when its turn has come, and answers what came of it.
 using Send = std::function<Result<std::string>(Client& client, const Chunk& chunk, Turns& turns)>;
 
-/// `sum` tells also of an error how far it came.
+/// `sum` tells also of an error how far it came. `database` is null for a file.
 Result<void> transfer(const ImportOptions& options, const agreement::Collection& collection,
-                      std::span<Client, 2> clients, const Send& send, Sum& sum) {
+                      std::span<Client, 2> clients, const Send& send, DatabaseImport* database, Sum& sum) {
   Queue queue;
   Result<ReadSummary> read;
   std::jthread reader([&] {
     const auto take = [&](Chunk&& chunk) { return queue.put(std::move(chunk)); };
-    read = is_table(options) ? read_csv_chunks(options.file, collection, options.mapping, take)
-                             : read_ndjson_chunks(options.file, collection, options.mapping, take);
+    read = database            ? database->read(take)
+           : is_table(options) ? read_csv_chunks(options.file, collection, options.mapping, take)
+                               : read_ndjson_chunks(options.file, collection, options.mapping, take);
     queue.end();
   });
   std::error_code ignored;
-  const std::uintmax_t size = std::filesystem::file_size(options.file, ignored);
+  const std::uintmax_t size = database ? database->source().rows : std::filesystem::file_size(options.file, ignored);
   Progress progress(options.collection, "rows", ignored ? std::nullopt : std::optional(size));
   Turns turns;
   std::mutex counting;
   const auto count = [&](Chunk& chunk, const std::string& answer) -> Result<void> {
     const std::lock_guard lock(counting);
     sum.rejected += chunk.rejected;
-    sum.rows += chunk.rows.size() + chunk.rejected;
+    sum.rows += chunk.rows.size() + chunk.rejected + chunk.skipped;
+    sum.unchanged += chunk.skipped;
+    sum.skipped += chunk.skipped;
     for (RowProblem& problem : chunk.problems) sum.add(std::move(problem));
     progress.update(chunk.file_bytes, sum.rows);
-    return answer.empty() ? Result<void>() : sum.add_answer(chunk, answer);
+    if (chunk.rows.empty()) return {};
+    HF_CHECK(sum.add_answer(chunk, answer));
+    return database ? database->add_answer(chunk, answer, sum) : Result<void>();
   };
   const auto send_chunks = [&](Client& client) {
     while (auto chunk = queue.take()) {
@@ -238,7 +260,7 @@ Result<void> transfer(const ImportOptions& options, const agreement::Collection&
   }
   HF_TRY(sum.read, std::move(read));
   if (sum.read.broken) return tl::unexpected<Error>(*sum.read.broken);
-  return {};
+  return database ? database->finish(sum) : Result<void>();
 }
 
 constexpr std::string_view kStandardInput = "/dev/stdin";
@@ -246,11 +268,45 @@ constexpr std::string_view kStandardInput = "/dev/stdin";
 /// Better told before anything is asked of the server.
 Result<void> require_file(const ImportOptions& options) {
   const std::string& path = options.file;
+  const DatabaseOptions& database = options.database;
+  if (path.find("://") != std::string::npos && !require_input(path)) {
+    return fail(Code::invalid, "cli.import.source", "",
+                "the only URLs that can be imported begin with postgres:// or postgresql://");
+  }
+  if (!database.source.table.empty() || !database.source.query.empty() || !database.sync.folder.empty() ||
+      database.sync.full || database.sync.first_run || database.sync.recreate || options.row_security) {
+    return fail(Code::invalid, "cli.import.source", "",
+                "--table, --query, --row-security, --state, --full, --first-run and --recreate need a postgres:// URL "
+                "in place of the file");
+  }
   if (path == kStandardInput && options.format.empty()) {
     return fail(Code::invalid, "cli.import.format", path,
                 "it has no name that tells what it holds; give --format csv, xlsx or ndjson");
   }
   return require_input(path);
+}
+
+Result<void> prepare_database(ImportOptions& options) {
+  const MappingOptions& mapping = options.mapping;
+  if (!(options.format + mapping.separator + mapping.quotes + mapping.sheet + mapping.encoding).empty() ||
+      mapping.keep_apostrophes) {
+    return fail(
+        Code::invalid, "cli.import.source", "",
+        "--format, --separator, --quotes, --sheet, --encoding and --keep-apostrophes are for files; leave them out");
+  }
+  HF_CHECK(postgres::parse_url(options.file));
+  // A core file would hold the password.
+  const rlimit no_core{0, 0};
+  ::setrlimit(RLIMIT_CORE, &no_core);
+  DatabaseOptions& database = options.database;
+  database.source.url = options.file;
+  if (database.source.table.empty()) database.source.table = options.collection;
+  if (options.row_security) database.source.row_security = postgres::RowSecurity::apply;
+  database.replace = options.replace;
+  database.sync.if_exists = options.if_exists;
+  if (database.sync.folder.empty()) database.sync.folder = WorkDir(options.client.dir).path() + "/imports";
+  if (options.dry_run) database.sync.folder.clear();
+  return {};
 }
 
 /// What can be told to be wrong before anything is asked of the server.
@@ -260,7 +316,8 @@ Result<void> prepare(ImportOptions& options) {
   }
   if (options.mapping.writing.list_separator == "\\n") options.mapping.writing.list_separator = "\n";
   const MappingOptions& mapping = options.mapping;
-  if (!is_table(options) && !(mapping.separator.empty() && mapping.quotes.empty() && mapping.sheet.empty())) {
+  if (!options.from_database() && !is_table(options) &&
+      !(mapping.separator.empty() && mapping.quotes.empty() && mapping.sheet.empty())) {
     return fail(Code::invalid, "cli.import.mapping", options.file,
                 "--separator, --quotes and --sheet are for tables, and this file is read as JSON; leave them out");
   }
@@ -268,7 +325,7 @@ Result<void> prepare(ImportOptions& options) {
     return fail(Code::invalid, "cli.import.mapping", "--only",
                 "--map takes no other columns already; give one of the two");
   }
-  HF_CHECK(require_file(options));
+  HF_CHECK(options.from_database() ? prepare_database(options) : require_file(options));
   std::vector<std::string> inputs = files_of(options.client);
   inputs.push_back(options.file);
   HF_CHECK(require_output(options.rejects, inputs));
@@ -311,7 +368,20 @@ Result<int> import(ImportOptions& options, bool as_json) {
   sum.append_only = collection.append_only();
   sum.whole_records = options.replace;
   sum.dry_run = options.dry_run;
-  auto transferred = transfer(options, collection, clients, send, sum);
+  std::optional<DatabaseImport> database;
+  std::optional<InterruptNotice> notice;
+  if (options.from_database()) {
+    notice.emplace(options.dry_run ? "nothing was deposited"
+                                   : "the import is incomplete; the same command continues it");
+    HF_TRY(database, DatabaseImport::open(clients[0], collection, options.mapping, options.database));
+    sum.database = database->source();
+  }
+  auto transferred = transfer(options, collection, clients, send, database ? &*database : nullptr, sum);
+  notice.reset();
+  if (database && options.dry_run) {
+    sum.read.remarks.notes.emplace_back(
+        "a dry run checks every row, including unchanged rows and those of erased people");
+  }
   if (options.dry_run && (std::ranges::any_of(collection.fields, &agreement::Field::is_reference) ||
                           std::ranges::any_of(collection.indexes, &agreement::Index::unique))) {
     sum.read.remarks.notes.emplace_back(
@@ -380,23 +450,53 @@ void add_writing_options(CLI::App& command, ImportOptions& options) {
       ->allow_extra_args(false);
 }
 
+void add_database_options(CLI::App& command, ImportOptions& options) {
+  const std::string group = "Importing from PostgreSQL";
+  postgres::SourceOptions& source = options.database.source;
+  postgres::SyncOptions& sync = options.database.sync;
+  CLI::Option* const table =
+      command
+          .add_option("--table", source.table, "Table or view, as NAME or SCHEMA.NAME (default: the collection's name)")
+          ->group(group);
+  command.add_option("--query", source.query, "SELECT statement whose rows are imported")
+      ->excludes(table)
+      ->group(group);
+  command
+      .add_flag("--row-security", options.row_security,
+                "Import only the rows that row-level security shows (default: refuse if a policy applies)")
+      ->group(group);
+  command
+      .add_option("--state", sync.folder,
+                  "Folder for the state that is kept between runs (default: imports in the working directory)")
+      ->group(group);
+  command.add_flag("--full", sync.full, "Send all rows, including those that are unchanged since the last run")
+      ->group(group);
+  command.add_flag("--first-run", sync.first_run, "Start without a state although the server has erased people")
+      ->group(group);
+  command
+      .add_flag("--recreate", sync.recreate, "Send all rows, and create people again who were erased or have expired")
+      ->excludes("--if-exists")
+      ->group(group);
+}
+
 }  // namespace
 
 void add_import(CLI::App& program, Session& session) {
   const auto options = std::make_shared<ImportOptions>();
-  CLI::App* command = add_command(program, session, "import", "Import the rows of a file into a collection",
-                                  "  holdfast import views views.csv --as app-us\n"
-                                  "  holdfast import profile people.csv --as app-us --subject Number --map "
-                                  "email=EmailAddress,zip=ZipCode,birthdate=Birthday --date-format birthdate=M/D/YYYY",
-                                  [&session, options] {
-                                    if (options->file == "-") options->file = kStandardInput;
-                                    return import(*options, session.json);
-                                  });
+  CLI::App* command =
+      add_command(program, session, "import", "Import the rows of a file or a PostgreSQL table into a collection",
+                  "  holdfast import profile people.csv --as app-us --subject Number --map "
+                  "email=EmailAddress,zip=ZipCode,birthdate=Birthday --date-format birthdate=M/D/YYYY\n"
+                  "  holdfast import views postgres://reader@db/shop --table views --subject user_id --as app-us",
+                  [&session, options] {
+                    if (options->file == "-") options->file = kStandardInput;
+                    return import(*options, session.json);
+                  });
   command->add_option("COLLECTION", options->collection, "Name of a collection in the agreement")->required();
   command
       ->add_option("FILE", options->file,
                    "CSV or .xlsx file with a header row, NDJSON or a JSON array, optionally gzipped; - reads standard "
-                   "input and requires --format")
+                   "input and requires --format; or a postgres://USER@HOST/DATABASE URL")
       ->required();
   command
       ->add_option("--format", options->format,
@@ -411,6 +511,7 @@ void add_import(CLI::App& program, Session& session) {
   add_column_options(*command, options->mapping);
   add_writing_options(*command, *options);
   command->add_option("--rejects", options->rejects, "Write the reasons for rejected rows to this file, as NDJSON");
+  add_database_options(*command, *options);
   add_client_options(*command, options->client);
 }
 

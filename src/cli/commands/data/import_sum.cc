@@ -18,8 +18,40 @@ namespace json = boost::json;
 constexpr std::size_t kShownProblems = 20;
 constexpr std::size_t kKeptProblems = 100'000;
 
+std::string ctid_text(std::uint64_t ctid) { return fmt::format("({},{})", ctid >> 16, ctid & 0xffff); }
+
 json::object to_json(const RowProblem& problem) {
-  return {{"row", problem.row}, {"field", problem.field}, {"code", problem.code}, {"detail", problem.detail}};
+  json::object out{{"row", problem.row}, {"field", problem.field}, {"code", problem.code}, {"detail", problem.detail}};
+  if (problem.ctid != 0) out["ctid"] = ctid_text(problem.ctid);
+  return out;
+}
+
+std::vector<std::string> database_warnings(const Sum& sum, const Sum::Database& database) {
+  std::vector<std::string> out;
+  if (sum.emptied > 0) {
+    out.push_back(fmt::format("{} removed, because the source has {}",
+                              counted(sum.emptied, "stored value was", "stored values were"),
+                              sum.whole_records ? "NULL or no column there" : "NULL there"));
+  }
+  if (sum.erased > 0) {
+    out.push_back(fmt::format(
+        "{} left out, because Holdfast has erased their people, or all their records have expired. Delete erased "
+        "people at the source too; --recreate would import them again",
+        counted(sum.erased, "row was", "rows were")));
+  }
+  if (database.deleted > 0) {
+    out.push_back(
+        fmt::format("{} no longer in the source. An import deletes nothing; to remove a person, use 'holdfast erase'",
+                    counted(database.deleted, "row of the previous import is", "rows of the previous import are")));
+  }
+  return out;
+}
+
+void print_source_count(const Sum& sum) {
+  if (!sum.database) return;
+  const std::string outcome = sum.database->counts_match ? "all accounted for" : with_commas(sum.rows) + " handled";
+  print_line(
+      fmt::format("source: {} in {}, {}", counted(sum.database->rows, "row", "rows"), sum.database->name, outcome));
 }
 
 /// Of values that were handed on before the file showed that they are others.
@@ -59,6 +91,7 @@ void warn_of_ids(const ReadSummary& read, std::vector<std::string>& out) {
 }
 
 std::vector<std::string> warnings_of(const Sum& sum) {
+  if (sum.database) return database_warnings(sum, *sum.database);
   const ReadSummary& read = sum.read;
   std::vector<std::string> out = read.remarks.warnings;
   for (const Suspects& suspects : read.suspects) out.push_back(text_of(suspects, sum));
@@ -125,8 +158,9 @@ std::string accepted_text(const Sum& sum) {
   add(sum.created, "new");
   add(sum.changed, "changed");
   add(sum.replaced, "replaced by a later row");
-  return fmt::format("{} accepted{}", with_commas(sum.accepted),
-                     parts.empty() || sum.append_only ? "" : fmt::format(" ({})", fmt::join(parts, ", ")));
+  return fmt::format(
+      "{} accepted{}", with_commas(sum.accepted),
+      parts.empty() || (sum.append_only && !sum.database) ? "" : fmt::format(" ({})", fmt::join(parts, ", ")));
 }
 
 /// "line 3 has this already": of the chunk, which is nothing to whoever reads the file.
@@ -174,8 +208,10 @@ Result<void> Sum::add_answer(const Chunk& chunk, const std::string& body) {
   for (const json::value& each : errors->get_array()) {
     const json::object* error = each.if_object();
     if (!error) continue;
-    add({chunk.row_of(number(*error, "line")), text(*error, "field"), text(*error, "code"),
-         by_rows(chunk, text(*error, "detail"))});
+    const std::uint64_t line = number(*error, "line");
+    const auto index = chunk.ctids.empty() ? std::nullopt : chunk.index_of(line);
+    add({chunk.row_of(line), text(*error, "field"), text(*error, "code"), by_rows(chunk, text(*error, "detail")),
+         index ? chunk.ctids[*index] : 0});
   }
   return {};
 }
@@ -194,8 +230,9 @@ Result<void> write_rejects(const std::string& path, const Sum& sum) {
 void tell(const Sum& sum, const std::string& collection, bool keeps_rejects, double seconds) {
   for (std::size_t i = 0; i < std::min(kShownProblems, sum.problems.size()); ++i) {
     const RowProblem& problem = sum.problems[i];
-    fmt::print(stderr, "row {}: {}{}{} [{}]\n", problem.row, problem.field, problem.field.empty() ? "" : ": ",
-               problem.detail, problem.code);
+    fmt::print(stderr, "row {}{}: {}{}{} [{}]\n", problem.row,
+               problem.ctid == 0 ? "" : ", ctid " + ctid_text(problem.ctid), problem.field,
+               problem.field.empty() ? "" : ": ", problem.detail, problem.code);
   }
   if (sum.problems.size() > kShownProblems || sum.rejected > kShownProblems) {
     const auto more = std::max<std::uint64_t>(sum.problems.size(), sum.rejected) - kShownProblems;
@@ -213,13 +250,16 @@ void tell(const Sum& sum, const std::string& collection, bool keeps_rejects, dou
   if (sum.dry_run) {
     print_line(fmt::format("{}: {}: {} would be accepted, {} rejected; nothing was deposited", collection,
                            counted(sum.rows, "row", "rows"), with_commas(sum.accepted), with_commas(sum.rejected)));
+    print_source_count(sum);
     return;
   }
   print_line(fmt::format(
-      "{}: {} in {:.1f} s ({}/s): {}, {} there already, {}{} rejected", collection, counted(sum.rows, "row", "rows"),
-      seconds, with_commas(static_cast<std::uint64_t>(static_cast<double>(sum.rows) / std::max(seconds, 0.001))),
-      accepted_text(sum), with_commas(sum.unchanged),
+      "{}: {} in {:.1f} s ({}/s): {}, {} {}, {}{}{} rejected", collection, counted(sum.rows, "row", "rows"), seconds,
+      with_commas(static_cast<std::uint64_t>(static_cast<double>(sum.rows) / std::max(seconds, 0.001))),
+      accepted_text(sum), with_commas(sum.unchanged), sum.database ? "unchanged" : "there already",
+      sum.erased > 0 ? with_commas(sum.erased) + " of erased people, " : "",
       sum.without_values > 0 ? with_commas(sum.without_values) + " without a value, " : "", with_commas(sum.rejected)));
+  print_source_count(sum);
 }
 
 void tell_json(const Sum& sum, double seconds) {
@@ -227,22 +267,31 @@ void tell_json(const Sum& sum, double seconds) {
   for (std::size_t i = 0; i < std::min(kShownProblems, sum.problems.size()); ++i) {
     problems.push_back(to_json(sum.problems[i]));
   }
-  print_json(json::object{{"dry_run", sum.dry_run},
-                          {"rows", sum.rows},
-                          {"accepted", sum.accepted},
-                          {"unchanged", sum.unchanged},
-                          {"rejected", sum.rejected},
-                          {"created", sum.created},
-                          {"changed", sum.changed},
-                          {"replaced", sum.replaced},
-                          {"emptied", sum.emptied},
-                          {"without_values", sum.without_values},
-                          {"seconds", seconds},
-                          {"warnings", json::value_from(warnings_of(sum))},
-                          {"notes", json::value_from(sum.read.remarks.notes)},
-                          {"damaged", json::value_from(sum.read.oddities.damaged)},
-                          {"columns_left_out", json::value_from(sum.read.left_out)},
-                          {"errors", std::move(problems)}});
+  json::object out{{"dry_run", sum.dry_run},
+                   {"rows", sum.rows},
+                   {"accepted", sum.accepted},
+                   {"unchanged", sum.unchanged},
+                   {"rejected", sum.rejected},
+                   {"created", sum.created},
+                   {"changed", sum.changed},
+                   {"replaced", sum.replaced},
+                   {"emptied", sum.emptied},
+                   {"without_values", sum.without_values},
+                   {"seconds", seconds},
+                   {"warnings", json::value_from(warnings_of(sum))},
+                   {"notes", json::value_from(sum.read.remarks.notes)},
+                   {"damaged", json::value_from(sum.read.oddities.damaged)},
+                   {"columns_left_out", json::value_from(sum.read.left_out)},
+                   {"errors", std::move(problems)}};
+  if (sum.database) {
+    out["erased"] = sum.erased;
+    out["source"] = {{"name", sum.database->name},
+                     {"rows", sum.database->rows},
+                     {"skipped", sum.skipped},
+                     {"deleted", sum.database->deleted},
+                     {"counts_match", sum.database->counts_match}};
+  }
+  print_json(out);
 }
 
 }  // namespace holdfast::cli

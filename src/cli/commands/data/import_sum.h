@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,16 @@ struct Sum {
   bool cut_off = false;              ///< the server stayed away
   ReadSummary read;                  ///< empty when the server broke off
   std::vector<RowProblem> problems;  ///< the first kKeptProblems
+
+  struct Database {
+    std::string name;
+    std::uint64_t rows = 0;     ///< as it counts them
+    std::uint64_t deleted = 0;  ///< rows of the previous run that it no longer has
+    bool counts_match = false;
+  };
+  std::optional<Database> database;  ///< the source, unless that is a file
+  std::uint64_t skipped = 0;         ///< of the unchanged, those that were not sent
+  std::uint64_t erased = 0;          ///< rows of erased people, which are not counted as rejected
 
   void add(RowProblem problem);
   /// The server's answer for one chunk, its lines told as rows of the file. corrupt "cli.import.answer".
