@@ -297,7 +297,8 @@ def test_no_error_shows_a_password(server, postgres):
     urls += [f"postgres://{host}/postgres?password=HEAD&TAIL", f"postgres://{host}?password=HEAD@TAIL", "postgres://postgres:HEADTAIL/db",
              f"postgres://{host}/postgres&password=HEADTAIL", f"postgres:/u:HEADTAIL@{host}/db", f"jdbc:postgresql://{host}/db?password=HEADTAIL",
              f"postgresql+psycopg2://u:HEADTAIL@{host}/db", "host=127.0.0.1 password=HEADTAIL"]
-    lines = [["profile", url] for url in urls] + [[urls[0], "profile"], [urls[0], urls[0]], ["profile", "x", urls[0]], ["profile", f"--url={urls[0]}"]]
+    lines = [["profile", url] for url in urls]
+    lines += [[urls[0], "profile"], [urls[0], urls[0]], ["profile", "x", urls[0]], ["profile", f"--url={urls[0]}"]]
     for line in lines:
         done = server.cli("import", *line, "--dry-run", check=False)
         assert done.returncode != 0 and "HEAD" not in done.stdout + done.stderr and "TAIL" not in done.stdout + done.stderr, line
