@@ -78,6 +78,13 @@ struct RadosConfig {
   std::optional<Endpoint> listen;  ///< for the other servers; none: the host of Config::listen, and any free port
 };
 
+/// Lets the server issue certificates, for invitations and renewals.
+struct EnrolmentConfig {
+  std::string ca_certificate, ca_key;  ///< files, read for each certificate
+  std::string invitations, parties;    ///< directories
+  std::string trustee_key;             ///< file with the public key that must sign the first agreement; may be empty
+};
+
 /// A working directory's `holdfast.yaml`.
 struct Config {
   std::string origin;        ///< the log's name in its checkpoints: "log.example/evidence"
@@ -88,6 +95,7 @@ struct Config {
   struct Tls {
     std::string certificate, key, client_ca;
   } tls;
+  std::optional<EnrolmentConfig> enrolment;  ///< none: the server never reads the authority's key
   /// None: the store is RocksDB in `data`.
   std::optional<RadosConfig> rados;
   std::string data;                       ///< directory of the store

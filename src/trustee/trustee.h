@@ -108,6 +108,9 @@ class Trustee {
   /// Only a gateway can call as a workload's party, and a gateway as no other. Errors, which are recorded: refused
   /// "caller.confined", "caller.gateway".
   Result<void> check_confinement(const Caller& caller) const;
+  /// May this caller extend its certificate? Errors, which are recorded: refused "party.suspended"; "caller.party" for
+  /// a subject, and for a party that the agreement in force does not name.
+  Result<void> may_renew(const Caller& caller);
   /// Ends all waits in Reads::follow, now and in later calls. The server calls it when it stops.
   void end_following();
 

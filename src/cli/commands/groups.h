@@ -30,6 +30,9 @@ void add_module(CLI::App& program, Session& session);
 void add_workload(CLI::App& program, Session& session);
 void add_key(CLI::App& program, Session& session);
 void add_key_authority(CLI::App& group, Session& session);  ///< authority, of the group `key`
+void add_key_renew(CLI::App& group, Session& session);      ///< renew, of the group `key`
+void add_invite(CLI::App& program, Session& session);
+void add_enrol(CLI::App& program, Session& session);
 void add_backup(CLI::App& program, Session& session);
 void add_store(CLI::App& program, Session& session);
 void add_store_servers(CLI::App& group, Session& session);  ///< servers and forget, of the group `store`

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/result.h"
+#include "pki/certificates.h"
 #include "trustee/caller.h"
 
 namespace holdfast::cli {
@@ -15,72 +16,24 @@ namespace holdfast::cli {
 std::string percent_encode(std::string_view text);
 
 /// Names that a certificate may bear. Errors: invalid "certificate.party", for a name that no agreement's party can
-/// have; "certificate.subject", for what the server takes for no subject's id; "certificate.host", for what is neither
-/// a DNS name nor an IP address; "certificate.trust-domain" (SPIFFE ID §2.1).
+/// have; "certificate.subject", for what the server takes for no subject's id; "certificate.trust-domain"
+/// (SPIFFE ID §2.1).
 Result<void> check_party(std::string_view name);
 Result<void> check_subject(std::string_view id);
-Result<void> check_host(std::string_view host);
 Result<void> check_trust_domain(std::string_view name);
 
 /// The name of a caller's files in clients/: the party's name, or "subject-<id, percent-encoded>". Of an id that is too
 /// long for a file's name its SHA-256 stands there.
 std::string subject_profile(std::string_view subject_id);
 
-/// A certificate and its private key, both PEM.
-struct PemPair {
-  std::string certificate, key;
-};
-
-/// What a certificate is to say.
-struct CertificateWish {
-  std::string common_name;         ///< for people; nothing is decided by it
-  std::string uri;                 ///< SPIFFE id; empty for a server
-  std::vector<std::string> hosts;  ///< of a server: DNS names and IP addresses
-  int days = 365;
-};
-/// Of a party or a subject. The common name is no host's, so that nobody takes a caller for a server by it.
-CertificateWish wish_of(const trustee::Caller& caller, std::string_view trust_domain, int days);
-
-/// The certificate authority of a working directory: X.509 v3, EC P-256, signed with SHA-256. What it issues to clients
-/// are X509-SVIDs (https://github.com/spiffe/spiffe/blob/main/standards/X509-SVID.md). OpenSSL is used here only.
-class Authority {
- public:
-  /// A new self-signed authority that may sign end certificates only. It takes its name from `before`, the certificate
-  /// of the one that it follows, if there is any: so that one can vouch for it.
-  static Result<PemPair> create(const std::string& trust_domain, int days, std::string_view before = {});
-  /// Of several certificates the first is the authority's. Errors: invalid "certificate.malformed" (no PEM, or key and
-  /// certificate do not belong together).
-  static Result<Authority> open(const PemPair& pem);
-  /// A new key and a certificate for it: for a client when `wish.uri` is set, for a server otherwise.
-  /// Errors: invalid "certificate.host".
-  Result<PemPair> issue(const CertificateWish& wish) const;
-  /// A certificate for the key that the certificate `pem` is for, so that its holder needs no other key.
-  Result<std::string> reissue(std::string_view pem, const CertificateWish& wish) const;
-  /// Vouches for `next`, which follows this one, until then: who trusts this authority alone comes to trust what `next`
-  /// issues, if the server shows this certificate behind its own. Of itself: its own certificate with another end.
-  Result<std::string> vouch_for(const Authority& next, UnixMillis until) const;
-
-  Authority(Authority&&) noexcept;
-  Authority& operator=(Authority&&) noexcept;
-  ~Authority();
-
- private:
-  struct Impl;
-  explicit Authority(std::unique_ptr<Impl> impl);
-  std::unique_ptr<Impl> impl_;
-};
-
-/// Does the signature of one of `authorities`, PEM, stand under the certificate `pem`?
-bool is_issued_by(std::string_view pem, std::string_view authorities);
-/// Those of the certificates in `pem` behind the first that have not ended.
-std::string others_in_force(std::string_view pem);
-
-/// What a certificate says; of several, the first.
-struct CertificateFacts {
-  std::string common_name;
-  std::vector<std::string> names;  ///< URIs, DNS names and IP addresses of the SAN
-  UnixMillis not_before = 0, not_after = 0;
-};
-Result<CertificateFacts> read_certificate(std::string_view pem);
+using pki::Authority;
+using pki::CertificateFacts;
+using pki::CertificateWish;
+using pki::check_host;
+using pki::is_issued_by;
+using pki::others_in_force;
+using pki::PemPair;
+using pki::read_certificate;
+using pki::wish_of;
 
 }  // namespace holdfast::cli

@@ -62,6 +62,14 @@ WorkDir::WorkDir(std::string path) : path_(std::move(path)) {
   while (path_.size() > 1 && path_.ends_with('/')) path_.pop_back();
 }
 
+std::string WorkDir::client_key(const std::string& profile) const {
+  std::string issued = path_ + "/clients/" + profile + ".key";
+  std::error_code unknown;
+  const bool is_enrolled =
+      !std::filesystem::exists(issued, unknown) && std::filesystem::exists(enrolled_key(profile), unknown);
+  return is_enrolled ? enrolled_key(profile) : issued;
+}
+
 Result<void> write_ready(const std::string& path, const Ready& ready) {
   json::object out{{"url", ready.url}, {"pid", ready.pid}};
   if (!ready.evidence_url.empty()) out["evidence_url"] = ready.evidence_url;

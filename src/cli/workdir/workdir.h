@@ -12,7 +12,8 @@ namespace holdfast::cli {
 /// Where things lie in a working directory, which `holdfast init` makes and all commands share.
 class WorkDir {
  public:
-  /// Empty: $HOLDFAST_DIR, or the current directory.
+  /// Empty: $HOLDFAST_DIR, or the current directory. If that is no working directory and the user has enrolled, the
+  /// user's profile (profile.h), which has the same layout.
   explicit WorkDir(std::string path = {});
 
   const std::string& path() const { return path_; }
@@ -23,7 +24,17 @@ class WorkDir {
   std::string server_key() const { return path_ + "/tls/server.key"; }
   /// `profile`: a party's name, or subject-<id>.
   std::string client_certificate(const std::string& profile) const { return path_ + "/clients/" + profile + ".crt"; }
-  std::string client_key(const std::string& profile) const { return path_ + "/clients/" + profile + ".key"; }
+  /// clients/NAME.key, unless only enrolled_key() exists.
+  std::string client_key(const std::string& profile) const;
+  /// The TLS key that `holdfast enrol` creates. Its name differs from that of any signing key.
+  std::string enrolled_key(const std::string& profile) const { return path_ + "/clients/" + profile + ".tls.key"; }
+  std::string signing_key(const std::string& party) const { return path_ + "/signing/" + party + ".signing.key"; }
+  std::string profile() const { return path_ + "/profile.json"; }
+  /// The public keys of the first agreement's signers, one on each line, as this party saw them when it signed.
+  std::string first_signers() const { return path_ + "/keys/first-signers.vkeys"; }
+  /// NAME.vkey and NAME.crt of each enrolled party.
+  std::string parties() const { return path_ + "/parties"; }
+  std::string invitations() const { return path_ + "/invitations"; }
   std::string root_keys() const { return path_ + "/keys/root.keys"; }
   std::string log_key() const { return path_ + "/keys/log.key"; }
   std::string log_verifier_key() const { return path_ + "/keys/log.vkey"; }

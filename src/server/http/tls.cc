@@ -96,7 +96,7 @@ Peer peer_of(X509* certificate, std::string_view trust_domain) {
   auto uri = only_uri(certificate);
   if (uri) {
     out.caller = trustee::Caller::from_spiffe(*uri, trust_domain);
-    if (out.caller && out.caller->is_gateway) out.gateway_certificate = der_of(certificate);
+    if (out.caller && out.caller->kind == trustee::Caller::Kind::party) out.certificate = der_of(certificate);
   } else {
     out.caller = tl::unexpected<Error>(std::move(uri).error());
   }

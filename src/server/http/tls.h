@@ -32,7 +32,7 @@ struct Peer {
   std::time_t not_after = 0;               ///< the certificate's end
   std::string serial = {};                 ///< its number in hex, as OpenSSL prints it; empty when there is none
   UnixMillis issued = 0;                   ///< since when it is valid
-  Bytes gateway_certificate = {};          ///< in DER; empty for other callers
+  Bytes certificate = {};                  ///< of a party or a gateway, in DER; empty for other callers
   mutable std::string gateway_proof = {};  ///< the one that was verified last on this connection
 };
 Peer identify(const SSL* connection, std::string_view trust_domain);

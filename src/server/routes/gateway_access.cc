@@ -25,7 +25,7 @@ bool has_proof(const Exchange& exchange, const Peer& peer) {
   const std::string_view proof = exchange.field(kGatewayProofField);
   if (proof.empty()) return false;
   if (equal_in_constant_time(proof, peer.gateway_proof)) return true;
-  if (!is_gateway_proof(proof, peer.gateway_certificate)) return false;
+  if (!is_gateway_proof(proof, peer.certificate)) return false;
   peer.gateway_proof = proof;
   return true;
 }

@@ -86,6 +86,7 @@ std::vector<Operation> following_routes();
 std::vector<Operation> subject_routes();
 std::vector<Operation> governing_routes();
 std::vector<Operation> proposal_routes();
+std::vector<Operation> enrolment_routes();
 std::vector<Operation> module_routes();
 std::vector<Operation> module_log_routes();
 std::vector<Operation> workload_routes();
