@@ -55,6 +55,8 @@ class Authority {
   /// start of validity, and a serial number of the same family, so every revocation covers both.
   /// Errors: refused "certificate.foreign" unless this authority or a predecessor that it still lists issued it.
   Result<std::string> renew(ByteView certificate, const trustee::Caller& caller, std::string_view trust_domain) const;
+  /// True in the last third of the lifetime of a certificate, given in DER, and if an earlier authority issued it.
+  bool is_due(ByteView certificate, UnixMillis now) const;
   /// The PEM text that it was opened with: its own certificate first, then those of its predecessors.
   const std::string& certificates() const;
   /// Vouches for `next`, which follows this one, until then: who trusts this authority alone comes to trust what `next`
