@@ -57,9 +57,11 @@ struct Party {
   std::vector<std::string> owners;  ///< "CN 19.9 %"
   bool abroad = false;              ///< Plan::is_abroad
   std::string safeguard;            ///< declared, not proven; empty: none
+  std::string legal_name{};         ///< empty if the agreement gives none, as is `contact`
+  std::string contact{};
 
-  /// Equal for descriptions of a party whose entries can share a row.
-  auto standing() const { return std::tie(name, countries, abroad, safeguard); }
+  /// Equal for descriptions of a party whose entries can share a row. Another legal name may be another company.
+  auto standing() const { return std::tie(name, countries, abroad, safeguard, legal_name); }
 };
 
 /// What was released by one flow under one version of the agreement.
@@ -139,6 +141,20 @@ struct Recipient {
   std::vector<std::size_t> disclosures;                ///< of Report::disclosures
   std::vector<std::size_t> endpoints;  ///< of Workloads::endpoints; with any, `subjects` is only a lower bound
   std::vector<Reached> categories;
+};
+
+/// The sum of the recipients that count towards one country. A recipient with several countries (Party::countries)
+/// counts in full towards each of them, so the countries add up to more than the total.
+struct Country {
+  std::string code;                                    ///< ISO 3166-1 alpha-2
+  bool abroad = false;                                 ///< outside the home region at the end of the period
+  std::vector<std::size_t> recipients;                 ///< of Report::recipients
+  std::uint64_t subjects = 0;                          ///< distinct, by flows, exports and links
+  std::uint64_t releases = 0, records = 0, bytes = 0;  ///< by flows
+  bool withheld = false;                               ///< subjects, records and bytes are not known
+  std::vector<std::size_t> flows;                      ///< of Report::flows
+  std::vector<std::size_t> disclosures;                ///< of Report::disclosures
+  std::vector<std::size_t> endpoints;  ///< of Workloads::endpoints; with any, `subjects` is only a lower bound
 };
 
 struct Refusal {
@@ -340,6 +356,7 @@ struct Report {
   std::uint64_t entries = 0;  ///< in the period
   std::optional<std::uint64_t> first_entry, last_entry;
   std::vector<Recipient> recipients;      ///< abroad first, then by name
+  std::vector<Country> countries;         ///< abroad first, then by code
   std::vector<Flow> flows;                ///< in order of first use
   std::vector<Disclosure> disclosures;    ///< in order of first use
   std::vector<StandingChannel> channels;  ///< of the agreements in force in the period

@@ -42,13 +42,17 @@ class Governance {
   /// `text`: a document, signed or not. Answers what `proposals` says of it. invalid: its first finding; conflict
   /// agreement.version.stale, agreement.name.other; exhausted proposal.many.
   Task<std::string> propose(Caller caller, std::string text);
-  /// {"proposals":[{"id","name","version","at","by","signed-by","to-sign","missing","complete"}]}, the newest first.
+  /// {"proposals":[{"id","name","version","at","by","signed-by","to-sign","declined","blocked","missing",
+  /// "complete"}]}, the newest first.
   Task<std::string> proposals(Caller caller);
   /// As it is signed so far. not_found proposal.unknown.
   Task<std::string> proposal_note(Caller caller, std::string id);
   /// Adds the signatures of parties that stand on `text`, which signs the same document. invalid
   /// agreement.document.other, note.signature.wrong, proposal.signature.
   Task<std::string> sign_proposal(Caller caller, std::string id, std::string text);
+  /// Stores that the caller will not sign, and why. `json`: {"reason":"…"}. The party's signature withdraws it again.
+  /// invalid proposal.reason; refused proposal.decline.party; conflict proposal.decline.signed.
+  Task<std::string> decline_proposal(Caller caller, std::string id, std::string json);
   /// By who proposed it, or the trustee. refused proposal.other.
   Task<void> withdraw_proposal(Caller caller, std::string id);
   /// What is wrong with a draft, and what it would change; nothing of it is kept. analysis::draft_json.
