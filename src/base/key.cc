@@ -18,6 +18,8 @@ constexpr char kEd25519 = 0x01;
 constexpr std::string_view kPlainPrefix = "PRIVATE+KEY+";
 constexpr std::string_view kSealedPrefix = "HOLDFAST+SEALED+KEY+";
 constexpr std::size_t kSeedBytes = crypto_sign_SEEDBYTES;
+/// Far more than a signing key needs, so that an RSA key with its certificates is still recognised as one.
+constexpr std::size_t kKeyFileBytesMax = 32u << 10;
 
 /// Lower 32 bits of what names a key: SHA256(name || LF || type || key)[0:4], big-endian.
 std::uint32_t key_id(std::string_view name, ByteView typed_key) {
@@ -68,6 +70,19 @@ std::string_view trimmed(std::string_view text) {
   return text;
 }
 
+/// What a file is that holds no signing key.
+const char* describe_other_file(std::string_view text) {
+  if (VerifierKey::parse(text)) return "this is the public half of a key; give the file with the private one";
+  if (text.starts_with(kTokenKeyHeading))
+    return "this log key is in a PKCS#11 token, and only the server signs with it";
+  if (text.find("-----BEGIN ") == std::string_view::npos) return "not a private key; holdfast key new makes one";
+  if (text.find("PRIVATE KEY-----") != std::string_view::npos) {
+    return "this is a TLS key, not a signing key; give the signing key, which 'holdfast key new' or enrolment made";
+  }
+  return "this is a TLS certificate or another PEM file, not a signing key; give the signing key, which 'holdfast key "
+         "new' or enrolment made";
+}
+
 }  // namespace
 
 struct SigningKey::Sealed {
@@ -114,20 +129,31 @@ bool VerifierKey::verifies(ByteView message, ByteView signature) const {
          crypto_sign_verify_detached(raw_of(signature), raw_of(message), message.size(), key_.data()) == 0;
 }
 
-Result<SigningKey> SigningKey::from_seed(std::string name, ByteView seed32) {
+Result<VerifierKey> VerifierKey::from_public_key(std::string name, ByteView public_key) {
   if (!is_key_name(name)) {
     return fail(Code::invalid, "note.key.name", name, "a key's name is not empty and has neither spaces nor '+'");
   }
+  VerifierKey out;
+  if (public_key.size() != out.key_.size()) {
+    return fail(Code::invalid, "note.key.malformed", "", "an Ed25519 public key is 32 bytes");
+  }
+  std::memcpy(out.key_.data(), public_key.data(), out.key_.size());
+  out.id_ = key_id(name, Bytes(1, kEd25519).append(public_key));
+  out.name_ = std::move(name);
+  return out;
+}
+
+Result<SigningKey> SigningKey::from_seed(std::string name, ByteView seed32) {
   if (seed32.size() != kSeedBytes) return fail(Code::invalid, "note.key.malformed", "", "an Ed25519 seed is 32 bytes");
   SigningKey out;
   std::memcpy(out.secret_->seed, seed32.data(), kSeedBytes);
-  crypto_sign_seed_keypair(out.verifier_.key_.data(), out.secret_->secret, out.secret_->seed);
-  Bytes typed(1, kEd25519);
-  typed.append(reinterpret_cast<const char*>(out.verifier_.key_.data()), out.verifier_.key_.size());
-  out.verifier_.id_ = key_id(name, typed);
-  out.verifier_.name_ = std::move(name);
+  Bytes public_key(crypto_sign_PUBLICKEYBYTES, '\0');
+  crypto_sign_seed_keypair(reinterpret_cast<unsigned char*>(public_key.data()), out.secret_->secret, out.secret_->seed);
+  HF_TRY(out.verifier_, VerifierKey::from_public_key(std::move(name), public_key));
   return out;
 }
+
+ByteView SigningKey::seed() const { return {reinterpret_cast<const char*>(secret_->seed), kSeedBytes}; }
 
 Result<SigningKey> SigningKey::generate(std::string name) {
   Bytes seed = random_bytes(kSeedBytes);
@@ -198,21 +224,19 @@ Result<void> SigningKey::save(const std::string& path, std::string_view passphra
 }
 
 Result<bool> SigningKey::is_encrypted(const std::string& path) {
-  HF_TRY(std::string text, read_file(path, 4096));
+  HF_TRY(std::string text, read_file(path, kKeyFileBytesMax));
   const bool sealed = text.starts_with(kSealedPrefix);
   wipe(text);
   return sealed;
 }
 
 Result<SigningKey> SigningKey::load(const std::string& path, std::string_view passphrase) {
-  HF_TRY(std::string text, read_file(path, 4096));
+  HF_TRY(std::string text, read_file(path, kKeyFileBytesMax));
   const bool sealed = text.starts_with(kSealedPrefix);
   if (!sealed && !text.starts_with(kPlainPrefix)) {
-    const bool is_public = VerifierKey::parse(trimmed(text)).has_value();
+    const char* const what = describe_other_file(text);
     wipe(text);
-    return fail(Code::invalid, "key.file.malformed", path,
-                is_public ? "this is the public half of a key; give the file with the private one"
-                          : "not a private key; holdfast key new makes one");
+    return fail(Code::invalid, "key.file.malformed", path, what);
   }
   if (auto narrow = require_private(path); !narrow) {
     wipe(text);

@@ -20,6 +20,8 @@ class VerifierKey {
  public:
   /// invalid: "note.key.malformed" and why.
   static Result<VerifierKey> parse(std::string_view text);
+  /// From the 32 bytes of an Ed25519 public key. invalid: "note.key.name", "note.key.malformed".
+  static Result<VerifierKey> from_public_key(std::string name, ByteView public_key);
   const std::string& name() const { return name_; }
   std::uint32_t id() const { return id_; }
   /// The spelling that parse takes.
@@ -29,11 +31,13 @@ class VerifierKey {
   bool operator==(const VerifierKey&) const = default;
 
  private:
-  friend class SigningKey;
   std::string name_;
   std::uint32_t id_ = 0;
   std::array<unsigned char, 32> key_{};
 };
+
+/// The first line of a key file that holds only the public key and the PKCS#11 URI of the private one.
+inline constexpr std::string_view kTokenKeyHeading = "holdfast token key 1\n";
 
 /// A private key. Its bytes are locked in memory and zeroed.
 class SigningKey {
@@ -53,6 +57,8 @@ class SigningKey {
   const VerifierKey& verifier() const { return verifier_; }
   /// Ed25519 over `message`, 64 bytes.
   Bytes sign(ByteView message) const;
+  /// The private key itself, for import into a token. Valid while this lives.
+  ByteView seed() const;
 
   SigningKey(SigningKey&&) noexcept;
   SigningKey& operator=(SigningKey&&) noexcept;
