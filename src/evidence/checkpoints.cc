@@ -51,7 +51,8 @@ Result<Checkpoints::Signed> Checkpoints::sign(std::uint64_t size) const {
   HF_TRY(const Hash root, root_of(size, tiles_.hashes(size)));
   Checkpoint tree{.origin = key_.verifier().name(), .size = size, .root = root};
   HF_TRY(Note note, Note::create(tree.text()));
-  note.sign(key_);
+  HF_TRY(Bytes signature, key_.sign(note.text));
+  note.signatures.push_back({key().name(), key().id(), std::move(signature)});
   return Signed{std::move(tree), note.encode()};
 }
 
@@ -68,6 +69,14 @@ Result<Checkpoints::Signed> Checkpoints::newest() {
   newest_ = std::move(fresh);
   published_ = size;
   return *newest_;
+}
+
+Result<Checkpoints::Signed> Checkpoints::covering(std::uint64_t size) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (newest_ && newest_->tree.size >= size) return *newest_;
+  }
+  return newest();
 }
 
 }  // namespace holdfast::evidence

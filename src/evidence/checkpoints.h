@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "base/note.h"
 #include "base/result.h"
+#include "base/signer.h"
 #include "evidence/formats/checkpoint.h"
 #include "evidence/tail.h"
 #include "evidence/tiles.h"
@@ -32,13 +32,15 @@ class Checkpoints {
   /// another one; "evidence.checkpoint.missing", "evidence.checkpoint.…" (another key's).
   static Result<Kept> check(const storage::Store& store, const VerifierKey& key, const Tail& tail, const Tiles& tiles);
 
-  Checkpoints(storage::Store& store, SigningKey key, const Tail& tail, const Tiles& tiles)
+  Checkpoints(storage::Store& store, Signer key, const Tail& tail, const Tiles& tiles)
       : store_(store), key_(std::move(key)), tail_(tail), tiles_(tiles) {}
 
   /// check(), and goes on from there.
   Result<void> recover();
   /// Over the durable tree as of now; signed afresh only if it grew.
   Result<Signed> newest();
+  /// The last one signed if it has at least `size` entries, else newest().
+  Result<Signed> covering(std::uint64_t size);
   /// Size of the newest checkpoint handed out.
   std::uint64_t published() const { return published_; }
   const VerifierKey& key() const { return key_.verifier(); }
@@ -47,7 +49,7 @@ class Checkpoints {
   Result<Signed> sign(std::uint64_t size) const;
 
   storage::Store& store_;
-  const SigningKey key_;
+  const Signer key_;
   const Tail& tail_;
   const Tiles& tiles_;
   std::mutex mutex_;

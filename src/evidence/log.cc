@@ -38,7 +38,7 @@ class Lease {
 
 class TiledLog final : public Log {
  public:
-  TiledLog(storage::Store& store, SigningKey key, Follower& follower, Lease lease, std::unique_ptr<Tail> tail)
+  TiledLog(storage::Store& store, Signer key, Follower& follower, Lease lease, std::unique_ptr<Tail> tail)
       : follower_(follower),
         lease_(std::move(lease)),
         tail_(std::move(tail)),
@@ -72,6 +72,11 @@ class TiledLog final : public Log {
 
   Result<std::string> checkpoint() override {
     HF_TRY(Checkpoints::Signed newest, checkpoints_.newest());
+    return std::move(newest.note);
+  }
+
+  Result<std::string> checkpoint_covering(std::uint64_t size) override {
+    HF_TRY(Checkpoints::Signed newest, checkpoints_.covering(size));
     return std::move(newest.note);
   }
 
@@ -179,7 +184,7 @@ class Several final : public Returns {
 
 }  // namespace
 
-Result<std::unique_ptr<Log>> Log::open(storage::Store& store, SigningKey key, const Clock& clock, Follower& follower,
+Result<std::unique_ptr<Log>> Log::open(storage::Store& store, Signer key, const Clock& clock, Follower& follower,
                                        LogOptions options, std::optional<HeadStart> head_start) {
   if (options.owner.empty()) options.owner = key.verifier().name();
   HF_TRY(const std::uint64_t token, store.acquire(kJournal, options.owner, options.lease_ttl));

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/note.h"
 #include "base/result.h"
+#include "base/signer.h"
 #include "evidence/formats/checkpoint.h"
 #include "evidence/formats/entry.h"
 #include "evidence/formats/pieces.h"
@@ -97,9 +98,8 @@ class Log {
 
   /// Takes the lease, recovers (journal, tiles, newest snapshot into `follower`), proves the tree consistent with the
   /// last checkpoint signed; refuses to start otherwise ("evidence.rollback"). Borrows all but `key`.
-  static Result<std::unique_ptr<Log>> open(storage::Store& store, SigningKey key, const Clock& clock,
-                                           Follower& follower, LogOptions options = {},
-                                           std::optional<HeadStart> head_start = {});
+  static Result<std::unique_ptr<Log>> open(storage::Store& store, Signer key, const Clock& clock, Follower& follower,
+                                           LogOptions options = {}, std::optional<HeadStart> head_start = {});
   /// Would open() find the log whole, and the one that its newest checkpoint is signed over by `key`? Changes nothing
   /// but `follower`. Answers its number of entries. Errors: as open.
   static Result<std::uint64_t> examine(const storage::Store& store, const VerifierKey& key, Follower& follower);
@@ -126,7 +126,10 @@ class Log {
   virtual std::size_t waiting() const = 0;  ///< entries that are appended and not yet back
   virtual const VerifierKey& key() const = 0;
   /// A signed note over the durable tree as of now (signed afresh only when it grew).
+  /// Errors: those of the Signer and the store.
   virtual Result<std::string> checkpoint() = 0;
+  /// The newest checkpoint if it covers `size` entries, else as checkpoint(). Callers that queue share one signature.
+  virtual Result<std::string> checkpoint_covering(std::uint64_t size) = 0;
   /// Contents of a hash tile or bundle; not_found beyond the newest checkpoint handed out.
   virtual Result<Bytes> tile(const TileId& id) const = 0;
   /// The private parts of a bundle's entries, within the same bounds. Not for the public.

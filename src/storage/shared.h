@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,6 +39,21 @@ struct Leader {
   std::string name, addresses;
 };
 
+/// Carries new root keys from the leader to the other servers. The engine encrypts the values, does not interpret them,
+/// and keeps them out of backups. Thread-safe.
+class RootKeyExchange {
+ public:
+  virtual ~RootKeyExchange() = default;
+  /// Replaces what this server says about its root keys. The report stays while the server is away.
+  virtual Result<void> report(ByteView report) = 0;
+  /// By server id. Servers of earlier releases make none.
+  virtual Result<std::map<std::string, Bytes>> reports() const = 0;
+  /// Only the leader calls it. Durable on return.
+  virtual Result<void> publish(ByteView keys) = 0;
+  /// Nothing before the first publication.
+  virtual Result<std::optional<Bytes>> published() const = 0;
+};
+
 /// What an engine gives beside the port if several servers can share its store. One leads, and alone writes.
 class SharedStore {
  public:
@@ -59,6 +76,7 @@ class SharedStore {
   virtual std::string own_host() const = 0;
   /// The secret with which another server joins.
   virtual ByteView cluster_key() const = 0;
+  virtual RootKeyExchange& root_key_exchange() = 0;
 };
 
 /// Null for a store of one machine.

@@ -41,6 +41,8 @@ struct LeaderRole {
   ExpiryWatcher expiries;
   /// Orders and acknowledgements of notices run here one at a time, and never wait behind other work.
   boost::asio::thread_pool giving_orders{1};
+  /// Signs the checkpoints that requests ask for, because a token may take milliseconds or hang.
+  boost::asio::thread_pool signing{1};
   ErasureQueue erasures;
   KeyUpkeep key_upkeep;
   Sweeper sweeper;

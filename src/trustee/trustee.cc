@@ -103,6 +103,7 @@ Trustee::~Trustee() {
   impl_->readers.join();
   if (leader) {
     leader->giving_orders.join();
+    leader->signing.join();
     leader->erasures.join();
   }
   impl_->long_jobs.join();
@@ -118,7 +119,7 @@ Trustee::~Trustee() {
   }
 }
 
-Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::RootKeys& roots, SigningKey log_key,
+Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::RootKeys& roots, Signer log_key,
                                                const Clock& clock, TrusteeOptions options) {
   auto impl = std::make_unique<Impl>(store, roots, clock, std::move(options));
   LeaderRole& leader = impl->role.leader();

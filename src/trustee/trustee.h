@@ -24,6 +24,7 @@ class ConsoleSessions;
 class Downloads;
 class Evidence;
 class Governance;
+class KeyMonitor;
 class LeaderLink;
 class LedgerHandover;
 class Modules;
@@ -59,6 +60,7 @@ struct TrusteeOptions {
   /// Makes what has the log's checkpoints cosigned. None: flows that are `witnessed` give nothing.
   std::function<std::unique_ptr<evidence::Witnesses>(evidence::Log&)> witnesses;
   std::shared_ptr<LedgerHandover> handover;  ///< handover.h; null outside a cluster
+  const KeyMonitor* keys = nullptr;  ///< upkeep/key_monitor.h; must outlive the trustee. Null: nothing to report
 };
 
 /// Opens and closes what a server works on, reports its status, and gives access to the operations. They are grouped in
@@ -70,7 +72,7 @@ class Trustee {
  public:
   /// Opens the vault and the log on `store`, folds the log, finishes the erasures left unfinished.
   /// `store`, `roots` and `clock` must outlive it.
-  static Result<std::unique_ptr<Trustee>> open(storage::Store& store, vault::RootKeys& roots, SigningKey log_key,
+  static Result<std::unique_ptr<Trustee>> open(storage::Store& store, vault::RootKeys& roots, Signer log_key,
                                                const Clock& clock, TrusteeOptions options);
   /// Opens a follower, which writes nothing. It supports Reads::disclose, the checks of connections below and its side
   /// of Replication. It records no refusal, because the leader decides those again. Borrows `store`, `roots` and

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <mutex>
 #include <shared_mutex>
 #include <string>
 #include <vector>
@@ -18,7 +19,15 @@ using RootKeyId = Fixed<8, struct RootKeyIdTag>;
 /// Is the key that something was wrapped by not here?
 inline bool is_missing_root_key(const Error& error) { return error.slug == "vault.root_key.missing"; }
 
-/// The keys that wrap all other keys; in a file here, in an HSM behind the same interface. Several may be known
+struct RootKey {
+  RootKeyId id;
+  Key256 key;
+
+  static RootKey of(Key256 key);
+  RootKey copy() const { return {id, key.copy()}; }
+};
+
+/// The keys that wrap all other keys. Several may be known
 /// while a rotation is under way: the newest wraps, every one unwraps. Thread-safe.
 class RootKeys {
  public:
@@ -40,33 +49,40 @@ class RootKeys {
   virtual Result<void> drop_old() = 0;
 };
 
-/// A text file of mode 0600 or stricter: a line "holdfast root keys 1", then a line "<id in hex> <key in base64>"
-/// a key, newest last. Wraps with AES-256-GCM.
-class FileRootKeys final : public RootKeys {
+/// Root keys in locked memory, which wrap with AES-256-GCM. A subclass stores them.
+class LoadedRootKeys : public RootKeys {
+ public:
+  std::vector<RootKeyId> ids() const final;
+  Result<Bytes> wrap(ByteView secret, ByteView context) const final;
+  Result<Bytes> unwrap(ByteView wrapped, ByteView context) const final;
+
+ protected:
+  std::vector<RootKey> copy_keys() const;
+  /// `keys`: oldest first, and not empty.
+  void replace_keys(std::vector<RootKey> keys);
+
+ private:
+  mutable std::shared_mutex mutex_;
+  std::vector<RootKey> keys_;
+};
+
+/// Root keys in a file that no token protects (root_key_file.h). The server uses keys/stored_root_keys.h instead.
+class FileRootKeys final : public LoadedRootKeys {
  public:
   /// Writes a new file with one new key. Never overwrites: conflict "vault.root_key.exists".
   static Result<std::unique_ptr<FileRootKeys>> create(std::string path);
   /// Errors: invalid "key.file.wide" (others may read or write it), "vault.root_key.malformed".
   static Result<std::unique_ptr<FileRootKeys>> load(std::string path);
 
-  std::vector<RootKeyId> ids() const override;
-  Result<Bytes> wrap(ByteView secret, ByteView context) const override;
-  Result<Bytes> unwrap(ByteView wrapped, ByteView context) const override;
   Result<void> add_new() override;
   Result<void> drop_old() override;
 
  private:
-  struct Named {
-    RootKeyId id;
-    Key256 key;
-  };
   explicit FileRootKeys(std::string path) : path_(std::move(path)) {}
-  static Named named(Key256 key);
-  Result<void> save(const std::vector<const Named*>& keys) const;
+  Result<void> save(std::vector<RootKey> keys);
 
   std::string path_;
-  mutable std::shared_mutex mutex_;
-  std::vector<Named> keys_;  ///< newest last
+  std::mutex change_mutex_;
 };
 
 }  // namespace holdfast::vault

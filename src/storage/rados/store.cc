@@ -11,6 +11,7 @@
 #include "storage/rados/journals.h"
 #include "storage/rados/lockers.h"
 #include "storage/rados/membership.h"
+#include "storage/rados/root_key_exchange.h"
 #include "storage/rados/shelf_keys.h"
 #include "storage/rados/striped_files.h"
 
@@ -30,6 +31,7 @@ class RadosStore final : public MovableStore, public SharedStore {
         cluster_(std::move(cluster)),
         keyring_(*cluster_, *keys_, cluster_key_, options_),
         shelf_keys_(*cluster_, keyring_),
+        root_key_exchange_(*cluster_, shelf_keys_, cluster_key_, options_.server_id),
         splitter_(*cluster_, options.object_weight_max),
         maps_(*cluster_, splitter_),
         records_(*cluster_, maps_, splitter_, Shelf::records, nullptr),
@@ -74,6 +76,7 @@ class RadosStore final : public MovableStore, public SharedStore {
     return host;
   }
   ByteView cluster_key() const override { return cluster_key_.view(); }
+  RootKeyExchange& root_key_exchange() override { return root_key_exchange_; }
 
   Result<std::optional<Bytes>> get(Shelf shelf, const LockerId& id, ByteView key) const override {
     return lockers(shelf).get(id, key);
@@ -278,7 +281,7 @@ class RadosStore final : public MovableStore, public SharedStore {
       HF_TRY(const std::vector<LockerState> states, sealed_.states(owners));
       std::vector<LockerId> removed;
       for (std::size_t i = 0; i < owners.size(); ++i) {
-        if (!states[i].exists) removed.push_back(owners[i]);
+        if (!states[i].exists && owners[i] != RadosRootKeyExchange::kSecret) removed.push_back(owners[i]);
       }
       HF_CHECK(sealed_.unlist(removed));
       HF_CHECK(shelf_keys_.discard(removed));
@@ -362,6 +365,7 @@ class RadosStore final : public MovableStore, public SharedStore {
   const std::unique_ptr<Cluster> cluster_;
   Keyring keyring_;
   ShelfKeys shelf_keys_;
+  RadosRootKeyExchange root_key_exchange_;
   Splitter splitter_;
   Maps maps_;
   RadosLockers records_, sealed_, tree_;
