@@ -9,22 +9,11 @@
 #include <cstring>
 #include <filesystem>
 
+#include "base/descriptor.h"
+#include "base/file_writer.h"
+
 namespace holdfast {
 namespace {
-
-class File {
- public:
-  explicit File(int fd) : fd_(fd) {}
-  ~File() {
-    if (fd_ >= 0) ::close(fd_);
-  }
-  File(const File&) = delete;
-  File& operator=(const File&) = delete;
-  int fd() const { return fd_; }
-
- private:
-  int fd_;
-};
 
 tl::unexpected<Error> io_error(const std::string& path, const char* doing) {
   const int code = errno;
@@ -41,15 +30,15 @@ Result<void> refuse_pipe(const struct stat& status, const std::string& path) {
   return fail(Code::invalid, "file.pipe", path, "this is a pipe or a device, and may never end; a file is needed here");
 }
 
-Result<std::string> read_all(const File& file, const std::string& path, std::size_t bytes_max) {
+Result<std::string> read_all(const Descriptor& file, const std::string& path, std::size_t bytes_max) {
   std::string out;
   // A start reads logs of megabytes, and growing step by step copied each of them twice over.
-  if (struct stat status{}; ::fstat(file.fd(), &status) == 0 && S_ISREG(status.st_mode)) {
+  if (struct stat status{}; ::fstat(file.get(), &status) == 0 && S_ISREG(status.st_mode)) {
     if (const auto size = static_cast<std::size_t>(status.st_size); size <= bytes_max) out.reserve(size);
   }
   char buffer[65536];
   for (;;) {
-    const ssize_t got = ::read(file.fd(), buffer, sizeof buffer);
+    const ssize_t got = ::read(file.get(), buffer, sizeof buffer);
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return io_error(path, "read");
     if (got == 0) return out;
@@ -60,54 +49,28 @@ Result<std::string> read_all(const File& file, const std::string& path, std::siz
   }
 }
 
-Result<void> put(int file, std::string_view content, const std::string& path) {
-  while (!content.empty()) {
-    const ssize_t put = ::write(file, content.data(), content.size());
-    if (put < 0 && errno == EINTR) continue;
-    if (put < 0) return io_error(path, "write");
-    content.remove_prefix(static_cast<std::size_t>(put));
-  }
-  return {};
-}
-
-/// Beside `path`, then in its place.
-Result<void> replace(const std::string& path, std::string_view content, unsigned mode) {
-  const std::string beside = path + ".new." + std::to_string(::getpid());
-  const auto outcome = [&]() -> Result<void> {
-    const File file(::open(beside.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode));
-    if (file.fd() < 0) return io_error(path, "write");
-    HF_CHECK(put(file.fd(), content, path));
-    if (::fsync(file.fd()) != 0) return io_error(path, "sync");
-    if (std::rename(beside.c_str(), path.c_str()) != 0) return io_error(path, "rename into place");
-    return {};
-  }();
-  if (!outcome) ::unlink(beside.c_str());  // it may hold a key
-  HF_CHECK(outcome);
-  return sync_folder_of(path);
-}
-
 }  // namespace
 
 Result<void> sync_folder_of(const std::string& path) {
   const std::size_t slash = path.rfind('/');
-  const File directory(
+  const Descriptor directory(
       ::open(slash == std::string::npos ? "." : path.substr(0, slash + 1).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (directory.fd() < 0 || ::fsync(directory.fd()) != 0) return io_error(path, "sync the folder");
+  if (directory.get() < 0 || ::fsync(directory.get()) != 0) return io_error(path, "sync the folder");
   return {};
 }
 
 Result<std::string> read_file(const std::string& path, std::size_t bytes_max) {
   // A pipe that nobody writes to is not waited for.
-  const File file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   struct stat status {};
-  if (file.fd() < 0 || ::fstat(file.fd(), &status) != 0) return io_error(path, "open");
+  if (file.get() < 0 || ::fstat(file.get(), &status) != 0) return io_error(path, "open");
   HF_CHECK(refuse_pipe(status, path));
   return read_all(file, path, bytes_max);
 }
 
 Result<std::string> read_input(const std::string& path, std::size_t bytes_max) {
-  const File file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (file.fd() < 0) return io_error(path, "open");
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (file.get() < 0) return io_error(path, "open");
   return read_all(file, path, bytes_max);
 }
 
@@ -121,16 +84,55 @@ std::string behind_links(const std::string& path) {
   return out.string();
 }
 
-Result<void> write_file(const std::string& path, std::string_view content, unsigned mode) {
+FileWriter::~FileWriter() {
+  if (!temporary_.empty()) ::unlink(temporary_.c_str());
+}
+
+Result<void> FileWriter::open(unsigned mode) {
   struct stat there {};  // of what a link leads to: /dev/stdout's has no path of its own
-  const bool is_there = ::stat(path.c_str(), &there) == 0;
-  if (!is_there && errno == ELOOP) return io_error(path, "write");
-  if (is_there && !S_ISREG(there.st_mode) && !S_ISDIR(there.st_mode)) {
-    const File file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
-    if (file.fd() < 0) return io_error(path, "write");
-    return put(file.fd(), content, path);
+  const bool is_there = ::stat(path_.c_str(), &there) == 0;
+  if (!is_there && errno == ELOOP) return io_error(path_, "write");
+  if (is_there && !S_ISREG(there.st_mode)) {
+    file_ = Descriptor(::open(path_.c_str(), O_WRONLY | O_CLOEXEC));
+  } else {
+    path_ = behind_links(path_);
+    std::string temporary = path_ + ".new." + std::to_string(::getpid());
+    // A file that is there already would keep its owner and mode, and a link would be followed.
+    ::unlink(temporary.c_str());
+    file_ = Descriptor(::open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode));
+    if (file_) temporary_ = std::move(temporary);
   }
-  return replace(behind_links(path), content, mode);
+  return file_ ? Result<void>() : io_error(path_, "write");
+}
+
+Result<void> FileWriter::open_standard_output() {
+  file_ = Descriptor(::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0));
+  return file_ ? Result<void>() : io_error(path_, "write");
+}
+
+Result<void> FileWriter::write(std::string_view bytes) const {
+  while (!bytes.empty()) {
+    const ssize_t written = ::write(file_.get(), bytes.data(), bytes.size());
+    if (written < 0 && errno == EINTR) continue;
+    if (written < 0) return io_error(path_, "write");
+    bytes.remove_prefix(static_cast<std::size_t>(written));
+  }
+  return {};
+}
+
+Result<void> FileWriter::commit() {
+  if (temporary_.empty()) return {};
+  if (::fsync(file_.get()) != 0) return io_error(path_, "sync");
+  if (std::rename(temporary_.c_str(), path_.c_str()) != 0) return io_error(path_, "rename into place");
+  temporary_.clear();
+  return sync_folder_of(path_);
+}
+
+Result<void> write_file(const std::string& path, std::string_view content, unsigned mode) {
+  FileWriter file(path);
+  HF_CHECK(file.open(mode));
+  HF_CHECK(file.write(content));
+  return file.commit();
 }
 
 Result<void> require_no_pipe(const std::string& path) {
