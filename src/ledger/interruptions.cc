@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "ledger/operator_chain.h"
 #include "ledger/window.h"
 
 namespace holdfast::ledger {
@@ -39,12 +40,7 @@ void Interruptions::take_order(const agreement::Plan& plan, const Order& order, 
 }
 
 bool Interruptions::of_party(const agreement::Plan& plan, agreement::PartyIndex party, std::uint64_t entry) const {
-  std::optional<agreement::PartyIndex> each = party;
-  for (std::size_t steps = 0; each && steps <= plan.parties.size(); ++steps) {
-    if (has('p', plan.parties[*each].name, entry)) return true;
-    each = plan.parties[*each].operated_by;
-  }
-  return false;
+  return any_in_operator_chain(plan, party, [&](std::string_view name) { return has('p', name, entry); });
 }
 
 void Interruptions::encode(Bytes& out) const {

@@ -7,6 +7,7 @@
 #include "agreement/agreement.h"
 #include "agreement/suspension.h"
 #include "base/hash.h"
+#include "ledger/operator_chain.h"
 #include "ledger/state.h"
 
 namespace holdfast::ledger {
@@ -32,12 +33,7 @@ bool stops(Order::Does does) { return does == Order::Does::suspend || does == Or
 
 /// Is `party` the one of that name, or operated by it, whoever is between?
 bool is_or_serves(const agreement::Plan& plan, PartyIndex party, std::string_view name) {
-  std::optional<PartyIndex> at = party;
-  for (std::size_t steps = 0; at && steps <= plan.parties.size(); ++steps) {
-    if (plan.parties[*at].name == name) return true;
-    at = plan.parties[*at].operated_by;
-  }
-  return false;
+  return any_in_operator_chain(plan, party, [name](std::string_view each) { return each == name; });
 }
 
 /// Does what `flow` gives go through `module`, now or when the product was made that it runs with?

@@ -2,6 +2,7 @@
 #include "server/files/file_fields.h"
 #include "server/files/transfers.h"
 #include "server/files/zip_stream.h"
+#include "server/routes/receipt.h"
 #include "server/routes/subject_limits.h"
 
 namespace holdfast::server {

@@ -8,6 +8,7 @@
 #include "server/files/transfers.h"
 #include "server/http/problem.h"
 #include "server/http/query.h"
+#include "server/routes/receipt.h"
 #include "server/routes/subject_limits.h"
 
 namespace holdfast::server {

@@ -5,6 +5,7 @@
 #include <boost/beast/http/field.hpp>
 
 #include "server/http/problem.h"
+#include "server/routes/receipt.h"
 
 namespace holdfast::server {
 
@@ -25,12 +26,6 @@ void answer_link(const Service& service, Exchange& exchange, std::string_view pr
   }
   exchange.set_field("Cache-Control", "no-store");
   exchange.answer(200, kJson, body + "}\n");
-}
-
-void set_receipt_fields(Exchange& exchange, const trustee::Disclosure& disclosure) {
-  exchange.set_field("Holdfast-Receipt", std::to_string(disclosure.receipt));
-  exchange.set_field("Holdfast-Salt", to_hex(disclosure.salt));
-  if (disclosure.pseudonym) exchange.set_field("Holdfast-Pseudonym", to_base64url(disclosure.pseudonym->view()));
 }
 
 Task<std::span<const Bytes>> read_logged(Service& service, trustee::Download& download, std::uint64_t offset,

@@ -16,7 +16,6 @@ inline constexpr std::string_view kFileFields =
 /// browsers trust its certificate.
 std::string link_members(const Service& service, const Exchange& exchange, std::string_view path, UnixMillis expires);
 void answer_link(const Service& service, Exchange& exchange, std::string_view prefix, const trustee::FileLink& link);
-void set_receipt_fields(Exchange& exchange, const trustee::Disclosure& disclosure);
 /// As Download::read. It logs damage, because a response that has begun cannot report it.
 Task<std::span<const Bytes>> read_logged(Service& service, trustee::Download& download, std::uint64_t offset,
                                          std::uint64_t end);

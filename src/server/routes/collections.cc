@@ -6,6 +6,7 @@
 #include "server/http/query.h"
 #include "server/routes/deposits.h"
 #include "server/routes/guards.h"
+#include "server/routes/receipt.h"
 #include "server/routes/routes.h"
 #include "server/routes/store_read.h"
 #include "server/routes/write_list.h"
@@ -72,8 +73,7 @@ Task<void> list_subjects_of(Service& service, Exchange& exchange, std::string_vi
   wanted.cursor = std::string(of) + query.text("cursor").value_or("");
   HF_CO_TRY(trustee::Disclosure listed,
             co_await service.trustee.reads().list_subjects(exchange.caller(), std::move(wanted)));
-  exchange.set_field("Holdfast-Receipt", std::to_string(listed.receipt));
-  exchange.set_field("Holdfast-Salt", to_hex(listed.salt));
+  set_receipt_fields(exchange, listed);
   exchange.set_field("Cache-Control", "no-store");
   exchange.answer(200, kJson, std::move(listed.payload));
   co_return Result<void>{};

@@ -6,6 +6,7 @@
 #include "server/http/problem.h"
 #include "server/http/query.h"
 #include "server/routes/batch.h"
+#include "server/routes/receipt.h"
 #include "server/routes/routes.h"
 #include "trustee/errors.h"
 #include "trustee/read/reads.h"
@@ -41,9 +42,7 @@ Task<void> release(Service& service, Exchange& exchange, std::optional<trustee::
       co_await service.trustee.reads().disclose(exchange.caller(), flow, std::move(subject), std::move(wanted), ticket);
   if (!disclosed) co_return tl::unexpected<Error>(std::move(disclosed).error());
   service.metrics.observe_flow(flow, since(start));
-  exchange.set_field("Holdfast-Receipt", std::to_string(disclosed->receipt));
-  exchange.set_field("Holdfast-Salt", to_hex(disclosed->salt));
-  if (disclosed->pseudonym) exchange.set_field("Holdfast-Pseudonym", to_base64url(disclosed->pseudonym->view()));
+  set_receipt_fields(exchange, *disclosed);
   exchange.set_field("Cache-Control", "no-store");
   if (disclosed->version) exchange.set_field("ETag", to_etag({*disclosed->version, disclosed->view}));
   exchange.answer(200, kJson, std::move(disclosed->payload));
@@ -114,8 +113,7 @@ Task<void> count_index(Service& service, Exchange& exchange) {
   HF_CO_TRY(const auto ticket, ticket_of(exchange));
   HF_CO_TRY(trustee::Disclosure counted, co_await service.trustee.reads().count(
                                              exchange.caller(), exchange.parameter(0), std::move(request), ticket));
-  exchange.set_field("Holdfast-Receipt", std::to_string(counted.receipt));
-  exchange.set_field("Holdfast-Salt", to_hex(counted.salt));
+  set_receipt_fields(exchange, counted);
   exchange.set_field("Cache-Control", "no-store");
   exchange.answer(200, kJson, std::move(counted.payload));
   co_return Result<void>{};
@@ -144,8 +142,7 @@ Task<void> find(Service& service, Exchange& exchange) {
 Task<void> aggregate(Service& service, Exchange& exchange) {
   auto disclosed = co_await service.trustee.reads().aggregate(exchange.caller(), exchange.parameter(0));
   if (!disclosed) co_return tl::unexpected<Error>(std::move(disclosed).error());
-  exchange.set_field("Holdfast-Receipt", std::to_string(disclosed->receipt));
-  exchange.set_field("Holdfast-Salt", to_hex(disclosed->salt));
+  set_receipt_fields(exchange, *disclosed);
   if (disclosed->renews_at) exchange.set_field("Holdfast-Renews-At", to_rfc3339(*disclosed->renews_at));
   exchange.set_field("Cache-Control", "no-store");
   exchange.answer(200, kJson, std::move(disclosed->payload));

@@ -1,3 +1,4 @@
+#include "server/routes/receipt.h"
 #include "server/routes/routes.h"
 #include "trustee/jobs/modules.h"
 
@@ -6,8 +7,7 @@ namespace {
 
 Task<void> module_log(Service& service, Exchange& exchange) {
   HF_CO_TRY(auto log, co_await service.trustee.modules().module_log(exchange.caller(), exchange.parameter(0)));
-  exchange.set_field("Holdfast-Receipt", std::to_string(log.receipt));
-  exchange.set_field("Holdfast-Salt", to_hex(log.salt));
+  set_receipt_fields(exchange, log);
   exchange.set_field("Cache-Control", "no-store");
   exchange.answer(200, kText, std::move(log.payload));
   co_return Result<void>{};

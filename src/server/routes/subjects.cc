@@ -7,6 +7,7 @@
 #include "server/http/problem.h"
 #include "server/routes/batch.h"
 #include "server/routes/guards.h"
+#include "server/routes/receipt.h"
 #include "server/routes/routes.h"
 #include "server/routes/store_read.h"
 #include "server/routes/subject_limits.h"
@@ -74,8 +75,7 @@ Task<void> export_subject(Service& service, Exchange& exchange) {
             co_await service.trustee.rights().export_subject(exchange.caller(), std::move(held.front())));
   if (held.size() > 1) exchange.set_field("Holdfast-Other-Spellings", std::to_string(held.size() - 1));
   if (disclosed.files > 0) exchange.set_field("Holdfast-Files", std::to_string(disclosed.files));
-  exchange.set_field("Holdfast-Receipt", std::to_string(disclosed.receipt));
-  exchange.set_field("Holdfast-Salt", to_hex(disclosed.salt));
+  set_receipt_fields(exchange, disclosed);
   exchange.set_field("Cache-Control", "no-store");
   exchange.answer(200, kJson, std::move(disclosed.payload));
   co_return Result<void>{};

@@ -18,11 +18,6 @@ constexpr std::chrono::minutes kOwnLinkLifetime{30}, kArchiveLinkLifetime{2};
 /// An export also has what is past its keep and not swept yet, and what no agreement declares any more.
 constexpr std::chrono::seconds kAnyAge = std::chrono::seconds::max();
 
-UnixMillis time_after(const Trustee::Impl& self, std::chrono::milliseconds span) {
-  const UnixMillis now = self.clock.now();
-  return self.state->ledger([now](const ledger::Ledger& ledger) { return ledger.time(now); }) + span.count();
-}
-
 tl::unexpected<Error> no_file(const std::string& where) {
   return fail(Code::not_found, "file.none", where, "there is no such file; it was never uploaded, or has been removed");
 }
@@ -201,7 +196,7 @@ Result<FileLink> link_own_file(Trustee::Impl& self, const Caller& caller, const 
   const auto found =
       std::ranges::find_if(files, [&](const ExportedFile& each) { return to_hex(each.file.id.view()) == id; });
   if (found == files.end()) return no_file("");
-  FileLink out{{}, {}, time_after(self, kOwnLinkLifetime), found->file.json()};
+  FileLink out{{}, {}, link_time(self, kOwnLinkLifetime), found->file.json()};
   Salted proof = salted(to_hex(found->file.sha256.view()));
   const evidence::SubjectExported event{subject.pseudonym(), proof.digest, found->file.size_bytes};
   HF_TRY(const auto appended, self.append_now(std::string(kSubjectItself), event));
@@ -232,7 +227,6 @@ Result<std::unique_ptr<Download>> open_linked(Trustee::Impl& self, std::string_v
     return start_download(self, std::move(held.file), link.permit, std::move(address), kAnyAge);
   }
   const agreement::Plan& plan = *active->plan;
-
   const auto& collection = *std::ranges::find(plan.collections, address.collection, &agreement::Collection::tag);
   HF_TRY(HeldFile held, read_again(self, address, id, collection.keep));
   HF_CHECK(self.clock.may_leave(held.stored.deposited, collection.keep));
@@ -278,7 +272,7 @@ Task<FileLink> Downloads::make_link(Caller caller, std::string flow, FilePlace p
                                     std::optional<std::chrono::seconds> lifetime, std::optional<std::uint64_t> ticket) {
   const FileRequest request{std::move(caller), std::move(flow), std::move(place), ticket, true, lifetime};
   // The clock is read first, so that the link ends no later than its entry says.
-  const UnixMillis begun = time_after(*impl_, {});
+  const UnixMillis begun = link_time(*impl_);
   HF_CO_TRY(PreparedFile done, co_await record_file(*impl_, request));
   const UnixMillis expires = begun + std::chrono::milliseconds(done.lifetime).count();
   std::string token =
@@ -323,7 +317,7 @@ Task<std::unique_ptr<Download>> Downloads::open_exported(std::string subject, Ex
 Task<FileLink> Downloads::make_archive_link(Caller caller, std::string subject) {
   const auto work = [&]() -> Result<FileLink> {
     HF_TRY(const vault::Subject opened, open_self(*impl_, caller, subject));
-    const LinkContent link{{0, {}, {}, {opened.pseudonym()}}, time_after(*impl_, kArchiveLinkLifetime), subject};
+    const LinkContent link{{0, {}, {}, {opened.pseudonym()}}, link_time(*impl_, kArchiveLinkLifetime), subject};
     return FileLink{{}, seal_link(*impl_, LinkKind::archive, link), link.expires, {}};
   };
   co_return co_await impl_->readers.run(work);

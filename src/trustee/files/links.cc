@@ -57,6 +57,11 @@ Result<void> Permit::check(const Trustee::Impl& self) const {
   return is_allowed ? Result<void>() : link_ended();
 }
 
+UnixMillis link_time(const Trustee::Impl& self, std::chrono::milliseconds later) {
+  const UnixMillis now = self.clock.now();
+  return self.state->ledger([now](const ledger::Ledger& ledger) { return ledger.time(now); }) + later.count();
+}
+
 std::string seal_link(const Trustee::Impl& self, LinkKind kind, const LinkContent& content) {
   const Permit& permit = content.permit;
   const Permit::ByFlow by = permit.by_flow.value_or(Permit::ByFlow());
@@ -87,10 +92,7 @@ Result<LinkContent> open_link(const Trustee::Impl& self, LinkKind kind, std::str
   while (const auto person = Pseudonym::from(in.take(Pseudonym::kSize))) out.permit.people.push_back(*person);
   if (caller.kind == Caller::Kind::party && caller.name == out.permit.party) out.permit.party.clear();
   HF_CHECK(out.permit.check(self));
-  // The log's time never goes back, so setting the clock back revives no link for long.
-  const UnixMillis now = self.clock.now();
-  if (self.state->ledger([now](const ledger::Ledger& ledger) { return ledger.time(now); }) >= out.expires)
-    return link_ended();
+  if (link_time(self) >= out.expires) return link_ended();
   return out;
 }
 

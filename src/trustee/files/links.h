@@ -1,6 +1,7 @@
 // What lets a transfer go on, and the tokens that carry it in a URL.
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <vector>
@@ -41,6 +42,10 @@ struct LinkContent {
   UnixMillis expires = 0;
   Bytes target;  ///< what the link leads to, as its kind encodes it
 };
+
+/// The time by which links expire. It is the log's, which never goes back, so setting the clock back revives no link
+/// for long.
+UnixMillis link_time(const Trustee::Impl& self, std::chrono::milliseconds later = {});
 
 /// The token is encrypted, so it tells nothing. The server keeps no list of links, and they outlast a restart or a
 /// failover. A restore ends them all, since their entries may be lost.
