@@ -13,6 +13,9 @@ option(HOLDFAST_HARDEN "Build with Debian's hardening flags" OFF)
 
 add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Werror=unused-result)
 add_compile_definitions(_GLIBCXX_ASSERTIONS HOLDFAST_VERSION="${PROJECT_VERSION}")
+# ccache gives the compiler paths that are relative to build/PRESET. This makes __FILE__ the same when ccache is disabled. Under ccache
+# the option matches no path, so the presets leave it out of the cache key.
+add_compile_options("-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/src/=../../src/")
 if(DEFINED ENV{CI})
   add_compile_options(-Werror)
 endif()
