@@ -24,6 +24,7 @@ class ConsoleSessions;
 class Downloads;
 class Evidence;
 class Governance;
+class KeyMonitor;
 class LeaderLink;
 class LedgerHandover;
 class Modules;
@@ -59,6 +60,7 @@ struct TrusteeOptions {
   /// Makes what has the log's checkpoints cosigned. None: flows that are `witnessed` give nothing.
   std::function<std::unique_ptr<evidence::Witnesses>(evidence::Log&)> witnesses;
   std::shared_ptr<LedgerHandover> handover;  ///< handover.h; null outside a cluster
+  const KeyMonitor* keys = nullptr;  ///< upkeep/key_monitor.h; must outlive the trustee. Null: nothing to report
 };
 
 /// Opens and closes what a server works on, reports its status, and gives access to the operations. They are grouped in
@@ -70,7 +72,7 @@ class Trustee {
  public:
   /// Opens the vault and the log on `store`, folds the log, finishes the erasures left unfinished.
   /// `store`, `roots` and `clock` must outlive it.
-  static Result<std::unique_ptr<Trustee>> open(storage::Store& store, vault::RootKeys& roots, SigningKey log_key,
+  static Result<std::unique_ptr<Trustee>> open(storage::Store& store, vault::RootKeys& roots, Signer log_key,
                                                const Clock& clock, TrusteeOptions options);
   /// Opens a follower, which writes nothing. It supports Reads::disclose, the checks of connections below and its side
   /// of Replication. It records no refusal, because the leader decides those again. Borrows `store`, `roots` and
@@ -108,6 +110,9 @@ class Trustee {
   /// Only a gateway can call as a workload's party, and a gateway as no other. Errors, which are recorded: refused
   /// "caller.confined", "caller.gateway".
   Result<void> check_confinement(const Caller& caller) const;
+  /// May this caller extend its certificate? Errors, which are recorded: refused "party.suspended"; "caller.party" for
+  /// a subject, and for a party that the agreement in force does not name.
+  Result<void> may_renew(const Caller& caller);
   /// Ends all waits in Reads::follow, now and in later calls. The server calls it when it stops.
   void end_following();
 
