@@ -34,6 +34,7 @@ bool has_stray_at_sign(std::string_view rest) {
   return at != rest.rfind('@') || rest.find('/') < at || in_parameters;
 }
 
+/// False for a value that may be a misplaced password, as the port is in postgres://user:password/database.
 bool is_plausible(std::string_view keyword, std::string_view value) {
   if (keyword == "password" || keyword == "sslpassword") return true;
   if (keyword == "port") return value.find_first_not_of("0123456789,") == kNowhere;
