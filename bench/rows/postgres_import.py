@@ -1,13 +1,18 @@
 """The same rows imported from a PostgreSQL table and from a CSV file, into a fresh Holdfast each. PostgreSQL shares the
 command's core, so its work counts against the import."""
+import importlib
 import os
+import pathlib
 import shutil
 import time
+from typing import Any
 
-from holdfast import run
 from machine import LOAD_CORE, on_core
 from ours import WRITER, write_views
-from postgres import Postgres
+
+# Of the tests, which have no types.
+run: Any = importlib.import_module("holdfast").run
+Postgres: Any = importlib.import_module("postgres").Postgres
 
 NEEDS = ("postgresql-15",)
 ROWS = int(os.environ.get("POSTGRES_ROWS", "200000"))
@@ -16,25 +21,25 @@ TABLES = {"views": "subject text, event bigint, video text, watched integer, at 
           "profile": "subject text, name text, email text, zip text, birthdate date"}
 
 
-def write_people(path, first, count, _):
+def write_people(path: pathlib.Path, first: int, count: int, _: int) -> None:
     with open(path, "w") as out:
         out.write("subject,name,email,zip,birthdate\n")
         out.writelines(f"n{i},Name {i},n{i}@example.org,{10000 + i % 80000},{1950 + i % 50}-04-01\n" for i in range(first, first + count))
 
 
-def import_seconds(ours, collection, url):
+def import_seconds(ours: Any, collection: str, url: str) -> float:
     begun = time.perf_counter()
     with on_core(LOAD_CORE):
         run("import", collection, url, "--dir", ours.holdfast.dir, "--as", WRITER, timeout=1800)
     return time.perf_counter() - begun
 
 
-def discard(ours):
+def discard(ours: Any) -> None:
     ours.stop()
     shutil.rmtree(ours.folder)
 
 
-def compare(bench, postgres, name, collection, rows, rounds):
+def compare(bench: Any, postgres: Any, name: str, collection: str, rows: int, rounds: int) -> None:
     path, table_rates, file_rates, repeats = bench.folder / "rows.csv", [], [], []
     (write_views if collection == "views" else write_people)(path, 0, rows, PEOPLE)
     database = postgres.create(f"CREATE TABLE {collection} ({TABLES[collection]});\n\\copy {collection} FROM '{path}' CSV HEADER\nVACUUM ANALYZE;")
@@ -53,7 +58,7 @@ def compare(bench, postgres, name, collection, rows, rounds):
                     [rows / rate for rate in table_rates], less=True)
 
 
-def measure(bench):
+def measure(bench: Any) -> None:
     with on_core(LOAD_CORE):
         postgres = Postgres("autovacuum = off")
     with postgres:
