@@ -144,6 +144,15 @@ def test_an_unfit_query_is_refused(job, query, code):
     assert job.sql("SELECT count(*) FROM profile") == "1"
 
 
+def test_other_encodings(job):
+    script = r"CREATE TABLE profile (subject text, name text); INSERT INTO profile VALUES ('latin', E'Zo\xeb')"
+    latin, undeclared = (job.postgres.url(job.postgres.create(script, f"ENCODING '{name}' LOCALE 'C' TEMPLATE template0"))
+                         for name in ("LATIN1", "SQL_ASCII"))
+    assert job.run("profile", url=latin)["created"] == 1 and job.read("latin")["name"] == "Zoë"
+    advice = job.run("profile", url=undeclared, code=2)["error"]["detail"].split("as in ")[1]
+    assert job.run("profile", "--query", f"SELECT subject, {advice} AS name FROM profile", url=undeclared)["unchanged"] == 1
+
+
 def test_another_run_sends_only_changes(job):
     job.sql("""INSERT INTO profile VALUES ('c1', 'Ann', '1'), ('c2', 'Bob', '2'), ('c3', 'Cy', '3');
                INSERT INTO views VALUES ('c1', 1, 'a', now()), ('c1', 2, 'b', NULL);""")
@@ -206,6 +215,13 @@ def test_after_a_restore_lost_rows_are_sent_again(postgres, tmp_path):
         summary = job.run("profile", code=1)
         assert summary["changed"] == 1 and [error["code"] for error in summary["errors"]] == ["cli.import.doubtful"]
         assert job.read("r1")["name"] == "New" and job.read("r2") == 404
+
+        # A new agreement version keeps the state, unless it changes the type of an imported field.
+        job.sql("DELETE FROM profile WHERE subject = 'r2'")
+        server.adopt(2, edit=with_all_types)
+        assert job.run("profile")["source"]["skipped"] == 1
+        server.adopt(3, edit=lambda text: with_all_types(text).replace("name: {type: text", "name: {type: raw text"))
+        assert job.run("profile")["source"]["skipped"] == 0
 
 
 def test_views_partitions_quoted_names_and_row_security(job):

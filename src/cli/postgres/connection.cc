@@ -54,7 +54,7 @@ tl::unexpected<Error> statement_error(const PGconn* connection, const PGresult* 
                           "shown; {}",
                           to_plain(state),
                           is_encoding ? "a text is not valid in the database's encoding. Convert it in a query, as in "
-                                        "convert_from(textsend(name), 'LATIN1')"
+                                        "convert_from(convert(convert_to(name, 'SQL_ASCII'), 'LATIN1', 'UTF8'), 'UTF8')"
                                       : "run the query in psql to see it"));
 }
 

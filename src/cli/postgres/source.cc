@@ -77,8 +77,11 @@ Result<Source> Source::open(const SourceOptions& options) {
     HF_CHECK(source.lock_table());
   } else {
     const std::string query = options.query.substr(0, options.query.find_last_not_of("; \t\r\n") + 1);
-    HF_CHECK(source.connection_.describe(query));  // so that it is one statement, with balanced parentheses
-    source.from_ = "(" + query + "\n)";            // it may end in a comment
+    // On its own first, so that it is one statement with balanced parentheses.
+    HF_TRY(const auto columns, source.connection_.describe(query));
+    if (columns.empty())
+      return fail(Code::invalid, "cli.postgres.query", "--query", "it returns no columns; give a SELECT");
+    source.from_ = "(" + query + "\n)";  // it may end in a comment
     source.display_ = "the query on " + source.connection_.display();
   }
   HF_CHECK(source.identify());
