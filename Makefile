@@ -19,7 +19,7 @@ BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD
 export PYTHON := /usr/bin/python3
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 
-.PHONY: help deps deps-test deps-bench build everything deb check test test-full test-server-sanitized test-release test-sanitized sanitized-meanwhile test-debian13 demo demo-app demo-workload demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
+.PHONY: help deps deps-test deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-server-sanitized test-release test-sanitized sanitized-meanwhile test-debian13 demo demo-app demo-workload demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
 
 help:
 	@echo 'make demo [KEEP=1]     install, build, and show the main job whole; KEEP=1 leaves the server running'
@@ -28,11 +28,13 @@ help:
 	@echo 'make demo-cluster      three servers on a Ceph cluster on this machine; one server and one OSD are killed under load'
 	@echo 'make check             the unit tests and one smoke test: run it after each change'
 	@echo 'make test              install, build, and test every capability once (what CI runs)'
-	@echo 'make test-full         the same with large sizes and long campaigns, all linters, sanitizers for the server, and Debian 13; as root'
+	@echo 'make test-full         the same with large sizes and long campaigns, all linters, sanitizers for the server, packages, and Debian 13; as root'
+	@echo 'make test-packages     test-reproducible (compiles twice; CACHED=1 uses the compiler cache) and test-image (under runc); as root'
 	@echo 'make test SLOW_SYNC_MS=4   the same on a slow disk: every sync takes so much longer'
 	@echo 'make test-debian13     build and test on Debian 13, in a folder beneath build/; as root'
 	@echo 'make build             build/release/bin/holdfast'
-	@echo 'make deb               build/release/holdfast_VERSION_ARCH.deb'
+	@echo 'make deb               build/release/holdfast_VERSION_ARCH.deb, reproducibly, and its .buildinfo'
+	@echo 'make image [RADOS=1]   build/release/holdfast_VERSION_ARCH.image.tar, a container image; RADOS=1 adds the Ceph engine'
 	@echo 'make deps              install the Debian packages that building needs'
 	@echo 'make asan              the unit tests of every room under the sanitizers of g++, those with coroutines too'
 	@echo 'make tsan              the same under the thread sanitizer, and the whole server under load for a minute'
@@ -116,6 +118,7 @@ test-full: test
 	@$(MAKE) --no-print-directory lint ALL=1
 	@$(MAKE) --no-print-directory soak RUNS=500 SEED=1
 	@$(MAKE) --no-print-directory test-server-sanitized
+	@$(MAKE) --no-print-directory test-packages
 	@$(MAKE) --no-print-directory test-debian13 HOLDFAST_FULL=
 	@echo 'make test-full: no test failed'
 
@@ -147,6 +150,22 @@ test-server-sanitized: deps
 	cmake --build --preset asan --target trustee_test server_test
 	ctest --preset asan -R '^(trustee|server)$$' -j $(JOBS)
 
+# These files are not named test_*.py, so that ctest does not run them with the rest of their folder.
+PYTEST := $(PYTHON) -B -m pytest -q -p no:cacheprovider
+
+test-packages:
+	@$(MAKE) --no-print-directory test-image
+	@$(MAKE) --no-print-directory test-reproducible
+
+test-image: image
+	@$(call INSTALL,runc umoci skopeo)
+	cmake --build --preset release --target shortvideo_modules
+	$(PYTEST) tests/packaging/check_image.py
+
+test-reproducible: deps
+	@$(call INSTALL,locales)
+	CACHED='$(CACHED)' $(PYTEST) tests/packaging/check_reproducible.py
+
 # In a Debian 13 of its own, which debootstrap makes beneath build/debian13. As root.
 test-debian13:
 	@$(call INSTALL,debootstrap)
@@ -170,12 +189,19 @@ fuzz: deps
 	cmake --build --preset fuzz
 	HOLDFAST_FUZZ_SECONDS=$$(( $(MINUTES) * 60 )) ctest --test-dir build/fuzz -L fuzz --output-on-failure -j $(JOBS) --timeout 0
 
-# The unit, man pages and completions around the program; the tests are not built for it.
+# The unit, man pages and completions around the program; the tests are not built for it. CPack copies the umask into the archive.
 deb: deps
 	cmake --preset release
 	cmake --build --preset release --target packaged_files
-	cd build/release && cpack -G DEB
-	@ls build/release/holdfast_*.deb
+	cd build/release && umask 022 && cpack -G DEB
+	@packaging/buildinfo.sh build/release
+
+# The file names of this version's packages, without those that an earlier version left in the folder. Expanded after `deb` has run.
+PACKAGE_SUFFIX = $(shell dpkg-parsechangelog -l build/release/packaging/changelog -S Version)_$(shell dpkg --print-architecture)
+
+image: deb
+	@$(PYTHON) -B packaging/image.py build/release/holdfast_$(PACKAGE_SUFFIX).image.tar \
+	  $(foreach name,holdfast $(if $(RADOS),holdfast-rados),build/release/$(name)_$(PACKAGE_SUFFIX).deb)
 
 demo: deps
 	$(call FIRST,release,6)

@@ -3,7 +3,7 @@ include(GNUInstallDirs)
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)
 set(CPACK_PACKAGE_CONTACT "The authors of Holdfast <holdfast@holdfast.example>")
 # A native package's changelog.gz has Debian's format, and release notes are NEWS.gz (Debian Policy 4.4 and 12.7).
-file(TIMESTAMP ${CMAKE_SOURCE_DIR}/CHANGELOG.md changed "%a, %d %b %Y %H:%M:%S +0000" UTC)
+# The date in changelog.in is also the date of every packaged file. Set it for each release.
 configure_file(debian/changelog.in changelog @ONLY)
 add_custom_command(OUTPUT ${generated}/stamp
   COMMAND ${CMAKE_COMMAND} -E rm -rf ${generated}
@@ -77,4 +77,7 @@ set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst
   ${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm ${CMAKE_CURRENT_SOURCE_DIR}/debian/postrm
   ${CMAKE_CURRENT_SOURCE_DIR}/debian/conffiles)
+# Reproducible packages: see docs/packages.md.
+set(CPACK_HOLDFAST_CHANGELOG ${CMAKE_CURRENT_BINARY_DIR}/changelog)
+set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_SOURCE_DIR}/reproducible.cmake)
 include(CPack)

@@ -27,6 +27,8 @@ MEDIA_TYPE = "application/vnd.oci.image."
 # Debian 12's packages put files into these folders, and Debian 13's expect them to be links into /usr.
 MERGED_FOLDERS = ("bin", "sbin", "lib", "lib64")
 OMITTED_FOLDERS = ("usr/share/doc/", "usr/share/man/", "usr/share/info/", "usr/share/locale/")
+# Licence texts stay. A package's folder may be a link to that of another package.
+LICENCES = re.compile(r"usr/share/doc/[^/]+(/copyright|/NOTICE)?")
 # Other packages depend on these only for their maintainer scripts.
 INSTALLATION_TOOLS = ("dpkg", "tar", "debconf", "adduser", "passwd", "ucf", "usrmerge", "init-system-helpers", "base-files", "perl*", "libperl*",
                       "lib*-perl", "libpam-*")
@@ -48,15 +50,15 @@ def add_member(layer: tarfile.TarFile, name: str, kind: bytes, content: bytes = 
     layer.addfile(member, io.BytesIO(content))
 
 
-def store_layer(fill: Callable[[tarfile.TarFile], None]) -> pathlib.Path:
+def store_layer(fill: Callable[[tarfile.TarFile], None], folder: pathlib.Path = LAYERS) -> pathlib.Path:
     """Writes a layer to a file that is named after its digest."""
-    LAYERS.mkdir(parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory(dir=LAYERS) as scratch:
+    folder.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=folder) as scratch:
         path = pathlib.Path(scratch, "layer")
         with tarfile.open(path, "w") as layer:
             fill(layer)
         with open(path, "rb") as written:
-            stored = LAYERS / hashlib.file_digest(written, "sha256").hexdigest()
+            stored = folder / hashlib.file_digest(written, "sha256").hexdigest()
         return stored if stored.exists() else path.replace(stored)
 
 
@@ -70,7 +72,7 @@ def add_package(layer: tarfile.TarFile, package: pathlib.Path, seen: set[str]) -
         with tarfile.open(fileobj=unpacking.stdout, mode="r|") as files:
             for member in files:
                 member.name = merged_path(member.name)
-                if member.name in seen or member.name.startswith(OMITTED_FOLDERS):
+                if member.name in seen or (member.name.startswith(OMITTED_FOLDERS) and not LICENCES.fullmatch(member.name)):
                     continue
                 seen.add(member.name)
                 if member.islnk():
@@ -94,6 +96,16 @@ def add_system(layer: tarfile.TarFile, packages: Sequence[pathlib.Path]) -> None
         add_package(layer, package, seen)
 
 
+def download_packages(request: Sequence[str], patterns: Sequence[str], folder: str) -> list[pathlib.Path]:
+    """Downloads what `apt-get REQUEST` would install on an empty system, except the packages that match a pattern."""
+    # With an empty status file, apt plans for a machine on which nothing is installed.
+    empty_system = "-oDir::State::status=/dev/null"
+    plan = output_of("apt-get", *request, "--simulate", "--no-install-recommends", empty_system)
+    names = [name for name in re.findall(r"^Inst (\S+)", plan, re.MULTILINE) if not any(fnmatch.fnmatch(name, each) for each in patterns)]
+    output_of("apt-get", "download", empty_system, *names, folder=folder)
+    return sorted(pathlib.Path(folder).glob("*.deb"))
+
+
 def package_layer(packages: Sequence[str], without: Sequence[str] = ()) -> pathlib.Path:
     """A root file system with the packages and their dependencies, except those that match a pattern in `without`."""
     patterns = (*INSTALLATION_TOOLS, *without)
@@ -102,13 +114,9 @@ def package_layer(packages: Sequence[str], without: Sequence[str] = ()) -> pathl
     if cached.exists():
         return cached.resolve()
     print(f"downloading and unpacking {', '.join(packages)} with their dependencies", file=sys.stderr, flush=True)
-    # With an empty status file, apt plans for a machine on which nothing is installed.
-    empty_system = "-oDir::State::status=/dev/null"
-    plan = output_of("apt-get", "install", "--simulate", "--no-install-recommends", empty_system, *packages)
-    names = [name for name in re.findall(r"^Inst (\S+)", plan, re.MULTILINE) if not any(fnmatch.fnmatch(name, each) for each in patterns)]
     with tempfile.TemporaryDirectory() as downloads:
-        output_of("apt-get", "download", empty_system, *names, folder=downloads)
-        stored = store_layer(lambda layer: add_system(layer, sorted(pathlib.Path(downloads).glob("*.deb"))))
+        files = download_packages(["install", *packages], patterns, downloads)
+        stored = store_layer(lambda layer: add_system(layer, files))
     cached.unlink(missing_ok=True)
     cached.symlink_to(stored.name)
     return stored
@@ -130,8 +138,12 @@ def file_layer(copies: Mapping[pathlib.Path, str]) -> pathlib.Path:
     return store_layer(fill)
 
 
-def write_layout(out: pathlib.Path, layers: Sequence[pathlib.Path], config: Mapping[str, Any]) -> str:
-    """Writes the image under the tag `latest`, and returns its image ID. `config` has keys such as Cmd and Env (OCI image-spec, config.md)."""
+def write_layout(out: pathlib.Path, layers: Sequence[pathlib.Path], config: Mapping[str, Any],
+                 annotations: Mapping[str, str] | None = None, created: str | None = None) -> str:
+    """Writes the image and returns its image ID. `config` has keys such as Cmd and Env (OCI image-spec, config.md).
+
+    The tag is `latest`, unless `annotations` for the index name another one. `created` is an RFC 3339 time.
+    """
     blobs = out / "blobs/sha256"
     blobs.mkdir(parents=True, exist_ok=True)
 
@@ -156,9 +168,9 @@ def write_layout(out: pathlib.Path, layers: Sequence[pathlib.Path], config: Mapp
     described = [descriptor("layer.v1.tar", layer) for layer in layers]
     image = add_document("config.v1+json", {
         "os": "linux", "architecture": output_of("dpkg", "--print-architecture").strip(), "config": {"User": USER, **config},
-        "rootfs": {"type": "layers", "diff_ids": [each["digest"] for each in described]}})
+        "rootfs": {"type": "layers", "diff_ids": [each["digest"] for each in described]}, **({"created": created} if created else {})})
     manifest = add_document("manifest.v1+json", {"schemaVersion": 2, "config": image, "layers": described})
-    manifest["annotations"] = {"org.opencontainers.image.ref.name": "latest"}
+    manifest["annotations"] = {"org.opencontainers.image.ref.name": "latest", **(annotations or {})}
     write(out / "oci-layout", json.dumps({"imageLayoutVersion": "1.0.0"}))
     write(out / "index.json", json.dumps({"schemaVersion": 2, "manifests": [manifest]}))
     return str(image["digest"])

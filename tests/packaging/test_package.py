@@ -1,5 +1,8 @@
 """The Debian package: what it holds, that its parts load, and that it installs, serves and goes again."""
+import email.utils
 import functools
+import hashlib
+import io
 import json
 import os
 import pathlib
@@ -7,6 +10,7 @@ import re
 import shutil
 import signal
 import subprocess
+import tarfile
 import time
 
 import pytest
@@ -113,6 +117,27 @@ def test_the_programs_are_hardened(tree, rados_package, tmp_path):
         assert "__stack_chk_fail" in elf, path
         # A call is fortified only if the compiler knows the buffer's size and cannot prove the call safe. The others may have none.
         assert path != programs[0] or re.search(r"\b__\w+_chk@", elf), path
+
+
+def test_the_packages_have_no_trace_of_the_build(package, rados_package):
+    """`make test-reproducible` compares whole builds. This finds the usual causes of a difference in one."""
+    date = email.utils.parsedate_to_datetime((ROOT / "packaging/debian/changelog.in").read_text().split("  ")[-1]).timestamp()
+    assert date <= time.time(), "a new store refuses to start if the clock is behind the program's date"
+    for each in (package, rados_package):
+        with tarfile.open(fileobj=io.BytesIO(subprocess.check_output(["dpkg-deb", "--fsys-tarfile", each]))) as files:
+            for member in files:
+                assert member.mtime == date, member.name
+                assert not member.isfile() or bytes(package.parents[2]) not in files.extractfile(member).read(), member.name
+
+
+def test_the_buildinfo_records_hashes_and_tool_versions(package, rados_package, tree):
+    recorded = package.with_suffix(".buildinfo").read_text()
+    for each in (package, rados_package):
+        assert f" {hashlib.sha256(each.read_bytes()).hexdigest()} {each.stat().st_size} {each.name}\n" in recorded
+    assert f"Holdfast-Program-Sha256: {hashlib.sha256((tree / 'usr/bin/holdfast').read_bytes()).hexdigest()}\n" in recorded
+    assert f"Holdfast-Commit: {sh('git', 'rev-parse', 'HEAD', cwd=package.parent).stdout}" in recorded
+    for name in ("g++", "lld", "binutils", "cmake", "librocksdb-dev"):
+        assert f" {name} (= {sh('dpkg-query', '-W', '-f=${Version}', name).stdout})" in recorded
 
 
 def test_cmake_installs_the_same_files_as_the_packages(packaged, tmp_path):
