@@ -6,6 +6,7 @@
 #include "cli/postgres/url.h"
 
 /// The input is tried as a row of COPY, and as a word of a command line.
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace holdfast::cli::postgres;
   std::string line(reinterpret_cast<const char*>(data), size);
