@@ -91,7 +91,7 @@ Result<Connection> Connection::open(const std::string& url) {
       return fail(Code::unauthenticated, "cli.postgres.login", display,
                   message + "; check the user, and give its password in PGPASSWORD or ~/.pgpass");
     }
-    return fail(Code::unavailable, "cli.postgres.connect", display, message);
+    return fail(Code::unavailable, "cli.postgres.connect", display, "cannot connect to the database: " + message);
   }
   // A notice that a function raises could quote a row.
   PQsetNoticeProcessor(
