@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "agreement/party_identity.h"
 #include "agreement/spelling.h"
 #include "agreement/terms.h"
 #include "agreement/transfers.h"
@@ -68,10 +69,10 @@ void read_party(const Node::Member& member, Draft& draft) {
     findings.add("agreement.name.reserved", member.at,
                  fmt::format("'{}' has a meaning of its own in this language; name the party otherwise", party.name));
   }
-  const Terms terms(
-      member.value, "a party",
-      {"role", "country", "key", "operated-by", "controlled-by", "viewed-from", "owners", "shares-with", "safeguard"},
-      findings);
+  const Terms terms(member.value, "a party",
+                    {"role", "country", "key", "operated-by", "controlled-by", "viewed-from", "owners", "shares-with",
+                     "safeguard", "legal-name", "contact"},
+                    findings);
   bool has_role = false;
   if (const Node* node = terms.required("role", "operator, trustee, overseer or recipient")) {
     if (const std::string* text = text_of(*node, "a role", findings)) {
@@ -91,6 +92,7 @@ void read_party(const Node::Member& member, Draft& draft) {
   read_countries(terms.optional("controlled-by"), party.controlled_by, draft);
   read_countries(terms.optional("viewed-from"), party.viewed_from, draft);
   if (const Node* node = terms.optional("safeguard")) read_safeguard(*node, party, findings);
+  read_identity(terms, party, findings);
   const Node* key = terms.optional("key");
   if (key || has_role) read_key(key, terms, party, draft);
   draft.plan.parties.push_back(std::move(party));

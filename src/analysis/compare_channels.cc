@@ -99,6 +99,24 @@ void compare_safeguards(const Plan& before, const Plan& after, std::vector<Chang
   }
 }
 
+/// Another legal name may be another company, and another contact sends people's requests elsewhere. Signers must see
+/// both, so neither counts as a change that only closes.
+void compare_identities(const Plan& before, const Plan& after, std::vector<Change>& out) {
+  const auto text = [](const std::string& value) { return value.empty() ? "none" : fmt::format("\"{}\"", value); };
+  for (const Party& party : after.parties) {
+    const auto index = before.find_party(party.name);
+    const Party old = index ? before.parties[*index] : Party();
+    const auto compare = [&](std::string_view what, const std::string& was, const std::string& now) {
+      if (was == now) return;
+      out.push_back(term(Kind::alters,
+                         fmt::format("the {} of '{}' is {}; before: {}", what, party.name, text(now), text(was)),
+                         party.line, old.line));
+    };
+    compare("legal name", old.legal_name, party.legal_name);
+    compare("contact", old.contact, party.contact);
+  }
+}
+
 }  // namespace
 
 void compare_channels(const Plan& before, const Plan& after, std::vector<Change>& out) {
@@ -114,6 +132,7 @@ void compare_channels(const Plan& before, const Plan& after, std::vector<Change>
   }
   compare_home(before, after, out);
   compare_safeguards(before, after, out);
+  compare_identities(before, after, out);
 }
 
 }  // namespace holdfast::analysis

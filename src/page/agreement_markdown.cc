@@ -15,7 +15,7 @@ namespace {
 std::string plain(std::string_view text) {
   std::string out;
   for (const char c : text) {
-    if (std::string_view("\\`*_{}[]<>|#!&").find(c) != std::string_view::npos) out += '\\';
+    if (std::string_view("\\`*_{}[]<>|#!&~$").find(c) != std::string_view::npos) out += '\\';
     out += c == '\n' || c == '\r' ? ' ' : c;
   }
   return out;
@@ -44,6 +44,17 @@ std::string channels_markdown(const agreement::Plan& plan) {
     out += fmt::format("- {} {}\n", who, plain(each.does));
   }
   return out;
+}
+
+/// Empty if no party has a legal name or a contact.
+std::string identities_markdown(const agreement::Plan& plan) {
+  const auto cell = [](const std::string& text) { return text.empty() ? "–" : plain(text); };
+  std::string rows;
+  for (const agreement::Party& party : plan.parties) {
+    if (party.legal_name.empty() && party.contact.empty()) continue;
+    rows += fmt::format("| {} | {} | {} |\n", plain(party.name), cell(party.legal_name), cell(party.contact));
+  }
+  return rows.empty() ? "" : "\n| party | legal name | contact |\n| --- | --- | --- |\n" + rows;
 }
 
 std::string workloads_markdown(const Sheet& sheet) {
@@ -113,6 +124,7 @@ std::string agreement_markdown(const Sheet& sheet) {
                        sheet.place(static_cast<agreement::PartyIndex>(i)),
                        party.key ? fmt::format("`{:08x}`", party.key->id()) : "–");
   }
+  out += identities_markdown(plan);
   for (const agreement::Party& party : plan.parties) {
     if (!party.safeguard.empty())
       out += fmt::format("\n- {}, {}\n", plain(party.name), plain(safeguard_text(party.safeguard)));

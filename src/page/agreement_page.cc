@@ -242,6 +242,9 @@ json::array party_rows(const Sheet& sheet) {
     rows.push_back(json::object{{"name", party.name},
                                 {"role", to_string(party.role)},
                                 {"place", sheet.place(static_cast<PartyIndex>(i))},
+                                {"has_identity", !party.legal_name.empty() || !party.contact.empty()},
+                                {"legal_name", party.legal_name},
+                                {"contact", party.contact},
                                 {"bonds", bonds_text(*sheet.plan, party)},
                                 {"key", key_text(party)}});
   }
@@ -283,6 +286,7 @@ json::array signature_rows(const Sheet& sheet, const std::string& hash) {
     rows.push_back(json::object{{"name", party.name},
                                 {"role", to_string(party.role)},
                                 {"place", sheet.place(index)},
+                                {"legal_name", party.legal_name},
                                 {"hash", hash},
                                 {"key", key_text(party)},
                                 {"signed", done}});

@@ -13,6 +13,7 @@ namespace {
 
 boost::json::object party_view(const report::Party& party) {
   return {{"name", party.name},
+          {"legal_name", party.legal_name},
           {"place", fmt::format("{}", fmt::join(party.countries, ", "))},
           {"abroad", party.abroad},
           {"safeguard", safeguard_text(party.safeguard)}};

@@ -144,6 +144,22 @@ json::array standing_rows(const json::object& held) {
   return out;
 }
 
+json::array export_party_rows(const json::object& held) {
+  json::array out;
+  const json::value* const parties = held.if_contains("parties");
+  if (!parties) return out;
+  for (const json::value& each : parties->as_array()) {
+    const json::object& said = each.as_object();
+    out.push_back(json::object{{"name", said.at("name")},
+                               {"role", said.at("role")},
+                               {"legal_name", member_text(said, "legal-name")},
+                               {"contact", member_text(said, "contact")},
+                               {"countries", member_text(said, "countries")},
+                               {"in_force", said.at("in-force")}});
+  }
+  return out;
+}
+
 json::array export_workload_rows(const json::object& held) {
   json::array out;
   const json::value* const workloads = held.if_contains("workloads");
@@ -153,6 +169,7 @@ json::array export_workload_rows(const json::object& held) {
     for (const json::value& each : workload.at("destinations").as_array()) {
       const json::object& said = each.as_object();
       destinations.push_back(json::object{{"to", said.at("to")},
+                                          {"legal_name", member_text(said, "legal-name")},
                                           {"countries", member_text(said, "countries")},
                                           {"address", member_text(said, "address")},
                                           {"use", breakable(std::string_view(said.at("use").as_string()))},
@@ -218,6 +235,7 @@ json::object view_of(const json::object& held) {
     const json::object& said = each.as_object();
     const json::value *countries = said.if_contains("countries"), *use = said.if_contains("use");
     recipients.push_back(json::object{{"to", said.at("to")},
+                                      {"legal_name", member_text(said, "legal-name")},
                                       {"countries", countries ? value_text(*countries) : ""},
                                       {"gives", received_text(said)},
                                       {"also", member_text(said, "also")},
@@ -250,6 +268,8 @@ json::object view_of(const json::object& held) {
           {"has_choices", !choices.empty()},
           {"choices", std::move(choices)},
           {"recipients", std::move(recipients)},
+          {"has_parties", held.contains("parties")},
+          {"parties", export_party_rows(held)},
           {"has_channels", held.contains("channels")},
           {"channels", standing_rows(held)},
           {"workloads", export_workload_rows(held)},

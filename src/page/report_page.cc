@@ -13,6 +13,7 @@
 #include "page/refusal_words.h"
 #include "page/report_workloads.h"
 #include "page/template.h"
+#include "report/countries.h"
 #include "verify/replaced_json.h"
 #include "verify/skipped_checks.h"
 
@@ -130,6 +131,22 @@ std::string learned_text(const Disclosure& disclosure) {
   return fmt::format("{}", fmt::join(names, "; "));
 }
 
+json::array country_rows(const Report& report) {
+  json::array out;
+  for (const Country& country : report.countries) {
+    out.push_back(json::object{{"code", country.code},
+                               {"abroad", country.abroad},
+                               {"parties", fmt::format("{}", fmt::join(parties_of(report, country), ", "))},
+                               {"has_endpoints", !country.endpoints.empty()},
+                               {"releases", with_commas(country.releases)},
+                               {"handovers", with_commas(handovers_of(report, country))},
+                               {"subjects", count_text(country.withheld, country.subjects)},
+                               {"records", count_text(country.withheld, country.records)},
+                               {"bytes", country.withheld ? kNotKnown : bytes_text(country.bytes)}});
+  }
+  return out;
+}
+
 /// One page under way: the parts share the anchors and the axis.
 class Page {
  public:
@@ -145,6 +162,8 @@ class Page {
     put_tiles(out);
     put_caveats(out);
     put_findings(out);
+    out["has_countries"] = !report_.countries.empty();
+    out["country_totals"] = country_rows(report_);
     put_recipients(out);
     if (report_.has_workloads()) {
       out["workloads"] =
@@ -431,6 +450,9 @@ class Page {
       const Party& party = recipient.party;
       recipients.push_back(json::object{
           {"name", party.name},
+          {"has_identity", !party.legal_name.empty() || !party.contact.empty()},
+          {"legal_name", party.legal_name},
+          {"contact", party.contact},
           {"abroad", party.abroad},
           {"withheld", recipient.withheld},
           {"has_flows", !recipient.flows.empty()},

@@ -135,8 +135,8 @@ void Counter::add_channels(const agreement::Plan& plan) {
   }
   for (StandingChannel& each : standing_channels(plan)) {
     const Party party = each.party.value_or(Party{});
-    const std::string key = fmt::format("{}\n{}\n{}\n{}\n{}", party.name, fmt::join(party.countries, ","), party.abroad,
-                                        party.safeguard, each.does);
+    const std::string key = fmt::format("{}\n{}\n{}\n{}\n{}\n{}", party.name, party.legal_name,
+                                        fmt::join(party.countries, ","), party.abroad, party.safeguard, each.does);
     const auto [place, fresh] = channels_.try_emplace(key, report_.channels.size());
     if (fresh) {
       report_.channels.push_back(std::move(each));

@@ -2,6 +2,7 @@
 #include <chrono>
 
 #include "ledger/notices_json.h"
+#include "report/countries.h"
 #include "report/report.h"
 #include "verify/replaced_json.h"
 #include "verify/skipped_checks.h"
@@ -47,6 +48,8 @@ json::array strings(const std::vector<std::string>& list) {
 json::object party_json(const Party& party) {
   json::object out{{"name", party.name}};
   if (party.role.empty()) return out;  // the agreement does not know it
+  if (!party.legal_name.empty()) out["legal_name"] = party.legal_name;
+  if (!party.contact.empty()) out["contact"] = party.contact;
   out["role"] = party.role;
   out["countries"] = strings(party.countries);
   out["owners"] = strings(party.owners);
@@ -111,6 +114,18 @@ json::object recipient_json(const Report& report, const Recipient& recipient) {
           {"bytes", unless_withheld(recipient.withheld, recipient.bytes)},
           {"categories", std::move(categories)},
           {"figures", figures(recipient)}};
+}
+
+json::object country_json(const Report& report, const Country& country) {
+  return {{"country", country.code},
+          {"abroad", country.abroad},
+          {"parties", strings(parties_of(report, country))},
+          {"releases", country.releases},
+          {"exports_and_links", handovers_of(report, country)},
+          {"subjects", unless_withheld(country.withheld, country.subjects)},
+          {"records", unless_withheld(country.withheld, country.records)},
+          {"bytes", unless_withheld(country.withheld, country.bytes)},
+          {"has_workload_traffic", !country.endpoints.empty()}};
 }
 
 json::object disclosure_json(const Report& report, const Disclosure& disclosure) {
@@ -368,6 +383,7 @@ json::object report_json(const Report& report) {
       {"evidence", evidence_json(report)},
       {"restores", each(report.restores, restore_json)},
       {"recipients", each(report.recipients, [&](const Recipient& one) { return recipient_json(report, one); })},
+      {"countries", each(report.countries, [&](const Country& one) { return country_json(report, one); })},
       {"flows", each(report.flows, flow_json)},
       {"disclosures", each(report.disclosures, [&](const Disclosure& one) { return disclosure_json(report, one); })},
       {"channels", each(report.channels, channel_json)},

@@ -8,6 +8,7 @@
 #include "agreement/control.h"
 #include "agreement/form.h"
 #include "report/counter.h"
+#include "report/countries.h"
 
 namespace holdfast::report {
 namespace {
@@ -82,8 +83,16 @@ std::vector<Reached> categories_of(const Report& report, const Recipient& recipi
 
 Party describe_party(const agreement::Plan& plan, agreement::PartyIndex index) {
   const agreement::Party& party = plan.parties[index];
-  Party out{party.name,     std::string(to_string(party.role)), {}, {}, party.countries, {}, plan.is_abroad(index),
-            party.safeguard};
+  Party out{party.name,
+            std::string(to_string(party.role)),
+            {},
+            {},
+            party.countries,
+            {},
+            plan.is_abroad(index),
+            party.safeguard,
+            party.legal_name,
+            party.contact};
   if (party.key) out.key = party.key->text();
   if (party.operated_by) out.operated_by = plan.parties[*party.operated_by].name;
   for (const agreement::Owner& owner : party.owners) {
@@ -140,6 +149,7 @@ void Counter::add_recipients() {
   std::ranges::sort(recipients, [](const Recipient& a, const Recipient& b) {
     return a.party.abroad != b.party.abroad ? a.party.abroad : a.party.standing() < b.party.standing();
   });
+  if (plan_) report_.countries = sum_by_country(report_, plan_->home);
 }
 
 }  // namespace holdfast::report

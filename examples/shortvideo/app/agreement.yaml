@@ -7,10 +7,14 @@ version: 1
 subjects: {country: US, served-by: [app-us]}       # the app passes on what people ask for: their data, its erasure
 
 parties:
-  bytedance: {role: operator,  country: CN}                          # makes the app, and answers the phone
-  oracle:    {role: trustee,   country: US}                          # runs Holdfast, and keeps the data
-  treasury:  {role: overseer,  country: US}                          # signs what may happen, and checks what did
-  app-us:    {role: recipient, country: US, operated-by: oracle}     # the app's backend
+  bytedance: {role: operator,  country: CN,                          # makes the app, and answers the phone
+              legal-name: "Example Short Video Co., Ltd.", contact: privacy@operator.example}
+  oracle:    {role: trustee,   country: US,                          # runs Holdfast, and keeps the data
+              legal-name: "Example Data Custody, Inc.", contact: "https://trustee.example/privacy"}
+  treasury:  {role: overseer,  country: US,                          # signs what may happen, and checks what did
+              legal-name: Example Oversight Office, contact: "1 Example Street, Exampletown"}
+  app-us:    {role: recipient, country: US, operated-by: oracle,     # the app's backend
+              legal-name: Example App Services LLC}
 
 auditors: [treasury]                               # the public log does not show which entries are about the same person
 

@@ -7,7 +7,8 @@ export interface ExportRecipient {
   flow: string;
   channel?: "fields" | "module-output" | "exports" | "link" | "file-link";
   use?: string;
-  /** By the agreement that was in force at the time, as is `abroad`. */
+  /** By the agreement that was in force at the time, as are `countries` and `abroad`. */
+  "legal-name"?: string;
   countries?: string[];
   abroad?: boolean;
   /** The form of each field, by collection. */
@@ -45,6 +46,18 @@ export interface ExportChannel {
   carries?: string[];
 }
 
+/** A party that has a legal name or a contact. The parties state these themselves, so show them as text. */
+export interface ExportParty {
+  name: string;
+  role: "operator" | "trustee" | "overseer" | "recipient";
+  "legal-name"?: string;
+  /** An e-mail address, an https URL, or other text such as a postal address. */
+  contact?: string;
+  countries: string[];
+  /** False for a party or a legal name that only an earlier version of the agreement has. */
+  "in-force": boolean;
+}
+
 export interface ExportCollection {
   categories: Record<string, string>;
   "kept-for-seconds"?: number;
@@ -75,6 +88,7 @@ export interface SubjectExport {
   "referenced-in"?: Record<string, ExportReferences>;
   recipients: ExportRecipient[];
   channels?: ExportChannel[];
+  parties?: ExportParty[];
   /** The private parts of the log entries about this person. Anybody who has them can link those entries. */
   entries?: { index: number; private: string }[];
   [member: string]: unknown;

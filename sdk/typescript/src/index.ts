@@ -50,7 +50,7 @@ export {
   Unavailable,
 } from "./errors.js";
 export type { Problem } from "./errors.js";
-export type { ExportChannel, ExportCollection, ExportRecipient, ExportReferences, SubjectExport } from "./export.js";
+export type { ExportChannel, ExportCollection, ExportParty, ExportRecipient, ExportReferences, SubjectExport } from "./export.js";
 export { checkNotice, checkReceipt } from "./receipts.js";
 export type { Entry, Notice, Receipt } from "./receipts.js";
 export type { WitnessGroup, Witnesses } from "./witnesses.js";

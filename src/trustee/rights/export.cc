@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "trustee/impl.h"
+#include "trustee/rights/export_parties.h"
 #include "trustee/rights/export_records.h"
 #include "trustee/rights/rights.h"
 #include "trustee/rights/subject_history.h"
@@ -57,6 +58,9 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, s
     out.payload += ",\"channels\":" + json::serialize(standing_channels(*declared, plan.version));
     if (const json::array workloads = list_workloads(*declared, plan.version); !workloads.empty()) {
       out.payload += ",\"workloads\":" + json::serialize(workloads);
+    }
+    if (const json::array parties = list_parties(*declared, plan.version); !parties.empty()) {
+      out.payload += ",\"parties\":" + json::serialize(parties);
     }
     out.payload += ",\"entries\":" + json::serialize(history.entries) + "}";
 

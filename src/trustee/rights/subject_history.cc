@@ -76,6 +76,7 @@ json::object describe_recipient(const Plan* plan, const evidence::Entry& entry) 
   if (!disclosed->flow) out = {{"to", entry.party}, {"flow", ""}, {"gives", json::object()}};
   if (disclosed->flow) out["use"] = plan->flows[*disclosed->flow].use;
   out["channel"] = to_string(disclosed->channel);
+  if (const std::string& name = plan->parties[disclosed->to].legal_name; !name.empty()) out["legal-name"] = name;
   out["countries"] = json::value_from(plan->parties[disclosed->to].countries);
   out["abroad"] = plan->is_abroad(disclosed->to);
   add_besides(*plan, out.contains("file") ? std::vector<Datum>() : disclosed->besides, out);
@@ -163,6 +164,7 @@ json::object describe_destination(const Plan& plan, const agreement::Channel& ch
     out["name"] = workload.ports[channel.endpoint].name;
   }
   out["to"] = plan.parties[to].name;
+  if (!plan.parties[to].legal_name.empty()) out["legal-name"] = plan.parties[to].legal_name;
   out["countries"] = json::value_from(plan.parties[to].countries);
   out["abroad"] = plan.is_abroad(to);
   out["use"] = use_of(plan, channel);
