@@ -40,6 +40,16 @@ Task<void> sign_proposal(Service& service, Exchange& exchange) {
   co_return Result<void>{};
 }
 
+Task<void> decline_proposal(Service& service, Exchange& exchange) {
+  constexpr std::size_t kBodyBytesMax = 4096;  // The longest reason fits even if each byte is escaped.
+  HF_CO_CHECK(exchange.require_media(kJson));
+  HF_CO_TRY(std::string text, co_await exchange.body(kBodyBytesMax));
+  HF_CO_TRY(std::string body, co_await service.trustee.governance().decline_proposal(
+                                  exchange.caller(), exchange.parameter(0), std::move(text)));
+  answer_json(exchange, 200, std::move(body));
+  co_return Result<void>{};
+}
+
 Task<void> withdraw_proposal(Service& service, Exchange& exchange) {
   HF_CO_CHECK(co_await service.trustee.governance().withdraw_proposal(exchange.caller(), exchange.parameter(0)));
   exchange.answer(204, "", "");
@@ -70,6 +80,7 @@ std::vector<Operation> proposal_routes() {
       {{"POST", "/v1/proposals"}, Discloses::nothing(), Audience::certificate, propose},
       {{"GET", "/v1/proposals/{id}"}, Discloses::nothing(), Audience::certificate, show_proposal},
       {{"POST", "/v1/proposals/{id}/signatures"}, Discloses::nothing(), Audience::certificate, sign_proposal},
+      {{"POST", "/v1/proposals/{id}/declines"}, Discloses::nothing(), Audience::certificate, decline_proposal},
       {{"DELETE", "/v1/proposals/{id}"}, Discloses::nothing(), Audience::certificate, withdraw_proposal},
       with_guards(Guards::none,
                   {{"POST", "/v1/drafts/check"}, Discloses::nothing(), Audience::certificate, check_draft}),

@@ -1,12 +1,17 @@
 // Agreements on their way to being signed, so that parties who sit apart sign one text without mailing files around.
 // Nothing here decides anything: adoption judges the signatures again, and puts them on record.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <boost/json.hpp>
 
 #include "agreement/agreement.h"
 #include "agreement/lost_key.h"
 #include "agreement/party_names.h"
+#include "agreement/quorum.h"
 #include "base/hash.h"
+#include "base/json.h"
+#include "base/plain.h"
 #include "trustee/governance/governance.h"
 #include "trustee/impl.h"
 
@@ -19,20 +24,37 @@ using Parties = std::vector<agreement::PartyIndex>;
 constexpr std::string_view kPrefix = "proposal/";
 constexpr std::size_t kProposalsMax = 32;
 constexpr std::size_t kSignaturesMax = 999'999;  ///< that one may get, one after the other
+constexpr std::size_t kDeclineReasonBytesMax = 500;
+/// For each party and proposal. Without it, one party could use up the revisions that signatures need.
+constexpr std::int64_t kDeclinesMax = 10;
 
-/// What lies in its blob, "proposal/<id>/<how many signatures came>": blobs are put once, so each signature makes a new
+/// A party's statement that it will not sign. It is not signed itself, and is no veto.
+struct Decline {
+  std::string party, at, reason;
+  std::int64_t times = 1;  ///< how many reasons the party has given
+};
+
+/// What lies in its blob, "proposal/<id>/<revision>": blobs are put once, so each signature or decline makes a new
 /// one and removes the one before. After a crash between the two the newer counts.
 struct Proposal {
   std::string id, by, at;
   std::size_t revision = 0;
   Note note;
+  std::vector<Decline> declines{};  ///< at most one for each party, the oldest first
 
   std::string blob() const {
     std::string number = std::to_string(revision);
     number.insert(0, 6 - number.size(), '0');
     return std::string(kPrefix) + id + "/" + number;
   }
-  std::string bytes() const { return json::serialize(json::object{{"at", at}, {"by", by}, {"note", text()}}); }
+  std::string bytes() const {
+    json::array declined;
+    for (const Decline& each : declines) {
+      declined.push_back(
+          json::object{{"party", each.party}, {"at", each.at}, {"reason", each.reason}, {"times", each.times}});
+    }
+    return json::serialize(json::object{{"at", at}, {"by", by}, {"note", text()}, {"declined", std::move(declined)}});
+  }
   /// The note; without signatures the document alone, which is no note yet.
   std::string text() const { return note.signatures.empty() ? note.text : note.encode(); }
 };
@@ -47,6 +69,26 @@ Result<Note> read_text(std::string text) {
           "; send the file as it is, with LF at the end of each line (curl: --data-binary, since -d drops them)");
 }
 
+std::string stored_text(const json::object& members, std::string_view key) {
+  const json::value* const value = members.if_contains(key);
+  return value && value->is_string() ? std::string(value->get_string()) : std::string();
+}
+
+/// A proposal that an earlier release stored has no such member.
+std::vector<Decline> stored_declines(const json::object& members) {
+  std::vector<Decline> out;
+  const json::value* const all = members.if_contains("declined");
+  if (!all || !all->is_array()) return out;
+  for (const json::value& each : all->get_array()) {
+    const json::object* const one = each.if_object();
+    if (!one) continue;
+    const json::value* const times = one->if_contains("times");
+    out.push_back({stored_text(*one, "party"), stored_text(*one, "at"), stored_text(*one, "reason"),
+                   times && times->is_int64() ? times->get_int64() : 1});
+  }
+  return out;
+}
+
 Result<Proposal> read_proposal(const std::string& name, const std::string& bytes) {
   boost::system::error_code wrong;
   const json::value parsed = json::parse(bytes, wrong);
@@ -55,13 +97,11 @@ Result<Proposal> read_proposal(const std::string& name, const std::string& bytes
   if (!members || slash <= kPrefix.size()) {
     return fail(Code::corrupt, "proposal.damaged", name, "what lies here is no proposal; withdraw it and propose anew");
   }
-  const auto text = [members](std::string_view key) {
-    const json::value* const value = members->if_contains(key);
-    return value && value->is_string() ? std::string(value->get_string()) : std::string();
-  };
+  const auto text = [members](std::string_view key) { return stored_text(*members, key); };
   Proposal out{name.substr(kPrefix.size(), slash - kPrefix.size()), text("by"), text("at"), 0, {}};
   out.revision = static_cast<std::size_t>(std::stoul("0" + name.substr(slash + 1)));
   HF_TRY(out.note, read_text(text("note")));
+  out.declines = stored_declines(*members);
   return out;
 }
 
@@ -89,6 +129,20 @@ Result<Proposal> find_proposal(const storage::Store& store, const std::string& i
   return std::move(found.front());
 }
 
+/// Deletes the stored revisions of the proposal `id`, except the blob `kept`. A crash can leave more than one.
+Result<void> delete_revisions(storage::Store& store, const std::string& id, const std::string& kept) {
+  HF_TRY(std::vector<std::string> names, store.list_blobs(std::string(kPrefix) + id + "/", "", 2 * kProposalsMax));
+  std::erase(names, kept);
+  return names.empty() ? Result<void>() : store.delete_blobs(names);
+}
+
+Result<void> store_next_revision(storage::Store& store, Proposal& proposal) {
+  ++proposal.revision;
+  const storage::Blob blob{proposal.blob(), proposal.bytes()};
+  HF_CHECK(store.put_blobs(std::span(&blob, 1)));
+  return delete_revisions(store, proposal.id, proposal.blob());
+}
+
 /// Those who may still help it into force.
 std::vector<agreement::PartyIndex> to_sign(const agreement::Plan& plan,
                                            const std::vector<agreement::PartyIndex>& signed_by,
@@ -103,6 +157,73 @@ std::vector<agreement::PartyIndex> to_sign(const agreement::Plan& plan,
     if (counts && std::ranges::find(signed_by, party) == signed_by.end()) out.push_back(party);
   }
   return out;
+}
+
+/// The parties whose signature counts and is missing. A party whose key would be replaced is one of them, so that it
+/// can say that it has not lost the key.
+Parties may_decline(const agreement::Plan& plan, const Parties& signed_by,
+                    const std::optional<agreement::LostKey>& lost) {
+  Parties out = to_sign(plan, signed_by, std::nullopt);
+  if (!lost) return out;
+  std::ranges::copy(to_sign(plan, signed_by, lost), std::back_inserter(out));
+  if (!std::ranges::binary_search(signed_by, lost->party)) out.push_back(lost->party);
+  std::ranges::sort(out);
+  out.erase(std::unique(out.begin(), out.end()), out.end());
+  return out;
+}
+
+/// True if no quorum can be met without the signature of a party that has declined.
+bool is_blocked(const Proposal& proposal, const agreement::Plan& plan, const Parties& signed_by,
+                const std::optional<agreement::LostKey>& lost) {
+  Parties willing;
+  for (std::size_t i = 0; i < plan.parties.size(); ++i) {
+    const auto party = static_cast<agreement::PartyIndex>(i);
+    const bool has_declined = std::ranges::count(proposal.declines, plan.parties[i].name, &Decline::party) > 0;
+    if (!has_declined || std::ranges::binary_search(signed_by, party)) willing.push_back(party);
+  }
+  if (agreement::meets(plan.change_agreement, plan, willing)) return false;
+  if (!lost) return true;
+  std::erase(willing, lost->party);
+  return !agreement::meets(lost->quorum, plan, willing);
+}
+
+/// Errors: invalid "request.json", "proposal.reason".
+Result<std::string> read_decline_reason(std::string_view text) {
+  boost::system::error_code wrong;
+  const json::value parsed = json::parse(text, wrong);
+  const json::object* const members = wrong ? nullptr : parsed.if_object();
+  const json::value* const given = members && json_members(text) == 1 ? members->if_contains("reason") : nullptr;
+  if (!given || !given->is_string()) return fail(Code::invalid, "request.json", "", "expected {\"reason\": \"…\"}");
+  std::string reason(given->get_string());
+  if (reason.find_first_not_of(' ') == std::string::npos || reason.size() > kDeclineReasonBytesMax ||
+      !is_plain_line(reason)) {
+    return fail(Code::invalid, "proposal.reason", "",
+                fmt::format("say why you decline, on one line of at most {} bytes without control characters",
+                            kDeclineReasonBytesMax));
+  }
+  return reason;
+}
+
+/// Errors: conflict "proposal.decline.signed", refused "proposal.decline.party", and those of a stale version.
+Result<void> check_may_decline(const Proposal& proposal, agreement::PartyIndex who, const agreement::Plan& in_force,
+                               const agreement::PackReader& packs) {
+  HF_TRY(const agreement::PlanPtr plan, agreement::compile(proposal.note.text, packs));
+  if (plan->hash == in_force.hash) {
+    return fail(Code::conflict, "agreement.version.stale", plan->agreement, "this agreement is in force already");
+  }
+  HF_CHECK(agreement::check_next(in_force, *plan));
+  HF_TRY(const Parties signed_by, agreement::signers(in_force, proposal.note));
+  const std::string& name = in_force.parties[who].name;
+  if (std::ranges::binary_search(signed_by, who)) {
+    return fail(Code::conflict, "proposal.decline.signed", name,
+                "you have signed this proposal, and a signature cannot be revoked; ask the other parties not to adopt "
+                "it");
+  }
+  const auto lost = agreement::lost_key(in_force, *plan, proposal.note.text);
+  if (std::ranges::binary_search(may_decline(in_force, signed_by, lost), who)) return {};
+  return fail(Code::refused, "proposal.decline.party", name,
+              fmt::format("only a party whose signature counts can decline; a change needs {}",
+                          agreement::describe(in_force, in_force.change_agreement)));
 }
 
 /// Says how far it is; `packs` read its rules.
@@ -122,6 +243,14 @@ json::object describe(const Proposal& proposal, const agreement::Plan& in_force,
   const auto lost = plan ? agreement::lost_key(in_force, **plan, proposal.note.text) : std::nullopt;
   const Parties left = complete || !signed_by ? Parties() : to_sign(in_force, *signed_by, lost);
   out["to-sign"] = json::value_from(agreement::names_of(in_force, left));
+  const Parties signers = signed_by.value_or(Parties());
+  out["may-decline"] = json::value_from(agreement::names_of(in_force, may_decline(in_force, signers, lost)));
+  json::array declined;
+  for (const Decline& each : proposal.declines) {
+    declined.push_back(json::object{{"party", each.party}, {"at", each.at}, {"reason", each.reason}});
+  }
+  out["declined"] = std::move(declined);
+  out["blocked"] = is_blocked(proposal, in_force, signers, lost);
   if (!complete) out["missing"] = complete.error().what;
   return out;
 }
@@ -201,7 +330,9 @@ Task<std::string> Governance::proposals(Caller caller) {
     HF_TRY(const auto active, impl_->active());
     HF_CHECK(impl_->party(*active, caller));
     const agreement::PackReader packs = [this](const auto& pack) { return impl_->find_pack(pack); };
+    std::unique_lock lock(proposing_);  // Without it, a proposal can be missing while its next revision is stored.
     HF_TRY(std::vector<Proposal> all, read_proposals(impl_->store, ""));
+    lock.unlock();
     std::ranges::sort(all, std::greater<>(), &Proposal::at);
     json::array list;
     for (const Proposal& proposal : all) {
@@ -218,6 +349,7 @@ Task<std::string> Governance::proposal_note(Caller caller, std::string id) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<std::string> {
     HF_TRY(const auto active, impl_->active());
     HF_CHECK(impl_->party(*active, caller));
+    const std::lock_guard lock(proposing_);
     HF_TRY(const Proposal proposal, find_proposal(impl_->store, id));
     return proposal.text();
   });
@@ -226,7 +358,7 @@ Task<std::string> Governance::proposal_note(Caller caller, std::string id) {
 Task<std::string> Governance::sign_proposal(Caller caller, std::string id, std::string text) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<std::string> {
     HF_TRY(const auto active, impl_->active());
-    HF_CHECK(impl_->party(*active, caller));
+    HF_TRY(const agreement::PartyIndex who, impl_->party(*active, caller));
     const agreement::PackReader packs = [this](const auto& pack) { return impl_->find_pack(pack); };
     const auto given = Note::parse(text);
     if (!given) {
@@ -243,19 +375,44 @@ Task<std::string> Governance::sign_proposal(Caller caller, std::string id, std::
     HF_TRY(const agreement::PlanPtr plan, agreement::compile(given->text, packs));
     HF_TRY(const std::vector<NoteSignature> good, good_signatures(*given, *active->plan, *plan));
     HF_CHECK(agreement::check_next(*active->plan, *plan));
-    const std::string before = proposal.blob();
     bool is_new = false;
     for (const NoteSignature& signature : good) {
       if (std::ranges::find(proposal.note.signatures, signature) != proposal.note.signatures.end()) continue;
       proposal.note.signatures.push_back(signature);
       is_new = true;
     }
-    if (is_new && proposal.revision < kSignaturesMax) {
-      ++proposal.revision;
-      const storage::Blob blob{proposal.blob(), proposal.bytes()};
-      HF_CHECK(impl_->store.put_blobs(std::span(&blob, 1)));
-      HF_CHECK(impl_->store.delete_blobs(std::span(&before, 1)));
+    // Only the party itself withdraws its decline. Another party could hide it with a signature that it got earlier.
+    HF_TRY(const Parties signed_by, agreement::signers(*active->plan, *given));
+    if (std::ranges::binary_search(signed_by, who)) {
+      is_new |= std::erase_if(proposal.declines, [&](const Decline& each) { return each.party == caller.name; }) > 0;
     }
+    if (is_new && proposal.revision < kSignaturesMax) HF_CHECK(store_next_revision(impl_->store, proposal));
+    return json::serialize(describe(proposal, *active->plan, packs));
+  });
+}
+
+Task<std::string> Governance::decline_proposal(Caller caller, std::string id, std::string text) {
+  co_return co_await await_job(impl_->jobs, [&]() -> Result<std::string> {
+    HF_TRY(const auto active, impl_->active());
+    HF_TRY(const agreement::PartyIndex who, impl_->party(*active, caller));
+    const agreement::PackReader packs = [this](const auto& pack) { return impl_->find_pack(pack); };
+    HF_TRY(std::string reason, read_decline_reason(text));
+    const std::lock_guard lock(proposing_);
+    HF_TRY(Proposal proposal, find_proposal(impl_->store, id));
+    HF_CHECK(check_may_decline(proposal, who, *active->plan, packs));
+    Decline decline{caller.name, to_rfc3339(impl_->clock.now()), std::move(reason)};
+    const auto earlier = std::ranges::find(proposal.declines, caller.name, &Decline::party);
+    if (earlier != proposal.declines.end()) {
+      if (earlier->reason == decline.reason) return json::serialize(describe(proposal, *active->plan, packs));
+      if (earlier->times >= kDeclinesMax) {
+        return fail(Code::conflict, "proposal.decline.many", caller.name,
+                    fmt::format("you have given {} reasons for this proposal; the last one stays", kDeclinesMax));
+      }
+      decline.times = earlier->times + 1;
+      proposal.declines.erase(earlier);
+    }
+    proposal.declines.push_back(std::move(decline));
+    HF_CHECK(store_next_revision(impl_->store, proposal));
     return json::serialize(describe(proposal, *active->plan, packs));
   });
 }
@@ -270,8 +427,7 @@ Task<void> Governance::withdraw_proposal(Caller caller, std::string id) {
       return fail(Code::refused, "proposal.other", caller.name,
                   "a proposal is withdrawn by the party that made it, or by the trustee");
     }
-    const std::string name = proposal.blob();
-    return impl_->store.delete_blobs(std::span(&name, 1));
+    return delete_revisions(impl_->store, proposal.id, "");
   });
 }
 

@@ -25,9 +25,13 @@ namespace json = boost::json;
 constexpr std::size_t kShortId = 12;
 
 struct ProposalOptions {
-  std::string file, id, key, out, rules;
-  bool withdraw = false, adopt = false, yes = false;
+  std::string file, id, key, out, rules, reason;
+  bool withdraw = false, decline = false, adopt = false, yes = false;
   ClientOptions client;
+};
+
+struct ProposalDecline {
+  std::string party, at, reason;
 };
 
 /// How far a proposal is, as the server says it.
@@ -36,7 +40,21 @@ struct Proposal {
   std::int64_t version = 0;
   std::vector<std::string> signed_by, to_sign;
   bool complete = false;
+  std::vector<ProposalDecline> declines;
+  bool blocked = false;
 };
+
+/// Throws if the member has another shape. An older server does not send it.
+std::vector<ProposalDecline> read_declines(const json::object& members) {
+  std::vector<ProposalDecline> out;
+  const json::value* const all = members.if_contains("declined");
+  if (!all) return out;
+  for (const json::value& each : all->as_array()) {
+    const auto text = [&each](std::string_view name) { return to_plain(each.at(name).as_string()); };
+    out.push_back({text("party"), text("at"), text("reason")});
+  }
+  return out;
+}
 
 Result<Proposal> read_proposal(const json::value& told) {
   try {
@@ -58,7 +76,9 @@ Result<Proposal> read_proposal(const json::value& told) {
                     version ? version->as_int64() : 0,
                     names("signed-by"),
                     names("to-sign"),
-                    members.at("complete").as_bool()};
+                    members.at("complete").as_bool(),
+                    read_declines(members),
+                    members.contains("blocked") && members.at("blocked").as_bool()};
   } catch (const std::exception&) {
     return fail(Code::corrupt, "cli.answer", "", "the server's answer is no proposal; is this a Holdfast server?");
   }
@@ -98,13 +118,23 @@ Result<Proposal> choose(const std::vector<Proposal>& all, const std::string& id)
               "several wait for signatures; say which by its id, as 'holdfast agreement proposals' lists them");
 }
 
+std::string decline_line(const ProposalDecline& decline) {
+  return fmt::format("declined by {} on {}: {}", decline.party, decline.at.substr(0, decline.at.find('T')),
+                     decline.reason);
+}
+
 void tell(const Proposal& each) {
   const auto names = [](const std::vector<std::string>& list) {
     return list.empty() ? std::string("nobody") : fmt::format("{}", fmt::join(list, ", "));
   };
   print_line(fmt::format("{}  {} version {}, proposed by {}, signed by {}", each.id.substr(0, kShortId), each.name,
                          each.version, each.by, names(each.signed_by)));
-  if (each.complete) {
+  for (const ProposalDecline& decline : each.declines) {
+    print_line(fmt::format("{:{}}  {}", "", kShortId, decline_line(decline)));
+  }
+  if (each.blocked) {
+    print_line(fmt::format("{:{}}  cannot be adopted unless a party that declined signs it", "", kShortId));
+  } else if (each.complete) {
     print_line(fmt::format("{:{}}  all who must sign have signed. Next: holdfast agreement proposals {} --adopt", "",
                            kShortId, each.id.substr(0, kShortId)));
   } else if (!each.to_sign.empty()) {
@@ -156,11 +186,19 @@ Result<int> sign(Client& client, const Proposal& proposal, std::string text, con
   return tell_answer(answer.body, as_json);
 }
 
+Result<int> send_decline(Client& client, const Proposal& proposal, const std::string& reason, bool as_json) {
+  HF_TRY(const auto answer,
+         client.call("POST", fmt::format("/v1/proposals/{}/declines", proposal.id),
+                     json::serialize(json::object{{"reason", reason}}), {{"Content-Type", "application/json"}}));
+  return tell_answer(answer.body, as_json);
+}
+
 Result<int> proposals(const ProposalOptions& options, bool as_json) {
-  const int acts = int{!options.key.empty()} + int{options.withdraw} + int{options.adopt} + int{!options.out.empty()};
+  const int acts = int{!options.key.empty()} + int{options.withdraw} + int{options.decline} + int{options.adopt} +
+                   int{!options.out.empty()};
   if (acts > 1) {
     return fail(Code::invalid, "cli.usage", "holdfast agreement proposals",
-                "give one of --output, --sign, --adopt and --withdraw");
+                "give one of --output, --sign, --decline, --adopt and --withdraw");
   }
   HF_CHECK(require_output(options.out, files_of(options.client)));
   HF_TRY(Client client, Client::create(options.client));
@@ -183,6 +221,8 @@ Result<int> proposals(const ProposalOptions& options, bool as_json) {
             : print_line(chosen.id.substr(0, kShortId) + " is withdrawn");
     return exit_ok;
   }
+  if (options.decline) return send_decline(client, chosen, options.reason, as_json);
+  for (const ProposalDecline& each : chosen.declines) print_warning(decline_line(each));
   HF_TRY(auto text, client.call("GET", "/v1/proposals/" + chosen.id));
   if (!options.key.empty()) return sign(client, chosen, std::move(text.body), options, as_json);
   if (options.adopt) {
@@ -210,13 +250,20 @@ void add_agreement_proposals(CLI::App& group, Session& session) {
   add_client_options(*proposing, options->client);
 
   CLI::App* listing =
-      add_command(group, session, "proposals", "List, show, sign, adopt or withdraw proposed agreements",
+      add_command(group, session, "proposals", "List, show, sign, decline, adopt or withdraw proposed agreements",
                   "  holdfast agreement proposals --as treasury\n"
-                  "  holdfast agreement proposals 3f1c --sign treasury.key --as treasury",
+                  "  holdfast agreement proposals 3f1c --sign treasury.key --as treasury\n"
+                  "  holdfast agreement proposals 3f1c --decline --reason 'The limit is too high' --as treasury",
                   [&session, options] { return proposals(*options, session.json); });
   listing->add_option("ID", options->id, "Id or id prefix of the proposal to show (default: list all proposals)");
   listing->add_option("--sign", options->key,
                       "Show what the proposal changes, then sign it with this private key file");
+  CLI::Option* const declining =
+      listing->add_flag("--decline", options->decline, "Tell the other parties that you will not sign the proposal");
+  CLI::Option* const reason = listing->add_option(
+      "--reason", options->reason, "With --decline: why, in one line of at most 500 bytes. All parties can read it");
+  declining->needs(reason);
+  reason->needs(declining);
   listing->add_flag("--adopt", options->adopt, "Put the proposal into force once it has all required signatures");
   listing->add_flag("--yes", options->yes,
                     "With --adopt: do not prompt for confirmation, even if stored values are removed");
