@@ -1,6 +1,8 @@
 import type { ComponentChildren, ComponentType, VNode } from "preact";
 import { useEffect, useErrorBoundary, useMemo, useRef } from "preact/hooks";
 
+import { Badge } from "./pages/awaiting/badge";
+import { useAwaitingTotal } from "./pages/awaiting/store";
 import { TroublePanel } from "./parts/states";
 import { goHome, pagesOf } from "./roles";
 import { useSession } from "./session/session";
@@ -68,12 +70,12 @@ export function App({ pages, corner, notice, foot, isClosed }: Properties): VNod
   const session = useSession();
   const who = "who" in session ? session.who.party || session.who.subject : "";
   const main = useRef<HTMLElement>(null);
-  const shown = useRef(page);
+  const shown = useRef(page), toSign = useAwaitingTotal();
   useEffect(() => {
     document.documentElement.lang = words.language;
     document.documentElement.dataset["theme"] = theme;
-    document.title = `${t.pages[page]} · Holdfast`;
-  }, [words, theme, page]);
+    document.title = `${toSign ? `(${toSign}) ` : ""}${t.pages[page]} · Holdfast`;
+  }, [words, theme, page, toSign]);
   useEffect(() => {
     if (shown.current === page) return;
     shown.current = page;
@@ -93,7 +95,7 @@ export function App({ pages, corner, notice, foot, isClosed }: Properties): VNod
         <div class="bar">
           <a class="brand" href={linkTo("front")}>Holdfast</a>
           {!isClosed && <nav aria-label={t.nav}>
-            {pagesOf(session, page).filter((one) => pages[one] && (one !== "workloads" || hasWorkloads)).map((one) => <a key={one} href={linkTo(one)} aria-current={one === page ? "page" : undefined}>{t.pages[one]}</a>)}
+            {pagesOf(session, page).filter((one) => pages[one] && (one !== "workloads" || hasWorkloads)).map((one) => <a key={one} href={linkTo(one)} aria-current={one === page ? "page" : undefined}>{t.pages[one]}<Badge page={one} /></a>)}
             {page === "my-data" && <a href={linkTo("front")}>{t.openPages}</a>}
           </nav>}
           {!isClosed && page !== "my-data" && <Status />}

@@ -1,6 +1,7 @@
 import { render, type VNode } from "preact";
 
 import { App } from "./app";
+import { AwaitingWatcher } from "./pages/awaiting/watcher";
 import { Front } from "./pages/front";
 import { lazily } from "./parts/lazily";
 import { plain } from "./parts/plain";
@@ -35,7 +36,7 @@ function Foot(): VNode {
 }
 
 void refresh();
-render(<App pages={pages} corner={<Account />} notice={<EndedSession />} foot={<Foot />} />, document.getElementById("app")!);
+render(<App pages={pages} corner={<><Account /><AwaitingWatcher /></>} notice={<EndedSession />} foot={<Foot />} />, document.getElementById("app")!);
 followLog();
 followSession();
 setTimeout(prepareWords);

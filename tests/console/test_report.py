@@ -126,7 +126,7 @@ def without(rows, *names):
 
 def check(console, program):
     for name in ("agreement", "subjects_country", "trustee", "recipients", "refusals", "retention", "emergencies", "tickets",
-                 "ends", "replaced_keys", "disclosures"):
+                 "ends", "replaced_keys", "disclosures", "countries"):
         assert console[name] == program[name], name
     for name in ("entries", "first_entry", "last_entry"):
         assert console.get(name) == program["period"].get(name), name

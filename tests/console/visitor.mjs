@@ -21,7 +21,7 @@ export const callAs = (party, path, method = "POST", headers = {}, sent = "") =>
   request(given.url + path, { method, headers, ...own }, async (answer) => {
     let body = "";
     for await (const piece of answer) body += piece;
-    if (answer.statusCode < 300) resolve(JSON.parse(body));
+    if (answer.statusCode < 300) resolve(body && JSON.parse(body));
     else reject(new Error(body));
   }).on("error", reject).end(sent);
 });

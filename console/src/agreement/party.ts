@@ -9,6 +9,9 @@ export interface Owner {
 
 export interface Party {
   name: string;
+  /** "" if the agreement gives none, as is `contact`. */
+  legalName: string;
+  contact: string;
   line: number;
   role: Role;
   country: string;

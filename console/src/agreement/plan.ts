@@ -131,7 +131,10 @@ const ppmOf = (percentage: string): number => Math.round(parseFloat(percentage) 
 
 function readParty(name: string, line: number, value: Node): Party {
   const texts = (term: string): string[] => listAt(value, term).map((item) => item.text ?? "");
+  // A block scalar ends in a line feed.
+  const lineAt = (term: string): string => textAt(value, term).replace(/[ \n]+$/, "");
   return {
+    legalName: lineAt("legal-name"), contact: lineAt("contact"),
     name, line, role: textAt(value, "role") as Role, country: textAt(value, "country"), key: textAt(value, "key"),
     operatedBy: textAt(value, "operated-by"), controlledBy: texts("controlled-by"), viewedFrom: texts("viewed-from"),
     sharesWith: texts("shares-with"), safeguard: textAt(value, "safeguard"), countries: [],

@@ -1,4 +1,5 @@
 import type { Plan } from "../agreement/plan";
+import type { CountryTotal } from "./countries";
 import type { Place } from "./disclosed";
 import type { Entry } from "./entry";
 import type { FaultCode } from "./fault";
@@ -94,6 +95,7 @@ export const ENDPOINT_MARK = "@";
 
 export interface Counted {
   passages: Passage[];
+  countries: CountryTotal[];
   /** Entries of the time, and how many of them were read. */
   all: number;
   done: number;

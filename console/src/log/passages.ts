@@ -1,6 +1,7 @@
 import type { Plan } from "../agreement/plan";
 import { labelOf } from "../agreement/workloads";
 import { ENDPOINT_MARK, HANDOVER_MARK, type Passage, TREND } from "./api";
+import type { Share } from "./countries";
 import { disclosedBy, handoverOf, keyOf, placeOf } from "./disclosed";
 import type { Entry } from "./entry";
 import { isWithheld } from "./private";
@@ -61,6 +62,16 @@ export class Passages {
 
   result(): Passage[] {
     return Array.from(this.all.values(), ({ met, given, ...passage }) => ({ ...passage, people: met.size, forms: [...given] }));
+  }
+
+  /** What went to a party, counted as the report counts it: exports and links are not releases, and workload traffic has no figures. */
+  shares(): Share[] {
+    return [...this.all.values()].flatMap(({ flow, party, place, releases, records, bytes, met, isPartial, connections }): Share[] => {
+      const to = { party, countries: place?.countries ?? [] };
+      if (connections !== undefined) return [{ ...to, isWorkload: true }];
+      if (releases === 0) return [];
+      return [{ ...to, people: met, isPartial, ...(flow.startsWith(HANDOVER_MARK) ? { handovers: releases } : { releases, records, bytes }) }];
+    });
   }
 
   /** An outbound connection counts by its own entry. Bytes and inbound connections count by the gateway's totals. */

@@ -4,6 +4,7 @@ import { MARKS, markOf } from "../agreement/sheet";
 import type { Party, Plan } from "../agreement/plan";
 import type { Adoption, Passage, ReplacedKey, Restore } from "./api";
 import { fromBase64Url, toHex } from "./bytes";
+import { type CountryTotal, type Share, sumByCountry } from "./countries";
 import { handoverOf, keyOf, type Learned, learnedBy, placeOf } from "./disclosed";
 import { type Entry, isRestore } from "./entry";
 import { minutesOf } from "./lasts";
@@ -31,6 +32,8 @@ export type Figure = number | null;
 
 export interface PartyTold {
   name: string;
+  legal_name?: string;
+  contact?: string;
   role?: string;
   countries?: string[];
   owners?: string[];
@@ -165,6 +168,7 @@ export interface Told {
   first_entry?: number;
   last_entry?: number;
   recipients: RecipientTold[];
+  countries: CountryTotal[];
   flows: FlowTold[];
   disclosures: DisclosureTold[];
   refusals: RefusalTold[];
@@ -433,7 +437,8 @@ export class Reporter {
     this.changes.push({ ...this.adopted(index, entry), in_period: false });
   }
 
-  result(): Omit<Told, "ends" | "replaced_keys"> {
+  /** `traffic`: what workloads sent. */
+  result(traffic: Share[]): Omit<Told, "ends" | "replaced_keys"> {
     const plan = this.adoptions[0]?.plan;
     const flows = this.flows.map((flow): FlowTold => ({
       ...flow.told, subjects: flow.people.size, ...(flow.isPartial && { subjects: null, records: null, bytes: null }), first: flow.first, last: flow.last, releases_by_day: Object.fromEntries(flow.days),
@@ -444,7 +449,7 @@ export class Reporter {
     return {
       agreement: plan?.name ?? "", subjects_country: plan?.subjectsCountry ?? "", trustee: plan?.parties.find(({ role }) => role === "trustee")?.name ?? "",
       entries: this.entries, withheld: this.withheld, ...(this.bounds && { first_entry: this.bounds[0], last_entry: this.bounds[1] }),
-      recipients: this.recipients(), flows,
+      recipients: this.recipients(), countries: sumByCountry([...this.shares(), ...traffic], plan?.home ?? []), flows,
       disclosures: [...this.disclosures.values()].map((one) => ({ ...one.told, subjects: union([one]), first: one.first, last: one.last, from: one.trace.told() })),
       refusals: [...this.refusals.values()].map(({ told, requests, first, last, days, trace }) =>
         ({ ...told, requests, first, last, requests_by_day: Object.fromEntries(days), from: trace.told() })),
@@ -476,16 +481,18 @@ export class Reporter {
     const party = this.partyIn(name, version);
     if (!party) return { name };
     return {
-      name, role: party.role, countries: party.countries, owners: party.owners.map((owner) => `${owner.party || owner.country} ${owner.share / 10_000} %`),
+      name, ...(party.legalName && { legal_name: party.legalName }), ...(party.contact && { contact: party.contact }),
+      role: party.role, countries: party.countries, owners: party.owners.map((owner) => `${owner.party || owner.country} ${owner.share / 10_000} %`),
       ...(party.operatedBy && { operated_by: party.operatedBy }), ...(party.safeguard && { safeguard: party.safeguard }), ...(party.key && { key: party.key }),
     };
   }
   private isAbroad(name: string, version: number): boolean {
     return placeOf(this.planOf(version), name)?.abroad ?? false;
   }
-  /** A party counts as another recipient once an agreement places it elsewhere. */
+  /** A party counts as another recipient once an agreement places it elsewhere, or gives it another safeguard or legal name. */
   private recipientOf(name: string, version: number): string {
-    return `${name} ${keyOf(placeOf(this.planOf(version), name))} ${this.partyIn(name, version)?.safeguard ?? ""}`;
+    const party = this.partyIn(name, version);
+    return `${name} ${keyOf(placeOf(this.planOf(version), name))} ${party?.safeguard ?? ""} ${party?.legalName ?? ""}`;
   }
   /** A figure's name, numbered from the second place on in which its party stood. */
   private figureOf(name: string, { party, agreement }: Entry): string {
@@ -569,6 +576,14 @@ export class Reporter {
     if ((what === "deposited" || what === "held") && isWithheld(entry)) handled.isPartial = true;
   }
 
+  private shares(): Share[] {
+    const flows = this.flows.filter(({ told }) => told.releases > 0).map(({ told: { to, agreement, releases, records, bytes }, people, isPartial }): Share =>
+      ({ party: to, countries: this.partyIn(to, agreement)?.countries ?? [], releases, records, bytes, people, isPartial }));
+    const disclosures = [...this.disclosures.values()].map(({ told: { party }, flow, trace, people, isPartial }): Share =>
+      ({ party: party.name, countries: party.countries ?? [], handovers: flow ? 0 : trace.entries, people, isPartial }));
+    return [...flows, ...disclosures];
+  }
+
   private recipients(): RecipientTold[] {
     const released = this.flows.filter(({ told }) => told.releases > 0), disclosures = [...this.disclosures.values()];
     const nameOf = ({ told }: FlowRow | DisclosureRow): string => ("to" in told ? told.to : told.party.name);
@@ -633,6 +648,6 @@ export async function makeReport(log: Log, since: number, until: number, tell: (
   const newest = await log.newest();
   const ends = adoptions[0] && newest ? endsOf(adoptions[0].plan, Math.min(until, Date.parse(newest.at))) : [];
   const replaced = await Promise.all(all.slice(1).map((before, i) => replacedKeys(log, before.plan, all[i]!)));
-  return { told: { ...reporter.result(), emergencies, ends, replaced_keys: replaced.reverse().flat(), tickets: await tickets.after(since, reasonOf) }, forged, restores,
+  return { told: { ...reporter.result(traffic.shares()), emergencies, ends, replaced_keys: replaced.reverse().flat(), tickets: await tickets.after(since, reasonOf) }, forged, restores,
            traffic: traffic.result(), unrevealed: [...log.privateFaults.keys()].filter((index) => index >= from && index < to).sort((a, b) => a - b) };
 }

@@ -2,6 +2,7 @@ import type { Counted, Filter, OwnEntries, Restore } from "./api";
 import { utf8 } from "./bytes";
 import { Checker } from "./check";
 import { type Entry, isRestore } from "./entry";
+import { sumByCountry } from "./countries";
 import { Fault } from "./fault";
 import { type Line, Log } from "./log";
 import { parseKey } from "./note";
@@ -77,9 +78,10 @@ const handlers: Handlers = {
     const before = counted?.of === of && counted.since === since && counted.until === until && counted.to <= to ? counted : undefined;
     counted = undefined; // until this is whole
     const passages = before?.passages ?? new Passages(since, until);
-    passages.plans = (await all.adoptions()).map(({ plan }) => plan);
+    const adoptions = await all.adoptions(), home = adoptions.find(({ at }) => Date.parse(at) < until)?.plan.home ?? [];
+    passages.plans = adoptions.map(({ plan }) => plan);
     const from = before?.to ?? start;
-    const soFar = (unread: number): Counted => ({ passages: passages.result(), all: to - start, done: to - start - unread });
+    const soFar = (unread: number): Counted => ({ passages: passages.result(), countries: sumByCountry(passages.shares(), home), all: to - start, done: to - start - unread });
     let told = performance.now();
     for await (const { first, entries } of all.bundles(from, to, true)) {
       entries.forEach((entry, i) => {

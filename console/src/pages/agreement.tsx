@@ -7,6 +7,7 @@ import { linkedFiles } from "../agreement/files";
 import type { Party, Plan, Prohibition, Quorum } from "../agreement/plan";
 import { type Cell, isAbroad, makeSheet, type Sheet } from "../agreement/sheet";
 import type { Adoption } from "../log/api";
+import { countsTowards, CountryFilter, CountryNotice, useCountry } from "../parts/country-filter";
 import { Ends, LastDay } from "../parts/ends";
 import { lazily } from "../parts/lazily";
 import { LinkTerms } from "../parts/link-terms";
@@ -73,7 +74,7 @@ function Matrix({ plan, sheet, choose, chosen }: { plan: Plan; sheet: Sheet; cho
             <th scope="col">{t.agreement.data}</th>
             {sheet.columns.map((party) => (
               <th key={party.name} scope="col" class={isAbroad(plan, party) ? "abroad" : ""}>
-                {plain(party.name)}<small>{countries(party.countries)}{isAbroad(plan, party) && `, ${t.agreement.abroad}`}</small>
+                {plain(party.name)}{party.legalName && <small><bdi>{plain(party.legalName)}</bdi></small>}<small>{countries(party.countries)}{isAbroad(plan, party) && `, ${t.agreement.abroad}`}</small>
                 {party.safeguard && <small>{t.agreement.safeguard(plain(party.safeguard))}</small>}
               </th>
             ))}
@@ -140,7 +141,9 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
   const { t, moment, list } = useWords();
   const { plan } = adoption;
   const route = useRoute(), session = useSession();
-  const sheet = makeSheet(plan, Date.now());
+  const country = useCountry(), whole = makeSheet(plan, Date.now());
+  const isShown = (_: unknown, column: number): boolean => countsTowards(country, whole.columns[column]!.countries);
+  const sheet = { ...whole, columns: whole.columns.filter(isShown), rows: whole.rows.map((row) => ({ ...row, cells: row.cells.filter(isShown) })) };
   const [chosen, setChosen] = useState<Chosen>();
   const button = useRef<HTMLElement | null>(null);
   const close = (): void => {
@@ -148,7 +151,7 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
     button.current?.focus();
   };
   const line = Number(route.get("line"));
-  const show = (to: number): void => replaceRoute("agreement", { version: adoption.version, line: to });
+  const show = (to: number): void => replaceRoute("agreement", { version: adoption.version, line: to, country });
   const isInForce = adoption === log.adoptions[0], orders = useStanding(log);
   const signersOf = ({ all, any }: Quorum): string =>
     (any ? t.agreement.anyOf(any) : list(all.map((name) => `${plain(name)} (${t.roles[plan.parties.find((party) => party.name === name)!.role]})`)));
@@ -160,7 +163,7 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
         <h1>{t.agreement.title(plain(plan.name))}</h1>
         {log.adoptions.length > 1 && (
           <label>{t.agreement.version}{" "}
-            <select value={adoption.version} onChange={(event) => { setChosen(undefined); replaceRoute("agreement", { version: event.currentTarget.value }); }}>
+            <select value={adoption.version} onChange={(event) => { setChosen(undefined); replaceRoute("agreement", { version: event.currentTarget.value, country }); }}>
               {log.adoptions.map(({ version }) => <option key={version} value={version}>{version}</option>)}
             </select>
           </label>
@@ -172,6 +175,8 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
       {isInForce && <Stopped log={log} {...orders} />}
       <h2>{t.agreement.matrix}</h2>
       <p class="soft">{t.agreement.matrixText}{plan.workloads.length > 0 && ` ${t.workloads.matrixText}`}{plan.flows.some(({ links }) => links) && ` ${t.files.links.matrix}`}</p>
+      <CountryFilter plans={[plan]} choose={(code) => replaceRoute("agreement", { version: route.get("version"), country: code })} />
+      <CountryNotice plans={[plan]} />
       <Matrix plan={plan} sheet={sheet} choose={(next, from) => { button.current = from; setChosen(next); }} chosen={current && chosen && { ...chosen, cell: current }} />
       {chosen && current && <Reason chosen={chosen} plan={plan} show={show} close={close} />}
       <Legend marks={sheet.rows.flatMap(({ cells }) => cells.flatMap((cell) => cell?.mark ?? []))} />

@@ -1,10 +1,12 @@
-import type { VNode } from "preact";
+import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
 import { hasEnded, lastDayOf } from "../agreement/ends";
 import type { Plan } from "../agreement/plan";
 import { type Counted, HANDOVER_MARK, type Trouble } from "../log/api";
 import { ask } from "../log/client";
+import { countsTowards, CountryFilter, CountryNotice, useCountry } from "../parts/country-filter";
+import { CountryTotals } from "../parts/country-totals";
 import { LastDay } from "../parts/ends";
 import { Legend, MarkSign } from "../parts/marks";
 import { startOf } from "../parts/period";
@@ -26,11 +28,11 @@ interface Period {
   until: number;
 }
 
-function PeriodChoice({ period, newest }: { period: Period; newest: number }): VNode {
+function PeriodChoice({ period, newest, children }: { period: Period; newest: number; children: ComponentChildren }): VNode {
   const { t, span } = useWords();
-  const isLive = useLive();
+  const isLive = useLive(), country = useCountry();
   const { unit, since, until } = period;
-  const go = (to: Unit, time: number): void => { location.hash = linkTo("border", { unit: to, at: time }); }; // the browser's way back leads to what was shown
+  const go = (to: Unit, time: number): void => { location.hash = linkTo("border", { unit: to, at: time, country }); }; // the browser's way back leads to what was shown
   // Another unit shows what was shown, or its newest part.
   const within = Math.min(until - 1, newest);
   return (
@@ -48,6 +50,7 @@ function PeriodChoice({ period, newest }: { period: Period; newest: number }): V
       <strong aria-live="polite">{span(unit, since, until)}</strong>
       <button type="button" aria-label={t.border.after} title={t.border.after} disabled={until > newest} onClick={() => go(unit, until)}>›</button>
       {isLive && until > newest && <span class="live">{t.border.live}</span>}
+      {children}
     </div>
   );
 }
@@ -132,7 +135,7 @@ function useCounted(since: number, until: number, size: number, isAudited: boole
 
 function Crossing({ log }: { log: Open }): VNode {
   const { t, home, number } = useWords();
-  const route = useRoute();
+  const route = useRoute(), country = useCountry();
   const session = useSession(), hasServer = session.phase !== "asking" && !(session.phase === "out" && session.isMirror);
   useEffect(() => (hasServer ? followSize() : undefined), [hasServer]);
   const newest = Date.parse(log.opened.newest);
@@ -146,7 +149,9 @@ function Crossing({ log }: { log: Open }): VNode {
     : flow.startsWith(HANDOVER_MARK)
     ? linkTo("evidence", { kind: flow.endsWith("link") ? "session.opened" : "subject.exported", party, since, until })
     : linkTo("evidence", { kind: isInForce || passage.releases ? "" : "refused", flow, party, since, until }));
-  const recipients = counted && lanesOf([plan, ...earlier], counted.passages);
+  const plans: [Plan, ...Plan[]] = [plan, ...earlier];
+  const linkFor = (code: string): string => linkTo("border", { unit: route.get("unit"), at: route.time("at"), country: code });
+  const recipients = counted && lanesOf(plans, counted.passages).filter(({ countries }) => countsTowards(country, countries));
   // What is stopped is so now, whatever time is shown.
   const orders = useStanding(log), isNow = until > newest;
   const isHeld = ({ declared, endpoint, isInForce }: Lane): boolean =>
@@ -156,7 +161,10 @@ function Crossing({ log }: { log: Open }): VNode {
       <h1>{t.border.title}</h1>
       <p class="lead">{t.border.lead(home(plan))}{plan.workloads.length > 0 && ` ${t.workloads.borderLead}`}</p>
       <Stopped log={log} {...orders} />
-      <PeriodChoice period={{ unit, since, until }} newest={newest} />
+      <PeriodChoice period={{ unit, since, until }} newest={newest}>
+        <CountryFilter plans={plans} choose={(code) => { location.hash = linkFor(code); }} />
+      </PeriodChoice>
+      <CountryNotice plans={plans} />
       {trouble && <TroublePanel trouble={trouble} retry={again} />}
       {!counted && !trouble && <Busy text={t.border.looking} />}
       {counted && counted.done < counted.all && (
@@ -166,16 +174,17 @@ function Crossing({ log }: { log: Open }): VNode {
         </div>
       )}
       {counted?.done === counted?.all && counted?.passages.length === 0 && (
-        <p class="panel">{t.border.nothing} <a href={linkTo("border", { unit })}>{t.border.newest}</a></p>
+        <p class="panel">{t.border.nothing} <a href={linkTo("border", { unit, country })}>{t.border.newest}</a></p>
       )}
       {recipients && (
         <>
+          <CountryTotals totals={counted.countries} plans={plans} link={linkFor} />
           <BorderPicture plan={plan} recipients={recipients} link={link} isHeld={isHeld} />
           <Legend marks={recipients.flatMap(({ lanes }) => lanes.flatMap(({ marks }) => marks))} />
           <PassageTable plan={plan} at={Math.min(until - 1, Date.now())} recipients={recipients} link={link} isHeld={isHeld} />
           {recipients.some(({ lanes }) => lanes.some(({ declared }) => declared?.links)) && <p class="soft">{t.files.links.border}</p>}
           {counted.passages.some((passage) => passage.isPartial && !isOfWorkload(passage)) && <p class="soft">{t.partial.figures} {t.partial.how}</p>}
-          <WorkloadTraffic plan={plan} standing={isNow ? orders.standing : undefined} traffic={{ passages: counted.passages, earlier, since, until }} />
+          <WorkloadTraffic plan={plan} standing={isNow ? orders.standing : undefined} traffic={{ passages: counted.passages, earlier, since, until }} country={country} />
         </>
       )}
     </>

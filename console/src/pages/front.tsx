@@ -4,6 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { Party, Plan } from "../agreement/plan";
 import { isAbroad, makeSheet, type Mark, MARKS, type Sheet } from "../agreement/sheet";
 import { LastDay } from "../parts/ends";
+import { Identity } from "../parts/identity";
 import { MarkSign } from "../parts/marks";
 import { plain } from "../parts/plain";
 import { WithLog } from "../parts/states";
@@ -20,6 +21,7 @@ function PartyCard({ plan, party, signed }: { plan: Plan; party: Party; signed: 
     <li class={`card ${isAbroad(plan, party) ? "abroad" : ""}`}>
       <p class="kicker">{t.roles[party.role]}</p>
       <h3>{plain(party.name)}</h3>
+      <Identity legalName={party.legalName} contact={party.contact} />
       <p class="place">{countries(party.countries)}</p>
       <p>{t.does[party.role]} {party.operatedBy && t.operatedBy(plain(party.operatedBy))} {workload && t.workloads.confined(plain(workload.name))}</p>
       {signed && <p class="good small">✓ {t.signed}</p>}
@@ -125,6 +127,7 @@ export function Front(): VNode {
             <ul class="cards">
               {parties.map((party) => <PartyCard key={party.name} plan={plan} party={party} signed={signedBy.includes(party.name)} />)}
             </ul>
+            {parties.some(({ legalName, contact }) => legalName || contact) && <p class="soft small">{t.parties.contacts.stated}</p>}
             <Below plan={plan} />
           </>
         );

@@ -91,10 +91,16 @@ export function leave(now = session.get()): void {
   if (now.phase === "in" || now.phase === "ended") session.set({ phase: "out", signIn: now.signIn, isMirror: false });
 }
 
+/** Counts what this browser has changed or signed, so that the badges are updated at once. */
+export const ownChanges = new Shared(0);
+export const noteOwnChange = (): void => ownChanges.set(ownChanges.get() + 1);
+
 /** A call in somebody's name. When the session is over, every page says so. */
 export async function call(path: string, options?: Send): Promise<Response> {
   try {
-    return await send(path, options);
+    const answer = await send(path, options);
+    if (options?.method && options.method !== "GET" && !path.startsWith("v1/drafts/")) noteOwnChange();
+    return answer;
   } catch (error) {
     if (error instanceof Refusal && error.code === ENDED) end();
     throw error;

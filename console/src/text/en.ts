@@ -2,6 +2,7 @@ import type { Wish } from "../pages/orders/order";
 import { notChecked, ruleFindings } from "./checker-en";
 import { dataModel } from "./data-model-en";
 import { files } from "./files-en";
+import { parties } from "./parties-en";
 import { workloads } from "./workloads-en";
 
 /**
@@ -741,6 +742,7 @@ export const en = {
   workloads,
   dataModel,
   files,
+  parties,
 
   modules: {
     title: "Sealed modules",

@@ -2,6 +2,7 @@ import { notChecked, ruleFindings } from "./checker-fr";
 import { dataModel } from "./data-model-fr";
 import type { Texts } from "./en";
 import { files } from "./files-fr";
+import { parties } from "./parties-fr";
 import { workloads } from "./workloads-fr";
 
 /** Le catalogue français. En français, 0 et 1 sont au singulier. */
@@ -730,6 +731,7 @@ const texts: Texts = {
   workloads,
   dataModel,
   files,
+  parties,
 
   modules: {
     title: "Programmes scellés",

@@ -1,3 +1,4 @@
+import type { Plan } from "../../agreement/plan";
 import { fromBase64, text, toBase64, toHex, utf8 } from "../../log/bytes";
 import { parseKey } from "../../log/note";
 import { tab } from "../../parts/tab";
@@ -45,3 +46,19 @@ export function withKept(hash: string, own: Envelope): Envelope {
     return own;
   }
 }
+
+export const signersIn = ({ signatures }: Envelope, plan: Plan): string[] =>
+  plan.parties.filter(({ key }) => key && signatures.some(({ keyid }) => keyid === keyIdOf(key))).map(({ name }) => name);
+
+/** The parties whose signatures this tab keeps for a module. */
+export function keptSigners(hash: string, plan: Plan): string[] {
+  try {
+    return signersIn(JSON.parse(tab.get(`statement.${hash}`)) as Envelope, plan);
+  } catch {
+    return [];
+  }
+}
+
+/** True if the party's signature counts towards releasing a module or a workload's release. */
+export const signsModules = ({ module, parties }: Plan, party: string): boolean =>
+  module.all.includes(party) || (module.any > 0 && parties.some(({ name, role }) => name === party && role !== "recipient"));

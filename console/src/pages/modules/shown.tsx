@@ -8,11 +8,11 @@ import { save } from "../../parts/save";
 import { Told } from "../../parts/told";
 import type { Refusal } from "../../session/api";
 import { KeyForm } from "../../session/key-form";
-import { callJson, refusalOf, type Who } from "../../session/session";
+import { callJson, noteOwnChange, refusalOf, type Who } from "../../session/session";
 import { linkTo, useWords } from "../../state";
 import type { Texts } from "../../text/en";
 import { Release } from "../workloads/release";
-import { type Envelope, join, keepSigned, keyIdOf, payloadText, sign, withKept } from "./envelope";
+import { type Envelope, join, keepSigned, payloadText, sign, signersIn, signsModules, withKept } from "./envelope";
 
 export interface Module {
   /** Absent for a sealed module. */
@@ -120,16 +120,16 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
   const { t: common, moment, list, number, party } = useWords();
   const page = pageOf(shown), t = reviewTexts(common, page);
   const [envelope, setEnvelope] = useState(() => withKept(shown.hash, shown.envelope));
-  const add = (next: Envelope): void => { setEnvelope(next); keepSigned(shown.hash, next); };
+  const add = (next: Envelope): void => { setEnvelope(next); keepSigned(shown.hash, next); noteOwnChange(); };
   const [hasJust, setJust] = useState(false);
   const [isOther, setOther] = useState(false);
   const [isSure, setSure] = useState(false);
   const [done, setDone] = useState<{ text: string; receipt: number }>();
   const [refusal, setRefusal] = useState<Refusal>();
-  const signed = plan.parties.filter(({ key }) => key && envelope.signatures.some(({ keyid }) => keyid === keyIdOf(key))).map(({ name }) => name);
+  const signed = signersIn(envelope, plan);
   const missing = plan.module.all.filter((name) => !signed.includes(name));
   const isWhole = missing.length === 0 && signed.length >= plan.module.any;
-  const isSigner = plan.module.all.includes(who.party) || (plan.module.any > 0 && !who.roles.includes("recipient"));
+  const isSigner = signsModules(plan, who.party);
   const act = (path: string, options: Parameters<typeof callJson>[1], then: (receipt: number) => void): void => {
     setRefusal(undefined);
     callJson<{ receipt: number }>(path, options).then(({ receipt }) => { keepSigned(shown.hash); then(receipt); }, (error: unknown) => setRefusal(refusalOf(error)));

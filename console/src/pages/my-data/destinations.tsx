@@ -1,5 +1,6 @@
 import type { VNode } from "preact";
 
+import { Identity } from "../../parts/identity";
 import { plain } from "../../parts/plain";
 import { useWords } from "../../state";
 import type { HeldWorkload } from "./held";
@@ -27,6 +28,7 @@ export function Destinations({ workloads }: { workloads: HeldWorkload[] }): VNod
         {all.map((one, i) => (
           <li key={i} class={`card ${one.abroad ? "abroad" : ""}`}>
             <h3>{plain(one.to)}</h3>
+            <Identity legalName={one["legal-name"]} />
             <p class="place">
               {countries(one.countries)}
               {one.abroad && `, ${agreement.abroad}`}

@@ -1,6 +1,7 @@
 import { isLosslessNumber, LosslessNumber, parse, stringify } from "lossless-json";
 
 import type { OnErasure } from "../../agreement/collections";
+import type { Role } from "../../agreement/party";
 
 /** What `GET /v1/subjects/{id}/export` answers. A number that JavaScript would write in other digits keeps those that it came in. */
 export type Value = string | number | LosslessNumber | boolean | null | Value[] | { [name: string]: Value };
@@ -36,7 +37,8 @@ export interface Received {
   /** "" for an export or a link. */
   flow?: string;
   channel?: string;
-  /** By the agreement of the time. */
+  /** By the agreement of the time, as are `countries` and `abroad`. */
+  "legal-name"?: string;
   countries?: string[];
   abroad?: boolean;
   /** The fields by which the recipient found the person: "profile.email". */
@@ -74,7 +76,17 @@ export interface Standing {
 /** A workload of any version of the agreement, with the parties that it could send data to. */
 export interface HeldWorkload {
   name: string;
-  destinations: { to: string; address?: string; countries: string[]; abroad: boolean; use: string; "in-force": boolean }[];
+  destinations: { to: string; "legal-name"?: string; address?: string; countries: string[]; abroad: boolean; use: string; "in-force": boolean }[];
+}
+
+/** A party that has a legal name or a contact, in any version of the agreement. */
+export interface HeldParty {
+  name: string;
+  role: Role;
+  "legal-name"?: string;
+  contact?: string;
+  countries: string[];
+  "in-force": boolean;
 }
 
 export interface Choice {
@@ -94,6 +106,7 @@ export interface Held {
   recipients: Received[];
   channels?: Standing[];
   workloads?: HeldWorkload[];
+  parties?: HeldParty[];
   /** The private parts of this person's split entries. */
   entries?: { index: number; private: string }[];
 }

@@ -10,6 +10,7 @@ import { call, useCall, useSession, type Who } from "../../session/session";
 import { type Open, useWords } from "../../state";
 import { Channels } from "./channels";
 import { CollectionCard } from "./collection";
+import { Contacts } from "./contacts";
 import { Destinations } from "./destinations";
 import { Erase, Erased, useErased } from "./erase";
 import { type Collection, type FieldTypes, hasFiles, type Held, readHeld, toCsv } from "./held";
@@ -98,6 +99,7 @@ function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => 
       <OwnVerdict own={own} />
       <Destinations workloads={held.workloads ?? []} />
       <Channels all={held.channels ?? []} plan={plan} />
+      <Contacts parties={held.parties ?? []} />
       <Take copy={copy} saveAll={saveAll} typesOf={typesOf} />
       <Says held={held} plan={plan} again={again} />
       {held.workloads && <p class="soft">{workloads.mine.choices}</p>}

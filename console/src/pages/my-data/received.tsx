@@ -6,6 +6,7 @@ import type { Adoption, OwnEntries, Trouble } from "../../log/api";
 import { ask } from "../../log/client";
 import { disclosedBy, handoverOf, placeOf } from "../../log/disclosed";
 import type { Entry } from "../../log/entry";
+import { Identity } from "../../parts/identity";
 import { MarkSign } from "../../parts/marks";
 import { plain } from "../../parts/plain";
 import { save } from "../../parts/save";
@@ -24,6 +25,7 @@ function isOf(received: Received, entry: Entry, adoptions: Adoption[]): boolean 
   const isSameWay = received.flow ? entry.kind === "released" && entry.flow === received.flow : handoverOf(entry) === received.channel;
   return isSameWay && entry.party === received.to && entry.at >= received.first && entry.at <= received.last
     && place?.countries.join() === received.countries?.join() && place?.abroad === received.abroad
+    && (plan?.parties.find(({ name }) => name === received.to)?.legalName ?? "") === (received["legal-name"] ?? "")
     && plan?.flows.find(({ name }) => name === entry.flow)?.use === received.use
     && entry.query === received.query && entry.reference === received["referenced-by"]
     && entry.file === received.file && (entry.link !== undefined) === (received.channel === "file-link")
@@ -118,6 +120,7 @@ export function ReceivedCard({ held, received, own, isAbroad, nameOf }: Properti
   return (
     <li class={`card ${isAbroad ? "abroad" : ""}`}>
       <h3>{plain(to)}</h3>
+      <Identity legalName={received["legal-name"]} />
       {received.countries && <p class="place">{countries(received.countries)}{isAbroad && `, ${common.agreement.abroad}`}</p>}
       {!received.flow && <p>{received.channel === "link" ? t.got.link : t.got.exported}</p>}
       {received.file && <p>{common.files.mine[received.channel === "file-link" ? "linked" : "downloaded"](received.file.split(".").map(called).join(" › "))}</p>}

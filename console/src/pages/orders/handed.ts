@@ -3,7 +3,8 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import type { Plan } from "../../agreement/plan";
 import { toHex, utf8 } from "../../log/bytes";
 import { parseKey, parseNote, signersOf } from "../../log/note";
-import { type Order, readOrder } from "./order";
+import { type About, type Order, readOrder } from "./order";
+import type { Stands } from "./standing";
 
 /** An order that has some signatures and may need more. It goes from hand to hand as a link or a file: the server gets it when it is whole. */
 export interface Handed {
@@ -33,4 +34,13 @@ export async function readHanded(note: string, plan: Plan): Promise<Handed | und
   } catch {
     return undefined;
   }
+}
+
+/** What the order would lift, end or review, and whether that has happened. Somebody else may have given it meanwhile. */
+export function progressOf({ order: { wish }, print }: Handed, stands: Omit<Stands, "again">): { about: About | undefined; isDone: boolean } {
+  const all = [...stands.standing, ...stands.revoked];
+  const about = (wish.what === "order" ? all : wish.what === "emergency" ? stands.emergencies : []).find(({ order }) => order === wish.name);
+  const isOver = !about || (wish.does === "close" && "flow" in about && about.state !== "open");
+  const isGiven = [...all, ...stands.emergencies].some(({ order }) => order === print);
+  return { about, isDone: stands.isKnown && (wish.what === "order" || wish.what === "emergency" ? isOver : isGiven) };
 }

@@ -19,24 +19,29 @@ export interface Stands {
   again: () => void;
 }
 
-interface Told {
+/** The response of `GET /v1/orders`. */
+export interface OrdersTold {
   suspended: Standing[];
   emergencies?: Emergency[];
   notices?: Notices[];
 }
 /** What the log calls the changes of what stands. */
 const CHANGES = ["order.given", "emergency.ended", "agreement.adopted", "notices.acknowledged"].map((kind) => ({ kind }));
-const endsOf = ({ suspended, emergencies = [], notices = [] }: Told): (string | undefined)[] =>
+const endsOf = ({ suspended, emergencies = [], notices = [] }: OrdersTold): (string | undefined)[] =>
   [...[...suspended, ...emergencies].map(({ until }) => until), ...notices.map(({ due }) => due)];
 
 /** What stands by order, as the server tells it. */
 export function useStanding({ opened: { size } }: Open): Stands {
   const { value, again } = useCurrent("v1/orders", size, CHANGES, endsOf);
+  return { ...standsOf(value), again };
+}
+
+export function standsOf(value: OrdersTold | undefined): Omit<Stands, "again"> {
   const { suspended = [], emergencies = [], notices = [] } = value ?? {}, now = Date.now();
   const hasEnded = (until: string | undefined): boolean => until !== undefined && Date.parse(until) <= now;
   return {
     standing: suspended.filter(({ says, until }) => says.startsWith("suspend ") && !hasEnded(until)), revoked: suspended.filter(({ says }) => says.startsWith("revoke ")),
-    emergencies, notices: notices.filter(({ overdue }) => overdue > 0), isKnown: value !== undefined, again,
+    emergencies, notices: notices.filter(({ overdue }) => overdue > 0), isKnown: value !== undefined,
   };
 }
 

@@ -9,9 +9,9 @@ import { call, refusalOf, useSession } from "../../session/session";
 import { linkTo, replaceRoute, useRoute, useWords } from "../../state";
 import Give from "./give";
 import { HandOn } from "./hand-on";
-import { type Handed, LASTS_MS, readHanded } from "./handed";
+import { type Handed, LASTS_MS, progressOf, readHanded } from "./handed";
 import { keepWaiting, useWaiting } from "./kept";
-import { type About, lacking, maySign, nameOf, type Standing, type Task, type Wish } from "./order";
+import { type About, lacking, maySign, nameOf, type Task, type Wish } from "./order";
 import type { Stands } from "./standing";
 
 const taskOf = ({ does }: Wish, about: About | undefined): Task =>
@@ -31,13 +31,9 @@ export default function Waiting({ plan, stands }: { plan: Plan; stands: Stands }
     if (route.get("order")) replaceRoute(route.page, {});
   };
   const handed = read?.of === note ? read.handed : undefined;
-  const wish = handed?.order.wish, all: Standing[] = [...stands.standing, ...stands.revoked];
-  const about = wish && (wish.what === "order" ? all : wish.what === "emergency" ? stands.emergencies : []).find(({ order }) => order === wish.name);
-  // Somebody else may have given it meanwhile.
-  const isOver = !about || (wish?.does === "close" && "flow" in about && about.state !== "open");
-  const isDone = stands.isKnown && (wish?.what === "order" || wish?.what === "emergency" ? isOver : [...all, ...stands.emergencies].some(({ order }) => order === handed?.print));
   if (read?.of !== note) return null;
-  if (!handed || !wish) return <section class="panel" role="alert"><p>{t.unread}</p><button type="button" onClick={forget}>{t.forget}</button></section>;
+  if (!handed) return <section class="panel" role="alert"><p>{t.unread}</p><button type="button" onClick={forget}>{t.forget}</button></section>;
+  const { wish } = handed.order, { about, isDone } = progressOf(handed, stands);
   const until = handed.order.signed + LASTS_MS, left = lacking(plan, wish, handed.signed, about);
   const isWhole = left?.count === 0;
   // Whoever has it may carry it to the server: the signatures count.

@@ -11,25 +11,16 @@ import { Told } from "../../parts/told";
 import type { Refusal } from "../../session/api";
 import { signNote } from "../../session/key-file";
 import { KeyForm } from "../../session/key-form";
-import { call, callJson, refusalOf, useCall, type Who } from "../../session/session";
+import { call, refusalOf, useCall, type Who } from "../../session/session";
 import { linkTo, type Open, refresh, useWords } from "../../state";
 import { Document } from "../agreement";
+import { awaiting } from "../awaiting/store";
 import { Adopt, type Adopted } from "./adopt";
 import { Changes } from "./changes";
+import { Decline, Declines } from "./decline";
 import { checkDraft } from "./draft";
+import { fetchProposals, hasDeclined, undecidedOf } from "./proposal";
 import { Shifts } from "./shifts";
-
-export interface Proposal {
-  id: string;
-  name?: string;
-  version?: number;
-  at: string;
-  by: string;
-  "signed-by": string[];
-  "to-sign": string[];
-  complete: boolean;
-  missing?: string;
-}
 
 /** The text of a note, or of a document that nobody signed yet: the signatures stand after the last blank line. */
 function textOf(note: string): string {
@@ -38,23 +29,27 @@ function textOf(note: string): string {
 }
 
 export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNode {
-  const { t: { proposals: t, evidence: { number: entry } }, moment, list, number, party } = useWords();
+  const { t: { proposals: t, parties: { decline }, evidence: { number: entry } }, moment, list, number, party } = useWords();
   const [line, setLine] = useState(0);
   const [isSure, setSure] = useState(false);
   const [adopted, setAdopted] = useState<{ version: number; receipt: number }>();
   const [refusal, setRefusal] = useState<Refusal>();
   const [hasJust, setJust] = useState(false);
-  const { value, refusal: failed, again } = useCall(async () => {
-    const [{ proposals }, note] = await Promise.all([callJson<{ proposals: Proposal[] }>("v1/proposals"), call(`v1/proposals/${id}`).then((answer) => answer.text())]);
-    const text = textOf(note), proposal = proposals.find((one) => one.id === id);
-    return { proposal, text, print: toHex(sha256(utf8.encode(text))), plan: readPlan(text), checked: await checkDraft(text) };
+  // The text stays the same, but other parties sign, decline and withdraw while it is read.
+  const status = useCall(fetchProposals, [JSON.stringify(awaiting.use().proposals)]);
+  const { value, refusal: unread, again: readAgain } = useCall(async () => {
+    const text = textOf(await (await call(`v1/proposals/${id}`)).text());
+    return { text, print: toHex(sha256(utf8.encode(text))), plan: readPlan(text), checked: await checkDraft(text) };
   }, [id]);
+  const { again } = status, failed = unread ?? status.refusal;
   const back = <p><a href={linkTo("proposals")}>← {t.back}</a></p>;
   if (adopted) {
     return <section class="panel empty"><h1>✓ {t.adopted(adopted.version)}</h1><p><a class="button" href={linkTo("agreement")}>{t.text}</a> <a href={linkTo("evidence", { entry: adopted.receipt })}>{entry(number(adopted.receipt))}</a></p></section>;
   }
-  if (!value) return failed ? <>{back}{failed.status === 404 ? <p class="panel empty">{t.gone}</p> : <RefusalPanel refusal={failed} again={again} />}</> : <Busy text="…" />;
-  const { proposal, text, print, plan, checked } = value;
+  if (!value || !status.value) {
+    return failed ? <>{back}{failed.status === 404 ? <p class="panel empty">{t.gone}</p> : <RefusalPanel refusal={failed} again={() => { again(); readAgain(); }} />}</> : <Busy text="…" />;
+  }
+  const { text, print, plan, checked } = value, proposal = status.value.find((one) => one.id === id);
   if (!proposal) return <>{back}<p class="panel empty">{t.gone}</p></>;
   const before = new Set(log.adoptions[0]!.text.split("\n"));
   const fresh = new Set(text.split("\n").flatMap((one, i) => (before.has(one) ? [] : [i + 1])));
@@ -72,8 +67,9 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
       <section class="panel">
         <dl class="facts">
           <div><dt>{t.signedBy}</dt><dd>{list(signed.map(plain)) || t.nobody}</dd></div>
-          {!proposal.complete && <div><dt>{t.toSign}</dt><dd>{list(proposal["to-sign"].map(plain))}</dd></div>}
+          {undecidedOf(proposal).length > 0 && <div><dt>{t.toSign}</dt><dd>{list(undecidedOf(proposal).map(plain))}</dd></div>}
         </dl>
+        <Declines proposal={proposal} />
         {proposal.complete && (
           <>
             <p class="good"><b>✓ {t.complete}</b></p>
@@ -93,7 +89,7 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
           <h2>{t.sign}</h2>
           {isSigned ? (hasJust ? <Told>✓ {t.signed}</Told> : <p class="good">✓ {t.signed}</p>) : !proposal["to-sign"].includes(who.party) ? <p class="soft">{t.notYou}</p> : (
             <>
-              <p>{t.signText}</p>
+              <p>{t.signText} {hasDeclined(proposal, who.party) && decline.signAnyway}</p>
               <div class="panel apart"><KeyForm label={t.signAs} only={who.party} instead="holdfast agreement sign" act={async (_, signer) => {
                 await call(`v1/proposals/${id}/signatures`, { method: "POST", body: await signNote(text, signer) });
                 setJust(true);
@@ -103,6 +99,7 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
           )}
         </>
       )}
+      <Decline proposal={proposal} party={who.party} done={again} />
       {(proposal.by === who.party || who.roles.includes("trustee")) && (
         <p class="after"><button type="button" class="danger" onClick={() => (isSure ? run(async () => { await call(`v1/proposals/${id}`, { method: "DELETE" }); location.hash = linkTo("proposals"); }) : setSure(true))}>
           {isSure ? t.withdrawSure : `${t.withdraw} …`}</button></p>

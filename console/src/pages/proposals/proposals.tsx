@@ -4,15 +4,18 @@ import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import { Busy, WithLog } from "../../parts/states";
 import { WithWho } from "../../parts/with-who";
-import { callJson, useCall } from "../../session/session";
+import { useCall } from "../../session/session";
 import { linkTo, useRoute, useWords } from "../../state";
+import { awaiting } from "../awaiting/store";
+import { Declines } from "./decline";
 import { keptDraft } from "./draft";
-import { One, type Proposal } from "./one";
+import { One } from "./one";
+import { fetchProposals, undecidedOf } from "./proposal";
 import { Write } from "./write";
 
-function List(): VNode {
-  const { t: { proposals: t, colon }, moment, party, list } = useWords();
-  const { value, refusal, again } = useCall(async () => (await callJson<{ proposals: Proposal[] }>("v1/proposals")).proposals);
+function List({ own }: { own: string }): VNode {
+  const { t: { proposals: t, parties, colon }, moment, party, list } = useWords();
+  const { value, refusal, again } = useCall(fetchProposals, [JSON.stringify(awaiting.use().proposals)]);
   const write = <p class="after"><a class="button main" href={linkTo("proposals", { write: 1 })}>{keptDraft.get() ? t.goOn : t.write}</a></p>;
   return (
     <>
@@ -25,9 +28,12 @@ function List(): VNode {
         <ul class="cards wide">
           {value.map((one) => (
             <li key={one.id} class="card">
+              {undecidedOf(one).includes(own) && <p class="kicker yours">{parties.awaiting.yours}</p>}
               <h2>{plain(one.name ?? "")}, {t.version(one.version ?? 0)}</h2>
               <p class="place">{t.by(party(one.by), moment(one.at))}</p>
-              <p>{one.complete ? <b class="good">✓ {t.complete}</b> : <>{t.toSign}{colon}{list(one["to-sign"].map(plain))}</>}</p>
+              {one.complete && <p><b class="good">✓ {t.complete}</b></p>}
+              {undecidedOf(one).length > 0 && <p>{t.toSign}{colon}{list(undecidedOf(one).map(plain))}</p>}
+              <Declines proposal={one} />
               <a class="button" href={linkTo("proposals", { id: one.id })}>{t.open}<span class="hidden">: {plain(one.name ?? "")}, {t.version(one.version ?? 0)}</span></a>
             </li>
           ))}
@@ -42,7 +48,7 @@ export default function Proposals(): VNode {
   const route = useRoute(), id = route.get("id");
   return (
     <WithWho isFor={({ party }) => party !== ""}>
-      {(who) => <WithLog>{(log) => (route.get("write") ? <Write log={log} /> : /^[0-9a-f]{64}$/.test(id) ? <One key={id} id={id} who={who} log={log} /> : <List />)}</WithLog>}
+      {(who) => <WithLog>{(log) => (route.get("write") ? <Write log={log} /> : /^[0-9a-f]{64}$/.test(id) ? <One key={id} id={id} who={who} log={log} /> : <List own={who.party} />)}</WithLog>}
     </WithWho>
   );
 }

@@ -7,7 +7,10 @@ import { ask } from "../../log/client";
 import type { Entry } from "../../log/entry";
 import type { ChangeTold, DisclosureTold, EmergencyTold, Figure, HandledTold, Made as Counted, RecipientTold, Right, Told, Trace } from "../../log/report";
 import type { TicketTold } from "../../log/tickets";
+import { CountryFilter, CountryNotice, useCountry } from "../../parts/country-filter";
+import { CountryTotals } from "../../parts/country-totals";
 import { Ends } from "../../parts/ends";
+import { Identity } from "../../parts/identity";
 import { MarkSign } from "../../parts/marks";
 import { PartlyChecked } from "../../parts/partly-checked";
 import { plain } from "../../parts/plain";
@@ -19,6 +22,7 @@ import { linkTo, type Open, replaceRoute, useAnswer, useRoute, useWords } from "
 import { kindOf, sentence } from "../sentence";
 import { WorkloadTraffic } from "../workloads/endpoints";
 import { Bars } from "./bars";
+import { narrowTo } from "./narrow";
 import { savePage } from "./save-page";
 
 const DAY = 86_400_000;
@@ -76,10 +80,11 @@ function Recipient({ of, told, sources }: { of: RecipientTold; told: Told; sourc
   const counted = (count: Figure, releases: number): string => (count === null ? common.partial.unknown : count === 0 && releases > 0 ? "–" : number(count));
   const name = plain(of.party.name), isRepeated = told.recipients.some((other) => other !== of && other.party.name === of.party.name);
   const disclosures = told.disclosures.filter(({ from }) => of.figures.includes(from.figure));
-  const label = isRepeated ? `${name} (${countries(of.party.countries ?? [])})` : name;
+  const label = isRepeated ? `${name} (${[plain(of.party.legal_name ?? ""), countries(of.party.countries ?? [])].filter(Boolean).join(", ")})` : name;
   return (
     <section aria-label={label}>
       <h3>{name} <span class={of.abroad ? "abroad-tag" : "soft"}>{countries(of.party.countries ?? [])}{of.abroad && `, ${t.abroad}`}</span></h3>
+      <Identity legalName={of.party.legal_name} contact={of.party.contact} />
       {of.party.safeguard && <p class="soft">{common.agreement.safeguard(plain(of.party.safeguard))}</p>}
       {of.releases > 0 && <p>{of.records === null || of.subjects === null || of.bytes === null ? common.partial.releases(of.releases, number(of.releases))
         : t.sum(of.releases, number(of.releases), common.records(of.records, number(of.records)), of.subjects, number(of.subjects), bytes(of.bytes))}</p>}
@@ -164,14 +169,15 @@ const countParties = (recipients: { name: string }[]): number => new Set(recipie
 
 function Whole({ told, forged, unrevealed, restores, traffic, log, since, until }: Counted & { log: Open; since: number; until: number }): VNode {
   const { t: common, number, countries, terms, day, duration, party, list, reason } = useWords();
-  const t = common.report;
+  const t = common.report, country = useCountry();
   const { rights } = told, erasures = rights.erasures ?? [];
   // In a period before the first agreement nobody was named yet.
   const first = log.adoptions.at(-1)!.plan, trustee = first.parties.find(({ role }) => role === "trustee")?.name ?? "";
-  const sources = [
-    ...told.flows.map(({ from }) => from), ...told.disclosures.map(({ from }) => from), ...told.refusals.map(({ from }) => from), ...Object.keys(t.asked).map((name) => rights[name as Right]),
+  const others = [
+    ...Object.keys(t.asked).map((name) => rights[name as Right]),
     told.sign_ins.subjects.from, told.sign_ins.parties.from, ...rights.passed_on.map(({ from }) => from), ...told.deposits.map(({ from }) => from), ...told.handled.map(({ from }) => from), ...told.retention.map(({ from }) => from),
-  ].filter(({ entries }) => entries > 0);
+  ];
+  const sources = [...[...told.flows, ...told.disclosures, ...told.refusals].map(({ from }) => from), ...(country ? [] : others)].filter(({ entries }) => entries > 0);
   const isYear = isoDay(since).endsWith("-01-01") && isoDay(until) === `${new Date(since).getUTCFullYear() + 1}-01-01`;
   const days: Record<string, number> = {};
   for (const flow of told.flows) for (const [name, count] of Object.entries(flow.releases_by_day)) days[name] = (days[name] ?? 0) + count;
@@ -189,8 +195,10 @@ function Whole({ told, forged, unrevealed, restores, traffic, log, since, until 
   ];
   const tiles: [string, string][] = [
     [t.tiles.releases, number(told.recipients.reduce((sum, { releases }) => sum + releases, 0))], [t.tiles.recipients, number(countParties(reached))],
-    [t.tiles.abroad, number(countParties(reached.filter(({ abroad }) => abroad)))], [t.tiles.refused, number(requests)], [t.tiles.erasures, number(rights["erasure-asked"].entries)],
+    [t.tiles.abroad, number(countParties(reached.filter(({ abroad }) => abroad)))], [t.tiles.refused, number(requests)],
   ];
+  if (!country) tiles.push([t.tiles.erasures, number(rights["erasure-asked"].entries)]);
+  const linkFor = (code: string): string => linkTo("report", { from: isoDay(since), to: isoDay(until - 1), country: code });
   return (
     <>
       <h1>{isYear ? t.whole(isoDay(since).slice(0, 4)) : t.heading(day(`${isoDay(since)}T12:00`), day(`${isoDay(until - 1)}T12:00`))}</h1>
@@ -201,13 +209,15 @@ function Whole({ told, forged, unrevealed, restores, traffic, log, since, until 
       {told.withheld > 0 && <div class="panel off"><PartlyChecked count={told.withheld} /></div>}
       <Restores restores={restores} />
       {told.replaced_keys.length > 0 && <div class="panel off"><ReplacedKeys keys={told.replaced_keys} /></div>}
+      <CountryNotice plans={[plan, ...earlier]} more={common.parties.countries.report} />
       <dl class="tiles panel">{tiles.map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
       <Bars since={since} until={until} days={days} />
 
       <h2>{t.received}</h2>
-      {told.recipients.length === 0 && <p>{t.nothing}{traffic.length > 0 && ` ${common.workloads.trafficBelow}`}</p>}
+      <CountryTotals totals={told.countries} plans={[plan, ...earlier]} link={linkFor} />
+      {told.recipients.length === 0 && <p>{country ? common.parties.countries.reportNone : t.nothing}{traffic.length > 0 && ` ${common.workloads.trafficBelow}`}</p>}
       {told.recipients.map((recipient) => <Recipient key={recipient.figures[0]} of={recipient} told={told} sources={sources} />)}
-      <WorkloadTraffic plan={plan} traffic={{ passages: traffic, earlier, since, until }} />
+      <WorkloadTraffic plan={plan} traffic={{ passages: traffic, earlier, since, until }} country={country} />
 
       <h2>{t.refusals}</h2>
       {told.refusals.length === 0 ? <p>{t.none}</p> : (
@@ -223,43 +233,45 @@ function Whole({ told, forged, unrevealed, restores, traffic, log, since, until 
         </Table>
       )}
 
-      <h2>{t.emergencies.title}</h2>
-      {told.emergencies.length === 0 ? <p>{t.emergencies.none}</p> : <Emergencies emergencies={told.emergencies} />}
+      {!country && <>
+        <h2>{t.emergencies.title}</h2>
+        {told.emergencies.length === 0 ? <p>{t.emergencies.none}</p> : <Emergencies emergencies={told.emergencies} />}
 
-      {told.tickets.length > 0 && <><h2>{common.tickets.title}</h2><Tickets tickets={told.tickets} /></>}
+        {told.tickets.length > 0 && <><h2>{common.tickets.title}</h2><Tickets tickets={told.tickets} /></>}
 
-      <h2>{t.changes}</h2>
-      {told.changes.length === 0 ? <p>{t.none}</p> : <Changes changes={told.changes} log={log} />}
+        <h2>{t.changes}</h2>
+        {told.changes.length === 0 ? <p>{t.none}</p> : <Changes changes={told.changes} log={log} />}
 
-      <Ends ends={told.ends} />
+        <Ends ends={told.ends} />
 
-      <h2>{t.rights}</h2>
-      <Table name={t.rights} heads={[[t.request], [t.number, true], [t.entries]]}>
-        {Object.entries(t.asked).map(([name, title]) => {
-          const trace = rights[name as Right];
-          return <tr key={name}><th scope="row">{title}</th><td class="n">{number(trace.entries)}</td><td><Source of={trace} all={sources} /></td></tr>;
-        })}
-        {([[t.signedIn.subjects, told.sign_ins.subjects.from], [t.signedIn.parties, told.sign_ins.parties.from]] as const).map(([title, trace]) => (
-          <tr key={title}><th scope="row">{title}</th><td class="n">{number(trace.entries)}</td><td><Source of={trace} all={sources} /></td></tr>
-        ))}
-      </Table>
-      {!rights.erasures && rights["erasure-asked"].entries > 0 && <p>{common.partial.erasures}</p>}
-      {slowest > 0 && <p>{t.took(duration(slowest / 1000))}</p>}
-      {open > 0 && <p class="refused">{t.unfinished(open, number(open))}</p>}
-      {rights.passed_on.map((passed) => (
-        <p key={passed.from.figure}>{passed.subjects === null ? common.partial.passedOn(plain(passed.party.name), passed.from.entries, number(passed.from.entries))
-          : t.passedOn(plain(passed.party.name), number(passed.from.entries), number(passed.subjects))}</p>
-      ))}
-
-      <h2>{t.custody}</h2>
-      {told.deposits.length + told.handled.length + told.retention.length === 0 ? <p>{t.none}</p> : (
-        <Table name={t.custody} heads={[[t.collection], [t.change], [t.records, true], [t.entries]]}>
-          {[...told.deposits, ...told.handled].map(custody)}
-          {told.retention.map(({ collection, records, from }) => (
-            <tr key={from.figure}><th scope="row">{plain(collection)}</th><td>{t.did["swept"] as string}</td><td class="n">{number(records)}</td><td><Source of={from} all={sources} /></td></tr>
+        <h2>{t.rights}</h2>
+        <Table name={t.rights} heads={[[t.request], [t.number, true], [t.entries]]}>
+          {Object.entries(t.asked).map(([name, title]) => {
+            const trace = rights[name as Right];
+            return <tr key={name}><th scope="row">{title}</th><td class="n">{number(trace.entries)}</td><td><Source of={trace} all={sources} /></td></tr>;
+          })}
+          {([[t.signedIn.subjects, told.sign_ins.subjects.from], [t.signedIn.parties, told.sign_ins.parties.from]] as const).map(([title, trace]) => (
+            <tr key={title}><th scope="row">{title}</th><td class="n">{number(trace.entries)}</td><td><Source of={trace} all={sources} /></td></tr>
           ))}
         </Table>
-      )}
+        {!rights.erasures && rights["erasure-asked"].entries > 0 && <p>{common.partial.erasures}</p>}
+        {slowest > 0 && <p>{t.took(duration(slowest / 1000))}</p>}
+        {open > 0 && <p class="refused">{t.unfinished(open, number(open))}</p>}
+        {rights.passed_on.map((passed) => (
+          <p key={passed.from.figure}>{passed.subjects === null ? common.partial.passedOn(plain(passed.party.name), passed.from.entries, number(passed.from.entries))
+            : t.passedOn(plain(passed.party.name), number(passed.from.entries), number(passed.subjects))}</p>
+        ))}
+
+        <h2>{t.custody}</h2>
+        {told.deposits.length + told.handled.length + told.retention.length === 0 ? <p>{t.none}</p> : (
+          <Table name={t.custody} heads={[[t.collection], [t.change], [t.records, true], [t.entries]]}>
+            {[...told.deposits, ...told.handled].map(custody)}
+            {told.retention.map(({ collection, records, from }) => (
+              <tr key={from.figure}><th scope="row">{plain(collection)}</th><td>{t.did["swept"] as string}</td><td class="n">{number(records)}</td><td><Source of={from} all={sources} /></td></tr>
+            ))}
+          </Table>
+        )}
+      </>}
 
       {sources.length > 0 && (
         <>
@@ -292,7 +304,7 @@ const trafficToJson = ({ flow, party, place, connections, bytes, isPartial }: Pa
 
 function Made({ log }: { log: Open }): VNode {
   const { t: { report: t }, number } = useWords();
-  const route = useRoute(), page = useRef<HTMLElement>(null);
+  const route = useRoute(), country = useCountry(), page = useRef<HTMLElement>(null);
   const newest = Date.parse(log.opened.newest), year = new Date(newest).getUTCFullYear();
   const from = route.get("from") || `${year}-01-01`, to = route.get("to") || `${year}-12-31`;
   const since = Date.parse(from), until = Date.parse(to) + DAY;
@@ -302,8 +314,8 @@ function Made({ log }: { log: Open }): VNode {
   if (size.current.opened.version !== log.opened.version || size.current.opened.isAudited !== log.opened.isAudited) size.current = log;
   const areDays = isDay(from) && isDay(to), isPeriod = areDays && since < until;
   const { value, trouble } = useAnswer((signal) => (isPeriod ? ask("report", { since, until }, setDone, signal) : Promise.resolve(undefined)), [since, until, size.current]);
-  const go = (first: string, last: string): void => replaceRoute("report", { from: first, to: last });
-  const show = (first: string, last: string): void => { location.hash = linkTo("report", { from: first, to: last }); }; // a step that the browser can take back
+  const go = (first: string, last: string): void => replaceRoute("report", { from: first, to: last, country });
+  const show = (first: string, last: string): void => { location.hash = linkTo("report", { from: first, to: last, country }); }; // a step that the browser can take back
   const month = isoDay(newest).slice(0, 7), monthEnd = isoDay(Date.UTC(year, new Date(newest).getUTCMonth() + 1, 0));
   const name = `${from}-${to}`;
   const saveJson = (): void => {
@@ -318,6 +330,7 @@ function Made({ log }: { log: Open }): VNode {
       <form class="tools making" onSubmit={(event) => event.preventDefault()}>
         <label class="field">{t.from}<input type="date" value={from} max={to} onChange={(event) => event.currentTarget.value && go(event.currentTarget.value, to)} /></label>
         <label class="field">{t.to}<input type="date" value={to} min={from} onChange={(event) => event.currentTarget.value && go(from, event.currentTarget.value)} /></label>
+        <CountryFilter plans={log.adoptions.map(({ plan }) => plan)} choose={(code) => { location.hash = linkTo("report", { from, to, country: code }); }} />
         <span class="buttons presets">
           <button type="button" class="quiet" onClick={() => show(`${year}-01-01`, `${year}-12-31`)}>{t.thisYear}</button>
           <button type="button" class="quiet" onClick={() => show(`${year - 1}-01-01`, `${year - 1}-12-31`)}>{t.lastYear}</button>
@@ -325,14 +338,14 @@ function Made({ log }: { log: Open }): VNode {
         </span>
         <span class="buttons">
           <button type="button" disabled={!value} onClick={() => print()}>{t.print}</button>
-          <button type="button" disabled={!value} onClick={() => page.current && savePage(page.current, page.current.querySelector("h1")?.textContent ?? t.title, `${name}.html`)}>{t.html}</button>
+          <button type="button" disabled={!value} onClick={() => page.current && savePage(page.current, page.current.querySelector("h1")?.textContent ?? t.title, `${name}${country && `-${country}`}.html`)}>{t.html}</button>
           <button type="button" disabled={!value} onClick={saveJson}>{t.json}</button>
         </span>
       </form>
       {!isPeriod && <p class="verdict bad" role="alert">{areDays ? t.order : t.noDay}</p>}
       {trouble && <TroublePanel trouble={trouble} />}
       {!value && !trouble && isPeriod && <Busy text={t.counting(number(done.done), number(done.all))} />}
-      {value && <article ref={page} class="report"><Whole {...value} log={log} since={since} until={until} /></article>}
+      {value && <article ref={page} class="report"><Whole {...narrowTo(country, value)} log={log} since={since} until={until} /></article>}
     </>
   );
 }

@@ -5,6 +5,7 @@ import type { Plan } from "../../agreement/plan";
 import { type Endpoint, labelOf } from "../../agreement/workloads";
 import { ENDPOINT_MARK, type Passage } from "../../log/api";
 import { keyOf, type Place, placeOf } from "../../log/disclosed";
+import { countsTowards } from "../../parts/country-filter";
 import { plain } from "../../parts/plain";
 import { linkTo, useWords } from "../../state";
 import type { Standing } from "../orders/order";
@@ -80,15 +81,19 @@ interface Properties {
   /** The suspensions in effect. Omit it if they are not known, or if the table is about the past. */
   standing?: Standing[] | undefined;
   traffic?: Traffic;
+  /** Shows only the parties that count towards this country. Ports for subjects stay, because their users can be anywhere. */
+  country?: string;
 }
 
 /** The destinations and published ports of workloads. */
-export function Endpoints({ plan, only, standing, traffic }: Properties): VNode {
+export function Endpoints({ plan, only, standing, traffic, country = "" }: Properties): VNode {
   const { t: common, term, countries, list, byteLimit } = useWords();
   const t = common.workloads,
     { columns } = t;
-  const rows = rowsOf(plan, traffic).filter(({ endpoint }) => !only || endpoint.workload === only);
-  if (rows.length === 0) return <p>{t.noEndpoints}</p>;
+  const rows = rowsOf(plan, traffic).filter(
+    ({ endpoint, place }) => (!only || endpoint.workload === only) && (!place || countsTowards(country, place.countries)),
+  );
+  if (rows.length === 0) return <p>{country ? common.parties.countries.noEndpoints : t.noEndpoints}</p>;
   return (
     <div class="scroll" tabIndex={0} role="region" aria-label={only ? t.endpoints + common.colon + plain(only) : t.endpoints}>
       <table class="stacked endpoints">
@@ -146,7 +151,7 @@ export function Endpoints({ plan, only, standing, traffic }: Properties): VNode 
 }
 
 /** The workloads' part of Border and Report. Nothing for an agreement without workloads. */
-export function WorkloadTraffic({ plan, standing, traffic }: Properties & { traffic: Traffic }): VNode | null {
+export function WorkloadTraffic({ plan, standing, traffic, country = "" }: Properties & { traffic: Traffic }): VNode | null {
   const { workloads: t, partial } = useWords().t;
   const own = traffic.passages.filter(({ flow }) => flow.startsWith(ENDPOINT_MARK));
   if (plan.workloads.length === 0 && own.length === 0) return null;
@@ -154,7 +159,7 @@ export function WorkloadTraffic({ plan, standing, traffic }: Properties & { traf
     <>
       <h2>{t.trafficTitle}</h2>
       <p class="soft">{t.trafficText}</p>
-      <Endpoints plan={plan} standing={standing} traffic={traffic} />
+      <Endpoints plan={plan} standing={standing} traffic={traffic} country={country} />
       <p class="soft">{own.some(({ isPartial }) => isPartial) ? `${t.trafficPrivate} ${partial.how}` : t.trafficTotals}</p>
     </>
   );

@@ -1,0 +1,26 @@
+import { callJson } from "../../session/session";
+
+/** An item of `GET /v1/proposals`. */
+export interface Proposal {
+  id: string;
+  name?: string;
+  version?: number;
+  at: string;
+  by: string;
+  "signed-by": string[];
+  /** It includes the parties that have declined, because they can still sign. */
+  "to-sign": string[];
+  "may-decline": string[];
+  declined: { party: string; at: string; reason: string }[];
+  /** It cannot be adopted unless a party that has declined signs it. */
+  blocked: boolean;
+  complete: boolean;
+  missing?: string;
+}
+
+export const fetchProposals = async (): Promise<Proposal[]> => (await callJson<{ proposals: Proposal[] }>("v1/proposals")).proposals;
+
+export const hasDeclined = ({ declined }: Proposal, party: string): boolean => declined.some((one) => one.party === party);
+
+/** The parties that have neither signed nor declined, and whose signature would help. */
+export const undecidedOf = (proposal: Proposal): string[] => proposal["to-sign"].filter((party) => !hasDeclined(proposal, party));

@@ -1,0 +1,106 @@
+import type { VNode } from "preact";
+
+import type { Party, Plan } from "../agreement/plan";
+import { type CountryTotal, sumByCountry } from "../log/countries";
+import { useWords } from "../state";
+import { countriesOf, useCountry } from "./country-filter";
+import { plain } from "./plain";
+
+/** Why a party counts towards a country in which it is not located. */
+function tieOf(party: Party | undefined, country: string): "controlled" | "viewed" | "indirect" | undefined {
+  if (!party || party.country === country) return undefined;
+  return party.controlledBy.includes(country) ? "controlled" : party.viewedFrom.includes(country) ? "viewed" : "indirect";
+}
+
+function Recipients({ total, plans }: { total: CountryTotal; plans: Plan[] }): VNode {
+  const t = useWords().t.parties.countries;
+  const parties = plans.flatMap((plan) => plan.parties).filter(({ countries }) => countries.includes(total.country));
+  const tied = (name: string): VNode => {
+    const tie = tieOf(
+      parties.find((party) => party.name === name),
+      total.country,
+    );
+    return (
+      <div key={name}>
+        {plain(name)} {tie && <span class="soft small">({t.ties[tie]})</span>}
+      </div>
+    );
+  };
+  return (
+    <>
+      {total.parties.length > 0 ? total.parties.map(tied) : "–"}
+      {total.has_workload_traffic && <small>{t.workloads}</small>}
+    </>
+  );
+}
+
+interface Properties {
+  totals: CountryTotal[];
+  /** The agreement in force at the end of the period, then the earlier ones. */
+  plans: [Plan, ...Plan[]];
+  /** The address of this page for one country. */
+  link: (country: string) => string;
+}
+
+/** How much went to each country. A country of the agreement has a row even if its parties received no data. */
+export function CountryTotals({ totals, plans, link }: Properties): VNode {
+  const { t: common, country: nameOf, number, bytes } = useWords();
+  const t = common.parties.countries;
+  const { columns } = common.border;
+  const chosen = useCountry();
+  const codes = chosen ? [chosen] : [...totals.map(({ country }) => country), ...countriesOf([plans[0]])];
+  const rows = sumByCountry([], plans[0].home, codes)
+    .map((empty) => totals.find(({ country }) => country === empty.country) ?? empty)
+    .sort((a, b) => Number(b.abroad) - Number(a.abroad) || b.releases - a.releases);
+  const figures = (row: CountryTotal): [string, string][] => {
+    // Entries about aggregates name no person, so a count of 0 would mislead.
+    const counted = (count: number | null): string =>
+      count === null ? common.partial.unknown : count === 0 && row.releases > 0 ? "–" : number(count);
+    return [
+      [columns.releases, number(row.releases)],
+      [t.handovers, number(row.exports_and_links)],
+      [columns.people, counted(row.subjects)],
+      [columns.records, counted(row.records)],
+      [columns.size, row.bytes === null ? common.partial.unknown : bytes(row.bytes)],
+    ];
+  };
+  return (
+    <div class="country-totals">
+      <div class="scroll" tabIndex={0} role="region" aria-label={t.totals}>
+        <table class="stacked">
+          <caption>{t.totals}</caption>
+          <thead>
+            <tr>
+              <th scope="col">{t.country}</th>
+              <th scope="col">{t.recipients}</th>
+              {[columns.releases, t.handovers, columns.people, columns.records, columns.size].map((head) => (
+                <th key={head} scope="col" class="n">
+                  {head}
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {rows.map((row) => (
+              <tr key={row.country}>
+                <th scope="row">
+                  {chosen ? nameOf(row.country) : <a href={link(row.country)}>{nameOf(row.country)}</a>}{" "}
+                  {row.abroad && <span class="abroad-tag">{common.agreement.abroad}</span>}
+                </th>
+                <td data-label={t.recipients} class="whole">
+                  <Recipients total={row} plans={plans} />
+                </td>
+                {figures(row).map(([label, figure]) => (
+                  <td key={label} data-label={label} class="n">
+                    {figure}
+                  </td>
+                ))}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+      <p class="soft small">{t.rule}</p>
+    </div>
+  );
+}
