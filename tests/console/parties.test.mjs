@@ -12,6 +12,7 @@ const NAMES = { CN: "China", IE: "Ireland", US: "United States" };
 async function review(page, name, isNew = false) {
   if (isNew || IS_FULL) await looksGood(page);
   if (!process.env.HOLDFAST_SHOTS) return;
+  await page.evaluate(() => scrollTo(0, 0));
   for (const width of [360, 1280]) {
     await page.setViewportSize({ width, height: 900 });
     await page.waitForFunction((wide) => document.documentElement.scrollWidth === wide, width);

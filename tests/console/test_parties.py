@@ -20,7 +20,8 @@ FLOWS = """flows:
 """
 
 
-def with_tickets_and_emergencies(text):
+def with_work_for_the_trustee(text):
+    text = text.replace("module: {signed-by: [operator, overseer]", "module: {signed-by: [operator, trustee]")
     return text.replace("flows:\n", FLOWS, 1).rstrip() + "\n  emergency: {signed-by: overseer, for-at-most: 4h}\n"
 
 
@@ -29,7 +30,7 @@ def with_tickets_and_emergencies(text):
 def test_parties_in_a_browser(tmp_path):
     holdfast = Holdfast(tmp_path).start(adopt=False)
     try:
-        add_history(holdfast, with_tickets_and_emergencies)
+        add_history(holdfast, with_work_for_the_trustee)
         overseer = ("--key", tmp_path / "treasury.key", "--dir", holdfast.dir)
         run("emergency", "open", "rescue", "--for", "1h", "--purpose", "a flood", *overseer)
         run("emergency", "close", "rescue", *overseer)
@@ -38,7 +39,7 @@ def test_parties_in_a_browser(tmp_path):
         given = {"chromium": CHROMIUM, "url": holdfast.url, "console": holdfast.ready["console_url"], "dir": str(holdfast.dir),
                  "dist": str(ROOT / "console/dist"), "folder": str(tmp_path), "markup": MARKUP, "firstName": FIRST_NAME, "script": SCRIPT,
                  "countries": told_by_program(holdfast)["countries"],
-                 "next": holdfast.agreement(3, lambda text: with_tickets_and_emergencies(named("Example Video GmbH")(text)))}
+                 "next": holdfast.agreement(3, lambda text: with_work_for_the_trustee(named("Example Video GmbH")(text)))}
         done = subprocess.run(["node", "--test", "--test-reporter=spec", ROOT / "tests/console/parties.test.mjs"], cwd=packages.install(),
                               env=dict(os.environ, CONSOLE_TEST=json.dumps(given)), capture_output=True, text=True, timeout=600)
         assert done.returncode == 0, done.stdout[-6000:] + done.stderr[-2000:]

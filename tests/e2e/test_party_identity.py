@@ -35,7 +35,7 @@ def test_show_has_them_in_each_format(used):
     assert (parties["bytedance"]["legal_name"], parties["bytedance"]["contact"]) == (MARKUP, "privacy@operator.example")
     assert not {"legal_name", "contact"} & parties["app-us"].keys()
     assert_stays_text(show("--html"))
-    assert r"| bytedance | \<img src=x onerror=alert(1)\> \| \*Clips\* \& Co. | privacy@operator.example |" in show("--markdown")
+    assert r"| bytedance | \<img src=x onerror=alert(1)\> \| \*Clips\* \& Co. | privacy@operator.example |" in show("--md")
 
 
 def test_diff_shows_a_changed_added_or_removed_one(used):

@@ -13,7 +13,7 @@ export const parties = {
     handovers: "Exports and links",
     ties: { controlled: "controlled from there", viewed: "viewed from there", indirect: "through an owner or operator" },
     workloads: "Also workload traffic, which these figures do not include",
-    rule: "A party counts in full towards each country in which it is located, or from which it is controlled, operated or viewed. The rows can therefore add up to more than the total. They do not include what a party passes on, or the trustee’s custody.",
+    rule: "A party counts in full towards each country in which it is located, or from which it is controlled, operated or viewed. The rows can therefore add up to more than the total. They do not include what a party passes on, or the trustee’s custody. Records and size count releases only.",
     only: (place: string) => `Showing only the parties that count towards ${place}.`,
     noParty: (place: string) => `The agreement has no party that counts towards ${place}.`,
     custody: (trustee: string) => `The trustee, ${trustee}, is one of them and holds all of the data.`,

@@ -330,12 +330,12 @@ function Made({ log }: { log: Open }): VNode {
       <form class="tools making" onSubmit={(event) => event.preventDefault()}>
         <label class="field">{t.from}<input type="date" value={from} max={to} onChange={(event) => event.currentTarget.value && go(event.currentTarget.value, to)} /></label>
         <label class="field">{t.to}<input type="date" value={to} min={from} onChange={(event) => event.currentTarget.value && go(from, event.currentTarget.value)} /></label>
-        <CountryFilter plans={log.adoptions.map(({ plan }) => plan)} choose={(code) => { location.hash = linkTo("report", { from, to, country: code }); }} />
         <span class="buttons presets">
           <button type="button" class="quiet" onClick={() => show(`${year}-01-01`, `${year}-12-31`)}>{t.thisYear}</button>
           <button type="button" class="quiet" onClick={() => show(`${year - 1}-01-01`, `${year - 1}-12-31`)}>{t.lastYear}</button>
           <button type="button" class="quiet" onClick={() => show(`${month}-01`, monthEnd)}>{t.thisMonth}</button>
         </span>
+        <CountryFilter plans={log.adoptions.map(({ plan }) => plan)} choose={(code) => { location.hash = linkTo("report", { from, to, country: code }); }} />
         <span class="buttons">
           <button type="button" disabled={!value} onClick={() => print()}>{t.print}</button>
           <button type="button" disabled={!value} onClick={() => page.current && savePage(page.current, page.current.querySelector("h1")?.textContent ?? t.title, `${name}${country && `-${country}`}.html`)}>{t.html}</button>
