@@ -134,15 +134,21 @@ std::string learned_text(const Disclosure& disclosure) {
 json::array country_rows(const Report& report) {
   json::array out;
   for (const Country& country : report.countries) {
+    // Aggregates and workload traffic name no subject, so a 0 would read as if no data had gone there.
+    const bool got_data = country.releases > 0 || !country.endpoints.empty();
+    const auto figure = [&](std::uint64_t count, const std::string& text) -> std::string {
+      if (country.withheld) return kNotKnown;
+      return count == 0 && got_data ? "–" : text;
+    };
     out.push_back(json::object{{"code", country.code},
                                {"abroad", country.abroad},
                                {"parties", fmt::format("{}", fmt::join(parties_of(report, country), ", "))},
                                {"has_endpoints", !country.endpoints.empty()},
                                {"releases", with_commas(country.releases)},
                                {"handovers", with_commas(handovers_of(report, country))},
-                               {"subjects", count_text(country.withheld, country.subjects)},
-                               {"records", count_text(country.withheld, country.records)},
-                               {"bytes", country.withheld ? kNotKnown : bytes_text(country.bytes)}});
+                               {"subjects", figure(country.subjects, with_commas(country.subjects))},
+                               {"records", figure(country.records, with_commas(country.records))},
+                               {"bytes", figure(country.bytes, bytes_text(country.bytes))}});
   }
   return out;
 }

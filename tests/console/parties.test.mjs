@@ -127,6 +127,13 @@ test("badges follow what awaits a signature, and the parties see each other's de
       await callAs("treasury", `/v1/proposals/${id}/declines`, "POST", json, JSON.stringify({ reason: given.markup }));
       await page.locator(".declines").getByText(given.markup).waitFor();
       await review(page, "proposals");
+      // The navigation is fullest in French, on the narrowest screen that has it beside the brand.
+      await page.getByLabel("Language").selectOption("fr");
+      await page.getByText("Refusée par treasury").waitFor();
+      await page.setViewportSize({ width: 1201, height: 900 });
+      assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 1201);
+      await review(page, "proposals-fr");
+      await page.getByLabel("Langue").selectOption("en");
 
       await page.getByRole("link", { name: /^Review/ }).click();
       await page.getByText("the legal name of 'bytedance' is \"Example Video GmbH\"").waitFor();

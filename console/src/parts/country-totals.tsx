@@ -53,15 +53,15 @@ export function CountryTotals({ totals, plans, link }: Properties): VNode {
     .map((empty) => totals.find(({ country }) => country === empty.country) ?? empty)
     .sort((a, b) => Number(b.abroad) - Number(a.abroad) || b.releases - a.releases);
   const figures = (row: CountryTotal): [string, string][] => {
-    // Entries about aggregates name no person, so a count of 0 would mislead.
-    const counted = (count: number | null): string =>
-      count === null ? common.partial.unknown : count === 0 && row.releases > 0 ? "–" : number(count);
+    // Aggregates and workload traffic name no person, so a 0 would read as if no data had gone there.
+    const counted = (count: number | null, write = number): string =>
+      count === null ? common.partial.unknown : count === 0 && (row.releases > 0 || row.has_workload_traffic) ? "–" : write(count);
     return [
       [columns.releases, number(row.releases)],
       [t.handovers, number(row.exports_and_links)],
       [columns.people, counted(row.subjects)],
       [columns.records, counted(row.records)],
-      [columns.size, row.bytes === null ? common.partial.unknown : bytes(row.bytes)],
+      [columns.size, counted(row.bytes, bytes)],
     ];
   };
   return (
