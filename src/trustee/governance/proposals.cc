@@ -193,7 +193,8 @@ Result<std::string> read_decline_reason(std::string_view text) {
   const json::value parsed = json::parse(text, wrong);
   const json::object* const members = wrong ? nullptr : parsed.if_object();
   const json::value* const given = members && json_members(text) == 1 ? members->if_contains("reason") : nullptr;
-  if (!given || !given->is_string()) return fail(Code::invalid, "request.json", "", "expected {\"reason\": \"…\"}");
+  if (!given || !given->is_string())
+    return fail(Code::invalid, "request.json", "", "expected {\"reason\": \"…\"} in UTF-8");
   std::string reason(given->get_string());
   if (reason.find_first_not_of(' ') == std::string::npos || reason.size() > kDeclineReasonBytesMax ||
       !is_plain_line(reason)) {
