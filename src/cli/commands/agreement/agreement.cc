@@ -25,6 +25,8 @@
 #include "base/hash.h"
 #include "base/plain.h"
 #include "cli/commands/agreement/agreement_file.h"
+#include "cli/commands/agreement/agreement_new.h"
+#include "cli/commands/agreement/draft_keys.h"
 #include "cli/commands/agreement/newer_rules.h"
 #include "cli/commands/agreement/show_workloads.h"
 #include "cli/commands/groups.h"
@@ -111,8 +113,10 @@ Result<int> report_lint(const std::string& path, const agreement::PlanPtr& plan,
 
 void print_keys_needed(const std::string& path, const std::vector<agreement::Finding>& keys_needed) {
   if (keys_needed.empty()) return;
-  print_line(path +
-             ": this is a draft. It still needs keys before anybody can sign it; 'holdfast key new NAME' makes one");
+  print_line(
+      path +
+      ": this is a draft. It still needs keys before anybody can sign it; 'holdfast key new NAME' makes one, and "
+      "'holdfast agreement add-keys' puts them in");
   for (const auto& finding : keys_needed) print_line(fmt::format("  {}:{}", path, finding.text()));
 }
 
@@ -541,7 +545,9 @@ void add_agreement(CLI::App& program, Session& session) {
     Shown shown;
   };
   const auto options = std::make_shared<Options>();
-  CLI::App* group = add_group(program, "agreement", "Check, sign, show and adopt agreements");
+  CLI::App* group = add_group(program, "agreement", "Draft, check, sign, show and adopt agreements");
+  add_agreement_new(*group, session);
+  add_agreement_add_keys(*group, session);
   const auto add_file = [&](CLI::App* command, const char* what) {
     command->add_option("FILE", options->file, what)->required();
     return command;

@@ -1,0 +1,323 @@
+// holdfast agreement new
+#include "cli/commands/agreement/agreement_new.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "agreement/yaml.h"
+#include "base/plain.h"
+#include "cli/commands/agreement/agreement_file.h"
+#include "cli/commands/agreement/draft_answers.h"
+#include "cli/commands/agreement/draft_keys.h"
+#include "cli/draft/corrections.h"
+#include "cli/draft/database_source.h"
+#include "cli/draft/document.h"
+#include "cli/draft/file_source.h"
+#include "cli/draft/import_commands.h"
+#include "cli/draft/keys.h"
+#include "cli/draft/words.h"
+#include "cli/table/column_names.h"
+#include "cli/table/options.h"
+#include "cli/workdir/workdir.h"
+#include "config/rules_folder.h"
+
+namespace holdfast::cli {
+namespace {
+
+struct NewOptions {
+  std::vector<std::string> sources, schemas;
+  std::string out = "agreement.yaml", script, timezone, rules;
+  bool force = false, no_sample = false;
+  draft::FileOptions files;
+  draft::Corrections corrections;
+  AnswerFlags answers;
+  KeySources keys;
+};
+
+/// Everything that the command reports.
+struct Drafted {
+  draft::Source source;
+  draft::Proposal proposal;
+  KeyedDraft keyed;
+  std::vector<std::string> imports;
+  std::string read;
+};
+
+Result<void> require_new_outputs(const NewOptions& options) {
+  if (options.out.empty() || std::filesystem::path(options.out).lexically_normal() ==
+                                 std::filesystem::path(options.script).lexically_normal()) {
+    return fail(Code::invalid, "cli.draft.exists", "--output", "the agreement needs a file of its own; name one");
+  }
+  for (const std::string& path : {options.out, options.script}) {
+    HF_CHECK(require_output(path, options.sources));
+    std::error_code ignored;
+    if (options.force || !std::filesystem::is_regular_file(path, ignored)) continue;
+    return fail(Code::invalid, "cli.draft.exists", path,
+                "this file exists, and nothing was written; name another, or replace it with --force");
+  }
+  return {};
+}
+
+/// The URL without its secrets. Unlike display_url, it keeps parameters such as sslmode, which protect the import too.
+Result<std::string> url_for_commands(const std::string& url) {
+  HF_TRY(const postgres::Parameters parameters, postgres::parse_url(url));
+  std::map<std::string, std::string> parts(parameters.begin(), parameters.end());
+  std::erase_if(parts, [](const auto& part) {
+    return draft::any_listed(draft::split_words(part.first), "password sslpassword secret scram");
+  });
+  const auto take = [&parts](const std::string& keyword, std::string_view before, std::string_view after) {
+    const auto part = parts.extract(keyword);
+    return part ? fmt::format("{}{}{}", before, percent_encode(part.mapped()), after) : std::string();
+  };
+  std::string out = "postgres://" + take("user", "", "@");
+  // Sockets, IPv6 addresses and lists of hosts are easier to write as parameters.
+  if (parts.contains("host") && parts.at("host").find_first_of("/:,@") == std::string::npos) {
+    out += take("host", "", "");
+    out += take("port", ":", "");
+  }
+  out += take("dbname", "/", "");
+  char separator = '?';
+  for (const auto& [keyword, value] : parts)
+    out += fmt::format("{}{}={}", std::exchange(separator, '&'), keyword, percent_encode(value));
+  return out;
+}
+
+Result<draft::Source> read_database_source(const NewOptions& options) {
+  HF_TRY(postgres::Connection connection, postgres::Connection::open(options.sources.front()));
+  HF_TRY(const std::string url, url_for_commands(options.sources.front()));
+  HF_TRY(draft::Source source, draft::read_catalogue(connection, url, options.schemas));
+  HF_CHECK(draft::apply_corrections(source, options.corrections));
+  if (!options.no_sample) HF_CHECK(draft::sample_tables(connection, source));
+  return source;
+}
+
+Result<draft::Source> read_draft_source(const NewOptions& options) {
+  const bool is_database = options.sources.size() == 1 && postgres::is_url(options.sources.front());
+  if (is_database ? !(options.files.encoding + options.files.separator).empty() : !options.schemas.empty()) {
+    return fail(Code::invalid, "cli.draft.source", "",
+                "--schema is for a database, and --encoding and --separator are for files");
+  }
+  if (is_database) return read_database_source(options);
+  // Such an argument may hold a password, so the error does not repeat it.
+  const auto is_address = [](const std::string& each) {
+    return each.find("://") != std::string::npos || postgres::without_password(each) != each;
+  };
+  if (std::ranges::any_of(options.sources, is_address)) {
+    return fail(Code::invalid, "cli.draft.source", "", "expected CSV or .xlsx files, or one postgres:// URL");
+  }
+  draft::FileOptions files = options.files;
+  files.samples = !options.no_sample;
+  for (const std::string& each : options.corrections.people) {
+    if (each.find('=') != std::string::npos) files.id_columns.push_back(split_pair(each).second);
+  }
+  for (const std::string& each : options.corrections.owners)
+    files.id_columns.push_back(each.substr(each.rfind('.') + 1));
+  for (const std::string& path : options.sources) HF_CHECK(require_input(path));
+  HF_TRY(draft::Source source, draft::read_files(options.sources, files));
+  HF_CHECK(draft::apply_corrections(source, options.corrections));
+  return source;
+}
+
+/// The parties for which the working directory has issued a certificate.
+std::vector<std::string> certified_parties(const WorkDir& dir) {
+  std::vector<std::string> out;
+  for (const char* folder : {"/clients", "/parties"}) {
+    std::error_code ignored;
+    for (const auto& file : std::filesystem::directory_iterator(dir.path() + folder, ignored)) {
+      if (file.path().extension() == ".crt") out.push_back(file.path().stem().string());
+    }
+  }
+  return out;
+}
+
+/// Adopts the rules on transfers where they apply. If the parties break them, the user must choose a safeguard.
+Result<std::string> write_draft(Drafted& drafted, draft::Answers answers, const std::string& rules) {
+  if (draft::is_in_eea(answers.country)) answers.rules = server::newest_pack_in(rules, "gdpr-transfers");
+  std::string document = draft::write_document(drafted.source, drafted.proposal, answers);
+  if (document.size() > agreement::kDocumentBytesMax) {
+    return fail(Code::invalid, "cli.draft.source", drafted.source.name,
+                "the draft would exceed 1 MiB; leave tables out with --schema or --exclude");
+  }
+  if (!answers.rules || !check_without_keys(document, rules).broken) return document;
+  drafted.proposal.doubts.push_back(
+      {"parties",
+       "personal data reaches a country outside the EEA without an adequacy decision, so the draft does not "
+       "adopt the rule pack gdpr-transfers. Give that party a 'safeguard', and adopt the pack"});
+  answers.rules.reset();
+  return draft::write_document(drafted.source, drafted.proposal, answers);
+}
+
+void add_commands(Drafted& drafted, const NewOptions& options, const std::string& depositor) {
+  std::vector<std::string> caller{"--as", depositor};
+  std::string words = "--as " + depositor;
+  // An enrolled party calls from its own machine, where this directory does not exist.
+  if (std::error_code ignored;
+      !options.keys.dir.empty() &&
+      std::filesystem::exists(WorkDir(options.keys.dir).client_certificate(depositor), ignored)) {
+    caller.insert(caller.end(), {"--dir", options.keys.dir});
+    words += " --dir " + shell_word(options.keys.dir);
+  }
+  draft::ImportCommands commands = draft::import_commands(drafted.source, drafted.proposal, caller,
+                                                          options.timezone.empty() ? "UTC" : options.timezone);
+  if (commands.uses_zone && options.timezone.empty()) {
+    drafted.proposal.doubts.push_back(
+        {"times", "some have no zone, and the commands take them as UTC. If they are local times, use --timezone"});
+  }
+  drafted.imports = std::move(commands.lines);
+  drafted.read = fmt::format("holdfast get {} SUBJECT {}", draft::kServiceFlow, words);
+}
+
+boost::json::array remarks_as_json(const std::vector<draft::Remark>& remarks) {
+  boost::json::array out;
+  for (const draft::Remark& each : remarks)
+    out.push_back(boost::json::object{{"where", each.where}, {"reason", each.what}});
+  return out;
+}
+
+void print_draft_as_json(const Drafted& drafted, const std::string& path) {
+  boost::json::array collections;
+  for (const draft::ProposedCollection& each : drafted.proposal.collections) {
+    boost::json::object fields;
+    for (const draft::ProposedField& field : each.fields) {
+      fields[field.name] = {{"type", std::string(to_string(field.type))},
+                            {"category", field.category.name},
+                            {"reason", field.category.reason}};
+    }
+    collections.push_back(
+        boost::json::object{{"name", each.name},
+                            {"table", drafted.source.tables[each.rows.table].label},
+                            {"reason", each.reason},
+                            {"key", each.key ? boost::json::value(each.key->name) : boost::json::value()},
+                            {"fields", std::move(fields)}});
+  }
+  print_json(boost::json::object{{"file", path},
+                                 {"collections", std::move(collections)},
+                                 {"unsure", remarks_as_json(drafted.proposal.unsure)},
+                                 {"to_check", remarks_as_json(drafted.proposal.doubts)},
+                                 {"left_out", remarks_as_json(drafted.proposal.left_out)},
+                                 {"keys_needed", boost::json::value_from(drafted.keyed.missing)},
+                                 {"imports", boost::json::value_from(drafted.imports)},
+                                 {"read", drafted.read}});
+}
+
+/// Remarks with the same reason share a line.
+void print_remarks(std::string_view title, const std::vector<draft::Remark>& remarks) {
+  std::vector<draft::Remark> lines;
+  for (const draft::Remark& each : remarks) {
+    const auto same = std::ranges::find(lines, each.what, &draft::Remark::what);
+    if (same == lines.end()) {
+      lines.push_back(each);
+    } else {
+      same->where += ", " + each.where;
+    }
+  }
+  if (!lines.empty()) print_line(fmt::format("\n{}", title));
+  for (const draft::Remark& line : lines) print_line(to_plain(fmt::format("  {}: {}", line.where, line.what)));
+}
+
+void print_draft(const Drafted& drafted, const NewOptions& options) {
+  const draft::Proposal& proposal = drafted.proposal;
+  std::size_t fields = 0, width = 0;
+  for (const draft::ProposedCollection& each : proposal.collections) {
+    fields += each.fields.size();
+    width = std::max(width, each.name.size());
+  }
+  print_line(fmt::format("{}: drafted {} with {}. Its comments give the reason for each.", options.out,
+                         counted(proposal.collections.size(), "collection", "collections"),
+                         counted(fields, "field", "fields")));
+  for (const draft::ProposedCollection& each : proposal.collections)
+    print_line(to_plain(fmt::format("  {:{}}  {}", each.name, width, each.reason)));
+  print_remarks(
+      "Unsure, so stored as 'user' and given by no flow. Edit the draft, or use --category TABLE.COLUMN=CATEGORY:",
+      proposal.unsure);
+  print_remarks("To check:", proposal.doubts);
+  print_remarks("Left out:", proposal.left_out);
+  print_line("");
+  print_keys(drafted.keyed, options.out);
+  print_line(fmt::format(
+      "To try it with test data: holdfast dev {} --keep trial, and in a second terminal export HOLDFAST_DIR=trial",
+      shell_word(options.out)));
+  print_line(
+      fmt::format("\nOnce it is in force, import in this order{}:",
+                  drafted.source.is_database() ? ", with the database's password in PGPASSWORD or ~/.pgpass" : ""));
+  if (options.script.empty()) {
+    for (const std::string& line : drafted.imports) print_line("  " + line);
+  } else {
+    print_line(fmt::format("  sh {}     # {}", shell_word(options.script),
+                           counted(drafted.imports.size(), "command", "commands")));
+  }
+  print_line("Then read a person:\n  " + drafted.read);
+}
+
+Result<int> draft_agreement(const NewOptions& options, bool as_json) {
+  HF_CHECK(require_new_outputs(options));
+  if (!options.timezone.empty()) HF_CHECK(Zone::parse(options.timezone));
+  AnswerDefaults defaults{.name = "", .keyed_parties = {}, .callers = certified_parties(WorkDir(options.keys.dir))};
+  HF_TRY(defaults.keyed_parties, parties_with_keys(options.keys));
+  Drafted drafted;
+  HF_TRY(drafted.source, read_draft_source(options));
+  draft::infer_keys(drafted.source);
+  HF_TRY(drafted.proposal, draft::propose(drafted.source));
+  defaults.name = draft::Names().take(drafted.source.name, "data");
+  HF_TRY(const draft::Answers answers, collect_answers(options.answers, defaults));
+  HF_TRY(const std::string document, write_draft(drafted, answers, options.rules));
+  HF_TRY(drafted.keyed, with_keys(document, "the draft, which was not written", options.keys, options.rules));
+  add_commands(drafted, options, answers.depositor);
+  // The questions may have taken long.
+  HF_CHECK(require_new_outputs(options));
+  HF_CHECK(write_output(options.out, drafted.keyed.document));
+  if (!options.script.empty()) {
+    HF_CHECK(write_output(
+        options.script,
+        fmt::format("#!/bin/sh\n# Imports the tables. Options such as --dry-run are passed on.\nset -e\n{} \"$@\"\n",
+                    fmt::join(drafted.imports, " \"$@\"\n")),
+        0755));
+  }
+  as_json ? print_draft_as_json(drafted, options.out) : print_draft(drafted, options);
+  return exit_ok;
+}
+
+void add_source_options(CLI::App& command, NewOptions& options) {
+  const auto add = [&command](const char* name, auto& value, const char* what) {
+    command.add_option(name, value, what)->allow_extra_args(false)->group("Tables");
+  };
+  draft::Corrections& corrections = options.corrections;
+  add("--people", corrections.people, "A table that lists people, as TABLE or TABLE=ID_COLUMN; may be repeated");
+  add("--owner", corrections.owners, "The column that says whose rows a table holds, as TABLE.COLUMN; may be repeated");
+  add("--category", corrections.categories, "A column's category, as TABLE.COLUMN=CATEGORY; may be repeated");
+  add("--exclude", corrections.excluded, "Leave out a TABLE or a TABLE.COLUMN; may be repeated");
+  add("--schema", options.schemas, "Read only this schema of the database; may be repeated");
+  add("--timezone", options.timezone, "Time zone of times that have none, such as Europe/Berlin (default: UTC)");
+  add("--encoding", options.files.encoding, "Character encoding of the files that are not UTF-8, such as windows-1252");
+  add("--separator", options.files.separator, "Column separator of the files (default: detected)");
+  command.add_flag("--no-sample", options.no_sample, "Go by names and declared types alone, and examine no values")
+      ->group("Tables");
+}
+
+}  // namespace
+
+void add_agreement_new(CLI::App& group, Session& session) {
+  const auto options = std::make_shared<NewOptions>();
+  CLI::App* command = add_command(group, session, "new", "Draft an agreement from CSV files or a PostgreSQL database",
+                                  "  holdfast agreement new customers.csv orders.csv\n"
+                                  "  holdfast agreement new postgres://app@db/shop --country DE --operator acme "
+                                  "--trustee keeper --overseer dpo --dir hf",
+                                  [&session, options] { return draft_agreement(*options, session.json); });
+  command->add_option("SOURCE", options->sources, "CSV or .xlsx files with a header row, or one postgres:// URL")
+      ->required();
+  command->add_option("--output,-o", options->out, "Output file")->capture_default_str();
+  command->add_option("--script", options->script, "Write the import commands to this shell script");
+  command->add_flag("--force", options->force, "Replace output files that exist");
+  add_key_source_options(*command, options->keys);
+  add_rules_option(*command, options->rules);
+  add_answer_options(*command, options->answers);
+  add_source_options(*command, *options);
+}
+
+}  // namespace holdfast::cli

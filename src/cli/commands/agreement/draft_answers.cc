@@ -1,0 +1,200 @@
+#include "cli/commands/agreement/draft_answers.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cctype>
+#include <functional>
+#include <iostream>
+#include <optional>
+
+#include "agreement/spelling.h"
+#include "base/plain.h"
+#include "cli/table/column_names.h"
+#include "disclosure/unicode.h"
+
+namespace holdfast::cli {
+namespace {
+
+using agreement::Role;
+
+/// Returns what was expected, or nothing if the answer is valid. It may tidy the answer.
+using AnswerCheck = std::function<std::string(std::string&)>;
+
+std::string check_name_answer(std::string& name) {
+  return agreement::is_name(name) ? "" : "a name of letters, digits, '-' and '_' that begins with a letter";
+}
+
+std::string check_country_answer(std::string& country) {
+  for (char& c : country) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  return agreement::is_country(country) ? ""
+                                        : "an ISO 3166-1 code of two letters, such as DE, or GB for the United Kingdom";
+}
+
+std::string check_keep_answer(std::string& keep) {
+  return agreement::parse_duration(keep) ? "" : "a duration such as 5y or 400d, at most 100y";
+}
+
+std::string check_line_answer(std::string& text) { return is_plain_line(text) ? "" : "one line of text"; }
+
+struct Question {
+  std::string option, prompt;
+  std::string given;
+  std::optional<std::string> fallback;  ///< nothing: it must be answered
+  AnswerCheck check;
+};
+
+class Interview {
+ public:
+  Interview(const AnswerFlags& flags, const AnswerDefaults& defaults) : flags_(flags), defaults_(defaults) {
+    const bool is_complete =
+        !flags.country.empty() && !flags.operator_name.empty() && !flags.trustee.empty() && !flags.overseer.empty();
+    asks_ = !flags.no_input && !is_complete && ::isatty(STDIN_FILENO) == 1;
+  }
+
+  Result<draft::Answers> run() {
+    HF_TRY(out_.name, answer({"--name", "Name of the agreement", flags_.name, defaults_.name, check_name_answer}));
+    HF_TRY(out_.country, answer({"--country", "Country in which the people live, such as DE", flags_.country,
+                                 std::nullopt, check_country_answer}));
+    HF_TRY(out_.keep, answer({"--keep", "How long records are kept", flags_.keep, "5y", check_keep_answer}));
+    if (asks_ && !defaults_.keyed_parties.empty())
+      fmt::print(stderr, "Found the keys of {}.\n", to_plain(list_names(defaults_.keyed_parties)));
+    HF_CHECK(add_signer(Role::operator_, flags_.operator_name, "company", "the company whose users these are"));
+    HF_CHECK(add_signer(Role::trustee, flags_.trustee, "custodian", "who runs Holdfast and holds the data"));
+    HF_CHECK(add_signer(Role::overseer, flags_.overseer, "auditor", "who checks the log"));
+    HF_CHECK(add_depositor());
+    HF_CHECK(require_known_parties("--party-country", flags_.countries));
+    HF_CHECK(require_known_parties("--legal-name", flags_.legal_names));
+    HF_CHECK(require_known_parties("--contact", flags_.contacts));
+    return std::move(out_);
+  }
+
+ private:
+  Result<std::string> answer(Question question) const {
+    if (asks_ && question.given.empty()) return ask(question);
+    if (question.given.empty() && !question.fallback) {
+      return fail(Code::invalid, "cli.draft.answer", question.option,
+                  fmt::format("this option is needed, or run the command on a terminal. {}", question.prompt));
+    }
+    std::string text = question.given.empty() ? question.fallback.value_or("") : std::move(question.given);
+    if (const std::string expected = question.check(text); !expected.empty()) {
+      return fail(Code::invalid, "cli.draft.answer", fmt::format("{} {}", question.option, to_plain(text)),
+                  fmt::format("expected {}", expected));
+    }
+    return text;
+  }
+
+  static Result<std::string> ask(const Question& question) {
+    const std::string shown = !question.fallback           ? ""
+                              : question.fallback->empty() ? " (optional)"
+                                                           : fmt::format(" [{}]", *question.fallback);
+    for (std::string line;;) {
+      fmt::print(stderr, "{}{}: ", question.prompt, shown);
+      if (!std::getline(std::cin, line))
+        return fail(Code::invalid, "cli.draft.answer", question.option, "the input ended, and nothing was written");
+      std::string text(disclosure::trimmed(line));
+      if (text.empty()) text = question.fallback.value_or("");
+      const std::string expected = question.check(text);
+      if (expected.empty()) return text;
+      fmt::print(stderr, "Expected {}.\n", expected);
+    }
+  }
+
+  bool has_party(const std::string& name) const {
+    return std::ranges::count(out_.parties, name, &draft::DraftParty::name) > 0;
+  }
+
+  static std::string check_party_name(std::string& name) {
+    const bool is_reserved = agreement::parse_role(name) || name == "subject" || name == "any";
+    return is_reserved ? "the party's own short name, such as acme; this word is reserved" : check_name_answer(name);
+  }
+
+  static std::string given_for(const std::string& party, const std::vector<std::string>& pairs) {
+    const auto found =
+        std::ranges::find_if(pairs, [&](const std::string& pair) { return pair.starts_with(party + "="); });
+    return found == pairs.end() ? std::string() : split_pair(*found).second;
+  }
+
+  Result<void> add_signer(Role role, const std::string& given, const std::string& placeholder, std::string_view who) {
+    // A key says nothing about its party's role, and a placeholder would leave that party out.
+    std::vector<std::string> unused = defaults_.keyed_parties;
+    std::erase_if(unused, [this](const std::string& name) {
+      return has_party(name) || name == flags_.operator_name || name == flags_.trustee || name == flags_.overseer ||
+             name == flags_.app;
+    });
+    const bool may_default = unused.empty() || std::ranges::count(unused, placeholder) > 0;
+    const std::string prompt = fmt::format("Short name of the {}, {}{}", to_string(role), who,
+                                           may_default ? "" : fmt::format(" ({})", to_plain(list_names(unused))));
+    const AnswerCheck check = [this](std::string& name) {
+      return has_party(name) ? "another name, because a party has one role" : check_party_name(name);
+    };
+    HF_TRY(const std::string name, answer({fmt::format("--{}", to_string(role)), prompt, given,
+                                           may_default ? std::optional(placeholder) : std::nullopt, check}));
+    return add_party(name, role);
+  }
+
+  Result<void> add_party(const std::string& name, Role role) {
+    draft::DraftParty party{name, role};
+    HF_TRY(party.country, answer({"--party-country", "  Its country", given_for(name, flags_.countries), out_.country,
+                                  check_country_answer}));
+    HF_TRY(party.legal_name, answer({"--legal-name", "  Its legal name, which people see",
+                                     given_for(name, flags_.legal_names), "", check_line_answer}));
+    HF_TRY(party.contact, answer({"--contact", "  Its contact, such as an e-mail address",
+                                  given_for(name, flags_.contacts), "", check_line_answer}));
+    out_.parties.push_back(std::move(party));
+    return {};
+  }
+
+  Result<void> add_depositor() {
+    // The printed commands must work with the certificates that exist.
+    const auto can_call = [this](const std::string& name) { return std::ranges::count(defaults_.callers, name) > 0; };
+    const std::string operator_name = out_.parties.front().name;
+    const std::string usual = can_call(operator_name) && !can_call("app") ? operator_name : "app";
+    HF_TRY(out_.depositor, answer({"--app", "Short name of the party that imports and reads the data", flags_.app,
+                                   usual, check_party_name}));
+    return has_party(out_.depositor) ? Result<void>() : add_party(out_.depositor, Role::recipient);
+  }
+
+  Result<void> require_known_parties(std::string_view option, const std::vector<std::string>& pairs) const {
+    std::vector<std::string> names;
+    for (const draft::DraftParty& party : out_.parties) names.push_back(party.name);
+    for (const std::string& pair : pairs) {
+      if (pair.find('=') != std::string::npos && has_party(split_pair(pair).first)) continue;
+      return fail(Code::invalid, "cli.draft.answer", fmt::format("{} {}", option, to_plain(pair)),
+                  fmt::format("expected PARTY=TEXT, for one of {}", list_names(names)));
+    }
+    return {};
+  }
+
+  const AnswerFlags& flags_;
+  const AnswerDefaults& defaults_;
+  bool asks_ = false;
+  draft::Answers out_;
+};
+
+}  // namespace
+
+void add_answer_options(CLI::App& command, AnswerFlags& flags) {
+  const auto add = [&command](const char* name, auto& value, const char* what) {
+    command.add_option(name, value, what)->allow_extra_args(false)->group("Answers");
+  };
+  add("--country", flags.country, "Country in which the subjects live, such as DE");
+  add("--operator", flags.operator_name, "Short name of the company whose users these are (default: company)");
+  add("--trustee", flags.trustee, "Short name of the party that holds the data (default: custodian)");
+  add("--overseer", flags.overseer, "Short name of the party that checks the log (default: auditor)");
+  add("--app", flags.app,
+      "Party that imports and reads the data (default: app, or the operator if only it has a certificate)");
+  add("--name", flags.name, "Name of the agreement (default: that of the database or the first file)");
+  add("--keep", flags.keep, "Retention period of all collections (default: 5y)");
+  add("--party-country", flags.countries, "A party's country, as PARTY=CODE (default: the subjects'); may be repeated");
+  add("--legal-name", flags.legal_names, "A party's legal name, as PARTY=TEXT; may be repeated");
+  add("--contact", flags.contacts, "A party's contact, as PARTY=TEXT; may be repeated");
+  command.add_flag("--no-input", flags.no_input, "Ask nothing, and use the defaults")->group("Answers");
+}
+
+Result<draft::Answers> collect_answers(const AnswerFlags& flags, const AnswerDefaults& defaults) {
+  return Interview(flags, defaults).run();
+}
+
+}  // namespace holdfast::cli

@@ -1,0 +1,30 @@
+// What `agreement new` cannot read from the data: it comes from flags, or from questions on a terminal.
+#pragma once
+
+#include <CLI/App.hpp>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "cli/draft/document.h"
+
+namespace holdfast::cli {
+
+/// Empty: not given.
+struct AnswerFlags {
+  std::string name, country, keep, operator_name, trustee, overseer, app;
+  std::vector<std::string> countries, legal_names, contacts;  ///< "PARTY=TEXT"
+  bool no_input = false;
+};
+void add_answer_options(CLI::App& command, AnswerFlags& flags);
+
+struct AnswerDefaults {
+  std::string name;
+  std::vector<std::string> keyed_parties;  ///< parties whose keys were found
+  std::vector<std::string> callers;        ///< parties that have a certificate
+};
+
+/// Asks on a terminal if the country or a signer is not given. invalid "cli.draft.answer".
+Result<draft::Answers> collect_answers(const AnswerFlags& flags, const AnswerDefaults& defaults);
+
+}  // namespace holdfast::cli

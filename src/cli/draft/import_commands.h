@@ -1,0 +1,20 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/draft/proposal.h"
+
+namespace holdfast::cli::draft {
+
+struct ImportCommands {
+  /// Shell commands, in the order in which they must run: a reference needs a person who is stored already.
+  std::vector<std::string> lines;
+  bool uses_zone = false;
+};
+
+/// `caller` are the options that name the depositor. `zone` is that of times without one.
+ImportCommands import_commands(const Source& source, const Proposal& proposal, const std::vector<std::string>& caller,
+                               const std::string& zone);
+
+}  // namespace holdfast::cli::draft
