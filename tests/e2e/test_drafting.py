@@ -6,6 +6,7 @@ import subprocess
 
 import pytest
 
+import workbooks
 from holdfast import BINARY, HANG_SECONDS, ROOT, run
 from postgres import CHINOOK, MISSING, PASSWORD, Postgres
 from test_dev import Dev
@@ -41,8 +42,9 @@ class Draft:
     def __enter__(self):
         self.dev = Dev(self.folder, "agreement.yaml", "--keep", "trial")
         try:
-            self.dev.told()
-            self.imported = [self.shell(line + " --json") for line in self.report["imports"]]
+            self.told = self.dev.told()
+            for line in self.report["imports"]:
+                self.shell(line)
         except BaseException:
             self.dev.end()
             raise
@@ -74,3 +76,202 @@ def postgres():
 
 def of_schema(postgres, folder, name, *words):
     return Draft(folder, postgres.url(postgres.create((SCHEMAS / f"{name}.sql").read_text())), *words)
+
+
+def test_from_spreadsheets_to_a_verified_read(tmp_path):
+    (tmp_path / "Kunden.csv").write_bytes(
+        'Kundenliste;;;;;;;\r\n\r\nKundennummer;Vorname;Straße;PLZ;Geburtsdatum;Newsletter;Kennwort;"Notiz, intern"\r\n'
+        "1001;Canary Müller;Weg 1;01067;01.04.1990;ja;canary-secret;canary-note\r\n1002;Canary;Weg 2;10115;02.03.1985;nein;;\r\n".encode("cp1252"))
+    (tmp_path / "Bestellungen.csv").write_text("Bestellnummer;Kundennummer;Bestelldatum;Betrag\n1;1001;03.01.2026 10:15;1.234,50\n2;1001;NULL;12,00\n")
+    (tmp_path / "Artikel.csv").write_text("Bezeichnung;Preis\nCanary;1\n")
+    with Draft(tmp_path, "Bestellungen.csv", "Kunden.csv", "Artikel.csv", "--encoding", "windows-1252", "--timezone", "Europe/Berlin") as draft:
+        assert list(draft.unsure) == ["Kunden.csv.Notiz, intern"] and list(draft.left_out) == ["Artikel.csv"]
+        read = draft.read("1001")
+        assert read["kunden"] == {"vorname": "Canary Müller", "strasse": "Weg 1", "plz": "01067", "geburtsdatum": "1990-04-01", "newsletter": True}
+        assert {"bestellnummer": "1", "bestelldatum": "2026-01-03T09:15:00.000Z", "betrag": "1234.5"} in read["bestellungen"]
+        assert "canary-secret" in draft.shell("holdfast get login 1001 --as app")
+        export = draft.export("1001")
+        assert "canary-note" in export and "canary-secret" not in export
+        draft.shell(draft.told["verify"])
+
+
+def test_each_sheet_of_a_workbook_is_a_table(tmp_path):
+    sheets = {name: [workbooks.row(*map(workbooks.text, line.split(","))) for line in lines] for name, lines in (
+        ("Clients", ["N° client,Prénom,Adresse e-mail", "C1,Canary,canary@example.org"]), ("Commandes", ["id,N° client,Montant", "1,C1,2.5"]))}
+    (tmp_path / "book.xlsx").write_bytes(workbooks.archive(workbooks.parts_of(sheets)))
+    with Draft(tmp_path, "book.xlsx") as draft:
+        assert draft.read("C1") == {"clients": {"prenom": "Canary", "adresse_e_mail": "canary@example.org"}, "commandes": [{"id": "1", "montant": "2.5"}]}
+
+
+@pytest.mark.parametrize("content, words, code", [
+    ("Canary,Smith,Berlin\nCanary,Jones,Paris\n", (), "cli.draft.header"),
+    ("1,canary@example.org,mobile,email\n", (), "cli.draft.header"),
+    ("", (), "cli.draft.header"),
+    ("id,name,price\n1,Canary,2\n", (), "cli.draft.people"),
+    (PEOPLE, ("--exclude", "table.mail"), "cli.draft.name"),
+    (PEOPLE, ("--category", "table.email=user.mail"), "cli.draft.category"),
+    (PEOPLE, ("--operator", "acme", "--trustee", "acme"), "cli.draft.answer"),
+    (PEOPLE, ("--legal-name", "nobody=Acme"), "cli.draft.answer"),
+    (PEOPLE, ("--legal-name", "company=Acme\nflows: {}"), "cli.draft.answer"),
+    (PEOPLE, ("--dir", "nowhere"), "cli.draft.key"),
+    (PEOPLE, ("mysql://user:canary@127.0.0.1/shop",), "cli.draft.source"),
+    (PEOPLE, ("-o", "table.csv", "--force"), "cli.output.input"),
+])
+def test_wrong_input_writes_nothing_and_shows_no_value(tmp_path, content, words, code):
+    (tmp_path / "table.csv").write_text(content)
+    done = holdfast(tmp_path, "agreement", "new", "table.csv", *words, "--country", "DE", check=False)
+    assert done.returncode == 2 and f"[{code}]" in done.stderr and "canary" not in done.stderr.lower()
+    assert [path.name for path in tmp_path.iterdir()] == ["table.csv"] and (tmp_path / "table.csv").read_text() == content
+
+
+def test_a_file_is_replaced_only_with_force(tmp_path):
+    (tmp_path / "people.csv").write_text(PEOPLE)
+    (tmp_path / "agreement.yaml").write_text("mine")
+    words = ("agreement", "new", "people.csv", "--country", "us")
+    assert "cli.draft.exists" in holdfast(tmp_path, *words, check=False).stderr
+    assert "cli.draft.exists" in holdfast(tmp_path, *words, "-o", "other.yaml", "--script", "agreement.yaml", check=False).stderr
+    assert (tmp_path / "agreement.yaml").read_text() == "mine"
+    assert "holdfast import people people.csv --subject id --as app" in holdfast(tmp_path, *words, "--force").stdout
+    holdfast(tmp_path, "agreement", "check", "agreement.yaml", "--strict")
+
+
+def test_a_terminal_is_asked_until_the_answers_are_valid(tmp_path):
+    (tmp_path / "people.csv").write_text(PEOPLE)
+    ours, theirs = pty.openpty()
+    os.write(ours, "\n".join(["shop", "Germany", "de", "", "operator", "acme", "", 'Acme "A" GmbH', "privacy@acme.example",
+                              "keeper", "", "", "", "dpo", "NO", "", "", "acme", ""]).encode())
+    done = run("agreement", "new", "people.csv", cwd=tmp_path, env=ENVIRONMENT | {"XDG_CONFIG_HOME": str(tmp_path)}, stdin=theirs)
+    os.close(ours)
+    os.close(theirs)
+    assert done.stderr.count("Expected") == 2 and "--as acme" in done.stdout
+    shown = holdfast(tmp_path, "agreement", "show", "agreement.yaml").stdout
+    assert all(part in shown for part in ("agreement shop", 'Acme "A" GmbH', "privacy@acme.example", "NO"))
+
+
+def test_keys_come_from_the_working_directory_or_from_files(tmp_path):
+    (tmp_path / "people.csv").write_text(PEOPLE)
+    holdfast(tmp_path, "init", "hf", "--trustee", "keeper", "--party", "acme")
+    (tmp_path / "hf/parties").mkdir(exist_ok=True)
+    for name, folder in (("acme", "hf/parties"), ("keeper", "hf/parties"), ("dpo", "."), ("stranger", ".")):
+        (tmp_path / folder / f"{name}.vkey").write_text(holdfast(tmp_path, "key", "new", name).stdout)
+    # Placeholders must not take the place of parties that have enrolled.
+    assert "acme, keeper" in holdfast(tmp_path, "agreement", "new", "people.csv", "--country", "DE", "--dir", "hf", check=False).stderr
+    draft = Draft(tmp_path, "people.csv", *PARTIES, "--dir", "hf")
+    assert draft.report["keys_needed"] == ["dpo"] and draft.report["imports"][0].endswith("--as acme --dir hf")
+    assert (tmp_path / "hf/keys/log.vkey").read_text().strip() in draft.text
+
+    Draft(tmp_path, "people.csv", *PARTIES, "--force")
+    path = tmp_path / "agreement.yaml"
+    path.write_text(path.read_text() + "# edited\n")
+    for wrong, code in (("stranger.vkey", "cli.draft.key"), ("dpo.key", "cli.key.private")):
+        assert code in holdfast(tmp_path, "agreement", "add-keys", path, "--party", wrong, check=False).stderr
+    assert holdfast(tmp_path, "agreement", "add-keys", path, "--party", "dpo.vkey", check=False).returncode == 1
+    holdfast(tmp_path, "agreement", "add-keys", path, "--dir", "hf")
+    assert path.read_text().endswith("# edited\n") and (tmp_path / "hf/keys/log.vkey").read_text().strip() in path.read_text()
+    holdfast(tmp_path, "agreement", "sign", path, "--key", "dpo.key", "-o", "agreement.signed")
+    assert "signed" in holdfast(tmp_path, "agreement", "add-keys", "agreement.signed", "--dir", "hf", check=False).stderr
+    (tmp_path / "other.vkey").write_text(holdfast(tmp_path, "key", "new", "dpo", "-o", "other.key").stdout)
+    assert "another key" in holdfast(tmp_path, "agreement", "add-keys", path, "--party", "other.vkey", check=False).stderr
+
+
+def test_a_party_in_a_third_country_is_reported(tmp_path):
+    (tmp_path / "people.csv").write_text(PEOPLE)
+    assert "rules: gdpr-transfers@" in Draft(tmp_path, "people.csv").text
+    draft = Draft(tmp_path, "people.csv", "--party-country", "app=US", "--force")
+    assert "gdpr-transfers" not in draft.text and "safeguard" in json.dumps(draft.report["to_check"])
+
+
+@pytest.mark.skipif(not CHINOOK.exists(), reason="needs the Chinook database in the shared data")
+def test_chinook(postgres, tmp_path):
+    with Draft(tmp_path, postgres.url(postgres.load_chinook())) as draft:
+        assert list(draft.collections) == ["customer", "employee", "invoice", "invoice_line"] and not draft.unsure and len(draft.left_out) == 7
+        customer = draft.read("1")
+        assert customer["customer"]["support_rep_id"] == "employee-3" and (len(customer["invoice"]), len(customer["invoice_line"])) == (7, 38)
+        assert draft.read("employee-1")["employee"]["birth_date"] == "1962-02-18"
+        draft.shell(draft.told["verify"])
+
+
+def test_django(postgres, tmp_path):
+    with of_schema(postgres, tmp_path, "django") as draft:
+        assert set(draft.unsure) == {"shop_customer.shoe_size", "shop_customer.notes"}
+        assert "--owner shop_product.updated_by_id" in draft.left_out["shop_product"]
+        buyer = draft.read("2")
+        assert buyer["shop_orderitem"][0]["quantity"] == 2 and set(buyer["shop_customer"]) == {"id", "phone", "birth_date"}
+        export = draft.export("2")
+        assert "canary-faith" in export and "pbkdf2" not in export and "canary-token" not in export
+        # Whoever approved the order gets none of it, and their erasure leaves it.
+        assert "Canary Road" not in draft.export("1")
+        draft.shell("holdfast erase 1 --yes --as app")
+        assert draft.read("2")["shop_order"][0]["shipping_address"] == "Canary Road 1"
+
+
+def test_rails_without_foreign_keys(postgres, tmp_path):
+    with of_schema(postgres, tmp_path, "rails", "--script", "import.sh") as draft:
+        assert draft.field("users.legacy") == ("raw text", "user.authorization.password") and draft.collections["roles_users"]["key"]
+        assert set(draft.left_out) == {"accounts", "active_storage_attachments", "roles", "schema_migrations"}
+        author = draft.read("1")
+        assert author["users"]["invited_by_id"] == "2" and author["posts"][0]["body"] == "canary\r\n\tbody" and author["posts"][0]["tags"] == ["a", "b c"]
+        draft.shell("holdfast get service 99 --as app", code=5)
+        assert PASSWORD not in (tmp_path / "import.sh").read_text()
+        draft.shell("./import.sh")
+        assert draft.read("1") == author
+        draft.shell("holdfast erase 2 --yes --as app")
+        assert not draft.read("1").get("messages")
+
+
+def test_awkward_names_and_types(postgres, tmp_path):
+    with of_schema(postgres, tmp_path, "awkward") as draft:
+        assert draft.field("kunden.erreichbar_unter") == ("text", "user.contact.email")
+        person = draft.read("1:1")
+        assert person["kunden"]["werber"] == "1:2" and len(person["archive_order"]) == 2 and person["verkaufe_order"][0]["wait"] == 90
+        assert draft.read("2:1")["kunden"]["nachname"] == "Schulz"
+        assert "123456789012345678901234567890" in draft.export("1:1") and not (tmp_path / "pwned").exists()
+
+
+def test_corrections_and_a_role_that_may_read_little(postgres, tmp_path):
+    database = postgres.create((SCHEMAS / "traders.sql").read_text() + f"""
+        CREATE ROLE reader LOGIN PASSWORD '{PASSWORD}';
+        GRANT SELECT ON customers, orders, suppliers, employees TO reader;""")
+    url = postgres.url(database, "reader", None) + f"?sslmode=disable&password={PASSWORD}"
+    draft = Draft(tmp_path, url, "--people", "suppliers", "--owner", "orders.employee_id", "--exclude", "employees.photo",
+                  "--category", "employees.notes=user.workplace", "--no-sample")
+    assert set(draft.collections) == {"customers", "employees", "suppliers", "orders"} and "may not read" in draft.left_out["order_details"]
+    assert draft.field("orders.customer_id")[0] == "subject" and draft.field("employees.notes")[1] == "user.workplace"
+    assert all("sslmode=disable" in line and "photo," not in line for line in draft.report["imports"])
+    refused = holdfast(tmp_path, "agreement", "new", postgres.url(database, "reader", "canary"), "-o", "other.yaml", check=False)
+    assert refused.returncode == 4 and "canary" not in refused.stderr
+
+
+@pytest.mark.full
+def test_prisma(postgres, tmp_path):
+    with of_schema(postgres, tmp_path, "prisma") as draft:
+        person = draft.read("ck1")
+        assert len(person["account"]) == 2 and person["profile"]["bio"] == "canary" and person["user"]["date_of_birth"] == "1990-03-31T22:00:00.000Z"
+        assert person["follows"][0]["following_id"] == "ck2" and "ck2" not in person["follows"][0]["id"]
+        assert not any(secret in draft.export("ck1") for secret in ("canary-session", "canary-access"))
+
+
+@pytest.mark.full
+def test_a_login_belongs_to_its_account(postgres, tmp_path):
+    with of_schema(postgres, tmp_path, "social") as draft:
+        person = draft.read("109000000000000001")
+        assert person["users"][0]["locale"] == "de" and person["follows"][0]["target_account_id"] == "109000000000000002"
+        export = draft.export("109000000000000001")
+        assert not any(secret in export for secret in ("canary-key", "canary-otp", "canary-code", "canary-oauth", "canary-block", "$2a$"))
+
+
+@pytest.mark.full
+def test_addresses_and_partitions(postgres, tmp_path):
+    with of_schema(postgres, tmp_path, "rental") as draft:
+        assert set(draft.collections) == {"customer", "staff", "customer_address", "staff_address", "payment", "rental"}
+        assert draft.read("staff-1")["staff_address"]["address"] == "Canary Road 2"
+        draft.shell("holdfast erase staff-1 --yes --as app")
+        assert sorted(each["amount"] for each in draft.read("1")["payment"]) == ["0.99", "2.99"]
+
+
+@pytest.mark.full
+def test_composite_keys_and_rows_of_nobody(postgres, tmp_path):
+    with of_schema(postgres, tmp_path, "traders") as draft:
+        assert [each["id"] for each in draft.read("KANAR")["order_details"]] == ["10248:1", "10248:2"]
+        assert draft.read("employees-1")["employees"]["reports_to"] == "employees-2"
+        assert "--people suppliers" in draft.left_out["suppliers"]

@@ -78,6 +78,7 @@ constexpr auto kRules = std::to_array<CategoryRule>({
      "iban bic bankaccount routingnumber sortcode kontonummer bankverbindung blz rib rekeningnummer cuentabancaria"},
     {"user.financial", "an income", Match::anywhere, Holds::anything,
      "salary income wage creditscore gehalt einkommen salaire salario stipendio salaris wynagrodzenie"},
+    {"user.financial", "a balance", Match::whole, Holds::anything, "balance accountbalance creditlimit guthaben saldo"},
     {"user.contact.email", "an e-mail address", Match::ending, Holds::text,
      "email emails mail emailaddress mailaddress emailadresse mailadresse emailadres courriel correo correoelectronico "
      "postaelettronica epost sahkoposti imeil"},
@@ -367,7 +368,7 @@ Category category_of(const SourceTable& table, std::size_t column, bool of_peopl
   }
   const bool is_open = own.type == FieldType::json || own.type == FieldType::bytes ||
                        any_listed(words, "note notes comment comments remarks description bemerkung notiz");
-  return {std::string(kUnsureCategory), is_open ? "it can hold anything" : "its name does not show what it holds"};
+  return {std::string(kUnsureCategory), is_open ? "it can hold anything" : "the name does not show what it holds"};
 }
 
 bool is_secret(std::string_view category) {

@@ -178,6 +178,20 @@ TEST(DraftFiles, rows_of_people_who_are_in_no_file) {
   EXPECT_EQ(drafting.checked().plan->collections.front().key, "event");
 }
 
+TEST(DraftFiles, not_everything_named_like_people_is) {
+  const Drafting drafting({file_of("users", "id;email"), file_of("oauth_clients", "id;name;secret"),
+                           file_of("user_agents", "id;text"), file_of("projects_users", "project_id;user_id")});
+  EXPECT_EQ(drafting.proposal.people.size(), 1u);
+  ASSERT_EQ(drafting.proposal.collections.size(), 2u);
+  EXPECT_TRUE(drafting.proposal.collections.back().key);
+}
+
+TEST(DraftFiles, the_users_of_an_organisation_stay_separate_people) {
+  const Drafting drafting({file_of("accounts", "id;first_name;last_name\nA1;a;b"),
+                           file_of("users", "id;account_id;email\n1;A1;a@b.example")});
+  EXPECT_EQ(drafting.proposal.people.size(), 2u);
+}
+
 TEST(DraftDocument, no_flow_gives_an_unsure_field_and_no_export_a_secret) {
   const agreement::PlanPtr plan = Drafting({file_of("users", "id;mystery;password;religion;email")}).checked().plan;
   ASSERT_TRUE(plan);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <optional>
+#include <set>
 
 #include "base/file.h"
 #include "base/plain.h"
@@ -88,6 +89,22 @@ std::vector<SourceColumn> columns_of(const std::vector<std::string>& header) {
   return out;
 }
 
+/// The import takes NULL in a text field for a name, unless it is told otherwise. A dump shows its word for no value
+/// in a column of ids, numbers or dates.
+void add_null_option(SourceTable& table, const std::vector<TableRow>& rows) {
+  std::set<std::string_view> words;
+  for (std::size_t at = 0; at < table.columns.size(); ++at) {
+    const SourceColumn& column = table.columns[at];
+    if (is_text(column.type) && !identified_by(column.name) && !may_name_person(column.name)) continue;
+    for (const TableRow& row : rows) {
+      if (const std::string_view cell = disclosure::trimmed(row.cells[at]); !cell.empty() && written::is_nothing(cell))
+        words.insert(cell);
+    }
+  }
+  if (!words.empty())
+    table.import_options.insert(table.import_options.end(), {"--null", fmt::format("{}", fmt::join(words, ","))});
+}
+
 Result<void> read_table(SourceTable& out, MappingOptions mapping, const FileOptions& options) {
   HF_TRY(const Header found, find_header(out.path, mapping, options));
   mapping.subject = found.name;
@@ -122,6 +139,7 @@ Result<void> read_table(SourceTable& out, MappingOptions mapping, const FileOpti
   while (disclosure::trimmed(header.back()).empty()) header.pop_back();
   out.columns = columns_of(header);
   infer_types(out, rows, table->has_commas_between());
+  add_null_option(out, rows);
   return {};
 }
 
@@ -158,7 +176,7 @@ Result<void> add_workbook(Source& source, const SourceTable& file, InputFile inp
   return {};
 }
 
-Result<void> add_file(Source& source, const std::string& path, const FileOptions& options) {
+Result<void> add_file(Source& source, const std::string& path, bool is_only, const FileOptions& options) {
   if (!is_named_as_table(path) || !require_no_pipe(path) || !is_plain_line(path)) {
     return fail(Code::invalid, "cli.draft.source", to_plain(path),
                 "expected a CSV or .xlsx file that is saved under a printable name, or one postgres:// URL");
@@ -177,15 +195,19 @@ Result<void> add_file(Source& source, const std::string& path, const FileOptions
     table.import_options.insert(table.import_options.end(), {"--encoding", options.encoding});
     read = read_table(table, mapping, options);
   }
-  if (read) source.tables.push_back(std::move(table));
-  return read;
+  if (!read && (is_only || read.error().slug != "cli.draft.header")) return read;
+  if (!read)
+    table.unusable =
+        "no row names its columns in a way that was recognised. If it has personal data, use --people or --owner";
+  source.tables.push_back(std::move(table));
+  return {};
 }
 
 }  // namespace
 
 Result<Source> read_files(const std::vector<std::string>& paths, const FileOptions& options) {
   Source source;
-  for (const std::string& path : paths) HF_CHECK(add_file(source, path, options));
+  for (const std::string& path : paths) HF_CHECK(add_file(source, path, paths.size() == 1, options));
   if (!paths.empty()) source.name = stem_of(paths.front());
   return source;
 }

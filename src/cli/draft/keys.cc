@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <optional>
 #include <unordered_set>
 
@@ -23,21 +24,6 @@ std::optional<std::size_t> first_column(const SourceTable& table, const ColumnTe
     if (table.columns[at].unusable.empty() && test(at)) return at;
   }
   return std::nullopt;
-}
-
-/// True if every sampled row has values in these columns, and no two rows have the same ones.
-bool is_unique_in_sample(const SourceTable& table, const Columns& columns) {
-  std::unordered_set<std::string> seen;
-  for (std::size_t row = 0; row < table.columns[columns.front()].sample.size(); ++row) {
-    std::string values;
-    for (const std::size_t at : columns) {
-      const std::string_view value = disclosure::trimmed(table.columns[at].sample[row]);
-      if (value.empty()) return false;
-      values.append(value).push_back('\0');
-    }
-    if (!seen.insert(std::move(values)).second) return false;
-  }
-  return true;
 }
 
 /// What the column identifies. A telephone number or a postal code identifies no row.
@@ -61,6 +47,7 @@ std::optional<Words> entity_of(const SourceTable& table, std::size_t at) {
 
 bool is_person_id(const SourceTable& table, std::size_t at) {
   const auto entity = entity_of(table, at);
+  if (at == 0 && entity == Words{"subject"}) return true;
   return entity && entity->size() == 1 && person_noun(entity->front()) != PersonNoun::none;
 }
 
@@ -76,22 +63,33 @@ bool is_linked(const SourceTable& table, std::size_t at) {
 
 bool is_plain_id(std::string_view column) { return is_listed(joined(split_words(column)), "id uuid guid pk"); }
 
+/// True for "roles_users" with a "role_id": its "user_id" is not its own id.
+bool is_join_table(const SourceTable& table) {
+  Words words = table_words(table.name);
+  if (words.size() != 2) return false;
+  return std::ranges::all_of(words, [&](const std::string& word) {
+    return std::ranges::any_of(table.columns, [&](const SourceColumn& column) {
+      return is_same_noun(joined(identified_by(column.name).value_or(Words())), word);
+    });
+  });
+}
+
 void infer_primary_key(SourceTable& table) {
   if (!table.primary_key.empty() && table.all_usable(table.primary_key)) return;
   table.primary_key.clear();
   for (const Columns& key : table.unique_keys) {
     if (table.primary_key.empty() && table.all_required(key) && table.all_usable(key)) table.primary_key = key;
   }
+  if (!table.primary_key.empty()) return;
   const bool of_people = table.is_of_people || person_noun(table_noun(table.name)) != PersonNoun::none;
   const ColumnTest is_plain = [&](std::size_t at) { return is_plain_id(table.columns[at].name); };
   const ColumnTest is_named = [&](std::size_t at) {
     const auto entity = entity_of(table, at);
-    return entity && identified_by(table.columns[at].name) && names_table(*entity, table.name);
+    return entity && identified_by(table.columns[at].name) && names_table(*entity, table.name) && !is_join_table(table);
   };
   const ColumnTest is_bare = [&](std::size_t at) { return entity_of(table, at) == Words(); };
   for (const ColumnTest& test : {is_plain, is_named, is_bare}) {
-    const auto found =
-        first_column(table, [&](std::size_t at) { return test(at) && is_unique_in_sample(table, {at}); });
+    const auto found = first_column(table, [&](std::size_t at) { return test(at) && table.is_unique_in_sample({at}); });
     if (found && table.primary_key.empty()) table.primary_key = {*found};
   }
   if (!table.primary_key.empty() || !of_people) return;
@@ -135,37 +133,52 @@ bool try_link(Source& source, std::size_t from, std::size_t at, std::size_t to) 
   return true;
 }
 
-/// Rails and Django store a link to any table as a type and an id.
-bool is_polymorphic(const SourceTable& table, const Words& entity) {
-  const std::string type = joined(entity) + "type";
-  return first_column(table, [&](std::size_t at) { return joined(split_words(table.columns[at].name)) == type; })
-      .has_value();
-}
-
-/// The one table that `entity` names, preferably in the schema of the table that refers to it.
-std::optional<std::size_t> table_named(const Source& source, const Words& entity, const std::string& schema) {
-  std::vector<std::size_t> all, near;
-  for (std::size_t at = 0; at < source.tables.size(); ++at) {
-    const SourceTable& table = source.tables[at];
-    if (table.primary_key.empty() || !names_table(entity, table.name)) continue;
-    all.push_back(at);
-    if (table.schema == schema && is_same_noun(joined(entity), joined(table_words(table.name)))) near.push_back(at);
+/// Finds tables by the names that columns give them.
+class TableIndex {
+ public:
+  explicit TableIndex(const Source& source) : source_(source) {
+    for (std::size_t at = 0; at < source.tables.size(); ++at) {
+      const Words words = table_words(source.tables[at].name);
+      for (std::size_t first = 0; first < words.size() && !source.tables[at].primary_key.empty(); ++first) {
+        const std::string name = joined(std::span(words).subspan(first));
+        if (name.find('?') == std::string::npos) entries_[std::string(noun_stem(name))].push_back({at, first == 0});
+      }
+    }
   }
-  if (near.size() == 1) return near.front();
-  return all.size() == 1 ? std::optional(all.front()) : std::nullopt;
-}
 
-void link_by_table_names(Source& source, std::size_t from) {
+  /// The one table that `entity` names. If several do, the one in `schema` whose whole name it is.
+  std::optional<std::size_t> find(const Words& entity, const std::string& schema) const {
+    const auto found = entries_.find(noun_stem(joined(entity)));
+    if (found == entries_.end()) return std::nullopt;
+    std::vector<Entry> entries = found->second;
+    if (entries.size() > 1) {
+      std::erase_if(entries, [&](const Entry& each) {
+        return !each.is_whole_name || source_.tables[each.table].schema != schema;
+      });
+    }
+    return entries.size() == 1 ? std::optional(entries.front().table) : std::nullopt;
+  }
+
+ private:
+  struct Entry {
+    std::size_t table;
+    bool is_whole_name;
+  };
+  const Source& source_;
+  std::map<std::string, std::vector<Entry>, std::less<>> entries_;
+};
+
+void link_by_table_names(Source& source, std::size_t from, const TableIndex& index) {
   const SourceTable& table = source.tables[from];
   for (std::size_t at = 0; at < table.columns.size(); ++at) {
     auto entity = entity_of(table, at);
     if (!entity || entity->empty() || !table.columns[at].unusable.empty() || is_linked(table, at) ||
-        is_polymorphic(table, *entity))
+        is_polymorphic(table, at))
       continue;
-    auto target = table_named(source, *entity, table.schema);
+    auto target = index.find(*entity, table.schema);
     // "target_account_id" names an account, but "stripe_customer_id" is another system's id.
     const bool has_role = relation_of(table.columns[at].name) != Relation::unknown;
-    if (!target && has_role) target = table_named(source, {entity->back()}, table.schema);
+    if (!target && has_role) target = index.find({entity->back()}, table.schema);
     if (target && (*target != from || (has_role && table.primary_key != Columns{at})))
       try_link(source, from, at, *target);
   }
@@ -199,7 +212,7 @@ void link_to_people(Source& source, std::size_t from, const std::vector<PersonTa
       if (id.size() == 1)
         source.tables[from].foreign_keys.push_back(
             {.columns = {at}, .target = main, .target_columns = id, .declared = false});
-    } else if (names_person_by_role(column.name) && !is_polymorphic(table, entity_of(table, at).value_or(Words()))) {
+    } else if (names_person_by_role(column.name) && !is_polymorphic(table, at)) {
       const bool lists_people = std::ranges::count(people, from, &PersonTable::table) > 0;
       if (lists_people || people.size() == 1) try_link(source, from, at, lists_people ? from : main);
     }
@@ -209,12 +222,12 @@ void link_to_people(Source& source, std::size_t from, const std::vector<PersonTa
 /// A file of people whose id is not named like the file: "export.csv" with "customer_id", or with only an address.
 void infer_person_id(SourceTable& table) {
   const bool named = table.is_of_people || person_noun(table_noun(table.name)) != PersonNoun::none;
-  const bool may_list_people = named || (topic_of(table.name).category.empty() && !identifying_columns(table).empty());
-  if (!table.primary_key.empty() || !may_list_people || table.owner_column) return;
+  const bool may_list_people = named || (topic_of(table.name).category.empty() && has_personal_columns(table));
+  if (!table.primary_key.empty() || !may_list_people || table.owner_column || is_join_table(table)) return;
   const auto id = first_column(table, [&](std::size_t at) { return is_person_id(table, at); });
-  if (id && (is_linked(table, *id) || !is_unique_in_sample(table, {*id}))) return;
+  if (id && (is_linked(table, *id) || !table.is_unique_in_sample({*id}))) return;
   const auto email =
-      first_column(table, [&](std::size_t at) { return is_email(table, at) && is_unique_in_sample(table, {at}); });
+      first_column(table, [&](std::size_t at) { return is_email(table, at) && table.is_unique_in_sample({at}); });
   if (id) {
     table.primary_key = {*id};
   } else if (email) {
@@ -257,7 +270,7 @@ void infer_row_key(SourceTable& table, const std::vector<PersonTable>& people) {
   const bool has_other_id = first_column(table, [&](std::size_t at) { return at != person && is_id(at); }).has_value();
   const bool is_single =
       topic == "user.account.settings" || topic == "user.contact.address" || (topic.empty() && !has_other_id);
-  if (is_single && table.sample_is_whole && is_unique_in_sample(table, {person})) {
+  if (is_single && table.sample_is_whole && table.is_unique_in_sample({person})) {
     table.primary_key = {person};
     table.doubt =
         "it seems to have one row for each person. If a person has several, add a column that tells them apart";
@@ -270,7 +283,7 @@ void infer_row_key(SourceTable& table, const std::vector<PersonTable>& people) {
   const ColumnTest is_date = [&](std::size_t at) { return table.columns[at].type == FieldType::date; };
   for (const ColumnTest& test : {is_row_id, ColumnTest(is_id), is_time, is_date}) {
     const auto found = first_column(table, [&](std::size_t at) {
-      return at != person && test(at) && is_unique_in_sample(table, {person, at});
+      return at != person && test(at) && table.is_unique_in_sample({person, at});
     });
     if (!found) continue;
     table.primary_key = {person, *found};
@@ -282,10 +295,20 @@ void infer_row_key(SourceTable& table, const std::vector<PersonTable>& people) {
 
 }  // namespace
 
+bool is_polymorphic(const SourceTable& table, std::size_t column) {
+  const auto entity = identified_by(table.columns[column].name);
+  // A "user_type" next to a "user_id" is the kind of user.
+  if (!entity || entity->empty() || person_noun(entity->back()) != PersonNoun::none) return false;
+  const std::string type = *entity == Words{"object"} ? "contenttypeid" : joined(*entity) + "type";
+  return std::ranges::any_of(table.columns,
+                             [&](const SourceColumn& other) { return joined(split_words(other.name)) == type; });
+}
+
 void infer_keys(Source& source) {
   const bool of_files = !source.is_database();
   for (SourceTable& table : source.tables) infer_primary_key(table);
-  for (std::size_t at = 0; at < source.tables.size(); ++at) link_by_table_names(source, at);
+  const TableIndex index(source);
+  for (std::size_t at = 0; at < source.tables.size(); ++at) link_by_table_names(source, at, index);
   if (of_files) std::ranges::for_each(source.tables, infer_person_id);
   if (of_files && find_person_tables(source).empty()) imply_people(source);
   const std::vector<PersonTable> people = find_person_tables(source);

@@ -10,7 +10,7 @@ constexpr std::string_view kFiller =
     "tbl tb t dim export exports dump data daten list liste lista table all final copy new old csv sheet";
 constexpr std::string_view kPeople =
     "user customer client person people patient student pupil subscriber applicant candidate donor passenger player "
-    "citizen buyer shopper learner lead subject appuser customuser "
+    "citizen buyer shopper learner lead appuser customuser "
     "kunde kundin benutzer nutzer mitglied mitglieder schuler schueler bewerber abonnent "
     "utilisateur personne adherent abonne eleve etudiant usuario cliente persona paciente alumno socio "
     "utente paziente iscritto pessoa utilizador klant gebruiker persoon lid leden leerling "

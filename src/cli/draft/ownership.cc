@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/plain.h"
+#include "cli/draft/keys.h"
 #include "cli/draft/nouns.h"
 #include "disclosure/unicode.h"
 
@@ -142,6 +143,10 @@ std::optional<Ownership::Candidate> Ownership::by_person(const SourceTable& tabl
       out.score += kOwnerRole;
       break;
   }
+  if (is_same_person(source_, table, key) && !table.is_unique(key.columns)) {
+    out.doubt = fmt::format(
+        "each row is taken for the same person as its {}. If several people share one, use --people", column);
+  }
   if (!key.declared && !named && !source_.tables[key.target].is_implied) {
     out.doubt = fmt::format("only its name suggests that {} holds ids of {}", column, source_.tables[key.target].label);
   }
@@ -239,6 +244,11 @@ std::string Ownership::why_left_out(std::size_t at) const {
     }
   }
   for (std::size_t column = 0; column < table.columns.size(); ++column) {
+    if (is_polymorphic(table, column)) {
+      return fmt::format(
+          "{} can point into any table, so its rows may belong to people. Add a collection and a query yourself",
+          table.columns[column].name);
+    }
     if (!may_name_person(table.columns[column].name) || table.primary_key == Columns{column}) continue;
     return fmt::format("{} may name a person, but matches no table of people. If it holds their ids, use --owner {}",
                        table.columns[column].name, shell_word(table.label_of(column)));

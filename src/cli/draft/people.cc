@@ -24,8 +24,8 @@ PersonNoun noun_of(const SourceTable& table) {
 
 /// The kinds of identifying data that a table has.
 struct Identity {
-  bool first_name = false, last_name = false, birth = false, email = false, username = false, password = false,
-       any = false;
+  bool name = false, first_name = false, last_name = false, birth = false, email = false, username = false,
+       password = false, any = false;
   /// An organisation has a name, an e-mail address and a telephone too, but not these.
   bool is_personal() const { return (first_name && last_name) || birth || ((email || username) && password); }
 };
@@ -33,8 +33,9 @@ struct Identity {
 Identity identity_of(const SourceTable& table) {
   Identity out;
   for (const SourceColumn& column : table.columns) {
-    const auto category = category_by_name(column.name, column.type, false);
+    const auto category = category_by_name(column.name, column.type, true);
     if (!category) continue;
+    out.name |= category->name == "user.name";
     out.first_name |= category->name == "user.name.first";
     out.last_name |= category->name == "user.name.last";
     out.birth |= category->name == "user.demographic.date_of_birth";
@@ -46,6 +47,17 @@ Identity identity_of(const SourceTable& table) {
   return out;
 }
 
+/// "oauth_clients" and "user_agents" are named like people too, so a longer name needs more evidence.
+bool is_named_like_people(const SourceTable& table, const Identity& identity) {
+  const PersonNoun noun = noun_of(table);
+  if (noun != PersonNoun::person && noun != PersonNoun::staff) return false;
+  if (identity.any) return true;
+  if (!topic_of(table.name).category.empty()) return false;
+  if (table_words(table.name).size() == 1) return noun == PersonNoun::person || identity.name;
+  return table.path.empty() ? is_listed_noun(table_noun(table.name), "user customer person employee")
+                            : noun == PersonNoun::person;
+}
+
 /// Why the table may list people, before its foreign keys are considered.
 std::optional<std::string> reason_for_people(const SourceTable& table, bool is_only_candidate) {
   if (!table.unusable.empty() || table.primary_key.empty() || !table.all_usable(table.primary_key)) return std::nullopt;
@@ -55,15 +67,15 @@ std::optional<std::string> reason_for_people(const SourceTable& table, bool is_o
   const PersonNoun noun = noun_of(table);
   if (noun == PersonNoun::none && !topic_of(table.name).category.empty()) return std::nullopt;
   const Identity identity = identity_of(table);
-  const bool by_name = noun == PersonNoun::person || noun == PersonNoun::staff;
+  const bool by_name = is_named_like_people(table, identity);
   const bool is_login =
       identity.username || identity.last_name || (identity.email && !is_same_noun(table_noun(table.name), "account"));
   if (!by_name && !identity.is_personal() && !(noun == PersonNoun::possible && is_login) &&
-      !(is_only_candidate && identity.any)) {
+      !(is_only_candidate && has_personal_columns(table))) {
     return std::nullopt;
   }
   std::vector<std::string> columns = identifying_columns(table);
-  if (columns.empty()) return "it is named like a table of people";
+  if (columns.empty()) return by_name ? "its name or its id says so" : "its columns describe a person";
   columns.resize(std::min<std::size_t>(columns.size(), 3));
   return fmt::format("it has {}", fmt::join(columns, ", "));
 }
@@ -73,13 +85,16 @@ bool belongs_to_others(const Source& source, std::size_t at, const std::set<std:
   const SourceTable& table = source.tables[at];
   if (table.is_of_people) return false;
   const PersonNoun noun = noun_of(table);
-  const bool has_own_people = (noun == PersonNoun::person || noun == PersonNoun::staff) && identity_of(table).any;
+  const Identity identity = identity_of(table);
+  const bool has_own_people =
+      (noun == PersonNoun::person || noun == PersonNoun::staff) && (identity.any || identity.name);
   return std::ranges::any_of(table.foreign_keys, [&](const ForeignKey& key) {
     if (key.target == at || !candidates.contains(key.target)) return false;
     if (is_same_person(source, table, key)) return true;
     const Relation relation = relation_of(table.columns[key.columns.back()].name);
     const bool may_own = relation == Relation::unknown || relation == Relation::owner;
-    return !has_own_people && may_own && (table.all_required(key.columns) || table.is_unique(key.columns));
+    return !has_own_people && may_own &&
+           (!identity.any || table.all_required(key.columns) || table.is_unique(key.columns));
   });
 }
 
@@ -127,14 +142,23 @@ std::vector<std::string> identifying_columns(const SourceTable& table) {
   return out;
 }
 
+bool has_personal_columns(const SourceTable& table) {
+  const auto is_personal = [](const SourceColumn& column) {
+    return category_by_name(column.name, column.type, true).has_value();
+  };
+  return !identifying_columns(table).empty() || std::ranges::count_if(table.columns, is_personal) > 1;
+}
+
 bool is_same_person(const Source& source, const SourceTable& table, const ForeignKey& key) {
   if (!table.all_required(key.columns)) return false;
   const std::string& column = table.columns[key.columns.back()].name;
   if (relation_of(column) != Relation::unknown && relation_of(column) != Relation::owner) return false;
   if (table.is_unique(key.columns)) return true;
-  // Logins often lack the constraint. The table of an organisation's accounts is no table of people to begin with.
-  return is_same_noun(table_noun(table.name), "user") &&
-         is_listed_noun(table_noun(source.tables[key.target].name), "account person profile");
+  // Logins often lack the constraint. An organisation's account has several users, and no user name.
+  const SourceTable& target = source.tables[key.target];
+  const std::string noun = table_noun(target.name);
+  return is_same_noun(table_noun(table.name), "user") && table.is_unique_in_sample(key.columns) &&
+         (is_listed_noun(noun, "person profile") || (is_same_noun(noun, "account") && identity_of(target).username));
 }
 
 std::vector<PersonTable> find_person_tables(const Source& source) {

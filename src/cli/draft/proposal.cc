@@ -51,11 +51,24 @@ class CollectionBuilder {
     for (const std::string& doubt : {table_.doubt, out_.rows.doubt}) {
       if (!doubt.empty()) proposal_.doubts.push_back({table_.label, doubt});
     }
+    if (!source_.is_database() && !table_.sample_is_whole) {
+      proposal_.doubts.push_back(
+          {table_.label, "only the first rows were examined. The import's --dry-run checks all of them"});
+    }
+    if (is_commercial()) {
+      proposal_.doubts.push_back(
+          {table_.label, "a person's erasure removes these rows. If a law requires keeping them, add a legal-hold"});
+    }
     note_rows_without_owner();
     return std::move(out_);
   }
 
  private:
+  bool is_commercial() const {
+    const std::string_view topic = topic_of(table_.name).category;
+    return !out_.rows.path.empty() && (topic == "user.payment" || topic == "user.behavior.purchase_history");
+  }
+
   /// The path to the second person whom this column names.
   std::optional<Path> person_in(std::size_t column) const {
     for (const ForeignKey& key : table_.foreign_keys) {
@@ -120,9 +133,13 @@ class CollectionBuilder {
     ProposedKey key{"", columns, category_of_rows(table_, of_people_),
                     source_.is_database() && (columns.empty() || names_person)};
     is_key_plain_ = columns.size() == 1 && !names_person && has_other_columns(columns.front());
+    const std::string of_rows = key.category.name;
     for (const std::size_t at : key.is_hashed ? Columns() : columns) {
       const Category own = category_at(at);
-      if (columns.size() == 1 || !own.is_sure() || is_secret(own.name) || is_sensitive(own.name)) key.category = own;
+      if (columns.size() > 1 && (own.name == of_rows || own.name == key.category.name || is_secret(key.category.name)))
+        continue;
+      const bool is_mixed = key.category.name != of_rows && !is_secret(own.name);
+      key.category = is_mixed ? Category{std::string(kUnsureCategory), "it combines different kinds of data"} : own;
     }
     const auto is_id = [](const SourceColumn& column) { return joined(split_words(column.name)) == "id"; };
     key.name = names_.take(is_key_plain_                                ? table_.columns[columns.front()].name
@@ -130,9 +147,9 @@ class CollectionBuilder {
                                                                         : "id",
                            "key");
     if (columns.empty()) {
-      proposal_.doubts.push_back(
-          {table_.label,
-           "it has no primary key, so the key is a hash of the row. A changed row becomes a second record"});
+      proposal_.doubts.push_back({table_.label,
+                                  "it has no primary key, so the key is a hash of the row. Equal rows are rejected, "
+                                  "and a changed row becomes a second record"});
     } else if (names_person && !key.is_hashed) {
       proposal_.doubts.push_back(
           {table_.label,
@@ -200,9 +217,8 @@ class CollectionBuilder {
         (other->is_staff && other != owner) || relation == Relation::incidental || relation == Relation::creator;
     const bool is_needed = table_.all_required(key.columns) || key.cascades;
     // One party's erasure must not take a purchase or a payment from the other.
-    const std::string_view topic = topic_of(table_.name).category;
-    const bool stands_alone = out_.rows.is_one_per_person || of_people_ || topic == "user.payment" ||
-                              topic == "user.behavior.purchase_history";
+
+    const bool stands_alone = out_.rows.is_one_per_person || of_people_ || is_commercial();
     const bool removes = is_needed && !is_clerk && !stands_alone;
     Category category{"user.social", fmt::format("a person of {}, whose erasure {}", target.label,
                                                  removes ? "removes the record" : "leaves the rest")};
@@ -244,12 +260,12 @@ class CollectionBuilder {
     if (out_.rows.is_pointed_at)
       return fmt::format("the row of {} that {} points to", table_.label,
                          people.label_of(path.front().target_columns.back()));
-    std::string out = fmt::format("{} of {} belongs to the person in {}", out_.key ? "each row" : "at most one row",
-                                  table_.label, column_names(table_, subject_columns_));
+    std::string out =
+        fmt::format("each row of {} belongs to the person in {}", table_.label, column_names(table_, subject_columns_));
     for (std::size_t i = 1; i < path.size(); ++i)
       out += " -> " + source_.tables[path[i - 1].target].label_of(path[i].columns.back());
-    return people.is_implied ? out
-                             : fmt::format("{} ({}{})", out, people.label, path.back().declared ? "" : ", by its name");
+    if (!people.is_implied) out += fmt::format(" ({}{})", people.label, path.back().declared ? "" : ", by its name");
+    return out_.key ? out : out + ", who has at most one";
   }
 
   const Source& source_;
@@ -294,9 +310,10 @@ void note_separate_people(const Source& source, Proposal& proposal) {
     const PersonTable& each = proposal.people[i];
     proposal.doubts.push_back(
         {source.tables[each.table].label,
-         fmt::format("its people are other subjects than those of {}{}. Somebody who is in both must be erased twice",
-                     source.tables[proposal.people.front().table].label,
-                     each.id_prefix.empty() ? "" : fmt::format(", and their ids begin with '{}'", each.id_prefix))});
+         fmt::format(
+             "its people are separate subjects from those of {}{}. Somebody who is in both must be erased twice",
+             source.tables[proposal.people.front().table].label,
+             each.id_prefix.empty() ? "" : fmt::format(", and their ids begin with '{}'", each.id_prefix))});
   }
 }
 

@@ -1,7 +1,6 @@
 // The tables from which an agreement is drafted, whether they come from files or from a database.
 #pragma once
 
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -59,20 +58,13 @@ struct SourceTable {
   bool is_of_people = false;                  ///< as the user said
   std::optional<std::size_t> owner_column{};  ///< as the user said
 
-  bool all_usable(const Columns& some) const {
-    return std::ranges::all_of(some, [this](std::size_t at) { return columns[at].unusable.empty(); });
-  }
-  bool all_required(const Columns& some) const {
-    return std::ranges::all_of(some, [this](std::size_t at) { return columns[at].required; });
-  }
   std::string label_of(std::size_t column) const { return label + "." + columns[column].name; }
-  /// True if no two rows have the same values in these columns.
-  bool is_unique(const Columns& some) const {
-    const auto within = [&some](const Columns& key) {
-      return !key.empty() && std::ranges::all_of(key, [&](std::size_t at) { return std::ranges::count(some, at) > 0; });
-    };
-    return within(primary_key) || std::ranges::any_of(unique_keys, within);
-  }
+  bool all_usable(const Columns& some) const;
+  bool all_required(const Columns& some) const;
+  /// True if a key says that no two rows have the same values in these columns.
+  bool is_unique(const Columns& some) const;
+  /// True if every sampled row has values in these columns, and no two rows have the same ones.
+  bool is_unique_in_sample(const Columns& some) const;
 };
 
 /// Something that the user should check, or that was left out.

@@ -78,17 +78,6 @@ std::vector<Letter> letters_of(std::string_view name) {
   return out;
 }
 
-/// The part of a noun that its singular and plural share in most European languages.
-std::string_view noun_stem(std::string_view word) {
-  constexpr std::size_t kStemMin = 4;
-  if (word == "people") return "person";
-  if (word.size() == kStemMin && word.ends_with('s')) word.remove_suffix(1);
-  while (word.size() > kStemMin && (word.find_last_of("aeiouys") == word.size() - 1 || word.ends_with("en"))) {
-    word.remove_suffix(1);
-  }
-  return word;
-}
-
 template <class Matches>
 bool any_word_of(std::string_view list, const Matches& matches) {
   while (!list.empty()) {
@@ -131,6 +120,16 @@ bool is_listed(std::string_view word, std::string_view list) {
 
 bool any_listed(std::span<const std::string> words, std::string_view list) {
   return std::ranges::any_of(words, [list](const std::string& word) { return is_listed(word, list); });
+}
+
+std::string_view noun_stem(std::string_view word) {
+  constexpr std::size_t kStemMin = 4;
+  if (word == "people") return "person";
+  if (word.size() == kStemMin && word.ends_with('s')) word.remove_suffix(1);
+  while (word.size() > kStemMin && (word.find_last_of("aeiouys") == word.size() - 1 || word.ends_with("en"))) {
+    word.remove_suffix(1);
+  }
+  return word;
 }
 
 bool is_same_noun(std::string_view one, std::string_view other) {

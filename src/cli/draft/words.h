@@ -21,6 +21,8 @@ std::string joined(std::span<const std::string> words);
 /// True if `word` is in `list`, whose words are separated by single spaces.
 bool is_listed(std::string_view word, std::string_view list);
 bool any_listed(std::span<const std::string> words, std::string_view list);
+/// The part of a noun that its singular and plural share in most European languages.
+std::string_view noun_stem(std::string_view word);
 /// True if the two are the singular or plural of one noun, as far as their endings show.
 bool is_same_noun(std::string_view one, std::string_view other);
 /// As is_listed, for the singular or the plural.
