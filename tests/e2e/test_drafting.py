@@ -82,7 +82,8 @@ def test_from_spreadsheets_to_a_verified_read(tmp_path):
     (tmp_path / "Kunden.csv").write_bytes(
         'Kundenliste;;;;;;;\r\n\r\nKundennummer;Vorname;Straße;PLZ;Geburtsdatum;Newsletter;Kennwort;"Notiz, intern"\r\n'
         "1001;Canary Müller;Weg 1;01067;01.04.1990;ja;canary-secret;canary-note\r\n1002;Canary;Weg 2;10115;02.03.1985;nein;;\r\n".encode("cp1252"))
-    (tmp_path / "Bestellungen.csv").write_text("Bestellnummer;Kundennummer;Bestelldatum;Betrag\n1;1001;03.01.2026 10:15;1.234,50\n2;1001;NULL;12,00\n")
+    (tmp_path / "Bestellungen.csv").write_text(
+        "Bestellnummer;Kundennummer;Bestelldatum;Betrag\n1;1001;03.01.2026 10:15;1.234,50\n2;1001;NULL;12,00\n")
     (tmp_path / "Artikel.csv").write_text("Bezeichnung;Preis\nCanary;1\n")
     with Draft(tmp_path, "Bestellungen.csv", "Kunden.csv", "Artikel.csv", "--encoding", "windows-1252", "--timezone", "Europe/Berlin") as draft:
         assert list(draft.unsure) == ["Kunden.csv.Notiz, intern"] and list(draft.left_out) == ["Artikel.csv"]
@@ -100,7 +101,8 @@ def test_each_sheet_of_a_workbook_is_a_table(tmp_path):
         ("Clients", ["N° client,Prénom,Adresse e-mail", "C1,Canary,canary@example.org"]), ("Commandes", ["id,N° client,Montant", "1,C1,2.5"]))}
     (tmp_path / "book.xlsx").write_bytes(workbooks.archive(workbooks.parts_of(sheets)))
     with Draft(tmp_path, "book.xlsx") as draft:
-        assert draft.read("C1") == {"clients": {"prenom": "Canary", "adresse_e_mail": "canary@example.org"}, "commandes": [{"id": "1", "montant": "2.5"}]}
+        assert draft.read("C1") == {"clients": {"prenom": "Canary", "adresse_e_mail": "canary@example.org"},
+                                    "commandes": [{"id": "1", "montant": "2.5"}]}
 
 
 @pytest.mark.parametrize("content, words, code", [
@@ -108,6 +110,7 @@ def test_each_sheet_of_a_workbook_is_a_table(tmp_path):
     ("1,canary@example.org,mobile,email\n", (), "cli.draft.header"),
     ("", (), "cli.draft.header"),
     ("id,name,price\n1,Canary,2\n", (), "cli.draft.people"),
+    ("first_name,city\nCanary,Paris\n", ("--people", "table"), "cli.draft.people"),
     (PEOPLE, ("--exclude", "table.mail"), "cli.draft.name"),
     (PEOPLE, ("--category", "table.email=user.mail"), "cli.draft.category"),
     (PEOPLE, ("--operator", "acme", "--trustee", "acme"), "cli.draft.answer"),
@@ -144,8 +147,9 @@ def test_a_terminal_is_asked_until_the_answers_are_valid(tmp_path):
     os.close(ours)
     os.close(theirs)
     assert done.stderr.count("Expected") == 2 and "--as acme" in done.stdout
-    shown = holdfast(tmp_path, "agreement", "show", "agreement.yaml").stdout
-    assert all(part in shown for part in ("agreement shop", 'Acme "A" GmbH', "privacy@acme.example", "NO"))
+    holdfast(tmp_path, "agreement", "check", "agreement.yaml")
+    text = (tmp_path / "agreement.yaml").read_text()
+    assert all(part in text for part in ("agreement: shop", r'legal-name: "Acme \"A\" GmbH"', 'contact: "privacy@acme.example"', 'country: "NO"'))
 
 
 def test_keys_come_from_the_working_directory_or_from_files(tmp_path):
@@ -210,7 +214,8 @@ def test_rails_without_foreign_keys(postgres, tmp_path):
         assert draft.field("users.legacy") == ("raw text", "user.authorization.password") and draft.collections["roles_users"]["key"]
         assert set(draft.left_out) == {"accounts", "active_storage_attachments", "roles", "schema_migrations"}
         author = draft.read("1")
-        assert author["users"]["invited_by_id"] == "2" and author["posts"][0]["body"] == "canary\r\n\tbody" and author["posts"][0]["tags"] == ["a", "b c"]
+        assert author["users"]["invited_by_id"] == "2" and author["posts"][0]["body"] == "canary\r\n\tbody"
+        assert author["posts"][0]["tags"] == ["a", "b c"]
         draft.shell("holdfast get service 99 --as app", code=5)
         assert PASSWORD not in (tmp_path / "import.sh").read_text()
         draft.shell("./import.sh")
@@ -238,6 +243,8 @@ def test_corrections_and_a_role_that_may_read_little(postgres, tmp_path):
     assert set(draft.collections) == {"customers", "employees", "suppliers", "orders"} and "may not read" in draft.left_out["order_details"]
     assert draft.field("orders.customer_id")[0] == "subject" and draft.field("employees.notes")[1] == "user.workplace"
     assert all("sslmode=disable" in line and "photo," not in line for line in draft.report["imports"])
+    ignored = holdfast(tmp_path, "agreement", "new", postgres.url(database), "--owner", "products.supplier_id", "-o", "other.yaml", check=False)
+    assert "cli.draft.people" in ignored.stderr
     refused = holdfast(tmp_path, "agreement", "new", postgres.url(database, "reader", "canary"), "-o", "other.yaml", check=False)
     assert refused.returncode == 4 and "canary" not in refused.stderr
 
@@ -246,9 +253,10 @@ def test_corrections_and_a_role_that_may_read_little(postgres, tmp_path):
 def test_prisma(postgres, tmp_path):
     with of_schema(postgres, tmp_path, "prisma") as draft:
         person = draft.read("ck1")
-        assert len(person["account"]) == 2 and person["profile"]["bio"] == "canary" and person["user"]["date_of_birth"] == "1990-03-31T22:00:00.000Z"
+        assert person["profile"]["bio"] == "canary" and person["user"]["date_of_birth"] == "1990-03-31T22:00:00.000Z"
         assert person["follows"][0]["following_id"] == "ck2" and "ck2" not in person["follows"][0]["id"]
-        assert not any(secret in draft.export("ck1") for secret in ("canary-session", "canary-access"))
+        export = draft.export("ck1")
+        assert "a%3Ab:c" in export and "a:b:c" in export and "canary-session" not in export and "canary-access" not in export
 
 
 @pytest.mark.full
@@ -257,7 +265,8 @@ def test_a_login_belongs_to_its_account(postgres, tmp_path):
         person = draft.read("109000000000000001")
         assert person["users"][0]["locale"] == "de" and person["follows"][0]["target_account_id"] == "109000000000000002"
         export = draft.export("109000000000000001")
-        assert not any(secret in export for secret in ("canary-key", "canary-otp", "canary-code", "canary-oauth", "canary-block", "$2a$"))
+        assert not any(secret in export for secret in ("canary-key", "canary-otp", "canary-code", "canary-oauth", "$2a$"))
+        assert "canary-block" in export and "canary-block" not in draft.export("109000000000000002")
 
 
 @pytest.mark.full

@@ -295,7 +295,8 @@ Category category_of_ids(const Source& source, const std::vector<PersonTable>& p
   for (const PersonTable& each : people) {
     const SourceTable& table = source.tables[each.table];
     for (const std::size_t at : table.primary_key) {
-      const Category category = category_of(table, at, true);
+      const std::string& given = table.columns[at].category;
+      const Category category = given.empty() ? category_of(table, at, true) : Category{given, ""};
       if (category.is_sure() && category.name != "user.account") categories.insert(category.name);
     }
   }
@@ -317,12 +318,45 @@ void note_separate_people(const Source& source, Proposal& proposal) {
   }
 }
 
+/// An option without effect would leave the user believing that the draft follows it.
+Result<void> require_followed(const Source& source, const Ownership& ownership) {
+  for (std::size_t at = 0; at < source.tables.size(); ++at) {
+    const SourceTable& table = source.tables[at];
+    if (table.is_of_people && !ownership.person_table(at)) {
+      const bool lacks_id = table.unusable.empty() && table.primary_key.empty();
+      return fail(Code::invalid, "cli.draft.people", "--people " + table.label,
+                  fmt::format("this table cannot list subjects: {}",
+                              lacks_id ? "it has no id. Name one as TABLE=COLUMN" : ownership.why_left_out(at)));
+    }
+    if (!table.owner_column) continue;
+    const std::size_t column = *table.owner_column;
+    const auto follows = [&](const Owned& rows) {
+      return rows.table == at && !rows.path.empty() && std::ranges::count(rows.path.front().columns, column) > 0;
+    };
+    if (std::ranges::any_of(ownership.owned(), follows)) continue;
+    return fail(Code::invalid, "cli.draft.people", "--owner " + table.label_of(column),
+                "this column does not lead to the id of a table of people; name that table with --people");
+  }
+  return {};
+}
+
+void note_patients(const Source& source, Proposal& proposal) {
+  for (const PersonTable& each : proposal.people) {
+    const SourceTable& table = source.tables[each.table];
+    if (!is_listed_noun(table_noun(table.name), "patient paciente paziente pacjent")) continue;
+    proposal.doubts.push_back(
+        {table.label, "any row about a patient may be health data, whatever its columns are called"});
+  }
+}
+
 }  // namespace
 
 Result<Proposal> propose(const Source& source) {
   const Ownership ownership(source);
+  HF_CHECK(require_followed(source, ownership));
   Proposal out{ownership.people(), category_of_ids(source, ownership.people()), {}, {}, {}, {}};
   note_separate_people(source, out);
+  note_patients(source, out);
   Names names;
   std::set<std::size_t> placed;
   for (const Owned& rows : ownership.owned()) {

@@ -49,7 +49,8 @@ struct Proposal {
   std::vector<Remark> left_out;                 ///< tables and columns
 };
 
-/// `source` has its keys (keys.h). invalid "cli.draft.people" if no table leads to a person.
+/// `source` has its keys (keys.h). invalid "cli.draft.people" if no table leads to a person,
+/// or if --people or --owner cannot be followed.
 Result<Proposal> propose(const Source& source);
 
 }  // namespace holdfast::cli::draft

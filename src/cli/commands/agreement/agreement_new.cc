@@ -206,11 +206,14 @@ void print_draft_as_json(const Drafted& drafted, const std::string& path) {
                                  {"read", drafted.read}});
 }
 
-/// Remarks with the same reason share a line.
+/// Remarks with the same reason share a line, as far as their names fit on one.
 void print_remarks(std::string_view title, const std::vector<draft::Remark>& remarks) {
+  constexpr std::size_t kNamesWidthMax = 100;
   std::vector<draft::Remark> lines;
   for (const draft::Remark& each : remarks) {
-    const auto same = std::ranges::find(lines, each.what, &draft::Remark::what);
+    const auto same = std::ranges::find_if(lines, [&](const draft::Remark& line) {
+      return line.what == each.what && line.where.size() + each.where.size() < kNamesWidthMax;
+    });
     if (same == lines.end()) {
       lines.push_back(each);
     } else {
