@@ -66,15 +66,15 @@ bool is_true_at(const Row& row, std::size_t at) { return row.at(at) == "t"; }
 /// `category` and `element` are values of pg_type.typcategory (PostgreSQL manual, "pg_type").
 void set_type(SourceColumn& column, const std::string& name, const std::string& category, const std::string& element,
               bool is_matrix) {
-  static const std::map<std::string, FieldType, std::less<>> kTypes{
+  static const std::map<std::string, FieldType, std::less<>> types{
       {"int2", FieldType::integer},    {"int4", FieldType::integer},     {"int8", FieldType::integer},
       {"numeric", FieldType::decimal}, {"money", FieldType::decimal},    {"float4", FieldType::float_},
       {"float8", FieldType::float_},   {"bool", FieldType::boolean},     {"date", FieldType::date},
       {"timestamp", FieldType::time},  {"timestamptz", FieldType::time}, {"interval", FieldType::duration},
       {"bytea", FieldType::bytes},     {"json", FieldType::json},        {"jsonb", FieldType::json},
       {"hstore", FieldType::json}};
-  const auto known = kTypes.find(name);
-  if (known != kTypes.end()) column.type = known->second;
+  const auto known = types.find(name);
+  if (known != types.end()) column.type = known->second;
   if (category == "C") column.type = FieldType::json;
   if (category == "A")
     column.type = (element == "S" || element == "E") && !is_matrix ? FieldType::text_list : FieldType::json;

@@ -126,7 +126,7 @@ Result<void> read_table(SourceTable& out, MappingOptions mapping, const FileOpti
     if (row.cells.size() < header.size() || std::ranges::all_of(row.cells, is_blank) || row.cells == header ||
         written::is_total(disclosure::trimmed(row.cells.front())))
       return true;
-    for (const std::string& cell : row.cells) bytes += cell.size() + sizeof cell;
+    for (const std::string& cell : row.cells) bytes += cell.size() + sizeof(std::string);
     out.sample_is_whole = rows.size() < kSampleRowsMax && bytes < kSampleBytesMax;
     if (out.sample_is_whole) rows.push_back(row);
     return out.sample_is_whole;

@@ -76,8 +76,8 @@ class ColumnCells {
 
  private:
   const TypedCell& typed(const TableRow& row) const {
-    static const TypedCell kText;
-    return row.typed.empty() ? kText : row.typed[column_];
+    static const TypedCell plain_text;
+    return row.typed.empty() ? plain_text : row.typed[column_];
   }
 
   std::span<const TableRow> rows_;

@@ -34,7 +34,7 @@ std::optional<Words> entity_of(const SourceTable& table, std::size_t at) {
   if (!is_text(column.type) && column.type != FieldType::integer) return std::nullopt;
   auto identified = identified_by(column.name);
   if (!identified) {
-    const Words words = split_words(column.name);
+    Words words = split_words(column.name);
     const bool is_noun = words.size() == 1 && person_noun(words.front()) != PersonNoun::none;
     // A column "customer" holds ids, unless it holds names.
     const auto is_spaced = [](const std::string& value) {
