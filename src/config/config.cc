@@ -57,6 +57,9 @@ class Reader {
     text(node, given);
     if (!error_) out = (std::filesystem::path(folder_) / given).lexically_normal().string();
   }
+  std::string beside(const char* name) const {
+    return (std::filesystem::path(folder_) / name).lexically_normal().string();
+  }
   void endpoint(const Node& node, Endpoint& out) {
     std::string given;
     text(node, given);
@@ -215,6 +218,15 @@ void read_tls(Reader& reader, const Node& node, Config::Tls& tls) {
               {"client-ca", true, [&](const Node& n) { reader.path(n, tls.client_ca); }}});
 }
 
+void read_enrolment(Reader& reader, const Node& node, EnrolmentConfig& enrolment) {
+  enrolment.ca_certificate = reader.beside("tls/ca.crt");
+  enrolment.invitations = reader.beside("invitations");
+  enrolment.parties = reader.beside("parties");
+  reader.map(node, "enrolment",
+             {{"ca-key", true, [&](const Node& n) { reader.path(n, enrolment.ca_key); }},
+              {"trustee-key", false, [&](const Node& n) { reader.path(n, enrolment.trustee_key); }}});
+}
+
 /// Is it an address that only this machine reaches?
 bool is_own(const std::string& host) {
   in_addr number{};
@@ -366,6 +378,7 @@ void read_all(Reader& reader, const Node& root, Config& config) {
               {"evidence-listen", false, [&](const Node& n) { reader.endpoint(n, config.evidence_listen.emplace()); }},
               {"console", false, [&](const Node& n) { read_console(reader, n, config.console.emplace()); }},
               {"tls", true, [&](const Node& n) { read_tls(reader, n, config.tls); }},
+              {"enrolment", false, [&](const Node& n) { read_enrolment(reader, n, config.enrolment.emplace()); }},
               {"data", true, [&](const Node& n) { reader.path(n, config.data); }},
               {"store", false, [&](const Node& n) { reader.text(n, store); }},
               {"rados", false, [&](const Node& n) { read_rados(reader, n, config.rados.emplace()); }},

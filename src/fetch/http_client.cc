@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/key_kind.h"
 #include "fetch/proxy.h"
 
 namespace holdfast::fetch {
@@ -267,7 +268,8 @@ Result<void> require_authority(const std::string& ca_file) {
   }
   HF_TRY(const std::string pem, read_file(ca_file));
   if (pem.find("CERTIFICATE-----") != std::string::npos) return {};
-  return fail(Code::invalid, "http.tls.authority", ca_file, kNoAuthority);
+  return fail(Code::invalid, "http.tls.authority", ca_file,
+              wrong_key_kind(ca_file, KeyKind::certificate).value_or(kNoAuthority));
 }
 
 bool is_out_of_date(const Error& error) { return error.slug == "http.tls.expired"; }

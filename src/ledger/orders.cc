@@ -6,6 +6,7 @@
 
 #include "agreement/agreement.h"
 #include "agreement/suspension.h"
+#include "base/certificate_serial.h"
 #include "base/hash.h"
 #include "ledger/state.h"
 
@@ -365,7 +366,7 @@ Result<void> Ledger::may_connect(std::string_view party, std::string_view serial
   for (const Suspension& each : state_->orders.certificates()) {
     const Order& order = each.says;
     const bool is_it = order.what == Order::What::certificate
-                           ? order.name == serial && (order.party.empty() || order.party == party)
+                           ? (order.party.empty() || order.party == party) && same_serial_family(order.name, serial)
                            : order.name == party && issued < *order.before;
     if (!is_it || !each.stands(now)) continue;
     if (order.does == Order::Does::revoke) {

@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "base/file.h"
+#include "base/key_kind.h"
 #include "base/plain.h"
 #include "cli/evidence/auditor_options.h"
 #include "cli/frame/client.h"
@@ -61,6 +62,9 @@ Result<VerifierKey> read_verifier_key(const std::string& text_or_path) {
     if (auto key = VerifierKey::parse(text_or_path)) return key;
     return fail(Code::invalid, "cli.key.public", text_or_path,
                 "this is neither a file nor a public key (name+hash+base64); 'holdfast key show FILE' prints one");
+  }
+  if (const auto wrong = wrong_key_kind(text_or_path, KeyKind::verifier_key)) {
+    return fail(Code::invalid, "note.key.malformed", text_or_path, *wrong + "; 'holdfast key show FILE' prints one");
   }
   HF_TRY(const std::string text, read_input(text_or_path, 4096));
   auto key = of_file(VerifierKey::parse(text), text_or_path);

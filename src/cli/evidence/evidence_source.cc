@@ -3,17 +3,46 @@
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
+#include <sstream>
 
+#include "base/file.h"
 #include "cli/evidence/auditor_options.h"
 #include "cli/evidence/evidence_place.h"
+#include "cli/workdir/profile.h"
 
 namespace holdfast::cli {
+namespace {
+
+/// Without LOG, a profile supplies its own server's log, and what it knows about that.
+Result<void> complete_from_profile(EvidenceSource& source) {
+  const WorkDir dir(source.auditor.dir);
+  HF_TRY(const auto profile, read_profile(dir));
+  if (!profile) return {};
+  HF_TRY(const std::string server, find_server(source.auditor));
+  source.log = server + "/log";
+  if (source.ca.empty()) source.ca = dir.authority_certificate();
+  if (source.log_key.empty()) source.log_key = dir.log_verifier_key();
+  if (!source.parties.empty()) return {};
+  std::istringstream keys(read_file(dir.first_signers()).value_or(""));
+  for (std::string key; std::getline(keys, key);) source.parties.push_back(key);
+  return {};
+}
+
+}  // namespace
 
 void add_evidence_source(CLI::App& command, EvidenceSource& source) {
-  command.add_option("LOG", source.log, "Log URL, or a directory written by 'holdfast log export'")->required();
+  command.add_option("LOG", source.log,
+                     "Log URL, or a directory written by 'holdfast log export' (default: the profile's server, checked "
+                     "with the keys of the first agreement that you signed)");
   add_evidence_keys(command, source);
-  command.get_option("--party")->required();
   add_evidence_auditor(command, source);
+  command.parse_complete_callback([&source] {
+    if (const auto done = source.log.empty() ? complete_from_profile(source) : Result<void>(); !done) {
+      throw CLI::ValidationError(done.error().text());
+    }
+    if (source.log.empty()) throw CLI::RequiredError("LOG");
+    if (source.parties.empty()) throw CLI::RequiredError("--party");
+  });
 }
 
 void add_evidence_auditor(CLI::App& command, EvidenceSource& source) {

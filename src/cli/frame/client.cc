@@ -9,7 +9,9 @@
 #include <mutex>
 #include <set>
 
+#include "base/key_kind.h"
 #include "base/near.h"
+#include "cli/workdir/profile.h"
 #include "cli/workdir/workdir.h"
 #include "config/config.h"
 #include "fetch/problem.h"
@@ -71,8 +73,13 @@ Result<ClientOptions> complete(ClientOptions options) {
   const WorkDir dir(options.dir);
   if (options.cert.empty() && options.key.empty()) {
     if (options.as.empty()) {
+      HF_TRY(const auto profile, read_profile(dir));
+      if (profile) options.as = profile->name;
+    }
+    if (options.as.empty()) {
       return fail(Code::invalid, "cli.client.who", "",
-                  "say who calls: --as NAME takes clients/NAME.crt of the working directory, or give --cert and --key");
+                  "say who calls: --as NAME takes clients/NAME.crt of the working directory, or give --cert and --key; "
+                  "after 'holdfast enrol', neither is needed");
     }
     std::error_code failed;  // a name may be too long for a file
     const bool there = std::filesystem::exists(dir.client_certificate(options.as), failed);
@@ -94,6 +101,9 @@ Result<ClientOptions> complete(ClientOptions options) {
     options.cert = dir.client_certificate(options.as);
     options.key = dir.client_key(options.as);
   }
+  for (const auto& [path, kind] : {std::pair{options.key, KeyKind::tls_key}, {options.cert, KeyKind::certificate}}) {
+    if (const auto wrong = wrong_key_kind(path, kind)) return fail(Code::invalid, "http.tls.certificate", path, *wrong);
+  }
   if (options.cert.empty() || options.key.empty()) {
     return fail(Code::invalid, "cli.client.pair", "", "--cert and --key go together: give both");
   }
@@ -107,13 +117,17 @@ Result<ClientOptions> complete(ClientOptions options) {
 
 void add_client_options(CLI::App& command, ClientOptions& options) {
   const std::string group = "Connection and authentication";
-  command.add_option("--as", options.as, "Authenticate with clients/NAME.crt in the working directory")->group(group);
-  command.add_option("--dir", options.dir, "Working directory (default: $HOLDFAST_DIR, or .)")->group(group);
+  command.add_option("--as", options.as, "Authenticate with clients/NAME.crt (default: the profile's name)")
+      ->group(group);
+  command
+      .add_option("--dir", options.dir,
+                  "Working directory or profile (default: $HOLDFAST_DIR, ., or ~/.config/holdfast)")
+      ->group(group);
   command
       .add_option("--server", options.server, "Server URL (default: $HOLDFAST_SERVER, or from the working directory)")
       ->group(group);
   command.add_option("--cert", options.cert, "Client certificate, in PEM format")->group(group);
-  command.add_option("--key", options.key, "Private key of the client certificate, in PEM format")->group(group);
+  command.add_option("--key", options.key, "Private TLS key of the client certificate, in PEM format")->group(group);
   command.add_option("--ca", options.ca, "CA certificate for verifying the server, in PEM format")->group(group);
 }
 
@@ -136,8 +150,12 @@ Result<std::string> find_server(const ClientOptions& options) {
       }
       url = "https://" + authority_of(config.listen);
     } else {
-      return fail(Code::invalid, "cli.client.server", dir.path(),
-                  "this is no working directory, so it does not say where the server is; give --server URL or --dir");
+      HF_TRY(const auto profile, read_profile(dir));
+      if (!profile || profile->server.empty()) {
+        return fail(Code::invalid, "cli.client.server", dir.path(),
+                    "this is no working directory, so it does not say where the server is; give --server URL or --dir");
+      }
+      url = profile->server;
     }
   }
   if (!url.starts_with("https://")) {

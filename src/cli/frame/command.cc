@@ -14,9 +14,11 @@
 #include <memory>
 
 #include "base/file.h"
+#include "base/key_kind.h"
 #include "base/plain.h"
 #include "base/secret.h"
 #include "cli/frame/client.h"
+#include "cli/workdir/profile.h"
 #include "cli/workdir/workdir.h"
 
 namespace holdfast::cli {
@@ -200,17 +202,25 @@ Result<void> write_output(const std::string& path, std::string_view content, uns
 
 std::vector<std::string> files_of(const ClientOptions& options) {
   const WorkDir dir(options.dir);
-  return {options.cert, options.ca, dir.client_certificate(options.as), dir.authority_certificate()};
+  const auto profile = read_profile(dir).value_or(std::nullopt);
+  const std::string& name = options.as.empty() && profile ? profile->name : options.as;
+  return {options.cert, options.ca, dir.client_certificate(name), dir.authority_certificate(), dir.profile()};
 }
 
 Result<void> require_public(const std::vector<std::string>& keys) {
   const auto found = std::ranges::find_if(keys, is_private_key);
   if (found == keys.end()) return {};
+  if (!holds_key_kind(*found, KeyKind::signing_key)) {
+    if (const auto wrong = wrong_key_kind(*found, KeyKind::verifier_key)) {
+      return fail(Code::invalid, "cli.key.private", *found, *wrong);
+    }
+  }
   const std::string half = std::filesystem::path(*found).replace_extension(".vkey").string();
-  return fail(Code::invalid, "cli.key.private", *found,
-              fmt::format("this is the private half of a key, for its owner alone; who verifies is given the public "
-                          "half, {}, which its owner makes with: holdfast key show {} > {}",
-                          half, *found, half));
+  return fail(
+      Code::invalid, "cli.key.private", *found,
+      fmt::format("this is the private half of a signing key, for its owner alone; who verifies is given the public "
+                  "half, {}, which its owner makes with: holdfast key show {} > {}",
+                  half, *found, half));
 }
 
 void print_json(const boost::json::value& value) { print_line(boost::json::serialize(value)); }

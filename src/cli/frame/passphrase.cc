@@ -6,6 +6,7 @@
 
 #include <cstdlib>
 
+#include "base/key_kind.h"
 #include "base/secret.h"
 
 namespace holdfast::cli {
@@ -74,6 +75,9 @@ Result<std::string> read_new_passphrase() {
 }
 
 Result<SigningKey> load_key(const std::string& path) {
+  if (const auto wrong = wrong_key_kind(path, KeyKind::signing_key)) {
+    return fail(Code::invalid, "key.file.malformed", path, *wrong);
+  }
   HF_TRY(const bool encrypted, SigningKey::is_encrypted(path));
   if (!encrypted) return SigningKey::load(path);
   HF_TRY(std::string passphrase, read_passphrase("Passphrase for " + path + ": "));

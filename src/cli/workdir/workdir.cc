@@ -12,7 +12,7 @@
 #include <filesystem>
 
 #include "base/file.h"
-#include "base/secret.h"
+#include "cli/workdir/profile.h"
 
 namespace holdfast::cli {
 namespace json = boost::json;
@@ -52,12 +52,23 @@ Result<void> require_files(const std::string& part) {
   return {};
 }
 
+std::string default_directory() {
+  const auto exists = [](const std::string& path) {
+    std::error_code unknown;
+    return std::filesystem::exists(path, unknown);
+  };
+  const WorkDir here(".");
+  if (exists(here.config()) || exists(here.authority_certificate())) return here.path();
+  const std::string own = user_profile_directory();
+  return !own.empty() && exists(WorkDir(own).profile()) ? own : here.path();
+}
+
 }  // namespace
 
 WorkDir::WorkDir(std::string path) : path_(std::move(path)) {
   if (path_.empty()) {
     const char* given = std::getenv("HOLDFAST_DIR");
-    path_ = given && *given ? given : ".";
+    path_ = given && *given ? given : default_directory();
   }
   while (path_.size() > 1 && path_.ends_with('/')) path_.pop_back();
 }
@@ -160,14 +171,7 @@ Result<void> require_owner(const std::string& data, const std::string& command) 
 }
 
 Result<Authority> open_authority(const WorkDir& dir) {
-  HF_CHECK(require_private(dir.authority_key()));
-  HF_TRY(std::string certificate, read_file(dir.authority_certificate()));
-  HF_TRY(std::string key, read_file(dir.authority_key()));
-  PemPair pem{std::move(certificate), std::move(key)};
-  auto authority = Authority::open(pem);
-  wipe(pem.key);
-  if (!authority) authority.error().where = dir.authority_key();
-  return authority;
+  return Authority::load(dir.authority_certificate(), dir.authority_key());
 }
 
 Result<void> write_pair(const std::string& certificate_path, const std::string& key_path, const PemPair& pair) {

@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/key_kind.h"
 
 namespace holdfast::server {
 namespace {
@@ -146,6 +147,12 @@ Result<std::shared_ptr<context>> make_tls(const Config::Tls& files) {
   HF_CHECK(require_private(files.key));
   for (const std::string* path : {&files.certificate, &files.key, &files.client_ca}) {
     if (!path->empty()) HF_CHECK(require_no_pipe(*path));
+  }
+  if (const auto kind = wrong_key_kind(files.certificate, KeyKind::certificate)) {
+    return fail(Code::invalid, "tls.certificate", files.certificate, *kind);
+  }
+  if (const auto kind = wrong_key_kind(files.key, KeyKind::tls_key)) {
+    return fail(Code::invalid, "tls.key", files.key, *kind);
   }
   ERR_clear_error();
   auto out = std::make_shared<context>(context::tls_server);

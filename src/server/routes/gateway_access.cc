@@ -35,7 +35,8 @@ bool has_proof(const Exchange& exchange, const Peer& peer) {
 Result<void> check_gateway_access(Service& service, const Operation& operation, const Exchange& exchange,
                                   const Peer& peer) {
   if (is_for_backends(operation)) return {};
-  if (operation.route.path.starts_with("/v1/workloads") && has_proof(exchange, peer)) return {};
+  const std::string_view path = operation.route.path;
+  if ((path.starts_with("/v1/workloads") || path == "/v1/certificate/renewal") && has_proof(exchange, peer)) return {};
   Error error{Code::refused, "caller.workload", "",
               "a confined workload can use only flows, collections, subject requests, notices and receipts"};
   service.trustee.workloads().record_refusal(exchange.caller(), error);

@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "server/http/problem.h"
 #include "server/http/tls.h"
+#include "server/routes/enrolment.h"
 #include "server/routes/routes.h"
 #include "server/routes/store_read.h"
 #include "trustee/governance/governance.h"
@@ -25,6 +26,7 @@ Task<void> show_agreement(Service& service, Exchange& exchange) {
 Task<void> adopt(Service& service, Exchange& exchange) {
   HF_CO_CHECK(exchange.require_media("text/plain"));
   HF_CO_TRY(std::string note, co_await exchange.body());
+  HF_CO_CHECK(check_first_agreement(service, note));
   const bool confirmed = exchange.field("Holdfast-Confirm") == "data-loss";
   HF_CO_TRY(const trustee::Adoption adopted,
             co_await service.trustee.governance().adopt(exchange.caller(), std::move(note), confirmed));

@@ -165,6 +165,18 @@ Result<void> Trustee::require_open(const Caller& caller, agreement::Channel::Kin
   return impl_->require_unsuspended(caller, named == std::end(kOperations) ? "disclose" : named->second);
 }
 
+Result<void> Trustee::may_renew(const Caller& caller) {
+  Result<void> allowed;
+  if (caller.kind != Caller::Kind::party) {
+    allowed = fail(Code::refused, "caller.party", "", "only a party can renew its certificate; ask for a new one");
+  } else if (const auto active = impl_->state->active()) {
+    if (const auto party = impl_->party(*active, caller); !party) allowed = tl::unexpected(party.error());
+  }
+  if (allowed) return impl_->require_unsuspended(caller, "renew");
+  impl_->refuse(caller, "renew", {}, allowed.error());
+  return allowed;
+}
+
 Result<void> Trustee::may_connect(const Caller& caller, std::string_view serial, UnixMillis issued) const {
   const std::string_view party = caller.kind == Caller::Kind::party ? caller.name : std::string_view();
   const UnixMillis now = impl_->clock.now();

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <boost/json.hpp>
 #include <filesystem>
 #include <memory>
@@ -14,11 +13,16 @@
 
 #include "base/file.h"
 #include "base/note.h"
+#include "base/plain.h"
+#include "cli/commands/admin/invite.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
+#include "cli/frame/signing_key.h"
 #include "cli/workdir/certificates.h"
+#include "cli/workdir/profile.h"
 #include "cli/workdir/workdir.h"
 #include "config/config.h"
+#include "pki/invitation.h"
 #include "vault/root_keys.h"
 
 namespace holdfast::cli {
@@ -58,8 +62,11 @@ std::vector<std::string> parties_of(const InitOptions& options) {
 /// Everything that can be told before a file is written; what the configuration takes is its reader's to say.
 Result<void> check_options(const InitOptions& options) {
   std::set<std::string> seen;
-  for (const std::string& party : parties_of(options)) {
-    const std::string where = party == options.trustee ? "--trustee" : "--party";
+  std::vector<std::string> names = parties_of(options);
+  names.insert(names.end(), options.invited.begin(), options.invited.end());
+  for (const std::string& party : names) {
+    const bool is_invited = std::ranges::count(options.invited, party) > 0;
+    const std::string where = party == options.trustee ? "--trustee" : is_invited ? "--invite" : "--party";
     if (auto wrong = check_party(party); !wrong) {
       wrong.error().where = where;
       return wrong;
@@ -67,6 +74,18 @@ Result<void> check_options(const InitOptions& options) {
     if (seen.insert(party).second) continue;
     return fail(Code::invalid, "cli.init.twice", party,
                 "this party is given twice; the trustee gets a certificate without --party");
+  }
+  if (options.enrolment && options.trustee == "trustee") {
+    return fail(Code::invalid, "cli.usage", "--trustee",
+                "give the trustee's name for its signing key; an agreement cannot call a party 'trustee'");
+  }
+  if (options.passphrase && !options.enrolment) {
+    return fail(Code::invalid, "cli.usage", "--passphrase", "this goes with --invite or --enrolment");
+  }
+  if (const auto listen = server::Endpoint::parse(options.listen);
+      listen && listen->port == 0 && !options.invited.empty()) {
+    return fail(Code::invalid, "cli.usage", "--invite",
+                "an invitation needs a fixed port; use --enrolment, and 'holdfast invite' once the server runs");
   }
   for (const std::string& host : options.hosts) HF_CHECK(check_host(host));
   return check_trust_domain(options.trust_domain);
@@ -126,6 +145,10 @@ Result<void> check_free(const WorkDir& dir, const std::vector<std::string>& file
   return {};
 }
 
+std::string trustee_verifier_key(const WorkDir& dir, const InitOptions& options) {
+  return dir.parties() + "/" + options.trustee + ".vkey";
+}
+
 /// Every file that is written.
 std::vector<std::string> files_of(const WorkDir& dir, const InitOptions& options) {
   std::vector<std::string> out{dir.authority_certificate(),
@@ -140,12 +163,16 @@ std::vector<std::string> files_of(const WorkDir& dir, const InitOptions& options
     out.push_back(dir.client_certificate(party));
     out.push_back(dir.client_key(party));
   }
+  if (options.enrolment) {
+    out.insert(out.end(), {dir.signing_key(options.trustee), trustee_verifier_key(dir, options), dir.profile()});
+  }
   return out;
 }
 
-Result<void> make_directories(const WorkDir& dir, Undo& undo) {
-  const std::array<std::string, 5> paths{dir.path(), dir.path() + "/tls", dir.path() + "/clients", dir.path() + "/keys",
-                                         dir.data()};
+Result<void> make_directories(const WorkDir& dir, const InitOptions& options, Undo& undo) {
+  std::vector<std::string> paths{dir.path(), dir.path() + "/tls", dir.path() + "/clients", dir.path() + "/keys",
+                                 dir.data()};
+  if (options.enrolment) paths.insert(paths.end(), {dir.path() + "/signing", dir.parties()});
   for (const std::string& path : paths) {
     std::error_code wrong;
     std::vector<fs::path> missing;  // the innermost first
@@ -176,15 +203,50 @@ Result<void> make_certificates(const WorkDir& dir, const InitOptions& options) {
   return {};
 }
 
+Result<void> make_trustee_profile(const WorkDir& dir, const InitOptions& options) {
+  HF_TRY(const SigningKey key,
+         create_signing_key(options.trustee, dir.signing_key(options.trustee), options.passphrase));
+  HF_CHECK(write_file(trustee_verifier_key(dir, options), key.verifier().text() + "\n"));
+  return write_profile(dir, {options.trustee});
+}
+
+/// Writes the invitations and prints the result. `result` is the JSON that every init prints.
+Result<int> invite_parties(const WorkDir& dir, const InitOptions& options, json::object result, bool as_json) {
+  HF_TRY(const std::string key_text, read_file(trustee_verifier_key(dir, options)));
+  HF_TRY(const VerifierKey key, VerifierKey::parse(key_text));
+  std::string text = fmt::format("{}: ready.\n\n  fingerprint of {}  {}\n\nBack up its signing key: {}\n", dir.path(),
+                                 options.trustee, pki::fingerprint(key), dir.signing_key(options.trustee));
+  json::object files;
+  for (const std::string& party : options.invited) {
+    HF_TRY(const WrittenInvitation written, write_invitation(dir, {{party}}));
+    if (files.empty()) {
+      text += fmt::format("Send each party its invitation to {} privately. Each works once, until {}.\n",
+                          written.server, to_rfc3339(written.expires));
+    }
+    text += "  " + written.file + "\n";
+    files[party] = written.file;
+  }
+  result["fingerprint"] = pki::fingerprint(key);
+  result["invitations"] = std::move(files);
+  as_json ? print_json(result)
+          : print_line(fmt::format("{0}\nStart it:         holdfast serve --dir {1}, or with systemd\n"
+                                   "Invite a party:   holdfast invite NAME --dir {1}",
+                                   text, shell_word(dir.path())));
+  return exit_ok;
+}
+
 Result<int> init(InitOptions options, bool as_json) {
+  options.enrolment = options.enrolment || !options.invited.empty();
   HF_TRY(const VerifierKey log_key, make_workdir(options));
   const WorkDir dir(options.dir);
+  json::object result{{"directory", dir.path()},
+                      {"config", dir.config()},
+                      {"trustee", options.trustee},
+                      {"origin", options.origin},
+                      {"log_key", log_key.text()}};
+  if (options.enrolment) return invite_parties(dir, options, std::move(result), as_json);
   if (as_json) {
-    print_json(json::object{{"directory", dir.path()},
-                            {"config", dir.config()},
-                            {"trustee", options.trustee},
-                            {"origin", options.origin},
-                            {"log_key", log_key.text()}});
+    print_json(result);
     return exit_ok;
   }
   print_line(
@@ -220,6 +282,12 @@ std::string configuration_of(const InitOptions& options) {
   const std::string evidence = options.evidence_listen == "off"
                                    ? "# evidence-listen: 127.0.0.1:8480\n"
                                    : fmt::format("evidence-listen: \"{}\"\n", options.evidence_listen);
+  const std::string enrolment =
+      options.enrolment ? fmt::format(
+                              "enrolment: {{ca-key: tls/ca.key, trustee-key: parties/{}.vkey}}   # the server issues "
+                              "certificates for invitations and renewals\n",
+                              options.trustee)
+                        : "";
   return fmt::format(
       "# A Holdfast working directory. Paths are relative to this file. 'holdfast doctor' checks it all.\n"
       "origin: {}                # the evidence log's name; its key has the same\n"
@@ -231,11 +299,12 @@ std::string configuration_of(const InitOptions& options) {
       "docs/configuration.md.\n"
       "{}"
       "tls: {{certificate: tls/server.crt, key: tls/server.key, client-ca: tls/ca.crt}}\n"
+      "{}"
       "data: data\n"
       "root-keys: keys/root.keys   # without this file nothing in data/ can be read: keep a copy apart from its "
       "backups\n"
       "log-key: keys/log.key\n",
-      options.origin, options.trust_domain, options.listen, evidence, console);
+      options.origin, options.trust_domain, options.listen, evidence, console, enrolment);
 }
 
 Result<VerifierKey> make_workdir(InitOptions& options) {
@@ -249,11 +318,12 @@ Result<VerifierKey> make_workdir(InitOptions& options) {
   HF_CHECK(clear_unfinished(dir));
   HF_CHECK(check_free(dir, files));
   Undo undo;
-  HF_CHECK(make_directories(dir, undo));
+  HF_CHECK(make_directories(dir, options, undo));
   undo.add(unfinished_mark(dir));
   for (const std::string& path : files) undo.add(path);
   HF_CHECK(mark_unfinished(dir, files));
   HF_CHECK(make_certificates(dir, options));
+  if (options.enrolment) HF_CHECK(make_trustee_profile(dir, options));
   HF_CHECK(vault::FileRootKeys::create(dir.root_keys()));
   HF_CHECK(log_key.save(dir.log_key()));
   HF_CHECK(write_file(dir.log_verifier_key(), log_key.verifier().text() + "\n"));
@@ -272,13 +342,23 @@ void add_init(CLI::App& program, Session& session) {
   CLI::App* command =
       add_command(program, session, "init", "Create a working directory with configuration, keys and certificates",
                   "  holdfast init /srv/holdfast --trustee oracle\n"
-                  "  holdfast init ./hf --trustee oracle --party app-us --party bytedance --listen 0.0.0.0:8443 "
+                  "  holdfast init ./hf --trustee oracle --invite bytedance --invite treasury --listen 0.0.0.0:8443 "
                   "--host hf.example",
                   [&session, options] { return init(*options, session.json); });
   command->add_option("DIR", options->dir, "Directory to create")->required();
   command->add_option("--trustee", options->trustee, "Name of the trustee in the agreement")->capture_default_str();
   command->add_option("--party", options->parties, "Also issue a client certificate for this party; may be repeated")
       ->allow_extra_args(false);
+  command
+      ->add_option("--invite", options->invited,
+                   "Write an invitation for this party; implies --enrolment; may be repeated")
+      ->allow_extra_args(false);
+  command->add_flag(
+      "--enrolment", options->enrolment,
+      "Let the server issue certificates for invitations and renewals, and create the trustee's signing key");
+  command->add_flag(
+      "--passphrase", options->passphrase,
+      "Encrypt the trustee's signing key with a passphrase, read from the terminal or $HOLDFAST_PASSPHRASE");
   command->add_option("--origin", options->origin, "Name of the evidence log (default: TRUSTEE.example/evidence)");
   command->add_option("--trust-domain", options->trust_domain, "Trust domain of the SPIFFE URIs in certificates")
       ->capture_default_str();

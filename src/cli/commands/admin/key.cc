@@ -7,15 +7,20 @@
 #include <vector>
 
 #include "base/file.h"
+#include "base/hash.h"
+#include "base/key_kind.h"
 #include "base/note.h"
 #include "base/secret.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
+#include "cli/frame/signing_key.h"
 #include "cli/workdir/certificates.h"
 #include "cli/workdir/workdir.h"
 #include "config/config.h"
+#include "pki/invitation.h"
+#include "pki/signing_request.h"
 
 namespace holdfast::cli {
 namespace {
@@ -25,7 +30,7 @@ namespace json = boost::json;
 struct KeyOptions {
   std::string name, out, file;
   bool passphrase = false;
-  std::string dir, party, gateway, subject;
+  std::string dir, party, gateway, subject, csr;
   bool server = false;
   std::vector<std::string> hosts;
   int days = 365;
@@ -33,7 +38,6 @@ struct KeyOptions {
 };
 
 Result<int> make_key(const KeyOptions& options, bool as_json) {
-  HF_TRY(const SigningKey key, SigningKey::generate(options.name));
   // A log's name may hold slashes; a file's may not.
   std::string path = options.out;
   if (path.empty()) {
@@ -42,13 +46,7 @@ Result<int> make_key(const KeyOptions& options, bool as_json) {
   }
   std::error_code ignored;
   if (!std::filesystem::is_regular_file(path, ignored)) HF_CHECK(require_output(path));  // else save() refuses
-  std::string passphrase;
-  if (options.passphrase) {
-    HF_TRY(passphrase, read_new_passphrase());
-  }
-  const auto saved = key.save(path, passphrase);
-  wipe(passphrase);
-  HF_CHECK(saved);
+  HF_TRY(const SigningKey key, create_signing_key(options.name, path, options.passphrase));
   if (as_json) {
     print_json(json::object{{"file", path}, {"verifier_key", key.verifier().text()}});
   } else {
@@ -75,10 +73,42 @@ Result<int> show_key(const KeyOptions& options, bool as_json) {
     print_json(json::object{{"file", options.file},
                             {"name", verifier.name()},
                             {"id", fmt::format("{:08x}", verifier.id())},
+                            {"fingerprint", pki::fingerprint(verifier)},
                             {"verifier_key", verifier.text()}});
   } else {
     print_line(verifier.text());
   }
+  return exit_ok;
+}
+
+/// Writes BASE.crt for the key in the request at `path`. The certificate says what `wish` says, and nothing that the
+/// request asks for.
+Result<int> certify_request(const Authority& authority, const std::string& path, const CertificateWish& wish,
+                            const std::string& base, bool as_json) {
+  if (const auto wrong = wrong_key_kind(path, KeyKind::signing_request)) {
+    return fail(Code::invalid, "certificate.request.malformed", path, *wrong);
+  }
+  HF_TRY(const std::string text, read_input(path == "-" ? "/dev/stdin" : path, pki::kSigningRequestBytesMax));
+  HF_TRY(const Bytes key, of_file(pki::read_signing_request(text), path));
+  const std::string file = base + ".crt";
+  HF_CHECK(require_output(file, {path}));
+  const auto present = read_certificate(read_file(file).value_or(""));
+  if (present && present->public_key != key) {
+    return fail(Code::conflict, "cli.file.exists", file,
+                "this is a certificate for another key; move it and its key away, or give --output");
+  }
+  HF_TRY(const std::string certificate, authority.certify(key, wish));
+  HF_CHECK(replace_files({{file, certificate}}));
+  const std::string digest = to_hex(sha256(key).view());
+  if (as_json) {
+    print_json(json::object{{"certificate", file}, {"uri", wish.uri}, {"public_key_sha256", digest}});
+    return exit_ok;
+  }
+  print_line(fmt::format("{}: {}, for {} days", file, wish.uri, wish.days));
+  print_line(
+      fmt::format("SHA-256 of the public key: {}\nBefore you send the certificate, have its owner compare that "
+                  "with: openssl pkey -in KEY -pubout -outform DER | sha256sum",
+                  digest));
   return exit_ok;
 }
 
@@ -91,12 +121,13 @@ Result<int> certify_caller(const KeyOptions& options, const WorkDir& dir, const 
   using Kind = trustee::Caller::Kind;
   const CertificateWish wish =
       wish_of({of_party ? Kind::party : Kind::subject, name, of_gateway}, trust_domain, options.days);
-  HF_TRY(const PemPair pair, authority.issue(wish));
   const std::string profile = of_gateway ? "gateway-" + name : of_party ? name : subject_profile(name);
   const std::string base = options.out.empty() ? dir.path() + "/clients/" + profile : options.out;
   std::error_code ignored;
   const auto parent = std::filesystem::path(base).parent_path();
   if (!parent.empty()) std::filesystem::create_directories(parent, ignored);
+  if (!options.csr.empty()) return certify_request(authority, options.csr, wish, base, as_json);
+  HF_TRY(const PemPair pair, authority.issue(wish));
   HF_CHECK(require_output(base + ".crt"));
   HF_CHECK(write_pair(base + ".crt", base + ".key", pair));
   if (as_json) {
@@ -197,6 +228,10 @@ void add_certificate(CLI::App& group, Session& session, const std::shared_ptr<Ke
           "With --server: host name or IP address; may be repeated (default: those in the current certificate)")
       ->allow_extra_args(false)
       ->needs(server);
+  command
+      ->add_option("--csr", options->csr,
+                   "Certify the key in this signing request (PEM or DER; - for standard input) instead of a new key")
+      ->excludes(server);
   command->add_option("--dir", options->dir, "Working directory (default: $HOLDFAST_DIR, or .)");
   command->add_option("--output,-o", options->out,
                       "Write OUTPUT.crt and OUTPUT.key (default: clients/NAME, or the server's files with --server)");
@@ -232,6 +267,7 @@ void add_key(CLI::App& program, Session& session) {
   showing->add_option("FILE", options->file, "Private or public key file")->required();
 
   add_certificate(*group, session, options);
+  add_key_renew(*group, session);
   add_key_authority(*group, session);
 
   CLI::App* rotating =

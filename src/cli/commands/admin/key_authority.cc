@@ -47,10 +47,6 @@ class Succession {
   Result<void> succeed();
   Result<void> renew_server();
   Result<void> renew_caller(const std::string& path);
-  /// How many days the certificate was issued for.
-  static int days_of(const CertificateFacts& facts) {
-    return std::clamp(static_cast<int>((facts.not_after - facts.not_before) / kDayMs), 1, 3650);
-  }
 
   const WorkDir& dir_;
   const server::Config& config_;
@@ -104,7 +100,7 @@ Result<void> Succession::renew_server() {
     left_.push_back({path, facts ? "of another authority" : facts.error().what});
     return {};
   }
-  HF_TRY(std::string renewed, authority_->reissue(*present, {facts->names.front(), "", facts->names, days_of(*facts)}));
+  HF_TRY(std::string renewed, authority_->reissue(*present, {facts->names.front(), "", facts->names, facts->days}));
   renewed += bridge_;
   if (overlap_end_ != 0) renewed += others_in_force(*present);
   files_.push_back({path, std::move(renewed)});
@@ -126,7 +122,7 @@ Result<void> Succession::renew_caller(const std::string& path) {
       trustee::Caller::from_spiffe(facts->names.empty() ? "" : facts->names.front(), config_.trust_domain);
   if (!caller) return leave(caller.error().what);
   if (caller->kind == trustee::Caller::Kind::party && !check_party(caller->name)) return leave("of no possible party");
-  HF_TRY(std::string renewed, authority_->reissue(*present, wish_of(*caller, config_.trust_domain, days_of(*facts))));
+  HF_TRY(std::string renewed, authority_->reissue(*present, wish_of(*caller, config_.trust_domain, facts->days)));
   files_.push_back({path, std::move(renewed)});
   callers_.push_back(path);
   return {};

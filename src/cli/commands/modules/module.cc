@@ -15,6 +15,7 @@
 #include "cli/evidence/evidence_place.h"
 #include "cli/frame/client.h"
 #include "cli/frame/passphrase.h"
+#include "cli/frame/signing_key.h"
 #include "sealed/formats/module.h"
 #include "trustee/modules/runs.h"
 
@@ -313,7 +314,7 @@ void add_module(CLI::App& program, Session& session) {
                   "  holdfast module sign ranker.statement --key bytedance.key\n"
                   "  holdfast module sign ranker.statement --key treasury.key --party bytedance.vkey -o ranker.signed",
                   [&session, options] { return sign(*options, session.json); }));
-  signing->add_option("--key,-k", options->key, "Private key file of the signer")->required();
+  add_signing_key_option(*signing, "--key,-k", options->key);
   signing
       ->add_option("--party", options->parties,
                    "Public key of an earlier signer, as a file or a literal key; refuse to sign if that party signed "

@@ -16,6 +16,7 @@
 #include "cli/commands/orders/order_counter.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
+#include "cli/workdir/profile.h"
 #include "cli/workdir/serial.h"
 #include "ledger/order.h"
 
@@ -272,7 +273,7 @@ Result<void> finish(Note note, const OrderOptions& options, Order::Does does, st
   return {};
 }
 
-Result<int> order(const OrderOptions& options, Order::Does does, bool as_json) {
+Result<int> order(OrderOptions options, Order::Does does, bool as_json) {
   const bool refers = does == Order::Does::resume || does == Order::Does::close || does == Order::Does::review;
   const bool answers = does == Order::Does::approve || does == Order::Does::refuse;
   const bool named =
@@ -280,6 +281,9 @@ Result<int> order(const OrderOptions& options, Order::Does does, bool as_json) {
   if (named == !options.written.empty()) {
     return fail(Code::invalid, "cli.order.what", "",
                 "say what it is about, by NAME or an option, or give an order that is written already: --order FILE");
+  }
+  if (named && options.key.empty()) {
+    HF_TRY(options.key, profile_signing_key(WorkDir(options.counter.dir)));
   }
   if (named && options.key.empty()) {
     return fail(Code::invalid, "cli.order.key", "", "give the key that signs the order: --key FILE");
@@ -330,7 +334,7 @@ Result<int> order(const OrderOptions& options, Order::Does does, bool as_json) {
 
 void add_common(CLI::App& command, OrderOptions& options, const char* reason = "--reason",
                 const char* meaning = "Reason, on one line; publicly visible in the evidence log") {
-  command.add_option("--key,-k", options.key, "Private key file of the signer");
+  command.add_option("--key,-k", options.key, "Private signing key (default for a new order: the profile's)");
   command.add_option(reason, options.reason, meaning);
   command.add_option("--order", options.written, "Existing order file to send or add a signature to");
   command.add_option("--output,-o", options.out, "Write the signed order to this file instead of sending it");

@@ -11,6 +11,7 @@
 #include "cli/commands/workloads/workload_file.h"
 #include "cli/frame/passphrase.h"
 #include "cli/frame/progress.h"
+#include "cli/frame/signing_key.h"
 #include "workload/image/archive.h"
 
 namespace holdfast::cli {
@@ -245,8 +246,8 @@ void add_workload_approval(CLI::App& group, Session& session) {
                            withdraw_workload);
 
   // In a command that calls the server, --key is the client certificate's key.
-  submit->add_option("--sign-with,-k", options->key, "Private key file of the submitting party")->required();
-  sign->add_option("--key,-k", options->key, "Private key file of the signer")->required();
+  add_signing_key_option(*submit, "--sign-with,-k", options->key);
+  add_signing_key_option(*sign, "--key,-k", options->key);
   for (CLI::App* command : {sign, release}) {
     command->add_option("STATEMENT", options->file, "Statement file, as written by submit, show or sign")->required();
   }

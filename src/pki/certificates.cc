@@ -1,3 +1,5 @@
+#include "pki/certificates.h"
+
 #include <arpa/inet.h>
 #include <fmt/format.h>
 #include <openssl/ec.h>
@@ -10,46 +12,23 @@
 #include <array>
 #include <ctime>
 
+#include "base/certificate_serial.h"
+#include "base/file.h"
+#include "base/key_kind.h"
 #include "base/secret.h"
-#include "pki/certificates.h"
+#include "pki/openssl.h"
 
 namespace holdfast::pki {
 namespace {
 
-template <auto Free>
-struct Freer {
-  template <class T>
-  void operator()(T* object) const {
-    Free(object);
-  }
-};
-using BioPtr = std::unique_ptr<BIO, Freer<BIO_free_all>>;
-using PkeyPtr = std::unique_ptr<EVP_PKEY, Freer<EVP_PKEY_free>>;
 using CertPtr = std::unique_ptr<X509, Freer<X509_free>>;
 using NamesPtr = std::unique_ptr<GENERAL_NAMES, Freer<GENERAL_NAMES_free>>;
 using ExtensionPtr = std::unique_ptr<X509_EXTENSION, Freer<X509_EXTENSION_free>>;
 
 constexpr long kSecondsPerDay = 86400;
+constexpr UnixMillis kDayMillis = kSecondsPerDay * 1000;
 constexpr std::size_t kHostBytesMax = 253;  ///< RFC 1035 §2.3.4
 constexpr std::string_view kHostCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._*:";
-
-tl::unexpected<Error> library_error(std::string doing) {
-  std::array<char, 256> text{};
-  ERR_error_string_n(ERR_get_error(), text.data(), text.size());
-  ERR_clear_error();
-  return fail(Code::internal, "certificate.library", "", fmt::format("cannot {}: {}", doing, text.data()));
-}
-
-template <class Write>
-Result<std::string> to_pem(Write write) {
-  const BioPtr bio(BIO_new(BIO_s_mem()));
-  if (!bio || write(bio.get()) != 1) return library_error("write PEM");
-  char* data = nullptr;
-  const long size = BIO_get_mem_data(bio.get(), &data);
-  return std::string(data, static_cast<std::size_t>(size));
-}
-
-BioPtr reading(std::string_view pem) { return BioPtr(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()))); }
 
 bool add_extension(X509* certificate, X509* issuer, int kind, const char* value) {
   X509V3_CTX context;
@@ -143,9 +122,7 @@ Result<std::string> pem_of(X509* certificate) {
 
 Result<PemPair> pair_of(X509* certificate, EVP_PKEY* key) {
   HF_TRY(std::string certificate_pem, pem_of(certificate));
-  HF_TRY(std::string key_pem, to_pem([&](BIO* bio) {
-           return PEM_write_bio_PKCS8PrivateKey(bio, key, nullptr, nullptr, 0, nullptr, nullptr);
-         }));
+  HF_TRY(std::string key_pem, private_pem(key));
   return PemPair{std::move(certificate_pem), std::move(key_pem)};
 }
 
@@ -166,6 +143,44 @@ std::string text_of(const GENERAL_NAME* name) {
   const bool is_address = type == GEN_IPADD && (family == AF_INET || raw.size() == sizeof(in6_addr)) &&
                           inet_ntop(family, raw.data(), address.data(), address.size()) != nullptr;
   return is_address ? address.data() : "another name";
+}
+
+CertPtr from_der(ByteView der) {
+  CertPtr out(d2i_X509_bio(reading(der).get(), nullptr));
+  ERR_clear_error();
+  return out;
+}
+
+/// Gives a certificate the start and the serial number that its renewals will share.
+bool make_renewable(X509* certificate, UnixMillis not_before, const std::string& serial) {
+  BIGNUM* parsed = nullptr;
+  BN_hex2bn(&parsed, serial.c_str());
+  const std::unique_ptr<BIGNUM, Freer<BN_free>> number(parsed);
+  return number && BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(certificate)) != nullptr &&
+         ASN1_TIME_set(X509_getm_notBefore(certificate), not_before / 1000) != nullptr;
+}
+
+CertificateFacts facts_of(X509* certificate) {
+  CertificateFacts facts;
+  facts.not_before = to_millis(X509_get0_notBefore(certificate));
+  facts.not_after = to_millis(X509_get0_notAfter(certificate));
+  const std::unique_ptr<BIGNUM, Freer<BN_free>> serial(
+      ASN1_INTEGER_to_BN(X509_get0_serialNumber(certificate), nullptr));
+  char* const hex = serial ? BN_bn2hex(serial.get()) : nullptr;
+  facts.serial = hex ? hex : "";
+  OPENSSL_free(hex);
+  facts.public_key = public_der(X509_get0_pubkey(certificate));
+  const UnixMillis span_days = (facts.not_after - facts.not_before + kDayMillis / 2) / kDayMillis;
+  facts.days = std::clamp(serial_lifetime_days(facts.serial).value_or(static_cast<int>(span_days)), 1, 3650);
+  std::array<char, 256> name{};
+  X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName, name.data(), name.size());
+  facts.common_name = name.data();
+  const NamesPtr names(
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
+  for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    facts.names.push_back(text_of(sk_GENERAL_NAME_value(names.get(), i)));
+  }
+  return facts;
 }
 
 }  // namespace
@@ -189,8 +204,10 @@ CertificateWish wish_of(const trustee::Caller& caller, std::string_view trust_do
 struct Authority::Impl {
   CertPtr certificate;
   PkeyPtr key;
+  std::string certificates;
 
-  Result<CertPtr> certify(EVP_PKEY* holder, const CertificateWish& wish) const;
+  /// `renews` is the serial number of the certificate that this one extends.
+  Result<CertPtr> certify(EVP_PKEY* holder, const CertificateWish& wish, std::string_view renews = {}) const;
 };
 
 Authority::Authority(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -217,6 +234,7 @@ Result<PemPair> Authority::create(const std::string& trust_domain, int days, std
 Result<Authority> Authority::open(const PemPair& pem) {
   auto impl = std::make_unique<Impl>();
   impl->certificate = read_one(reading(pem.certificate).get());
+  impl->certificates = pem.certificate;
   impl->key.reset(PEM_read_bio_PrivateKey(reading(pem.key).get(), nullptr, nullptr, nullptr));
   const bool good =
       impl->certificate && impl->key && X509_check_private_key(impl->certificate.get(), impl->key.get()) == 1;
@@ -226,7 +244,22 @@ Result<Authority> Authority::open(const PemPair& pem) {
               "the authority's certificate and key are not readable PEM that belongs together");
 }
 
-Result<CertPtr> Authority::Impl::certify(EVP_PKEY* holder, const CertificateWish& wish) const {
+Result<Authority> Authority::load(const std::string& certificate_path, const std::string& key_path) {
+  HF_CHECK(require_private(key_path));
+  HF_TRY(std::string certificate, read_file(certificate_path));
+  HF_TRY(std::string key, read_file(key_path));
+  PemPair pem{std::move(certificate), std::move(key)};
+  auto authority = open(pem);
+  wipe(pem.key);
+  if (authority) return authority;
+  authority.error().where = key_path;
+  if (const auto wrong = wrong_key_kind(key_path, KeyKind::tls_key)) authority.error().what = *wrong;
+  return authority;
+}
+
+const std::string& Authority::certificates() const { return impl_->certificates; }
+
+Result<CertPtr> Authority::Impl::certify(EVP_PKEY* holder, const CertificateWish& wish, std::string_view renews) const {
   for (const std::string& host : wish.hosts) HF_CHECK(check_host(host));
   CertPtr out(X509_new());
   X509* raw = out.get();
@@ -237,6 +270,7 @@ Result<CertPtr> Authority::Impl::certify(EVP_PKEY* holder, const CertificateWish
       holder && raw && fill(raw, holder, in_days(wish.days), since) && add_common_name(raw, wish.common_name) &&
       X509_set_issuer_name(raw, X509_get_subject_name(issuer)) == 1 && add_usage(raw, issuer, false, purposes) &&
       add_extension(raw, issuer, NID_authority_key_identifier, "keyid:always") && add_names(raw, wish) &&
+      (!wish.not_before || make_renewable(raw, *wish.not_before, renewable_serial(renews, wish.days))) &&
       X509_sign(raw, key.get(), EVP_sha256()) != 0;
   if (!made) return library_error("make a certificate");
   return out;
@@ -252,6 +286,40 @@ Result<std::string> Authority::reissue(std::string_view pem, const CertificateWi
   const CertPtr present = read_one(reading(pem).get());
   HF_TRY(const CertPtr certificate, impl_->certify(present ? X509_get0_pubkey(present.get()) : nullptr, wish));
   return pem_of(certificate.get());
+}
+
+Result<std::string> Authority::certify(ByteView public_key, const CertificateWish& wish) const {
+  const PkeyPtr key(d2i_PUBKEY_bio(reading(public_key).get(), nullptr));
+  HF_TRY(const CertPtr certificate, impl_->certify(key.get(), wish));
+  return pem_of(certificate.get());
+}
+
+Result<std::string> Authority::renew(ByteView certificate, const trustee::Caller& caller,
+                                     std::string_view trust_domain) const {
+  const CertPtr present = from_der(certificate);
+  // Successive authorities share one name. The file may also list others, whose certificates are theirs to renew.
+  const bool is_ours =
+      present &&
+      X509_NAME_cmp(X509_get_issuer_name(present.get()), X509_get_subject_name(impl_->certificate.get())) == 0 &&
+      is_issued_by(pem_of(present.get()).value_or(""), impl_->certificates);
+  if (!is_ours) {
+    return fail(Code::refused, "certificate.foreign", "",
+                "another authority issued this certificate; renew it where it was issued");
+  }
+  const CertificateFacts facts = facts_of(present.get());
+  CertificateWish wish = wish_of(caller, trust_domain, facts.days);
+  wish.not_before = facts.not_before;
+  HF_TRY(const CertPtr renewed, impl_->certify(X509_get0_pubkey(present.get()), wish, facts.serial));
+  return pem_of(renewed.get());
+}
+
+bool Authority::is_due(ByteView certificate, UnixMillis now) const {
+  const CertPtr present = from_der(certificate);
+  const bool is_current = present && X509_verify(present.get(), X509_get0_pubkey(impl_->certificate.get())) == 1;
+  ERR_clear_error();
+  if (!is_current) return true;
+  const CertificateFacts facts = facts_of(present.get());
+  return facts.not_after - now < facts.days * kDayMillis / 3;
 }
 
 Result<std::string> Authority::vouch_for(const Authority& next, UnixMillis until) const {
@@ -290,23 +358,7 @@ std::string others_in_force(std::string_view pem) {
 Result<CertificateFacts> read_certificate(std::string_view pem) {
   const CertPtr certificate = read_one(reading(pem).get());
   if (!certificate) return fail(Code::invalid, "certificate.malformed", "", "this is no PEM certificate");
-  CertificateFacts facts;
-  facts.not_before = to_millis(X509_get0_notBefore(certificate.get()));
-  facts.not_after = to_millis(X509_get0_notAfter(certificate.get()));
-  const std::unique_ptr<BIGNUM, Freer<BN_free>> serial(
-      ASN1_INTEGER_to_BN(X509_get0_serialNumber(certificate.get()), nullptr));
-  char* const hex = serial ? BN_bn2hex(serial.get()) : nullptr;
-  facts.serial = hex ? hex : "";
-  OPENSSL_free(hex);
-  std::array<char, 256> name{};
-  X509_NAME_get_text_by_NID(X509_get_subject_name(certificate.get()), NID_commonName, name.data(), name.size());
-  facts.common_name = name.data();
-  const NamesPtr names(
-      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate.get(), NID_subject_alt_name, nullptr, nullptr)));
-  for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); ++i) {
-    facts.names.push_back(text_of(sk_GENERAL_NAME_value(names.get(), i)));
-  }
-  return facts;
+  return facts_of(certificate.get());
 }
 
 }  // namespace holdfast::pki

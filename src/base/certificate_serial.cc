@@ -1,0 +1,51 @@
+#include "base/certificate_serial.h"
+
+#include <fmt/format.h>
+
+#include <charconv>
+
+#include "base/hash.h"
+#include "base/secret.h"
+
+namespace holdfast {
+namespace {
+
+constexpr std::string_view kSerialMark = "4846";
+constexpr std::size_t kSerialDigits = 40, kFamilyAt = 8, kFamilyBytes = 10, kSerialRandomBytes = 6;
+
+bool is_renewable_serial(std::string_view serial) {
+  return serial.size() == kSerialDigits && serial.starts_with(kSerialMark);
+}
+
+std::string upper_hex(ByteView raw) {
+  std::string out;
+  for (const char byte : raw) out += fmt::format("{:02X}", static_cast<unsigned char>(byte));
+  return out;
+}
+
+std::string serial_family(std::string_view serial) {
+  if (is_renewable_serial(serial)) return std::string(serial.substr(kFamilyAt, 2 * kFamilyBytes));
+  return upper_hex(sha256(serial).view().substr(0, kFamilyBytes));
+}
+
+}  // namespace
+
+std::string renewable_serial(std::string_view earlier, int days) {
+  HF_ASSERT(days > 0 && days <= 0xffff);
+  const std::string family = earlier.empty() ? upper_hex(random_bytes(kFamilyBytes)) : serial_family(earlier);
+  return fmt::format("{}{:04X}{}{}", kSerialMark, days, family, upper_hex(random_bytes(kSerialRandomBytes)));
+}
+
+std::optional<int> serial_lifetime_days(std::string_view serial) {
+  if (!is_renewable_serial(serial)) return std::nullopt;
+  int days = 0;
+  std::from_chars(serial.data() + kSerialMark.size(), serial.data() + kFamilyAt, days, 16);
+  return days;
+}
+
+bool same_serial_family(std::string_view a, std::string_view b) {
+  if (!is_renewable_serial(a) && !is_renewable_serial(b)) return a == b;
+  return serial_family(a) == serial_family(b);
+}
+
+}  // namespace holdfast

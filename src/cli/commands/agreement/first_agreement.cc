@@ -1,0 +1,41 @@
+#include "cli/commands/agreement/first_agreement.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <iostream>
+
+#include "base/plain.h"
+#include "cli/workdir/profile.h"
+#include "pki/invitation.h"
+
+namespace holdfast::cli {
+
+Result<void> confirm_first_agreement(const agreement::Plan& plan, std::string_view document, bool is_confirmed) {
+  fmt::print(stderr,
+             "{}\nThis is the first agreement. Compare each fingerprint with its owner, by phone or in person:\n",
+             to_plain(document, "\n"));
+  for (const agreement::Party& party : plan.parties) {
+    if (party.key) fmt::print(stderr, "  {:20} {}\n", party.name, pki::fingerprint(*party.key));
+  }
+  if (is_confirmed) return {};
+  if (::isatty(STDIN_FILENO) == 1) {
+    fmt::print(stderr, "Do they match, and do you sign? Type yes: ");
+    std::string typed;
+    if (std::getline(std::cin, typed) && typed == "yes") return {};
+  }
+  return fail(Code::invalid, "cli.agreement.unconfirmed", "",
+              "nothing was signed; once you have compared the fingerprints, confirm on a terminal or give --yes");
+}
+
+Result<void> save_first_signers(const WorkDir& dir, const agreement::Plan& plan) {
+  HF_TRY(const auto profile, read_profile(dir));
+  if (!profile) return {};
+  std::string keys;
+  for (const agreement::Party& party : plan.parties) {
+    if (party.key) keys += party.key->text() + "\n";
+  }
+  return replace_files({{dir.first_signers(), keys}});
+}
+
+}  // namespace holdfast::cli

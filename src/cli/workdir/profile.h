@@ -1,0 +1,27 @@
+// A profile says who calls, and where. `holdfast enrol` saves one in a directory with a working directory's layout.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "base/result.h"
+#include "cli/workdir/workdir.h"
+
+namespace holdfast::cli {
+
+struct Profile {
+  std::string name;              ///< the default of --as
+  std::string server = {};       ///< empty in the server's own working directory
+  std::string signing_key = {};  ///< a file elsewhere; empty: WorkDir::signing_key, if that exists
+  std::string invitation = {};   ///< the id of the invitation that was used last
+};
+
+/// $XDG_CONFIG_HOME/holdfast, or ~/.config/holdfast. Empty if the environment names neither.
+std::string user_profile_directory();
+/// Empty if the directory has none. Errors: of read_file; invalid "cli.profile.malformed".
+Result<std::optional<Profile>> read_profile(const WorkDir& dir);
+Result<void> write_profile(const WorkDir& dir, const Profile& profile);
+/// The file of the profile's private signing key. Empty if there is none. Errors: as read_profile.
+Result<std::string> profile_signing_key(const WorkDir& dir);
+
+}  // namespace holdfast::cli

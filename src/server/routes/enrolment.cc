@@ -1,0 +1,146 @@
+// Invitations and renewals. Both are rare and touch only a few small local files, so they run on the event loop.
+#include "server/routes/enrolment.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+#include <mutex>
+
+#include "base/errors.h"
+#include "base/file.h"
+#include "pki/certificates.h"
+#include "pki/enrolment.h"
+#include "server/http/tls.h"
+#include "server/routes/guards.h"
+#include "trustee/trustee.h"
+
+namespace holdfast::server {
+namespace {
+
+constexpr std::size_t kEnrolmentBytesMax = 16u << 10;
+constexpr std::uint32_t kRenewalsPerHour = 60;  ///< for each party
+
+Result<void> require_enrolment(const Service& service) {
+  if (service.config.enrolment) return {};
+  return fail(Code::refused, "enrolment.off", "",
+              "this server issues no certificates; the trustee can set 'enrolment' in holdfast.yaml and restart it, or "
+              "use 'holdfast key certificate'");
+}
+
+/// A fault in the server's own files goes to its log. The caller learns no paths, and is not blamed.
+template <class T>
+Result<T> without_local_details(const Service& service, Result<T> result) {
+  if (result) return result;
+  const Error& error = result.error();
+  const EnrolmentConfig& files = *service.config.enrolment;
+  const bool is_local = is_of_file(error) || error.code == Code::corrupt || error.where == files.ca_key ||
+                        (!error.where.empty() && error.where == files.trustee_key);
+  if (!is_local) return result;
+  service.log.event(LogLevel::error, "enrolment.failed", error.text());
+  return fail(Code::unavailable, "enrolment.unavailable", "",
+              "the server cannot use its files for enrolment; the trustee finds the reason in the server's log");
+}
+
+Result<void> admit_invited(const trustee::Trustee& trustee, const trustee::Caller& caller, UnixMillis not_before) {
+  if (!trustee.may_connect(caller, "", not_before)) {
+    return fail(Code::refused, "invitation.revoked", "",
+                "the party's certificates were revoked after this invitation was made; ask the trustee for a new one");
+  }
+  HF_CHECK(trustee.may_reach(caller.name, ""));
+  // A gateway may enrol before the agreement that names its workload. Its certificate works from then on.
+  return caller.is_gateway ? Result<void>() : trustee.check_confinement(caller);
+}
+
+Result<std::string> redeem_invitation(Service& service, std::string_view body) {
+  HF_TRY(const auto request, pki::EnrolmentRequest::parse(body));
+  const auto admit = [&service](const trustee::Caller& caller, UnixMillis not_before) {
+    return admit_invited(service.trustee, caller, not_before);
+  };
+  static std::mutex one_at_a_time;  // write_file's temporary names are unique by process, not by thread
+  const std::lock_guard lock(one_at_a_time);
+  HF_TRY(const pki::Enrolled enrolled,
+         without_local_details(service, pki::enrol(service.config, request, SystemClock().now(), admit)));
+  service.log.event(
+      LogLevel::warn, "enrolment.done",
+      fmt::format("{} enrolled with the fingerprint {}", enrolled.invitee.profile(), enrolled.fingerprint));
+  return boost::json::serialize(
+      boost::json::object{{"certificate", enrolled.certificate}, {"fingerprint", enrolled.fingerprint}});
+}
+
+Task<void> enrol_invited(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(idempotency_key(exchange));  // a repeat gets the same response with or without one
+  HF_CO_CHECK(require_enrolment(service));
+  HF_CO_CHECK(exchange.require_media(kJson));
+  HF_CO_TRY(const std::string body, co_await exchange.body(kEnrolmentBytesMax));
+  HF_CO_TRY(std::string response, redeem_invitation(service, body));
+  exchange.set_field("Cache-Control", "no-store");
+  exchange.answer(201, kJson, std::move(response));
+  co_return Result<void>{};
+}
+
+/// Returns the response's body, which is empty if the certificate is not due.
+Result<std::string> renew_presented(Service& service, const Exchange& exchange) {
+  const std::string& query = exchange.match().query;
+  if (!query.empty() && query != "when=due") return fail(Code::invalid, "request.query", "", "expected when=due");
+  HF_CHECK(require_enrolment(service));
+  const trustee::Caller& caller = exchange.caller();
+  const Peer* const peer = exchange.door() == Door::main ? exchange.peer() : nullptr;
+  if (!peer) return fail(Code::unauthenticated, "caller.certificate.missing", "", "send the certificate to renew");
+  HF_CHECK(service.trustee.may_renew(caller));
+  const auto wait = service.subject_rates.take("renewal " + caller.name, kRenewalsPerHour, RateLimiter::Clock::now());
+  if (wait.count() > 0) {
+    return fail(Code::exhausted, "certificate.renewal.rate", "", "this party has asked for too many renewals",
+                static_cast<int>(wait.count()));
+  }
+  const EnrolmentConfig& files = *service.config.enrolment;
+  HF_TRY(const auto authority,
+         without_local_details(service, pki::Authority::load(files.ca_certificate, files.ca_key)));
+  if (!query.empty() && !authority.is_due(peer->certificate, SystemClock().now())) return std::string();
+  HF_TRY(const std::string renewed, authority.renew(peer->certificate, caller, service.config.trust_domain));
+  service.log.event(LogLevel::warn, "certificate.renewed",
+                    fmt::format("{} renewed the certificate {}", caller.name, peer->serial));
+  return boost::json::serialize(boost::json::object{{"certificate", renewed}, {"authority", authority.certificates()}});
+}
+
+Task<void> renew_certificate(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(idempotency_key(exchange));  // nothing is stored, so a repeat does no harm
+  HF_CO_TRY(std::string response, renew_presented(service, exchange));
+  const bool is_renewed = !response.empty();
+  exchange.set_field("Cache-Control", "no-store");
+  exchange.answer(is_renewed ? 201 : 204, is_renewed ? kJson : "", std::move(response));
+  co_return Result<void>{};
+}
+
+Result<VerifierKey> read_trustee_key(const std::string& path) {
+  HF_TRY(const std::string text, read_file(path, 4096));
+  auto key = VerifierKey::parse(text);
+  if (!key) key.error().where = path;
+  return key;
+}
+
+}  // namespace
+
+Result<void> check_first_agreement(const Service& service, std::string_view note) {
+  const auto& enrolment = service.config.enrolment;
+  if (!enrolment || enrolment->trustee_key.empty() || service.trustee.has_agreement()) return {};
+  HF_TRY(const VerifierKey key, without_local_details(service, read_trustee_key(enrolment->trustee_key)));
+  HF_TRY(const Note parsed, Note::parse(note));
+  const auto signers = parsed.verify(std::span(&key, 1));
+  if (signers && !signers->empty()) return {};
+  return fail(
+      Code::refused, "agreement.first.trustee", "",
+      fmt::format("the first agreement needs a signature by {}, which 'enrolment: trustee-key' in holdfast.yaml "
+                  "names",
+                  key.text()));
+}
+
+std::vector<Operation> enrolment_routes() {
+  Operation enrolment{{"POST", "/v1/enrolments"}, Discloses::nothing(), Audience::anyone, enrol_invited};
+  enrolment.on_followers = true;  // an invitation is stored on the server that made it
+  const Route renewal{.method = "POST", .path = "/v1/certificate/renewal", .query = true};
+  return {
+      with_guards(Guards::own_idempotency, enrolment),
+      with_guards(Guards::own_idempotency, {renewal, Discloses::nothing(), Audience::certificate, renew_certificate})};
+}
+
+}  // namespace holdfast::server
