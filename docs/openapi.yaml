@@ -1656,10 +1656,10 @@ paths:
       tags: [governing]
       operationId: propose
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
-      summary: Propose the next version of the agreement for other parties to sign
+      summary: Propose the first agreement or its next version for other parties to sign
       description: |
         The server keeps up to 32 proposals. Proposals are not logged: the log records an agreement and its signatures when it is adopted.
-        Proposing the same text again returns its current status.
+        Proposing the same text again returns its current status. Before the first agreement, a proposal is visible to the parties that it names.
       requestBody:
         required: true
         content:
@@ -2485,6 +2485,74 @@ paths:
         '403': {$ref: '#/components/responses/Refused'}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/enrolments:
+    post:
+      tags: [governing]
+      operationId: enrol
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      security: []
+      summary: Redeem an invitation for a client certificate (no client certificate required)
+      description: |
+        `holdfast enrol` calls this route; see docs/enrolment.md. An invitation works once. Until it expires, a repeat with the same keys
+        returns the same certificate, with or without `Idempotency-Key`. Other keys get 409 `invitation.used`. A server without the
+        `enrolment` section returns 403 `enrolment.off`.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [secret, signing-request]
+              additionalProperties: false
+              properties:
+                secret: {type: string, description: 'The invitation''s secret, in base64url'}
+                signing-request: {type: string, description: A PKCS#10 request in PEM. Only its key is used}
+                signing-key: {type: string, description: 'For a signing party: its public key, with the party''s name'}
+                signature:
+                  type: string
+                  description: |
+                    With `signing-key`: its Ed25519 signature in base64url. It covers `holdfast enrolment 1`, a zero byte, the SHA-256 of the
+                    certificate authority's SubjectPublicKeyInfo and that of the secret's bytes (both in lower-case hex), and `signing-request`.
+      responses:
+        '201':
+          description: The certificate in PEM, and the fingerprint that the trustee sees.
+          content:
+            application/json:
+              schema: {type: object, required: [certificate, fingerprint], properties: {certificate: {type: string}, fingerprint: {type: string}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/certificate/renewal:
+    post:
+      tags: [governing]
+      operationId: renewCertificate
+      parameters:
+        - {$ref: '#/components/parameters/IdempotencyKey'}
+        - name: when
+          in: query
+          description: Renew only in the last third of the certificate's lifetime, or if an earlier certificate authority issued it.
+          schema: {type: string, const: due}
+      summary: Renew the client certificate of this connection (parties and gateways only)
+      description: |
+        The new certificate has the same key, identity, lifetime and start of validity, and every revocation of the old one covers it. The server
+        stores nothing, so a repeat returns another equivalent certificate. A gateway must send `Holdfast-Gateway-Proof`.
+      responses:
+        '201':
+          description: The new certificate and the server's current `ca.crt`, both in PEM.
+          content:
+            application/json:
+              schema: {type: object, required: [certificate, authority], properties: {certificate: {type: string}, authority: {type: string}}}
+        '204': {description: The certificate is not due.}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '429': {$ref: '#/components/responses/Exhausted'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/orders:
     get:

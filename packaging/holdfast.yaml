@@ -11,6 +11,7 @@ console:                            # web console sign-in; omit to disable
   # sign-in: {issuer: https://login.example, client-id: holdfast, client-secret: keys/openid.secret, subject: sub, name: The App}
   #   Also accepts scope and response-mode. For Apple, replace client-secret with client-key, key-id and team-id.
 tls: {certificate: tls/server.crt, key: tls/server.key, client-ca: tls/ca.crt}
+# enrolment: {ca-key: tls/ca.key, trustee-key: parties/oracle.vkey}   # lets the server issue certificates for invitations and renewals
 data: data
 # store: rocksdb                     # or rados for a Ceph cluster; data then holds only this server's keys
 # rados: {pool: holdfast, user: holdfast, conf: /etc/ceph/ceph.conf, keyring: /etc/ceph/ceph.client.holdfast.keyring, namespace: holdfast, takeover: 1500ms}

@@ -6,7 +6,7 @@ import yaml
 from holdfast import ROOT, run
 from witnesses import Witness
 
-SECTIONS = ("", "rados", "console", "console tls", "console sign-in", "witnesses", "tls", "bounds", "sealed")
+SECTIONS = ("", "rados", "enrolment", "console", "console tls", "console sign-in", "witnesses", "tls", "bounds", "sealed")
 UNITS = {"us": ("us", 1), "ms": ("us", 1000), "s": ("ms", 1000), "B": ("B", 1), "KiB": ("B", 1024), "MiB": ("KiB", 1024), "": ("", 1)}
 
 

@@ -8,6 +8,7 @@ import jsonschema
 import pytest
 import yaml
 
+from enrolling import enrolment_body, invite, turn_on_enrolment
 from holdfast import BINARY, ROOT, SMALLEST_MODULE, Holdfast, run
 from media import start_media
 from openapi_files import exercise_files, with_limited_watch
@@ -83,6 +84,7 @@ def file_exchanges(tmp_path_factory):
 def answers(tmp_path_factory, social_exchanges, file_exchanges):
     """Every call of the table below, made once; answers what came, by (method, path template)."""
     one = Holdfast(tmp_path_factory.mktemp("openapi"), limit="1 subjects per day")
+    turn_on_enrolment(one)
     one.start(adopt=False)
     seen = {}
     for method, template, _, answer in social_exchanges + file_exchanges:
@@ -97,6 +99,7 @@ def answers(tmp_path_factory, social_exchanges, file_exchanges):
     app, oracle, operator, nobody = everyone["app-us"], everyone["oracle"], everyone["bytedance"], one.client()
     try:
         exercise(call, one, app, oracle, operator, nobody)
+        exercise_enrolment(call, one, everyone["treasury"], nobody)
         exercise_rates(call, one.subject_client("hasty"))
     finally:
         one.stop()
@@ -392,6 +395,17 @@ def exercise_orders(call, one, nobody):
     given = call(nobody, "GET", "/v1/orders").json()["suspended"][0]["order"]
     call(nobody, "GET", f"/log/order/{given}")
     call(nobody, "GET", "/log/order/" + "0" * 64)
+
+
+def exercise_enrolment(call, one, party, nobody):
+    cancelled, invitation = (invite(one, "lab", "--no-signing-key") for _ in range(2))
+    body = enrolment_body(invitation)
+    for sent, headers in ((body, JSON), (enrolment_body(invitation), JSON), (enrolment_body(cancelled), JSON), ("{", JSON), (body, NDJSON),
+                          (None, {**JSON, **LARGE}), (json.dumps({"secret": "", "signing-request": ""}), JSON)):
+        call(nobody, "POST", "/v1/enrolments", sent, headers)
+    renewal = "/v1/certificate/renewal"
+    for client, query in ((party, ""), (party, "?when=never"), (nobody, ""), (one.subject_client("p3"), ""), *[(party, "?when=due")] * 70):
+        call(client, "POST", renewal + query)
 
 
 def exercise_notices(call, one, app, nobody):

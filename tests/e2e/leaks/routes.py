@@ -14,8 +14,8 @@ JSON, NDJSON, TEXT = ({"Content-Type": media} for media in ("application/json", 
 #: The people whom the routes read. The leaver is left out because each erasure also ends their history.
 READ = tuple(person for person in PEOPLE if person != "leaver")
 UNKNOWN = "never-deposited"
-#: Their success would change the rules in the middle of the search. All others must succeed for somebody.
-ALWAYS_REFUSED = {"adopt", "releaseModule", "giveOrder"}
+#: Their success would change the rules or the credentials in the middle of the search. All others must succeed for somebody.
+ALWAYS_REFUSED = {"adopt", "releaseModule", "giveOrder", "enrol", "renewCertificate"}
 NEED_AUDITORS = {"privatePart", "privateBundle"}
 NEED_WORKLOAD = {"submitWorkload", "workloadActivity", "recordWorkloadLogRead", "startInstance", "instancePolicy", "recordConnection",
                  "reserveBytes", "reportActivity", "stopInstance"}
@@ -315,6 +315,11 @@ def ask_draft(search, party):
 @route("giveOrder")
 def give_order(search, party):
     yield Request({}, "an order without a signature", TEXT)
+
+
+@route("enrol", "renewCertificate")
+def ask_for_certificate(search, party):
+    yield Request({}, json.dumps({"secret": "", "signing-request": ""}), JSON)
 
 
 @route("askTicket")
