@@ -59,7 +59,7 @@ def enrolled(one, party, directory, *options):
 
 
 def order(one, *words):
-    run(*words, "--key", one.folder / "treasury.key", "--dir", one.dir)
+    run(*words, "--key", one.folder / "oracle.key", "--dir", one.dir)
 
 
 def may_call(profile):
@@ -82,7 +82,7 @@ def test_a_party_enrols_with_one_command_and_needs_no_flags_afterwards(common, t
     common.deposit(common.client("app-us"), "u-1")
     assert result("get", "support", "u-1", **home)["data"]["profile"]["zip"] == "941"
     on_the_server = b"".join(path.read_bytes() for path in [*common.dir.rglob("*"), common.folder / "server.log"]
-                             if path.is_file() and "data" not in path.relative_to(common.dir).parts)
+                             if path.is_file() and not path.is_relative_to(common.dir / "data"))
     for key in (profile / "clients/bytedance.tls.key", profile / "signing/bytedance.signing.key"):
         assert key.stat().st_mode & 0o077 == 0 and max(key.read_bytes().splitlines(), key=len) not in on_the_server
     assert invitation_members(invitation)["secret"].encode() not in on_the_server

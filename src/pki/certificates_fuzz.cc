@@ -1,10 +1,10 @@
 #include <cstdint>
 
-#include "cli/workdir/certificates.h"
+#include "pki/certificates.h"
 
 /// PEM files that a person names: certificate, or certificate and key of an authority, split at a NUL.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace holdfast::cli;
+  using namespace holdfast::pki;
   const std::string_view in(reinterpret_cast<const char*>(data), size);
   if (const auto facts = read_certificate(in)) HF_ASSERT(facts->names.size() <= in.size());
   const std::size_t cut = in.find('\0');
