@@ -25,7 +25,10 @@ Result<void> complete_from_profile(EvidenceSource& source) {
   if (!source.parties.empty()) return {};
   std::istringstream keys(read_file(dir.first_signers()).value_or(""));
   for (std::string key; std::getline(keys, key);) source.parties.push_back(key);
-  return {};
+  if (!source.parties.empty()) return {};
+  return fail(Code::invalid, "verify.parties.none", "",
+              "this profile did not sign the first agreement through the server, so it knows no signer's key; give "
+              "each with --party");
 }
 
 }  // namespace

@@ -23,6 +23,8 @@
 namespace holdfast::cli {
 namespace {
 
+constexpr std::string_view kPendingPrefix = ".enrolment-";
+
 struct EnrolOptions {
   std::string file, dir, signing_key;
   bool passphrase = false;
@@ -65,7 +67,7 @@ class Enrolment {
         invitation_(std::move(invitation)),
         options_(options),
         profile_{invitation_.invitee.profile(), invitation_.server, "", pki::invitation_id(invitation_.secret)},
-        pending_(dir_.path() + "/pending-" + profile_.invitation.substr(0, 16)) {}
+        pending_(fmt::format("{}/{}{}", dir_.path(), kPendingPrefix, profile_.invitation.substr(0, 16))) {}
 
   Result<void> run();
   void print(bool as_json) const;
@@ -207,7 +209,12 @@ Result<void> Enrolment::run() {
   HF_TRY(const IssuedCertificate issued, read_issued(response->body, tls_public_key_, invitation_.authority));
   not_after_ = issued.not_after;
   HF_CHECK(save(issued.certificate));
-  discard_pending();
+  // Unfinished attempts with earlier invitations have left keys that nothing uses.
+  std::error_code ignored;
+  for (const auto& entry : std::filesystem::directory_iterator(dir_.path(), ignored)) {
+    if (entry.path().filename().string().starts_with(kPendingPrefix))
+      std::filesystem::remove_all(entry.path(), ignored);
+  }
   return {};
 }
 
