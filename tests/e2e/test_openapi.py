@@ -99,7 +99,7 @@ def answers(tmp_path_factory, social_exchanges, file_exchanges):
     app, oracle, operator, nobody = everyone["app-us"], everyone["oracle"], everyone["bytedance"], one.client()
     try:
         exercise(call, one, app, oracle, operator, nobody)
-        exercise_enrolment(call, one, everyone["treasury"], nobody)
+        exercise_enrolment(call, one, one.client("treasury"), one.client())
         exercise_rates(call, one.subject_client("hasty"))
     finally:
         one.stop()

@@ -111,7 +111,7 @@ def test_three_users_get_to_a_verified_read(machines):
 
     assert "Zoë Müller" in printed["holdfast get service 1"]
     verified = printed["holdfast verify --as auditor"]
-    assert re.search(r"\b1 release\b", verified) and verified.splitlines()[-1].startswith("GOOD")
+    assert " 1 released," in verified and verified.splitlines()[-1].startswith("GOOD")
     assert "Permission denied" in machines.run("Operator", "ls ../Trustee").stdout
     assert sorted(path.name for path in machines.work.glob("*/*.key") if path.parent.name in ("clients", "signing")) == [
         "keeper.key", "keeper.signing.key"]
