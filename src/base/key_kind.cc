@@ -13,7 +13,7 @@
 namespace holdfast {
 namespace {
 
-constexpr std::size_t kKeyFileBytesMax = 64u << 10;
+constexpr std::size_t kInspectedBytesMax = 64u << 10;
 
 bool text_holds(std::string_view text, KeyKind kind) {
   const auto has = [text](std::string_view part) { return text.find(part) != std::string_view::npos; };
@@ -59,7 +59,7 @@ std::string_view key_kind_text(KeyKind kind) {
 std::vector<KeyKind> key_kinds_in(const std::string& path) {
   std::error_code unknown;
   if (!std::filesystem::is_regular_file(path, unknown)) return {};
-  std::string text = read_file(path, kKeyFileBytesMax).value_or("");
+  std::string text = read_file(path, kInspectedBytesMax).value_or("");
   std::vector<KeyKind> found;
   for (const KeyKind kind : {KeyKind::signing_key, KeyKind::root_keys, KeyKind::tls_key, KeyKind::certificate,
                              KeyKind::signing_request, KeyKind::invitation, KeyKind::verifier_key}) {

@@ -234,7 +234,8 @@ def test_renewal_waits_until_it_is_due_and_follows_a_new_authority(server, tmp_p
     (tmp_path / "index").touch()
     (tmp_path / "ca.cnf").write_text(f"[ca]\ndefault_ca=d\n[d]\ndatabase={tmp_path}/index\nnew_certs_dir={tmp_path}\nrand_serial=yes\n"
                                      "default_md=sha256\npolicy=p\ncopy_extensions=copy\n[p]\ncommonName=supplied\n")
-    (tmp_path / "old.csr").write_text(signing_request(tmp_path / "old.key", *P256, "-addext", "subjectAltName=URI:spiffe://holdfast.example/party/app-us"))
+    name = "subjectAltName=URI:spiffe://holdfast.example/party/app-us"
+    (tmp_path / "old.csr").write_text(signing_request(tmp_path / "old.key", *P256, "-addext", name))
     begin, end = (time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + days * 86400)) for days in (-25, 5))
     openssl("ca", "-batch", "-config", tmp_path / "ca.cnf", "-cert", server.dir / "tls/ca.crt", "-keyfile", server.dir / "tls/ca.key",
             "-startdate", begin, "-enddate", end, "-in", tmp_path / "old.csr", "-out", tmp_path / "old.crt")
