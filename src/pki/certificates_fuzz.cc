@@ -3,6 +3,7 @@
 #include "pki/certificates.h"
 
 /// PEM files that a person names: certificate, or certificate and key of an authority, split at a NUL.
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace holdfast::pki;
   const std::string_view in(reinterpret_cast<const char*>(data), size);

@@ -35,9 +35,9 @@ Result<void> check_signing_key(const InvitationRecord& record, const EnrolmentRe
                                    : "this invitation is for a caller without a signing key");
 }
 
-Result<InvitationOutcome> issue_for(const server::Config& config, const InvitationRecord& record,
+Result<InvitationOutcome> issue_for(const server::EnrolmentConfig& files, const InvitationRecord& record,
                                     const CertificateWish& wish, ByteView tls_key) {
-  HF_TRY(const Authority authority, Authority::load(config.enrolment->ca_certificate, config.enrolment->ca_key));
+  HF_TRY(const Authority authority, Authority::load(files.ca_certificate, files.ca_key));
   HF_TRY(const std::string current, authority_id(authority.certificates()));
   if (current != record.authority) {
     return fail(Code::refused, "invitation.authority", "",
@@ -63,7 +63,8 @@ Result<void> require_same_keys(const InvitationOutcome& outcome, const std::stri
 }
 
 /// Also runs for a repeated request, which completes what a crash interrupted. It never undoes a later enrolment.
-Result<void> publish(const std::string& parties, const InvitationFolder& folder, const InvitationRecord& record) {
+Result<void> publish(const std::string& parties, const InvitationFolder& folder, const InvitationRecord& record,
+                     const InvitationOutcome& outcome) {
   HF_TRY(const std::vector<InvitationRecord> all, folder.list());
   const auto is_later = [&record](const InvitationRecord& other) {
     return other.invitee.profile() == record.invitee.profile() && other.created > record.created && other.outcome &&
@@ -72,37 +73,36 @@ Result<void> publish(const std::string& parties, const InvitationFolder& folder,
   if (std::ranges::any_of(all, is_later)) return {};
   HF_CHECK(make_private_directory(parties));
   const std::string base = parties + "/" + record.invitee.profile();
-  if (record.invitee.signs) HF_CHECK(write_file(base + ".vkey", record.outcome->signing_key + "\n"));
-  return write_file(base + ".crt", record.outcome->certificate);
+  if (record.invitee.signs) HF_CHECK(write_file(base + ".vkey", outcome.signing_key + "\n"));
+  return write_file(base + ".crt", outcome.certificate);
 }
 
 }  // namespace
 
-Result<Enrolled> enrol(const server::Config& config, const EnrolmentRequest& request, UnixMillis now,
-                       const Admission& admit) {
-  HF_ASSERT(config.enrolment);
-  const InvitationFolder folder(config.enrolment->invitations);
+Result<Enrolled> enrol(const server::EnrolmentConfig& files, std::string_view trust_domain,
+                       const EnrolmentRequest& request, UnixMillis now, const Admission& admit) {
+  const InvitationFolder folder(files.invitations);
   HF_TRY(InvitationRecord record, find_unexpired(folder, request.secret, now));
   const trustee::Caller caller{trustee::Caller::Kind::party, record.invitee.party, record.invitee.is_gateway};
   // The certificate dates from the invitation, so a revocation of the party also covers the invitations made before it.
-  CertificateWish wish = wish_of(caller, config.trust_domain, record.days);
+  CertificateWish wish = wish_of(caller, trust_domain, record.days);
   wish.not_before = record.created - record.created % 1000;
   HF_CHECK(admit(caller, *wish.not_before));
   HF_TRY(const Bytes tls_key, read_signing_request(request.signing_request));
   HF_CHECK(check_signing_key(record, request));
   const std::string signing_key = request.signing_key ? request.signing_key->text() : "";
   if (!record.outcome) {
-    HF_TRY(InvitationOutcome outcome, issue_for(config, record, wish, tls_key));
+    HF_TRY(InvitationOutcome outcome, issue_for(files, record, wish, tls_key));
     outcome.at = now;
     outcome.signing_key = signing_key;
     outcome.fingerprint =
         request.signing_key ? fingerprint(*request.signing_key) : fingerprint(record.authority, tls_key);
     HF_TRY(const bool is_first, folder.close(record.id, outcome));
-    if (!is_first) return enrol(config, request, now, admit);  // another process closed it just now
+    if (!is_first) return enrol(files, trust_domain, request, now, admit);  // another process closed it just now
     record.outcome = std::move(outcome);
   }
   HF_CHECK(require_same_keys(*record.outcome, signing_key, tls_key));
-  HF_CHECK(publish(config.enrolment->parties, folder, record));
+  HF_CHECK(publish(files.parties, folder, record, *record.outcome));
   return Enrolled{record.invitee, record.outcome->certificate, record.outcome->fingerprint};
 }
 

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <string>
+#include <string_view>
 
 #include "base/clock.h"
 #include "base/result.h"
@@ -22,10 +23,10 @@ struct Enrolled {
 
 /// Redeems an invitation, and stores the party's certificate and public signing key. A refused request does not use
 /// the invitation up. A repeat with the same keys returns the same certificate, so a lost response costs nothing.
-/// `config.enrolment` must be set. Calls within one process must not overlap.
+/// Calls within one process must not overlap.
 /// Errors: unauthenticated "invitation.unknown"; refused "invitation.expired", ".cancelled", ".authority"; conflict
 /// "invitation.used"; invalid "enrolment.signing-key"; those of `admit`, of read_signing_request and of files.
-Result<Enrolled> enrol(const server::Config& config, const EnrolmentRequest& request, UnixMillis now,
-                       const Admission& admit);
+Result<Enrolled> enrol(const server::EnrolmentConfig& files, std::string_view trust_domain,
+                       const EnrolmentRequest& request, UnixMillis now, const Admission& admit);
 
 }  // namespace holdfast::pki

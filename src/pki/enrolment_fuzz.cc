@@ -5,6 +5,7 @@
 #include "pki/signing_request.h"
 
 /// What strangers send: an invitation, the body of an enrolment, or a signing request.
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer calls this name.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace holdfast::pki;
   const std::string_view in(reinterpret_cast<const char*>(data), size);

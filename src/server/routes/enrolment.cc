@@ -20,8 +20,8 @@ namespace {
 constexpr std::size_t kEnrolmentBytesMax = 16u << 10;
 constexpr std::uint32_t kRenewalsPerHour = 60;  ///< for each party
 
-Result<void> require_enrolment(const Service& service) {
-  if (service.config.enrolment) return {};
+Result<EnrolmentConfig> require_enrolment(const Service& service) {
+  if (service.config.enrolment) return *service.config.enrolment;
   return fail(Code::refused, "enrolment.off", "",
               "this server issues no certificates; the trustee can set 'enrolment' in holdfast.yaml and restart it, or "
               "use 'holdfast key certificate'");
@@ -29,10 +29,9 @@ Result<void> require_enrolment(const Service& service) {
 
 /// A fault in the server's own files goes to its log. The caller learns no paths, and is not blamed.
 template <class T>
-Result<T> without_local_details(const Service& service, Result<T> result) {
+Result<T> without_local_details(const Service& service, const EnrolmentConfig& files, Result<T> result) {
   if (result) return result;
   const Error& error = result.error();
-  const EnrolmentConfig& files = *service.config.enrolment;
   const bool is_local = is_of_file(error) || error.code == Code::corrupt || error.where == files.ca_key ||
                         (!error.where.empty() && error.where == files.trustee_key);
   if (!is_local) return result;
@@ -51,7 +50,7 @@ Result<void> admit_invited(const trustee::Trustee& trustee, const trustee::Calle
   return caller.is_gateway ? Result<void>() : trustee.check_confinement(caller);
 }
 
-Result<std::string> redeem_invitation(Service& service, std::string_view body) {
+Result<std::string> redeem_invitation(Service& service, const EnrolmentConfig& files, std::string_view body) {
   HF_TRY(const auto request, pki::EnrolmentRequest::parse(body));
   const auto admit = [&service](const trustee::Caller& caller, UnixMillis not_before) {
     return admit_invited(service.trustee, caller, not_before);
@@ -59,7 +58,8 @@ Result<std::string> redeem_invitation(Service& service, std::string_view body) {
   static std::mutex one_at_a_time;  // write_file's temporary names are unique by process, not by thread
   const std::lock_guard lock(one_at_a_time);
   HF_TRY(const pki::Enrolled enrolled,
-         without_local_details(service, pki::enrol(service.config, request, SystemClock().now(), admit)));
+         without_local_details(service, files,
+                               pki::enrol(files, service.config.trust_domain, request, SystemClock().now(), admit)));
   service.log.event(
       LogLevel::warn, "enrolment.done",
       fmt::format("{} enrolled with the fingerprint {}", enrolled.invitee.profile(), enrolled.fingerprint));
@@ -69,10 +69,10 @@ Result<std::string> redeem_invitation(Service& service, std::string_view body) {
 
 Task<void> enrol_invited(Service& service, Exchange& exchange) {
   HF_CO_CHECK(idempotency_key(exchange));  // a repeat gets the same response with or without one
-  HF_CO_CHECK(require_enrolment(service));
+  HF_CO_TRY(const EnrolmentConfig files, require_enrolment(service));
   HF_CO_CHECK(exchange.require_media(kJson));
   HF_CO_TRY(const std::string body, co_await exchange.body(kEnrolmentBytesMax));
-  HF_CO_TRY(std::string response, redeem_invitation(service, body));
+  HF_CO_TRY(std::string response, redeem_invitation(service, files, body));
   exchange.set_field("Cache-Control", "no-store");
   exchange.answer(201, kJson, std::move(response));
   co_return Result<void>{};
@@ -82,7 +82,7 @@ Task<void> enrol_invited(Service& service, Exchange& exchange) {
 Result<std::string> renew_presented(Service& service, const Exchange& exchange) {
   const std::string& query = exchange.match().query;
   if (!query.empty() && query != "when=due") return fail(Code::invalid, "request.query", "", "expected when=due");
-  HF_CHECK(require_enrolment(service));
+  HF_TRY(const EnrolmentConfig files, require_enrolment(service));
   const trustee::Caller& caller = exchange.caller();
   const Peer* const peer = exchange.door() == Door::main ? exchange.peer() : nullptr;
   if (!peer) return fail(Code::unauthenticated, "caller.certificate.missing", "", "send the certificate to renew");
@@ -92,9 +92,8 @@ Result<std::string> renew_presented(Service& service, const Exchange& exchange) 
     return fail(Code::exhausted, "certificate.renewal.rate", "", "this party has asked for too many renewals",
                 static_cast<int>(wait.count()));
   }
-  const EnrolmentConfig& files = *service.config.enrolment;
   HF_TRY(const auto authority,
-         without_local_details(service, pki::Authority::load(files.ca_certificate, files.ca_key)));
+         without_local_details(service, files, pki::Authority::load(files.ca_certificate, files.ca_key)));
   if (!query.empty() && !authority.is_due(peer->certificate, SystemClock().now())) return std::string();
   HF_TRY(const std::string renewed, authority.renew(peer->certificate, caller, service.config.trust_domain));
   service.log.event(LogLevel::warn, "certificate.renewed",
@@ -123,7 +122,7 @@ Result<VerifierKey> read_trustee_key(const std::string& path) {
 Result<void> check_first_agreement(const Service& service, std::string_view note) {
   const auto& enrolment = service.config.enrolment;
   if (!enrolment || enrolment->trustee_key.empty() || service.trustee.has_agreement()) return {};
-  HF_TRY(const VerifierKey key, without_local_details(service, read_trustee_key(enrolment->trustee_key)));
+  HF_TRY(const VerifierKey key, without_local_details(service, *enrolment, read_trustee_key(enrolment->trustee_key)));
   HF_TRY(const Note parsed, Note::parse(note));
   const auto signers = parsed.verify(std::span(&key, 1));
   if (signers && !signers->empty()) return {};

@@ -29,10 +29,8 @@ struct InviteOptions {
   bool list = false, cancel = false, without_signing_key = false;
 };
 
-/// The configuration of a directory whose server can redeem invitations.
-Result<server::Config> enrolling_config(const WorkDir& dir) {
-  HF_TRY(server::Config config, server::load_config(dir.config()));
-  if (config.enrolment) return config;
+Result<server::EnrolmentConfig> enrolment_of(const WorkDir& dir, const server::Config& config) {
+  if (config.enrolment) return *config.enrolment;
   return fail(Code::invalid, "cli.invite.off", dir.config(),
               "enrolment is off, because it lets the server use the certificate authority's key. To turn it on, add "
               "the line 'enrolment: {ca-key: tls/ca.key}' to this file and restart the server");
@@ -137,8 +135,9 @@ std::optional<std::chrono::seconds> parse_validity(std::string_view text) {
 
 Result<int> run_invite(const InviteOptions& options, bool as_json) {
   const WorkDir dir(options.dir);
-  HF_TRY(const server::Config config, enrolling_config(dir));
-  const pki::InvitationFolder folder(config.enrolment->invitations);
+  HF_TRY(const server::Config config, server::load_config(dir.config()));
+  HF_TRY(const server::EnrolmentConfig files, enrolment_of(dir, config));
+  const pki::InvitationFolder folder(files.invitations);
   if (options.list) return list_invitations(folder, as_json);
   InvitationTerms terms = options.terms;
   if (terms.invitee.party.empty()) {
@@ -170,8 +169,8 @@ Result<int> run_invite(const InviteOptions& options, bool as_json) {
 }  // namespace
 
 Result<WrittenInvitation> write_invitation(const WorkDir& dir, const InvitationTerms& terms) {
-  HF_TRY(const server::Config config, enrolling_config(dir));
-  const server::EnrolmentConfig& files = *config.enrolment;
+  HF_TRY(const server::Config config, server::load_config(dir.config()));
+  HF_TRY(const server::EnrolmentConfig files, enrolment_of(dir, config));
   HF_TRY(const Authority authority, Authority::load(files.ca_certificate, files.ca_key));
   HF_TRY(const std::string authority_id, pki::authority_id(authority.certificates()));
   HF_TRY(const std::string url, invitation_url(dir, config, authority.certificates(), terms.server));
