@@ -16,6 +16,7 @@ from media import Media, content, stored_files, with_media
 from raw import Wire
 from social import with_social
 from social_model import Change, Circle, caller
+from softhsm import SoftHsm
 from test_orders import is_shut_out
 from test_private_log import PRIVATE, commits_to
 from test_runs import built
@@ -115,7 +116,7 @@ def test_any_server_answers_and_a_kill_costs_one_retry(servers):
     first = deposit(follower)
     assert first.status == other.deposit(other.client("app-us"), "erin").status == 201
     assert disclose(other.client("bytedance"), "account", "una").code == "flow.party", "the leader knows who calls"
-    assert "vault.rotation.servers" in follower.cli("key", "rotate-root", profile="oracle", check=False).stderr
+    follower.cli("key", "rotate-root", profile="oracle")
     dead = listed(follower)[leader.dir]["id"]
     assert "this server runs" in run("store", "forget", dead, "--dir", other.dir, check=False).stderr
 
@@ -168,7 +169,7 @@ def test_a_follower_tells_systemd_that_it_is_ready_and_takes_over_during_reloads
         both.stop()
 
 
-def test_a_follower_drops_what_waits_for_a_suspended_party_and_needs_the_newest_root_key(servers):
+def test_a_follower_drops_what_waits_for_a_suspended_party_and_catches_up_on_root_key_rotations(servers):
     del servers[2]
     leader, follower = servers.settle()
     leader.adopt(2, edit=lambda text: text + "  suspend: {signed-by: overseer}\n")
@@ -181,16 +182,54 @@ def test_a_follower_drops_what_waits_for_a_suspended_party_and_needs_the_newest_
         ends.register(wire.socket, select.POLLERR)
         assert ends.poll(HANG_SECONDS * 1000), "it is reset though it reads nothing"
 
-    gone = listed(leader)[follower.dir]["id"]
-    follower.stop()
-    run("store", "forget", gone, "--dir", leader.dir)
-    leader.wait_for(lambda: len(listed(leader)) == 1)
+    first = root_key_file(leader)
     leader.cli("key", "rotate-root", profile="oracle")
-    assert "vault.root_key.missing" in refused(follower)
-    shutil.copy(leader.dir / "keys/root.keys", follower.dir / "keys")
+    follower.wait_for(lambda: root_key_file(follower) == root_key_file(leader) != first)
+    follower.stop()
+    for _ in range(2):
+        leader.cli("key", "rotate-root", profile="oracle")
     follower.start()
+    assert root_key_file(follower) == root_key_file(leader)
     leader.stop()
     assert follower.deposit(follower.client("app-us"), "u").status == 201
+    follower.stop()
+
+    run("init", leader.folder / "stranger")
+    shutil.copy(leader.folder / "stranger/keys/root.keys", leader.dir / "keys")
+    follower.start()
+    assert "vault.root_key.missing" in refused(leader)
+
+
+def root_key_file(server):
+    return (server.dir / "keys/root.keys").read_text()
+
+
+def test_a_cluster_moves_its_keys_into_a_token_while_it_serves(tmp_path, monkeypatch, request):
+    hsm = SoftHsm(tmp_path / "hsm").use(monkeypatch)
+    hsm.add_token()
+    leader, follower, other = request.getfixturevalue("servers").settle()
+    plain = root_key_file(leader)
+    assert leader.deposit(leader.client("app-us"), "una").status == 201
+
+    def move(server, *words, **options):
+        return server.cli("key", "token", "move", "--token", hsm.uri(), *words, "--json", profile="oracle", **options)
+
+    assert str(other.dir) in json.loads(move(leader).stdout)["next"]
+    assert "has no token yet" in leader.cli("key", "rotate-root", profile="oracle", check=False).stderr
+    assert not json.loads(move(follower).stdout)["rotated"]
+    assert "another wrapping key" in move(other, "--root-key", hsm.uri("token=hf;object=own"), check=False).stderr
+    assert json.loads(move(other, "--root-key", root_key_file(leader).splitlines()[1]).stdout)["rotated"]
+    for server in (follower, other):
+        server.wait_for(lambda: root_key_file(server) == root_key_file(leader))
+        assert disclose(server.client("app-us"), "account", "una").status == 200
+    assert "was-file" not in root_key_file(leader)
+
+    other.stop()
+    leader.cli("key", "rotate-root", profile="oracle")
+    assert read_after_kill(leader, follower, "/v1/flows/account/subjects/una")[1] == 1
+    assert root_key_file(other.start()) == root_key_file(follower) and follower.verify().returncode == 0
+    (leader.dir / "keys/root.keys").write_text(plain)
+    assert "vault.root_key.missing" in refused(leader), "the key that was a file leads to no later one"
 
 
 def handed_in(follower):

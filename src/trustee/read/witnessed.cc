@@ -2,6 +2,7 @@
 // shows two histories gets nothing out by them: its witnesses cosign one.
 #include "trustee/impl.h"
 #include "trustee/read/evidence.h"
+#include "trustee/upkeep/key_monitor.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -18,6 +19,7 @@ tl::unexpected<Error> no_witnesses(const WitnessPolicy& policy) {
 
 Result<void> Trustee::Impl::has_witnesses(const Active& active, const agreement::Flow& flow) const {
   if (!flow.witnessed || !role.is_leader()) return {};
+  if (options.keys) HF_CHECK(options.keys->can_sign());  // witnesses cosign only what the log has signed
   const WitnessPolicy& policy = active.plan->witnesses;
   const auto& witnesses = role.leader().witnesses;
   return witnesses ? witnesses->ready(policy) : no_witnesses(policy);
@@ -38,8 +40,9 @@ Task<void> Trustee::Impl::seen(std::shared_ptr<const Active> active, std::uint64
 Task<std::string> Evidence::checkpoint() {
   const std::uint64_t size = impl_->log().size();
   const auto& witnesses = impl_->role.leader().witnesses;
-  const auto sign = [this] { return impl_->log().checkpoint(); };  // stores a new checkpoint
-  if (!witnesses || size == 0) co_return co_await impl_->readers.run(sign);
+  auto& signing = impl_->role.leader().signing;
+  const auto sign = [this, size] { return impl_->log().checkpoint_covering(size); };
+  if (!witnesses || size == 0) co_return co_await await_job(signing, sign);
   const auto active = impl_->state->active();
   Seeing seeing;
   seeing.index = size - 1;
@@ -47,13 +50,13 @@ Task<std::string> Evidence::checkpoint() {
   co_await SeeingTurns::pass(*witnesses, seeing);
   // With too few witnesses there it says so itself, by what stands beneath it.
   if (auto cosigned = witnesses->checkpoint(size)) co_return *std::move(cosigned);
-  co_return co_await impl_->readers.run(sign);
+  co_return co_await await_job(signing, sign);
 }
 
 Task<evidence::TlogProof> Evidence::proof(std::uint64_t index) {
   const evidence::Log& log = impl_->log();
   const auto read_proof = [&] { return impl_->log().proof(index); };
-  if (!impl_->role.leader().witnesses || index >= log.size()) co_return co_await impl_->readers.run(read_proof);
+  if (index >= log.size()) co_return co_await await_job(impl_->role.leader().signing, read_proof);
   HF_CO_TRY(std::string note, co_await checkpoint());
   HF_CO_TRY(const evidence::Checkpoint tree, evidence::open_checkpoint(note, log.key()));
   evidence::TlogProof out{.index = index, .hashes = {}, .checkpoint = std::move(note), .extra = {}};

@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "base/plain.h"
+#include "cli/commands/admin/key_token.h"
 #include "cli/commands/admin/store.h"
 #include "cli/commands/admin/store_restored.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
-#include "cli/frame/passphrase.h"
 #include "cli/workdir/workdir.h"
 #include "config/config.h"
 #include "storage/local/disk.h"
@@ -94,8 +94,7 @@ Result<int> repair(const BackupOptions& options, bool as_json) {
   HF_TRY(const server::Config config, server::load_config(dir.config()));
   HF_CHECK(find_store(config));
   HF_CHECK(require_owner(config.data, "holdfast repair …"));
-  HF_TRY(const SigningKey key, load_key(config.log_key));
-  const VerifierKey& log_key = key.verifier();
+  HF_TRY(const VerifierKey log_key, load_public_part(config.log_key));
   // Looked at, and no more: only damage is a reason to drop anything.
   const auto present = examine(config, log_key, {.read_only = true});
   if (present) {

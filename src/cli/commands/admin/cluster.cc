@@ -8,27 +8,6 @@ namespace {
 
 constexpr std::chrono::milliseconds kContendEvery{100};
 
-class GuardedRootKeys final : public vault::RootKeys {
- public:
-  GuardedRootKeys(std::unique_ptr<vault::RootKeys> roots, const storage::SharedStore& store)
-      : roots_(std::move(roots)), store_(store) {}
-
-  std::vector<vault::RootKeyId> ids() const override { return roots_->ids(); }
-  Result<Bytes> wrap(ByteView secret, ByteView context) const override { return roots_->wrap(secret, context); }
-  Result<Bytes> unwrap(ByteView wrapped, ByteView context) const override { return roots_->unwrap(wrapped, context); }
-  Result<void> drop_old() override { return roots_->drop_old(); }
-  Result<void> add_new() override {
-    if (store_.servers().size() <= 1) return roots_->add_new();
-    return fail(Code::conflict, "vault.rotation.servers", "",
-                "the other servers would not have the new root key. Stop them, run 'holdfast store forget' for each, "
-                "rotate, copy the root key file to them, and start them again");
-  }
-
- private:
-  const std::unique_ptr<vault::RootKeys> roots_;
-  const storage::SharedStore& store_;
-};
-
 }  // namespace
 
 Result<bool> follow_leaders(storage::SharedStore& store, server::Relay& relay, server::Follower& follower,
@@ -63,11 +42,6 @@ std::jthread watch_term(const storage::SharedStore& store, const trustee::Truste
       return server.stop();
     }
   });
-}
-
-std::unique_ptr<vault::RootKeys> guard_rotation(std::unique_ptr<vault::RootKeys> roots,
-                                                const storage::SharedStore& store) {
-  return std::make_unique<GuardedRootKeys>(std::move(roots), store);
 }
 
 }  // namespace holdfast::cli

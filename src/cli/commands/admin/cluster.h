@@ -1,14 +1,12 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <thread>
 
 #include "server/access_log.h"
 #include "server/cluster/follower.h"
 #include "server/cluster/relay.h"
 #include "storage/shared.h"
-#include "vault/root_keys.h"
 
 // What `holdfast serve` does beside serving when it shares its store with other servers.
 namespace holdfast::cli {
@@ -21,10 +19,5 @@ Result<bool> follow_leaders(storage::SharedStore& store, server::Relay& relay, s
 /// Stops `server` when another has taken over, or when its log is closed for good and another should. Borrows all.
 std::jthread watch_term(const storage::SharedStore& store, const trustee::Trustee& trustee, server::Server& server,
                         const server::AccessLog& log);
-
-/// Each server has its own file of root keys, and one that missed a rotation could read nothing. So these refuse a
-/// rotation while the store has other servers: conflict "vault.rotation.servers". Borrows `store`.
-std::unique_ptr<vault::RootKeys> guard_rotation(std::unique_ptr<vault::RootKeys> roots,
-                                                const storage::SharedStore& store);
 
 }  // namespace holdfast::cli

@@ -21,17 +21,19 @@
 #include "base/machine_time.h"
 #include "base/note.h"
 #include "base/span.h"
+#include "cli/commands/admin/key_token.h"
 #include "cli/commands/admin/store.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
-#include "cli/frame/passphrase.h"
 #include "cli/frame/progress.h"
 #include "cli/workdir/certificates.h"
 #include "cli/workdir/workdir.h"
 #include "config/config.h"
 #include "config/rules_folder.h"
 #include "evidence/formats/checkpoint.h"
+#include "keys/stored_root_keys.h"
+#include "keys/token_log_key.h"
 #include "sealed/pool.h"
 #include "sealed/worker_process.h"
 #include "server/http/tls.h"
@@ -51,6 +53,8 @@ constexpr UnixMillis kExpiresSoonMs = UnixMillis{30} * 86'400'000;  ///< 30 days
 constexpr std::uint64_t kDiskLowBytes = 2ull << 30, kDiskFullBytes = 200ull << 20;
 constexpr double kLogAheadSeconds = 60, kWitnessBehindSeconds = 60;
 constexpr std::uint64_t kFilesBeside = 1024;  ///< what the engine opens beside the connections
+
+constexpr const char* kTokenMend = "as it says; hsm.md explains each error";
 
 enum class Grade : std::uint8_t { good, warning, bad };
 
@@ -94,7 +98,10 @@ class Doctor {
   bool examine_config();
   bool examine_private(const std::string& name, const std::string& path, const std::string& mend);
   void examine_keys();
+  void examine_root_keys();
   void examine_log_key();
+  void examine_token_log_key(const keys::TokenLogKey& key);
+  void examine_server_keys(const std::string& metrics);
   void examine_tls();
   void examine_rules();
   void examine_console();
@@ -116,7 +123,9 @@ class Doctor {
 
   const WorkDir& dir_;
   server::Config config_;
-  std::optional<VerifierKey> log_key_;  ///< once it was read
+  std::unique_ptr<pkcs11::Tokens> tokens_;
+  std::unique_ptr<keys::StoredRootKeys> root_keys_;  ///< once they were unwrapped
+  std::optional<VerifierKey> log_key_;               ///< once it was read
   std::vector<Check> checks_;
 };
 
@@ -162,15 +171,38 @@ bool Doctor::examine_private(const std::string& name, const std::string& path, c
 }
 
 void Doctor::examine_keys() {
+  tokens_ = std::make_unique<pkcs11::Tokens>(keys::folder_of(config_.root_keys));
   if (examine_private("root keys", config_.root_keys,
                       "put the copy back that you keep apart; without it nothing in data/ can be read after a start. A "
                       "server that runs still has these keys: do not stop it before the copy is back, or 'holdfast key "
                       "rotate-root --as TRUSTEE' has had it write new ones")) {
-    const auto roots = vault::FileRootKeys::load(config_.root_keys);
-    roots ? good("root keys", config_.root_keys) : bad("root keys", roots.error().text(), "put a good copy back");
+    examine_root_keys();
   }
   examine_tls();
   examine_log_key();
+}
+
+void Doctor::examine_root_keys() {
+  auto roots = keys::StoredRootKeys::load(config_.root_keys, *tokens_);
+  if (!roots) {
+    return bad("root keys", roots.error().text(),
+               pkcs11::is_token_error(roots.error()) ? kTokenMend : "put a good copy back");
+  }
+  root_keys_ = *std::move(roots);
+  const keys::ServerReport report = root_keys_->report();
+  if (report.root_uri.empty()) return good("root keys", config_.root_keys);
+  const std::string found = config_.root_keys + ", wrapped by " + report.root_uri;
+  if (!report.has_former_file_key) return good("root keys", found);
+  warn("root keys", found + "; but earlier copies of the file hold the same key unprotected",
+       "holdfast key rotate-root --as TRUSTEE");
+}
+
+void Doctor::examine_token_log_key(const keys::TokenLogKey& key) {
+  log_key_ = key.verifier;
+  const auto facts = key.check(*tokens_);
+  if (!facts) return bad("log key", facts.error().text(), kTokenMend);
+  good("log key", key.uri.path() + (facts->was_generated_inside ? ", generated in the token"
+                                                                : ", imported into the token, so copies may exist"));
 }
 
 /// As the server takes them at its start: a key of another certificate is no key.
@@ -190,16 +222,19 @@ void Doctor::examine_log_key() {
     return good("log key",
                 config_.log_key + ", under a passphrase that was not tried: set HOLDFAST_PASSPHRASE for that");
   }
-  const auto key = load_key(config_.log_key);
+  const auto key = load_public_part(config_.log_key);
   if (!key && is_of_passphrase(key.error())) {
     return bad("log key", key.error().text(), "set HOLDFAST_PASSPHRASE to the key's own");
   }
   if (!key) return bad("log key", key.error().text(), "put a good copy back");
-  if (key->verifier().name() != config_.origin) {
-    return bad("log key", fmt::format("it is named '{}', not '{}'", key->verifier().name(), config_.origin),
+  if (key->name() != config_.origin) {
+    return bad("log key", fmt::format("it is named '{}', not '{}'", key->name(), config_.origin),
                "set origin: in holdfast.yaml to the key's name");
   }
-  log_key_ = key->verifier();
+  if (const auto in_token = keys::TokenLogKey::read(config_.log_key).value_or(std::nullopt)) {
+    return examine_token_log_key(*in_token);
+  }
+  log_key_ = *key;
   good("log key", config_.log_key + (encrypted && *encrypted ? ", under a passphrase" : ""));
 }
 
@@ -387,6 +422,13 @@ void Doctor::examine_cluster(const std::string& metrics) {
        "holdfast store servers names them; start each, or wipe its disk and run holdfast store forget");
 }
 
+/// The server may be unable to reach a token that this command can.
+void Doctor::examine_server_keys(const std::string& metrics) {
+  if (statistic_in(metrics, "keys_unavailable") + statistic_in(metrics, "servers_keys_unavailable") == 0) return;
+  bad("server's keys", "a running server cannot use its token or its key files",
+      "holdfast status --as TRUSTEE gives the cause; the server recovers without a restart");
+}
+
 /// What the server makes of the clock, from its metrics, for which no certificate is asked.
 void Doctor::examine_server_clock(const std::string& metrics) {
   if (statistic_in(metrics, "clock_doubted") > 0) {
@@ -468,6 +510,7 @@ bool Doctor::examine_server() {
     examine_server_clock(metrics->body);
     examine_witnesses(metrics->body);
     examine_cluster(metrics->body);
+    examine_server_keys(metrics->body);
   }
   const auto ready = client.get(*url + "/readyz");
   if (ready && ready->ok()) return examine_agreement(metrics ? metrics->body : ""), true;
@@ -522,9 +565,9 @@ void Doctor::examine_store() {
   const auto first_key = (*store)->list(storage::Shelf::keys, std::nullopt, 1);
   if (first_key && first_key->empty()) return good("store", "nothing in it yet");
   // As a start would: with these very keys.
-  const auto roots = vault::FileRootKeys::load(config_.root_keys);
+  if (!root_keys_) return bad("store", "it cannot be opened without the root keys", "see to the root keys first");
   const SystemClock clock;
-  const auto vault = roots ? vault::Vault::create(**store, **roots, clock) : tl::unexpected<Error>(roots.error());
+  const auto vault = vault::Vault::create(**store, *root_keys_, clock);
   if (!vault) return bad("store", vault.error().text(), "put the root keys back that this data was written under");
   good("store", "records, keys and evidence are there");
 }

@@ -19,10 +19,10 @@
 #include "base/secret.h"
 #include "cli/commands/admin/allocator.h"
 #include "cli/commands/admin/cluster.h"
+#include "cli/commands/admin/serve_keys.h"
 #include "cli/commands/admin/store.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
-#include "cli/frame/passphrase.h"
 #include "cli/workdir/workdir.h"
 #include "config/rules_folder.h"
 #include "sealed/pool.h"
@@ -65,17 +65,6 @@ Result<server::Config> load_config(const ServeOptions& options, const WorkDir& d
   if (options.config.empty()) return server::load_config(dir.config());
   HF_TRY(const std::string text, read_input(options.config, server::kConfigBytesMax));
   return server::parse_config(text, options.config);
-}
-
-Result<SigningKey> load_log_key(const server::Config& config) {
-  HF_TRY(SigningKey key, load_key(config.log_key));
-  if (key.verifier().name() != config.origin) {
-    return fail(Code::invalid, "cli.serve.origin", config.log_key,
-                fmt::format("this key is named '{}', but the configuration's origin is '{}'; a log's key bears its "
-                            "origin's name",
-                            key.verifier().name(), config.origin));
-  }
-  return key;
 }
 
 void mark_used(const server::Config& config, trustee::Trustee& trustee) {
@@ -125,9 +114,9 @@ Result<void> require_ready_free(const std::string& path, const WorkDir& dir, con
 
 /// A root key file of another store is the configuration's fault, which no other start mends.
 Result<std::unique_ptr<trustee::Trustee>> open_trustee(const server::Config& config, storage::Store& store,
-                                                       vault::RootKeys& roots, SigningKey log_key, const Clock& clock,
+                                                       keys::ServerKeys& keys, const Clock& clock,
                                                        const trustee::TrusteeOptions& options) {
-  auto out = trustee::Trustee::open(store, roots, std::move(log_key), clock, options);
+  auto out = trustee::Trustee::open(store, keys.root_keys(), keys.signer(), clock, options);
   if (!out && vault::is_missing_root_key(out.error())) {
     Error error = std::move(out).error();
     error.code = Code::invalid;
@@ -231,29 +220,32 @@ Result<trustee::TrusteeOptions> trustee_options_of(const server::Config& config,
 /// A server from its start to its stop.
 class Serving {
  public:
-  Serving(const server::Config& config, server::Signals& signals, std::string ready_file, bool as_json)
+  Serving(const server::Config& config, server::Signals& signals, const server::AccessLog& log, keys::ServerKeys& keys,
+          std::string ready_file, bool as_json)
       : config_(config),
         signals_(signals),
         ready_file_(std::move(ready_file)),
         as_json_(as_json),
-        log_(config.log_level) {
+        log_(log),
+        keys_(keys),
+        key_monitor_(keys) {
     store_options_.notice = [this](const storage::Notice& notice) {
       log_.event(notice.urgent ? server::LogLevel::error : server::LogLevel::warn, notice.event, notice.what);
     };
   }
 
-  Result<void> alone(vault::RootKeys& roots, SigningKey log_key) {
+  Result<void> alone() {
     HF_TRY(const auto store, open_store(config_, store_options_));
     HF_TRY(trustee_options_, trustee_options_of(config_, log_, clock_, running_, as_json_));
-    return lead(*store, roots, std::move(log_key), nullptr);
+    return lead(*store, nullptr);
   }
 
   /// Follows and leads in turn. Each turn opens everything anew, so nothing that a deposed leader knew decides again.
-  Result<void> among_others(SigningKey log_key) {
+  Result<void> among_others() {
     HF_CHECK(server::make_tls(config_.tls));  // a takeover would be too late to find it wrong
     HF_TRY(trustee_options_, trustee_options_of(config_, log_, clock_, running_, as_json_));
     HF_TRY(const auto relay, server::Relay::create(config_, signals_.stop_token()));
-    Result<void> done = take_turn(*relay, std::move(log_key));
+    Result<void> done = take_turn(*relay);
     while (!relay->is_stopping() && (done || (is_announced_ && done.error().code == Code::unavailable))) {
       relay->follow({}, "");
       if (!done) {
@@ -263,25 +255,24 @@ class Serving {
           break;
         }
       }
-      auto key = load_log_key(config_);
-      done = key ? take_turn(*relay, *std::move(key)) : tl::unexpected(key.error());
+      done = take_turn(*relay);
     }
     withdraw();
     return done;
   }
 
  private:
-  Result<void> take_turn(server::Relay& relay, SigningKey log_key) {
+  Result<void> take_turn(server::Relay& relay) {
     HF_TRY(const auto store, join_store(config_, store_options_));
     storage::SharedStore& shared = *storage::shared(*store);
+    const SharedKeys sharing(keys_, shared);
     const auto on_ready = [&]() -> Result<void> {
       if (!is_announced_) HF_CHECK(require_root_keys(*store));
       return say_ready(relay.ports(), config_.console ? config_.console->url : "", true);
     };
-    HF_TRY(const auto known_roots, vault::FileRootKeys::load(config_.root_keys));
     trustee_options_.handover = std::make_shared<trustee::LedgerHandover>();
     const auto open = [&](trustee::LeaderLink& leader) {
-      return trustee::Trustee::open_follower(*store, *known_roots, leader, trustee_options_.sealed,
+      return trustee::Trustee::open_follower(*store, keys_.root_keys(), leader, trustee_options_.sealed,
                                              trustee_options_.handover);
     };
     signals_.defer_stop();  // a server that is elected has to hand over, or the others wait for a failover
@@ -289,21 +280,26 @@ class Serving {
     HF_TRY(const bool is_elected, follow_leaders(shared, relay, *follower, log_, on_ready));
     follower.reset();
     if (!is_elected) return {};
-    HF_TRY(auto roots, vault::FileRootKeys::load(config_.root_keys));
-    return lead(*store, *guard_rotation(std::move(roots), shared), std::move(log_key), &relay);
+    if (auto current = keys_.catch_up(); !current) {
+      // A running server that lacks the newest root key leaves the lead to another, and stays a follower.
+      if (is_announced_) current.error().code = Code::unavailable;
+      return current;
+    }
+    return lead(*store, &relay);
   }
 
   /// A takeover would be too late to find that a follower's file missed a rotation.
   Result<void> require_root_keys(storage::Store& store) const {
-    HF_TRY(const auto roots, vault::FileRootKeys::load(config_.root_keys));
-    const auto opened = vault::Vault::create(store, *roots, clock_);
+    HF_CHECK(keys_.catch_up());
+    const auto opened = vault::Vault::create(store, keys_.root_keys(), clock_);
     if (opened || !vault::is_missing_root_key(opened.error())) return {};
     return fail(Code::invalid, "vault.root_key.missing", config_.root_keys,
                 "this file lacks the store's root key, so this server could not take over; copy it from the leader");
   }
 
-  Result<void> lead(storage::Store& store, vault::RootKeys& roots, SigningKey log_key, server::Relay* relay) {
-    HF_TRY(const auto trustee, open_trustee(config_, store, roots, std::move(log_key), clock_, trustee_options_));
+  Result<void> lead(storage::Store& store, server::Relay* relay) {
+    trustee_options_.keys = &key_monitor_;
+    HF_TRY(const auto trustee, open_trustee(config_, store, keys_, clock_, trustee_options_));
     HF_CHECK(require_clock_of_today(clock_, !trustee->has_agreement()));
     const ByteView cluster_key = relay ? storage::shared(store)->cluster_key() : ByteView();
     HF_TRY(
@@ -342,7 +338,9 @@ class Serving {
   server::Signals& signals_;
   const std::string ready_file_;
   const bool as_json_;
-  const server::AccessLog log_;
+  const server::AccessLog& log_;
+  keys::ServerKeys& keys_;
+  const ServerKeyMonitor key_monitor_;
   SystemClock clock_;
   RunningTime running_;
   storage::RocksOptions store_options_;
@@ -365,12 +363,12 @@ Result<int> serve(const ServeOptions& options, bool as_json) {
   HF_CHECK(require_output(ready_file));
   HF_CHECK(require_ready_free(ready_file, dir, config));
   bound_arenas(config.threads);
-  HF_TRY(SigningKey log_key, load_log_key(config));
-  HF_TRY(const auto roots, vault::FileRootKeys::load(config.root_keys));
+  const server::AccessLog log(config.log_level);
+  HF_TRY(const auto keys, open_server_keys(config, log));
   HF_CHECK(find_store(config));
   HF_CHECK(require_owner(config.data, "holdfast serve …"));
-  Serving serving(config, signals, ready_file, as_json);
-  HF_CHECK(config.rados ? serving.among_others(std::move(log_key)) : serving.alone(*roots, std::move(log_key)));
+  Serving serving(config, signals, log, *keys, ready_file, as_json);
+  HF_CHECK(config.rados ? serving.among_others() : serving.alone());
   return exit_ok;
 }
 

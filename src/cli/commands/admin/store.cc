@@ -59,10 +59,7 @@ Result<storage::RadosOptions> rados_options(const server::Config& config, RadosR
   HF_TRY(options.cluster_key, read_cluster_key(cluster_key_of(config)));
   if (role == RadosRole::observer) return options;
   // RocksDB lets one process at a time into the folder, so whoever had this id before is gone.
-  char host[256] = {};
-  ::gethostname(host, sizeof host - 1);
-  std::error_code ignored;
-  options.server = fmt::format("{}:{}", host, std::filesystem::weakly_canonical(config.data, ignored).string());
+  options.server = server_name_of(config);
   const std::string machine = read_file("/etc/machine-id", 4096).value_or(std::string());
   options.server_id = to_hex(sha256(nonce + machine + options.server).view().substr(0, 6));
   options.write_backup = [name = config.origin](const storage::Store& snapshot, const auto& directory,
@@ -119,6 +116,13 @@ Result<std::unique_ptr<storage::Store>> join_store(const server::Config& config,
 Result<std::unique_ptr<storage::Store>> observe_store(const server::Config& config) {
   HF_TRY(const auto options, rados_options(config, RadosRole::observer));
   return storage::load_rados(options, storage::open_memory());
+}
+
+std::string server_name_of(const server::Config& config) {
+  char host[256] = {};
+  ::gethostname(host, sizeof host - 1);
+  std::error_code ignored;
+  return fmt::format("{}:{}", host, std::filesystem::weakly_canonical(config.data, ignored).string());
 }
 
 }  // namespace holdfast::cli

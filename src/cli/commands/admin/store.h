@@ -20,4 +20,7 @@ Result<std::unique_ptr<storage::Store>> join_store(const server::Config& config,
 /// Opens a store on Ceph to see its servers, also beside one that runs in the same folder.
 Result<std::unique_ptr<storage::Store>> observe_store(const server::Config& config);
 
+/// What a cluster calls the server of this configuration on this machine.
+std::string server_name_of(const server::Config& config);
+
 }  // namespace holdfast::cli

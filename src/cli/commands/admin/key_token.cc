@@ -1,0 +1,382 @@
+// holdfast key token move|login, and the keys of holdfast init
+#include "cli/commands/admin/key_token.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <cerrno>
+#include <chrono>
+#include <csignal>
+#include <filesystem>
+#include <memory>
+#include <thread>
+
+#include "base/file.h"
+#include "cli/commands/admin/store.h"
+#include "cli/frame/client.h"
+#include "cli/frame/command.h"
+#include "cli/frame/passphrase.h"
+#include "cli/workdir/workdir.h"
+#include "config/config.h"
+#include "keys/files.h"
+#include "keys/provision.h"
+#include "keys/token_log_key.h"
+#include "vault/root_key_file.h"
+
+namespace holdfast::cli {
+namespace {
+
+namespace json = boost::json;
+
+struct TokenUris {
+  std::optional<pkcs11::Uri> root, log;
+};
+
+Result<TokenUris> parse_token_options(const TokenOptions& options) {
+  const auto parse = [&](const std::optional<std::string>& own,
+                         const char* flag) -> Result<std::optional<pkcs11::Uri>> {
+    if (!own && !options.both) return std::optional<pkcs11::Uri>();
+    HF_TRY(pkcs11::Uri uri,
+           of_file(pkcs11::Uri::parse(own ? *own : options.both.value_or("")), own ? flag : "--token"));
+    if (own || !uri.names_key()) return std::optional(std::move(uri));
+    return fail(Code::invalid, "hsm.uri", "--token",
+                "this URI names one key, and there are two. Leave out object and id, or give --root-key and --log-key");
+  };
+  TokenUris out;
+  HF_TRY(out.root, parse(options.root_key, "--root-key"));
+  HF_TRY(out.log, parse(options.log_key, "--log-key"));
+  return out;
+}
+
+// ---- key token move
+
+struct TokenMoveOptions {
+  TokenOptions uris;
+  ClientOptions client;
+};
+
+/// A key file that a move replaces, with what it held before.
+struct MovedFile {
+  std::string_view member;  ///< of the status
+  std::string path, before, after, uri;
+
+  MovedFile(std::string_view status_member, std::string file) : member(status_member), path(std::move(file)) {}
+  ~MovedFile() { wipe(before); }
+  MovedFile(const MovedFile&) = delete;
+  MovedFile& operator=(const MovedFile&) = delete;
+
+  template <class Move>
+  Result<void> replace(const Move& move) {
+    HF_TRY(before, read_file(path));
+    HF_TRY(const pkcs11::Uri moved, move());
+    uri = moved.path();
+    HF_TRY(after, read_file(path));
+    return {};
+  }
+
+  /// Does nothing if the server has written the file since.
+  Result<void> put_back() const {
+    if (uri.empty() || read_file(path).value_or("") != after) return {};
+    return write_file(path, before, 0600);
+  }
+};
+
+std::string status_text(const json::value& object, std::string_view member) {
+  const json::value* const found = object.is_object() ? object.get_object().if_contains(member) : nullptr;
+  return found && found->is_string() ? std::string(found->get_string()) : std::string();
+}
+
+/// What the running servers say about their keys.
+struct KeyStatus {
+  json::value own;                            ///< of this directory's server
+  std::vector<std::string> servers_on_files;  ///< those of the cluster whose root keys no token wraps
+  bool is_rotation_due = false;
+};
+
+Result<KeyStatus> ask_key_status(Client& client, const server::Config& config) {
+  HF_TRY(const auto answer, client.call("GET", "/v1/status"));
+  boost::system::error_code wrong;
+  const json::value status = json::parse(answer.body, wrong);
+  const json::value* const leader = status.is_object() ? status.get_object().if_contains("keys") : nullptr;
+  if (!leader) {
+    return fail(Code::invalid, "cli.token.server", client.server(),
+                "the server does not report on its keys. Call it as the trustee, and restart it if it is of an earlier "
+                "release");
+  }
+  KeyStatus out{config.rados ? json::value() : *leader, {}, !status_text(*leader, "rotation-due").empty()};
+  const json::value* const rows = status.get_object().if_contains("servers-keys");
+  for (const json::value& row : rows && rows->is_array() ? rows->get_array() : json::array()) {
+    if (status_text(row, "server") == server_name_of(config)) out.own = row;
+    if (status_text(row, "root-keys") == "file") out.servers_on_files.push_back(status_text(row, "server"));
+  }
+  return out;
+}
+
+class TokenMove {
+ public:
+  TokenMove(const server::Config& config, TokenUris uris)
+      : config_(config),
+        uris_(std::move(uris)),
+        root_("root-keys", config.root_keys),
+        log_("log-key", config.log_key) {}
+
+  /// Both files are replaced, or neither.
+  Result<void> replace_files() {
+    pkcs11::Tokens tokens(keys::folder_of(config_.root_keys));
+    HF_TRY(const auto in_token, keys::TokenLogKey::read(config_.log_key));
+    std::optional<SigningKey> key;
+    if (!in_token) {
+      HF_TRY(key, load_key(config_.log_key));
+    }
+    const VerifierKey verifier = in_token ? in_token->verifier : key->verifier();
+    HF_TRY(const Descriptor lock, keys::lock_root_key_file(config_.root_keys));
+    std::optional<keys::TokenLogKey> log;
+    if (uris_.log) {
+      HF_TRY(log, in_token ? keys::find_log_key(*in_token, *uris_.log, tokens)
+                           : keys::import_log_key(*key, *uris_.log, tokens));
+    }
+    if (uris_.root) {
+      HF_CHECK(root_.replace([&] { return keys::move_root_keys(root_.path, verifier, *uris_.root, tokens); }));
+    }
+    if (!log) return {};
+    auto replaced = log_.replace([&]() -> Result<pkcs11::Uri> {
+      HF_CHECK(log->write(log_.path));
+      return log->uri;
+    });
+    if (!replaced) HF_CHECK(root_.put_back());
+    return replaced;
+  }
+
+  /// The server runs under other restrictions than this command. If it cannot reach the token, the files are put back,
+  /// because its next start would fail.
+  Result<KeyStatus> await_server(Client& client, const std::string& earlier_problem) {
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(25);
+    for (;; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
+      auto status = ask_key_status(client, config_);
+      const json::value own = status ? status->own : json::value();
+      const auto is_pending = [&own](const MovedFile* file) {
+        return !file->uri.empty() && status_text(own, file->member) != file->uri;
+      };
+      if (status && !is_pending(&root_) && !is_pending(&log_)) return status;
+      const std::string problem = status ? status_text(own, "problem") : status.error().text();
+      const bool has_failed = status && !problem.empty() && problem != earlier_problem;
+      if (!has_failed && std::chrono::steady_clock::now() < deadline) continue;
+      HF_TRY(const Descriptor lock, keys::lock_root_key_file(config_.root_keys));
+      std::string restored;
+      for (const MovedFile* file : {&root_, &log_}) {
+        if (!is_pending(file)) continue;
+        HF_CHECK(file->put_back());
+        restored += (restored.empty() ? "" : " and ") + file->path;
+      }
+      return fail(Code::unavailable, "cli.token.server", client.server(),
+                  fmt::format("the server did not start to use the token, so the move of {} was undone. {}. See 'The "
+                              "systemd unit' in hsm.md",
+                              restored, problem.empty() ? "Is it this directory's server?" : "It reports: " + problem));
+    }
+  }
+
+  void print(bool is_rotated, const std::string& next, bool as_json) const {
+    json::object out{{"rotated", is_rotated}};
+    if (!root_.uri.empty()) out["root_key"] = root_.uri;
+    if (!log_.uri.empty()) out["log_key"] = log_.uri;
+    if (!next.empty()) out["next"] = next;
+    if (as_json) return print_json(out);
+    if (!root_.uri.empty()) print_line(fmt::format("{}: wrapped by {}", root_.path, root_.uri));
+    if (!log_.uri.empty()) print_line(fmt::format("{}: now only names {}", log_.path, log_.uri));
+    if (is_rotated) print_line("The root key was rotated, and the new one has never been stored without the token.");
+    print_line(
+        "Back up the token and the key files. Earlier copies of the key files still hold the keys unprotected: "
+        "see 'After the move' in hsm.md.");
+    if (!next.empty()) print_line("Not finished yet: " + next);
+  }
+
+ private:
+  const server::Config& config_;
+  const TokenUris uris_;
+  MovedFile root_, log_;
+};
+
+/// A rotation that was interrupted earlier is only finished by the first call, so there may be a second.
+Result<void> rotate_former_file_key(Client& client, const server::Config& config, bool as_json) {
+  if (!as_json) fmt::print(stderr, "Rotating the root key; the server keeps serving.\n");
+  for (int round = 0; round < 2; ++round) {
+    if (auto rotated = client.call("POST", "/v1/root-key/rotation"); !rotated) {
+      rotated.error().what +=
+          ". The keys have moved, but the root key is still the one that was a file: finish with "
+          "'holdfast key rotate-root'";
+      return tl::unexpected(rotated.error());
+    }
+    HF_TRY(const KeyStatus status, ask_key_status(client, config));
+    if (!status.is_rotation_due) break;
+  }
+  return {};
+}
+
+bool is_serving(const WorkDir& dir) {
+  const auto ready = read_ready(dir.ready_file());
+  return ready && ready->pid > 0 && (::kill(static_cast<pid_t>(ready->pid), 0) == 0 || errno == EPERM);
+}
+
+Result<int> move_to_token(const TokenMoveOptions& options, bool as_json) {
+  static_cast<void>(harden_process().has_value());
+  HF_TRY(TokenUris uris, parse_token_options(options.uris));
+  if (!uris.root && !uris.log)
+    return fail(Code::invalid, "cli.usage", "", "give --token URI, --root-key URI or --log-key URI");
+  const WorkDir dir(options.client.dir);
+  HF_TRY(const server::Config config, server::load_config(dir.config()));
+  HF_CHECK(require_owner(config.data, "holdfast key token move …"));
+  const bool has_caller = !options.client.as.empty() || !options.client.cert.empty();
+  if (!has_caller && is_serving(dir)) {
+    return fail(Code::invalid, "cli.token.server", "--as",
+                "the server is running; give --as TRUSTEE, so that the move can be checked and the root key rotated");
+  }
+  std::optional<Client> client;
+  std::string earlier_problem;
+  if (has_caller) {
+    HF_TRY(client, Client::create(options.client));
+    const auto status = ask_key_status(*client, config);
+    if (!status && !agreement::is_without_agreement(status.error())) return tl::unexpected(status.error());
+    status ? void(earlier_problem = status_text(status->own, "problem")) : client.reset();
+  }
+  const bool moves_root = uris.root.has_value();
+  TokenMove move(config, std::move(uris));
+  HF_CHECK(move.replace_files());
+  bool is_rotated = false;
+  std::string next;
+  if (client) {
+    HF_TRY(const KeyStatus status, move.await_server(*client, earlier_problem));
+    if (moves_root && !status.servers_on_files.empty()) {
+      next = fmt::format("run this command on {}. The last one rotates the root key.",
+                         fmt::join(status.servers_on_files, ", "));
+    } else if (moves_root && status.is_rotation_due) {
+      HF_CHECK(rotate_former_file_key(*client, config, as_json));
+      is_rotated = true;
+    }
+  } else if (moves_root) {
+    HF_TRY(const auto file, vault::RootKeyFile::read(config.root_keys));
+    if (std::ranges::any_of(file.lines, &vault::RootKeyFile::Line::was_file)) {
+      next =
+          "the root key is still the one that was a file. Once the server runs with an agreement, run 'holdfast key "
+          "rotate-root --as TRUSTEE'.";
+    }
+  }
+  move.print(is_rotated, next, as_json);
+  return exit_ok;
+}
+
+// ---- key token login
+
+struct TokenLoginOptions {
+  std::string dir;
+  std::optional<std::string> uri;
+};
+
+Result<std::vector<pkcs11::Uri>> uris_in_key_files(const server::Config& config) {
+  std::vector<pkcs11::Uri> out;
+  HF_TRY(const auto roots, vault::RootKeyFile::read(config.root_keys));
+  if (!roots.uri.empty()) {
+    HF_TRY(pkcs11::Uri uri, of_file(pkcs11::Uri::parse(roots.uri), config.root_keys));
+    out.push_back(std::move(uri));
+  }
+  HF_TRY(const auto log, keys::TokenLogKey::read(config.log_key));
+  if (log && (out.empty() || out.front().token_text() != log->uri.token_text())) out.push_back(log->uri);
+  return out;
+}
+
+Result<int> log_in_to_token(const TokenLoginOptions& options, bool as_json) {
+  static_cast<void>(harden_process().has_value());
+  const WorkDir dir(options.dir);
+  const auto config = server::load_config(dir.config());
+  // An init that failed on the PIN left no configuration, only the record of that login.
+  std::error_code unknown;
+  const std::string folder = keys::folder_of(config ? config->root_keys : dir.root_keys());
+  if (!config && !std::filesystem::is_directory(folder, unknown)) return tl::unexpected(config.error());
+  std::vector<pkcs11::Uri> uris;
+  if (options.uri) {
+    HF_TRY(pkcs11::Uri uri, of_file(pkcs11::Uri::parse(*options.uri), "--token"));
+    uris.push_back(std::move(uri));
+  } else if (config) {
+    HF_TRY(uris, uris_in_key_files(*config));
+  }
+  if (uris.empty()) {
+    return fail(Code::invalid, "cli.token.none", folder, "no key here is in a token yet; name one with --token URI");
+  }
+  pkcs11::Tokens tokens(folder);
+  json::array accepted;
+  for (const pkcs11::Uri& uri : uris) {
+    HF_CHECK(tokens.log_in(uri));
+    const std::string token = uri.token_text().substr(0, uri.token_text().find('?'));
+    accepted.emplace_back(token);
+    if (!as_json) print_line(token + ": the PIN is right. A running server reconnects within seconds.");
+  }
+  if (as_json) print_json(json::object{{"tokens", std::move(accepted)}});
+  return exit_ok;
+}
+
+}  // namespace
+
+void add_token_options(CLI::App& command, TokenOptions& options) {
+  command.add_option("--token", options.both,
+                     "PKCS#11 URI of the token for the root keys and the log key, with pin-source=file:PATH");
+  command.add_option("--root-key", options.root_key,
+                     "PKCS#11 URI of the token or AES-256 key that wraps the root keys");
+  command.add_option("--log-key", options.log_key, "PKCS#11 URI of the token or Ed25519 key that signs the log");
+}
+
+Result<void> check_token_options(const TokenOptions& options) {
+  HF_CHECK(parse_token_options(options));
+  return {};
+}
+
+Result<VerifierKey> create_server_keys(const std::string& root_keys, const std::string& log_key,
+                                       const std::string& origin, const TokenOptions& options) {
+  HF_TRY(const TokenUris uris, parse_token_options(options));
+  if (uris.root || uris.log) static_cast<void>(harden_process().has_value());
+  pkcs11::Tokens tokens(keys::folder_of(root_keys));
+  VerifierKey verifier;
+  if (uris.log) {
+    HF_TRY(verifier, keys::create_log_key(log_key, origin, *uris.log, tokens));
+  } else {
+    HF_TRY(const SigningKey key, SigningKey::generate(origin));
+    HF_CHECK(key.save(log_key));
+    verifier = key.verifier();
+  }
+  if (uris.root) {
+    HF_CHECK(keys::create_root_keys(root_keys, verifier, *uris.root, tokens));
+  } else {
+    HF_CHECK(vault::FileRootKeys::create(root_keys));
+  }
+  return verifier;
+}
+
+Result<VerifierKey> load_public_part(const std::string& path) {
+  HF_TRY(const auto in_token, keys::TokenLogKey::read(path));
+  if (in_token) return in_token->verifier;
+  HF_TRY(const SigningKey key, load_key(path));
+  return key.verifier();
+}
+
+void add_key_token(CLI::App& group, Session& session) {
+  CLI::App* token = add_group(group, "token", "Keep the server's keys in an HSM or another PKCS#11 token");
+
+  const auto move = std::make_shared<TokenMoveOptions>();
+  CLI::App* moving = add_command(
+      *token, session, "move", "Move the root keys and the log key into a token while the server runs",
+      "  holdfast key token move --token 'pkcs11:token=hf?pin-source=file:/etc/holdfast/pin' --as oracle\n"
+      "  holdfast key token move --root-key 'pkcs11:token=hf;object=kek?pin-source=file:/etc/holdfast/pin' --as oracle",
+      [&session, move] { return move_to_token(*move, session.json); });
+  add_token_options(*moving, move->uris);
+  add_client_options(*moving, move->client);
+
+  const auto login = std::make_shared<TokenLoginOptions>();
+  CLI::App* logging_in =
+      add_command(*token, session, "login", "Try the token's PIN once, and allow automatic logins again if it is right",
+                  "  holdfast key token login --dir /srv/holdfast\n"
+                  "  holdfast key token login --token 'pkcs11:token=hf?pin-source=file:/etc/holdfast/pin'",
+                  [&session, login] { return log_in_to_token(*login, session.json); });
+  logging_in->add_option("--token", login->uri, "PKCS#11 URI of the token (default: those that the key files name)");
+  logging_in->add_option("--dir", login->dir, "Working directory (default: $HOLDFAST_DIR, or .)");
+}
+
+}  // namespace holdfast::cli
