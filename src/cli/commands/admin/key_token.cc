@@ -12,6 +12,7 @@
 #include <memory>
 #include <thread>
 
+#include "agreement/errors.h"
 #include "base/file.h"
 #include "cli/commands/admin/store.h"
 #include "cli/frame/client.h"
@@ -237,7 +238,11 @@ Result<int> move_to_token(const TokenMoveOptions& options, bool as_json) {
     HF_TRY(client, Client::create(options.client));
     const auto status = ask_key_status(*client, config);
     if (!status && !agreement::is_without_agreement(status.error())) return tl::unexpected(status.error());
-    status ? void(earlier_problem = status_text(status->own, "problem")) : client.reset();
+    if (status) {
+      earlier_problem = status_text(status->own, "problem");
+    } else {
+      client.reset();  // without an agreement, the server neither reports nor rotates
+    }
   }
   const bool moves_root = uris.root.has_value();
   TokenMove move(config, std::move(uris));
