@@ -67,10 +67,11 @@ void KeyHistory::record(const RootKeySet& before, const RootKeySet& after) {
       parent = &key;
     }
   }
+  // The leader made sure that every server can unwrap such a key, so none needs a retired key to reach it.
+  const bool is_chain_obsolete = find(after.keys.back().root.id)->envelope == Envelope::by_token;
   for (Entry& entry : entries_) {
     entry.is_current = after.find(entry.id) != nullptr;
-    // All servers have the token now, so none needs a retired key to reach the current ones.
-    if (!entry.is_current && after.uri) entry = {entry.id, {}, Envelope::none, false, entry.was_file, {}};
+    if (!entry.is_current && is_chain_obsolete) entry = {entry.id, {}, Envelope::none, false, entry.was_file, {}};
   }
   if (entries_.size() > kHistoryEntriesMax && !entries_.front().is_current) entries_.erase(entries_.begin());
 }

@@ -126,10 +126,11 @@ def test_a_wrong_uri_changes_nothing_and_sends_no_pin(server, hsm):
         (f"pkcs11:token=hf;{PIN}?{source}", 2, "attribute 2"),
         (f"pkcs11:token=hf;token=hf?{source}", 2, "twice"),
         (f"pkcs11:token=h f?{source}", 2, "percent-encoded"),
-        ("", 2, "hsm.uri"),
+        ("hf", 2, "hsm.uri"),
     ]:
         result = refusal("key", "token", "move", "--token", uri, "--dir", server.dir, "--as", "oracle")
         assert result[0] == code and said in result[1], uri
+    assert "--token" in refusal("key", "token", "move", f"pkcs11:token=hf?pin-value={PIN}")[1]
     right = hsm.uri(f"token=hf;serial={hsm.serial}")
     assert "--as TRUSTEE" in refusal("key", "token", "move", "--token", right, "--dir", server.dir)[1]
     hsm.pin_file.chmod(0o644)
