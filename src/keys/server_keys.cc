@@ -26,17 +26,16 @@ ServerKeys::ServerKeys(ServerKeysOptions options)
 
 Result<std::unique_ptr<ServerKeys>> ServerKeys::open(ServerKeysOptions options) {
   std::unique_ptr<ServerKeys> out(new ServerKeys(std::move(options)));
-  LogKey key;
-  HF_TRY(key.in_token, TokenLogKey::read(out->options_.log_key));
-  if (key.in_token) {
-    HF_CHECK(key.in_token->check(out->tokens_));
-    out->verifier_ = key.in_token->verifier;
+  HF_TRY(const std::optional<TokenLogKey> in_token, TokenLogKey::read(out->options_.log_key));
+  if (in_token) {
+    HF_CHECK(in_token->check(out->tokens_));
+    out->verifier_ = in_token->verifier;
+    out->log_key_.in_token = std::make_shared<const TokenLogKey>(*in_token);
   } else {
     HF_TRY(SigningKey loaded, out->options_.load_key(out->options_.log_key));
     out->verifier_ = loaded.verifier();
-    key.in_memory = std::move(loaded);
+    out->log_key_.in_memory = std::make_shared<const SigningKey>(std::move(loaded));
   }
-  out->log_key_ = std::make_shared<const LogKey>(std::move(key));
   HF_TRY(out->root_keys_, StoredRootKeys::load(out->options_.root_keys, out->tokens_));
   out->monitor_ = std::jthread([self = out.get()](const std::stop_token& stop) { self->monitor(stop); });
   return out;
@@ -44,7 +43,7 @@ Result<std::unique_ptr<ServerKeys>> ServerKeys::open(ServerKeysOptions options) 
 
 // ---- Signing
 
-std::shared_ptr<const ServerKeys::LogKey> ServerKeys::log_key() const {
+ServerKeys::LogKey ServerKeys::log_key() const {
   const std::lock_guard lock(mutex_);
   return log_key_;
 }
@@ -60,9 +59,9 @@ Result<void> ServerKeys::can_sign() const {
 
 Result<Bytes> ServerKeys::sign(ByteView message) {
   const auto key = log_key();
-  if (key->in_memory) return key->in_memory->sign(message);
+  if (key.in_memory) return key.in_memory->sign(message);
   HF_CHECK(can_sign());  // only the monitor keeps trying, so requests cannot flood a token with logins
-  auto signature = key->in_token->sign(tokens_, message);
+  auto signature = key.in_token->sign(tokens_, message);
   if (signature) return signature;
   note(Part::log_token, tl::unexpected(signature.error()));
   return cannot_sign();
@@ -80,7 +79,7 @@ void ServerKeys::note(Part part, const Result<void>& outcome) {
 ServerReport ServerKeys::report() const {
   ServerReport out = root_keys_->report();
   const std::lock_guard lock(mutex_);
-  if (log_key_->in_token) out.log_uri = log_key_->in_token->uri.path();
+  if (log_key_.in_token) out.log_uri = log_key_.in_token->uri.path();
   if (!problems_.empty()) out.problem = problems_.begin()->second.text();
   return out;
 }
@@ -88,16 +87,16 @@ ServerReport ServerKeys::report() const {
 Result<void> ServerKeys::follow_log_file() {
   const FileStamp stamp = stamp_of(options_.log_key);
   if (stamp == log_stamp_) return {};
-  auto file = TokenLogKey::read(options_.log_key);
-  const auto used = log_key();
-  if (file && *file && (!used->in_token || used->in_token->uri.text() != (*file)->uri.text())) {
-    if ((*file)->verifier != verifier_) {
+  const std::optional<TokenLogKey> file = TokenLogKey::read(options_.log_key).value_or(std::nullopt);
+  const LogKey used = log_key();
+  if (file && (!used.in_token || used.in_token->uri.text() != file->uri.text())) {
+    if (file->verifier != verifier_) {
       return fail(Code::conflict, "keys.file.other", options_.log_key,
                   "this file now names another key than the server signs with; put the right file back");
     }
-    HF_CHECK((*file)->check(tokens_));
+    HF_CHECK(file->check(tokens_));
     const std::lock_guard lock(mutex_);
-    log_key_ = std::make_shared<const LogKey>(LogKey{std::nullopt, *std::move(file)});
+    log_key_ = {nullptr, std::make_shared<const TokenLogKey>(*file)};
   }
   log_stamp_ = stamp;
   return {};
@@ -108,9 +107,9 @@ void ServerKeys::check_tokens() {
     HF_CHECK(facts);
     return {};
   };
-  if (const auto key = log_key(); key->in_token) {
+  if (const auto key = log_key(); key.in_token) {
     // Finding the key costs no signature. After a failure, only a signature shows that it is still the same key.
-    const TokenLogKey& held = *key->in_token;
+    const TokenLogKey& held = *key.in_token;
     if (!can_sign_) {
       note(Part::log_token, outcome_of(held.check(tokens_)));
     } else if (const auto found = tokens_.describe(held.uri, pkcs11::KeyKind::signing); !found) {
@@ -165,7 +164,7 @@ void ServerKeys::share_with(storage::SharedStore* cluster) {
 }
 
 Result<void> ServerKeys::catch_up() {
-  const Result<void> followed = root_keys_->follow_cluster();
+  Result<void> followed = root_keys_->follow_cluster();
   if (!followed && !is_of_file(followed.error())) return followed;
   static_cast<void>(exchange_reports().has_value());  // the monitor repeats it
   return {};

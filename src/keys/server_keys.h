@@ -47,8 +47,8 @@ class ServerKeys {
  private:
   /// Exactly one member is set.
   struct LogKey {
-    std::optional<SigningKey> in_memory;
-    std::optional<TokenLogKey> in_token;
+    std::shared_ptr<const SigningKey> in_memory;
+    std::shared_ptr<const TokenLogKey> in_token;
   };
   enum class Part : std::uint8_t { log_token, root_token, log_file, root_file, cluster };
 
@@ -58,7 +58,7 @@ class ServerKeys {
   void check_tokens();
   Result<void> exchange_reports();
   Result<Bytes> sign(ByteView message);
-  std::shared_ptr<const LogKey> log_key() const;
+  LogKey log_key() const;
   void note(Part part, const Result<void>& outcome);
   void tell(const ServerReport& before, const ServerReport& now) const;
 
@@ -74,7 +74,7 @@ class ServerKeys {
   std::optional<ServerReport> reported_;
 
   mutable std::mutex mutex_;  ///< guards the next three
-  std::shared_ptr<const LogKey> log_key_;
+  LogKey log_key_;
   std::map<Part, Error> problems_;
   std::map<std::string, ServerReport> cluster_reports_;
 

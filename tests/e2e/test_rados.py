@@ -204,6 +204,7 @@ def root_key_file(server):
     return (server.dir / "keys/root.keys").read_text()
 
 
+@pytest.mark.full
 def test_a_cluster_moves_its_keys_into_a_token_while_it_serves(tmp_path, monkeypatch, request):
     hsm = SoftHsm(tmp_path / "hsm").use(monkeypatch)
     hsm.add_token()
@@ -223,6 +224,18 @@ def test_a_cluster_moves_its_keys_into_a_token_while_it_serves(tmp_path, monkeyp
         server.wait_for(lambda: root_key_file(server) == root_key_file(leader))
         assert disclose(server.client("app-us"), "account", "una").status == 200
     assert "was-file" not in root_key_file(leader)
+
+    there, here = leader.client("app-us"), follower.client("app-us")
+    with ThreadPoolExecutor(1) as pool:
+        rotation, people = pool.submit(follower.cli, "key", "rotate-root", profile="oracle"), 0
+        while not rotation.done():  # the follower has not cached these keys, and may not have the new root key yet
+            people += 1
+            assert leader.deposit(there, f"p{people}").status == 201 and disclose(here, "account", f"p{people}").status == 200
+        assert rotation.result() and people
+
+    for is_absent, count in ((True, 3), (False, 0)):
+        (hsm.shim / "absent").touch() if is_absent else (hsm.shim / "absent").unlink()
+        leader.wait_for(lambda: f'{{name="servers_keys_unavailable"}} {count}'.encode() in there.call("GET", "/metrics").body)
 
     other.stop()
     leader.cli("key", "rotate-root", profile="oracle")
