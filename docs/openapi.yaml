@@ -1021,7 +1021,8 @@ paths:
             (with an empty `flow`). Each is described by the agreement that was in force at the time. `channels` lists the channels that
             leave no entry about an individual, each with the names of what it `carries`. `entries` contains the private parts of the
             subject's log entries. If any version of the agreement had a confined workload, `workloads` lists each one with the
-            `destinations` that may have received the subject's data.
+            `destinations` that may have received the subject's data. If the agreement gives them, `parties` has each party's `legal-name`
+            and `contact`, and a recipient has the `legal-name` of the time.
 
             A recipient has `query` if an index led to the subject's records, and `referenced-by` if another subject's record named them.
             It has `file`, such as `posts.video`, if it got that file's bytes or a link to them. The `channel` of a link is `file-link`. `channels`
@@ -1752,6 +1753,39 @@ paths:
       responses:
         '200':
           description: The status of the proposal. When it is complete, adopt it with `POST /v1/agreement`.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Proposal'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/proposals/{id}/declines:
+    parameters: [{$ref: '#/components/parameters/proposal'}]
+    post:
+      tags: [governing]
+      operationId: declineProposal
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Tell the other parties why the caller will not sign a proposal
+      description: |
+        For the parties in the proposal's `may-decline`. The proposal stays open, and the decline is not logged. Another request replaces the
+        reason, up to ten reasons. The party withdraws its decline by sending its signature.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [reason]
+              additionalProperties: false
+              properties:
+                reason: {type: string, minLength: 1, maxLength: 500, description: One line of at most 500 bytes. All parties can read it}
+      responses:
+        '200':
+          description: The status of the proposal.
           content: {application/json: {schema: {$ref: '#/components/schemas/Proposal'}}}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -3105,6 +3139,15 @@ components:
         by: {type: string, description: The party that proposed it}
         signed-by: {type: array, items: {type: string}}
         to-sign: {type: array, items: {type: string}, description: The parties whose signatures can still bring it into force}
+        may-decline: {type: array, items: {type: string}, description: The parties that can decline it or change their reason}
+        declined:
+          type: array
+          description: The parties that have declined it, oldest first. They stay in `to-sign`
+          items:
+            type: object
+            required: [party, at, reason]
+            properties: {party: {type: string}, at: {type: string, format: date-time}, reason: {type: string}}
+        blocked: {type: boolean, description: True if it cannot be adopted unless a party that has declined signs it}
         missing: {type: string, description: What prevents adoption. Absent when the proposal is complete}
         complete: {type: boolean}
     Job:

@@ -50,6 +50,8 @@ holdfast_fuzz(records sealed/formats/records_fuzz.cc USES sealed_formats disclos
 holdfast_fuzz(items vault/items_fuzz.cc USES vault)
 holdfast_fuzz(key_node vault/key_node_fuzz.cc USES vault)
 holdfast_fuzz(root_keys vault/root_keys_fuzz.cc USES vault)
+holdfast_fuzz(key_history keys/key_history_fuzz.cc USES keys)
+holdfast_fuzz(token_uri pkcs11/uri_fuzz.cc USES pkcs11)
 holdfast_fuzz(ring sealed/trustee_ring_fuzz.cc USES sealed)
 holdfast_fuzz(module_submission trustee/modules/submission_fuzz.cc USES trustee_modules)
 holdfast_fuzz(config config/config_fuzz.cc USES config)
@@ -64,8 +66,9 @@ holdfast_fuzz(request server/http/request_fuzz.cc ALSO server/http/request.cc se
 holdfast_fuzz(file_fields server/files/file_fields_fuzz.cc ALSO server/files/file_fields.cc trustee/files/file_name.cc USES base fmt::fmt)
 holdfast_fuzz(stored_file base/stored_file_fuzz.cc USES base)
 holdfast_fuzz(batch_lines server/http/batch_lines_fuzz.cc ALSO server/http/batch_lines.cc USES base Boost::json)
-holdfast_fuzz(certificates cli/workdir/certificates_fuzz.cc ALSO cli/workdir/certificates.cc trustee/caller.cc
-              USES agreement base OpenSSL::Crypto fmt::fmt)
+holdfast_fuzz(certificates pki/certificates_fuzz.cc ALSO pki/certificates.cc trustee/caller.cc USES base OpenSSL::Crypto fmt::fmt)
+holdfast_fuzz(enrolment pki/enrolment_fuzz.cc ALSO pki/armour.cc pki/certificates.cc pki/invitation.cc pki/signing_request.cc trustee/caller.cc
+              USES agreement base OpenSSL::Crypto Boost::json fmt::fmt)
 
 # A fuzzer that must fail, or none of the others can be believed.
 add_executable(canary_fuzz canary_fuzz.cc)

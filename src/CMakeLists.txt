@@ -30,6 +30,9 @@ holdfast_room(evidence_formats DIR evidence/formats USES base LIBS Boost::json)
 holdfast_room(provenance DIR sealed/provenance USES evidence_formats base LIBS Boost::json fmt::fmt)
 holdfast_room(ledger USES agreement provenance evidence_formats base)
 holdfast_room(vault USES storage base LIBS OpenSSL::Crypto Boost::json TESTS_USE storage_rocksdb)
+holdfast_room(pkcs11 USES base LIBS PkgConfig::p11kit fmt::fmt Threads::Threads)
+# The server's root keys and log key, in files or in a token.
+holdfast_room(keys USES pkcs11 vault storage base LIBS fmt::fmt Threads::Threads)
 holdfast_room(disclosure USES agreement base LIBS OpenSSL::Crypto PkgConfig::utf8proc PkgConfig::idn2 phonenumber Boost::json fmt::fmt)
 # How people, spreadsheets and databases write values: read alike out of a file and out of a text that is held.
 holdfast_room(written DIR disclosure/written USES disclosure agreement base LIBS Boost::json fmt::fmt)
@@ -52,6 +55,10 @@ holdfast_room(page USES analysis report verify ledger agreement evidence_formats
 include(${CMAKE_CURRENT_SOURCE_DIR}/page/files.cmake)
 # A table's rows on their way to an import.
 holdfast_room(cli_table DIR cli/table USES written disclosure agreement base LIBS Boost::json csv PkgConfig::zip PkgConfig::expat ZLIB::ZLIB fmt::fmt)
+# A live PostgreSQL database as the source of an import or of a draft.
+holdfast_room(cli_postgres DIR cli/postgres USES cli_table written disclosure agreement base LIBS PkgConfig::pq PkgConfig::sodium fmt::fmt)
+# Proposes an agreement for existing tables.
+holdfast_room(cli_draft DIR cli/draft USES cli_postgres cli_table written disclosure agreement base LIBS PkgConfig::utf8proc fmt::fmt)
 # Confined workloads: the gateway's parsers and counters, child processes, images, and the sandbox.
 holdfast_room(workload_filter DIR workload/filter USES base)
 holdfast_room(workload_host DIR workload/host USES base LIBS fmt::fmt)
@@ -68,7 +75,9 @@ if(NOT HOLDFAST_FUZZ)
   # clang 14 has no coroutines that g++'s library would take
   holdfast_room(trustee_loops PLAIN DIR trustee/loops USES sealed sealed_ring evidence evidence_formats vault storage base LIBS Boost::headers Threads::Threads)
   holdfast_room(trustee PLAIN FOLDERS read write files rights governance jobs upkeep workloads USES trustee_loops trustee_modules sealed sealed_ring sealed_formats provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base LIBS Boost::headers Boost::json csv fmt::fmt Threads::Threads)
-  holdfast_room(server PLAIN FOLDERS http routes files console cluster USES config openid trustee trustee_loops trustee_modules sealed analysis agreement vault evidence evidence_formats storage base LIBS PkgConfig::archive Boost::headers Boost::json Boost::url OpenSSL::SSL ZLIB::ZLIB prometheus-cpp::core spdlog::spdlog fmt::fmt Threads::Threads)
+  # The certificate authority and invitations, for the server and the command line.
+  holdfast_room(pki PLAIN USES config trustee agreement base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
+  holdfast_room(server PLAIN FOLDERS http routes files console cluster USES pki config openid trustee trustee_loops trustee_modules sealed analysis agreement vault evidence evidence_formats storage base LIBS PkgConfig::archive Boost::headers Boost::json Boost::url OpenSSL::SSL ZLIB::ZLIB prometheus-cpp::core spdlog::spdlog fmt::fmt Threads::Threads)
   if(TARGET server)
     if(Boost_VERSION VERSION_GREATER_EQUAL 1.83)
       # In Boost 1.83, Beast's field.hpp uses std::uint32_t without including <cstdint>.
@@ -83,11 +92,11 @@ if(NOT HOLDFAST_FUZZ)
   holdfast_room(witness PLAIN USES evidence_formats base LIBS Boost::headers Threads::Threads)
   holdfast_room(workload_sandbox PLAIN DIR workload/sandbox USES workload_image workload_host provenance base LIBS Boost::json fmt::fmt Threads::Threads)
   holdfast_room(workload PLAIN FOLDERS gateway USES workload_sandbox workload_image workload_host workload_filter ledger agreement provenance base LIBS Boost::headers OpenSSL::SSL OpenSSL::Crypto fmt::fmt Threads::Threads)
-  holdfast_room(cli_workdir PLAIN DIR cli/workdir USES config trustee vault agreement base LIBS OpenSSL::Crypto fmt::fmt)
-  holdfast_room(cli_frame PLAIN DIR cli/frame USES cli_workdir config fetch base LIBS CLI11::CLI11 Boost::json fmt::fmt)
+  holdfast_room(cli_workdir PLAIN DIR cli/workdir USES pki config trustee vault agreement base LIBS Boost::json fmt::fmt)
+  holdfast_room(cli_frame PLAIN DIR cli/frame USES pki cli_workdir config fetch base LIBS CLI11::CLI11 Boost::json fmt::fmt)
   holdfast_room(cli_evidence PLAIN DIR cli/evidence USES cli_frame cli_workdir verify ledger agreement evidence_formats base LIBS CLI11::CLI11 fmt::fmt)
-  holdfast_room(cli_commands PLAIN DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin USES workload workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence cli_table cli_workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
-  holdfast_room(cli PLAIN USES cli_commands cli_frame base LIBS CLI11::CLI11 Boost::json fmt::fmt)
+  holdfast_room(cli_commands PLAIN DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin USES pki keys pkcs11 workload workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence cli_draft cli_postgres cli_table cli_workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
+  holdfast_room(cli PLAIN USES cli_commands cli_frame cli_postgres base LIBS CLI11::CLI11 Boost::json fmt::fmt)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
     add_executable(holdfast cli/main.cc)
     target_link_libraries(holdfast PRIVATE cli)

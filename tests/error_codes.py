@@ -59,6 +59,8 @@ SAYS = {
     "evidence.journal.broken": "where the newest entries do not go on from those that are sealed",
     "evidence.proof.malformed": "what a proof lacks",
     "evidence.proof.wrong": "the proof does not lead to the root",
+    "hsm.key.unsuitable": "why this key of the token cannot be used",
+    "hsm.pin.file": "what is wrong with the PIN file; the PIN was not tried",
     "http.failed": "the reason as the HTTP library gives it",
     "http.tls.authority": "the file given with --ca holds no certificate authority",
     "http.tls.expired": "which certificate has ended, the server's or its authority's, when, and who renews it",

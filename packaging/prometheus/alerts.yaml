@@ -131,6 +131,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} servers of this store are away, and their keys can undo the erasures since"
           action: "holdfast store servers names them; start each, or wipe its disk and run holdfast store forget"
+      - alert: HoldfastKeysUnavailable
+        expr: max without (name) (holdfast_statistic{name="keys_unavailable"} or holdfast_statistic{name="servers_keys_unavailable"}) > 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }}: a server cannot use its token or its key files"
+          action: "holdfast status gives the cause; the server reconnects without a restart"
       - alert: HoldfastNoticesOverdue
         expr: holdfast_statistic{name="notices_overdue"} > 0
         labels: {severity: ticket}

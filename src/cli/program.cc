@@ -212,7 +212,9 @@ int run(int argc, char** argv) try {
   } catch (const CLI::Success& shown) {  // --help, --version
     return asks_for_help(arguments) ? program->exit(shown) : refuse("a word that begins with a dash is no option");
   } catch (const CLI::ParseError& wrong) {
-    return refuse(wrong.what());
+    const bool repeats_pin = std::string_view(wrong.what()).find("pin-value") != std::string_view::npos;
+    return refuse(repeats_pin ? "a PKCS#11 URI goes after --token, with pin-source and not the PIN itself"
+                              : wrong.what());
   }
   const auto done = session.action();
   const bool told = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;

@@ -478,6 +478,11 @@ def exercise_proposals(call, one, app, operator, nobody):
                                       (app, None, {**kind, **LARGE}), (app, body, {"Content-Type": "image/png"})):
             if path != "/v1/erasures" or "Content-Length" not in headers:  # which is a stream
                 call(client, "POST", path, sent, headers)
+    reason, overseer = '{"reason": "not now"}', one.client("treasury")  # The overseer has signed.
+    for client, name, body, headers in ((operator, made, reason, JSON), (overseer, made, reason, JSON), (app, made, reason, JSON),
+                                        (nobody, made, reason, JSON), (operator, "0" * 64, reason, JSON), (operator, made, "{", JSON),
+                                        (operator, made, None, {**JSON, **LARGE}), (operator, made, reason, text)):
+        call(client, "POST", f"/v1/proposals/{name}/declines", body, headers)
     unfit = "/v1/collections/profile/unfit"
     call(app, "GET", unfit)
     other = one.signed(2, edit=lambda text: with_sums(text).replace("language: {type: text", "language: {type: integer"))

@@ -14,6 +14,7 @@
 #include "trustee/governance/orders.h"
 #include "trustee/governance/unfit.h"
 #include "trustee/impl.h"
+#include "trustee/upkeep/key_monitor.h"
 #include "trustee/upkeep/whole.h"
 #include "trustee/write/lookup_index.h"
 #include "trustee/write/record_schema.h"
@@ -208,6 +209,7 @@ Result<std::string> Trustee::status(const Caller& caller) const {
   json::object storage;
   for (const auto& [name, value] : impl_->store.statistics()) storage[name] = value;
   out["storage"] = std::move(storage);
+  if (impl_->options.keys) impl_->options.keys->add_status(out);
   return json::serialize(out);
 }
 
@@ -223,6 +225,7 @@ std::vector<Trustee::Budget> Trustee::budgets() const {
 
 std::vector<std::pair<std::string, std::uint64_t>> Trustee::statistics() const {
   auto out = impl_->store.statistics();
+  if (impl_->options.keys) impl_->options.keys->add_statistics(out);
   add_index_statistics(impl_->vault->index_status(), out);
   const vault::RecordIndexStatus records = impl_->vault->record_index_status();
   out.emplace_back("record_indexes_pending",

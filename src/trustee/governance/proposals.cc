@@ -207,9 +207,9 @@ Result<std::string> read_decline_reason(std::string_view text) {
 
 /// Errors: conflict "proposal.decline.signed", refused "proposal.decline.party", and those of a stale version.
 Result<void> check_may_decline(const Proposal& proposal, agreement::PartyIndex who, const agreement::Plan& in_force,
-                               const agreement::PackReader& packs) {
+                               bool is_adopted, const agreement::PackReader& packs) {
   HF_TRY(const agreement::PlanPtr plan, agreement::compile(proposal.note.text, packs));
-  if (plan->hash == in_force.hash) {
+  if (is_adopted && plan->hash == in_force.hash) {
     return fail(Code::conflict, "agreement.version.stale", plan->agreement, "this agreement is in force already");
   }
   HF_CHECK(agreement::check_next(in_force, *plan));
@@ -295,23 +295,45 @@ Result<void> drop_stale(storage::Store& store, const agreement::Plan& in_force, 
   return stale.empty() ? Result<void>() : store.delete_blobs(stale);
 }
 
+/// The agreement whose parties and quorum apply to `document`: the one in force, or before the first, the document's
+/// own.
+Result<std::shared_ptr<const Active>> governing_document(const Trustee::Impl& self, const std::string& document) {
+  if (auto active = self.state->active()) return active;
+  HF_TRY(auto plan, agreement::compile(document, [&self](const auto& pack) { return self.find_pack(pack); }));
+  return std::make_shared<const Active>(Active{std::move(plan), {}, {}});
+}
+
+/// The same for a stored proposal. Before the first agreement, it exists only for the parties that it names.
+Result<std::shared_ptr<const Active>> governing_proposal(const Trustee::Impl& self, std::mutex& proposing,
+                                                         const Caller& caller, const std::string& id) {
+  if (auto active = self.state->active()) return active;
+  const std::lock_guard lock(proposing);
+  HF_TRY(const Proposal proposal, find_proposal(self.store, id));
+  HF_TRY(auto own, governing_document(self, proposal.note.text));
+  if (self.party(*own, caller)) return own;
+  return tl::unexpected(find_proposal(self.store, "").error());
+}
+
 }  // namespace
 
 Task<std::string> Governance::propose(Caller caller, std::string text) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<std::string> {
-    HF_TRY(const auto active, impl_->active());
-    HF_CHECK(impl_->party(*active, caller));
-    const agreement::Plan& in_force = *active->plan;
+    const auto adopted = impl_->state->active();
+    if (adopted) HF_CHECK(impl_->party(*adopted, caller));
     const agreement::PackReader packs = [this](const auto& pack) { return impl_->find_pack(pack); };
     HF_TRY(Note note, read_text(std::move(text)));
     HF_TRY(const agreement::PlanPtr plan, agreement::compile(note.text, packs));
-    if (plan->hash == in_force.hash) {
+    const agreement::Plan& in_force = adopted ? *adopted->plan : *plan;
+    if (!adopted && (caller.kind != Caller::Kind::party || !plan->find_party(caller.name))) {
+      return fail(Code::refused, "caller.party", "", "only a party that the first agreement names can propose it");
+    }
+    if (adopted && plan->hash == in_force.hash) {
       return fail(Code::conflict, "agreement.version.stale", plan->agreement, "this agreement is in force already");
     }
     HF_CHECK(agreement::check_next(in_force, *plan));
     HF_TRY(note.signatures, good_signatures(note, in_force, *plan));
     const std::lock_guard lock(proposing_);
-    HF_CHECK(drop_stale(impl_->store, in_force, packs));
+    if (adopted) HF_CHECK(drop_stale(impl_->store, in_force, packs));
     Proposal made{to_hex(plan->hash.view()), caller.name, to_rfc3339(impl_->clock.now()), 0, std::move(note)};
     HF_TRY(const std::vector<Proposal> there, read_proposals(impl_->store, ""));
     const auto same = std::ranges::find(there, made.id, &Proposal::id);
@@ -328,8 +350,8 @@ Task<std::string> Governance::propose(Caller caller, std::string text) {
 
 Task<std::string> Governance::proposals(Caller caller) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<std::string> {
-    HF_TRY(const auto active, impl_->active());
-    HF_CHECK(impl_->party(*active, caller));
+    const auto active = impl_->state->active();
+    if (active) HF_CHECK(impl_->party(*active, caller));
     const agreement::PackReader packs = [this](const auto& pack) { return impl_->find_pack(pack); };
     std::unique_lock lock(proposing_);  // Without it, a proposal can be missing while its next revision is stored.
     HF_TRY(std::vector<Proposal> all, read_proposals(impl_->store, ""));
@@ -337,6 +359,11 @@ Task<std::string> Governance::proposals(Caller caller) {
     std::ranges::sort(all, std::greater<>(), &Proposal::at);
     json::array list;
     for (const Proposal& proposal : all) {
+      if (!active) {
+        const auto own = governing_document(*impl_, proposal.note.text);
+        if (own && impl_->party(**own, caller)) list.push_back(describe(proposal, *(*own)->plan, packs));
+        continue;
+      }
       json::object told = describe(proposal, *active->plan, packs);
       const json::value* const version = told.if_contains("version");
       if (version && version->to_number<std::uint32_t>() <= active->plan->version) continue;  // adopted, or overtaken
@@ -348,7 +375,7 @@ Task<std::string> Governance::proposals(Caller caller) {
 
 Task<std::string> Governance::proposal_note(Caller caller, std::string id) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<std::string> {
-    HF_TRY(const auto active, impl_->active());
+    HF_TRY(const auto active, governing_proposal(*impl_, proposing_, caller, id));
     HF_CHECK(impl_->party(*active, caller));
     const std::lock_guard lock(proposing_);
     HF_TRY(const Proposal proposal, find_proposal(impl_->store, id));
@@ -358,7 +385,7 @@ Task<std::string> Governance::proposal_note(Caller caller, std::string id) {
 
 Task<std::string> Governance::sign_proposal(Caller caller, std::string id, std::string text) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<std::string> {
-    HF_TRY(const auto active, impl_->active());
+    HF_TRY(const auto active, governing_proposal(*impl_, proposing_, caller, id));
     HF_TRY(const agreement::PartyIndex who, impl_->party(*active, caller));
     const agreement::PackReader packs = [this](const auto& pack) { return impl_->find_pack(pack); };
     const auto given = Note::parse(text);
@@ -394,13 +421,13 @@ Task<std::string> Governance::sign_proposal(Caller caller, std::string id, std::
 
 Task<std::string> Governance::decline_proposal(Caller caller, std::string id, std::string text) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<std::string> {
-    HF_TRY(const auto active, impl_->active());
+    HF_TRY(const auto active, governing_proposal(*impl_, proposing_, caller, id));
     HF_TRY(const agreement::PartyIndex who, impl_->party(*active, caller));
     const agreement::PackReader packs = [this](const auto& pack) { return impl_->find_pack(pack); };
     HF_TRY(std::string reason, read_decline_reason(text));
     const std::lock_guard lock(proposing_);
     HF_TRY(Proposal proposal, find_proposal(impl_->store, id));
-    HF_CHECK(check_may_decline(proposal, who, *active->plan, packs));
+    HF_CHECK(check_may_decline(proposal, who, *active->plan, impl_->state->active() != nullptr, packs));
     Decline decline{caller.name, to_rfc3339(impl_->clock.now()), std::move(reason)};
     const auto earlier = std::ranges::find(proposal.declines, caller.name, &Decline::party);
     if (earlier != proposal.declines.end()) {
@@ -420,7 +447,7 @@ Task<std::string> Governance::decline_proposal(Caller caller, std::string id, st
 
 Task<void> Governance::withdraw_proposal(Caller caller, std::string id) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<void> {
-    HF_TRY(const auto active, impl_->active());
+    HF_TRY(const auto active, governing_proposal(*impl_, proposing_, caller, id));
     HF_TRY(const agreement::PartyIndex who, impl_->party(*active, caller));
     const std::lock_guard lock(proposing_);
     HF_TRY(const Proposal proposal, find_proposal(impl_->store, id));

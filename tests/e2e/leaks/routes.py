@@ -308,6 +308,11 @@ def sign_proposal(search, party):
     yield Request({"id": search.known.get("proposal", "0" * 64)}, search.known["signed draft"], TEXT)
 
 
+@route("declineProposal")
+def decline_proposal(search, party):
+    yield Request({"id": search.known.get("proposal", "0" * 64)}, '{"reason": "not now"}', JSON)
+
+
 @route("showProposal", "withdrawProposal")
 def name_proposal(search, party):
     yield Request({"id": search.known.get("proposal", "0" * 64)})

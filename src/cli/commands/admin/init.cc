@@ -23,7 +23,6 @@
 #include "cli/workdir/workdir.h"
 #include "config/config.h"
 #include "pki/invitation.h"
-#include "vault/root_keys.h"
 
 namespace holdfast::cli {
 namespace {
@@ -311,7 +310,8 @@ Result<VerifierKey> make_workdir(InitOptions& options) {
   const WorkDir dir(options.dir);
   HF_CHECK(check_options(options));
   if (options.origin.empty()) options.origin = options.trustee + ".example/evidence";
-  HF_TRY(const SigningKey log_key, SigningKey::generate(options.origin));
+  HF_CHECK(SigningKey::generate(options.origin));  // refuses a name that no key can have, before anything is written
+  HF_CHECK(check_token_options(options.token));
   const std::string text = configuration_of(options);
   HF_CHECK(check_configuration(options, text, dir.config()));
   const std::vector<std::string> files = files_of(dir, options);
@@ -324,9 +324,8 @@ Result<VerifierKey> make_workdir(InitOptions& options) {
   HF_CHECK(mark_unfinished(dir, files));
   HF_CHECK(make_certificates(dir, options));
   if (options.enrolment) HF_CHECK(make_trustee_profile(dir, options));
-  HF_CHECK(vault::FileRootKeys::create(dir.root_keys()));
-  HF_CHECK(log_key.save(dir.log_key()));
-  HF_CHECK(write_file(dir.log_verifier_key(), log_key.verifier().text() + "\n"));
+  HF_TRY(VerifierKey log_key, create_server_keys(dir.root_keys(), dir.log_key(), options.origin, options.token));
+  HF_CHECK(write_file(dir.log_verifier_key(), log_key.text() + "\n"));
   std::error_code failed;
   if (!fs::remove(unfinished_mark(dir), failed)) {
     return fail(Code::unavailable, "cli.init.directory", unfinished_mark(dir),
@@ -334,7 +333,7 @@ Result<VerifierKey> make_workdir(InitOptions& options) {
   }
   HF_CHECK(write_file(dir.config(), text));  // last: with it the directory is whole
   undo.keep();
-  return log_key.verifier();
+  return log_key;
 }
 
 void add_init(CLI::App& program, Session& session) {
@@ -373,6 +372,7 @@ void add_init(CLI::App& program, Session& session) {
   command->add_option(
       "--console-listen", options->console_listen,
       "Local listen address for web console sign-in, or 'off' (default: 127.0.0.1, evidence port + 10)");
+  add_token_options(*command, options->token);
 }
 
 }  // namespace holdfast::cli

@@ -5,6 +5,7 @@
 
 #include "base/note.h"
 #include "base/result.h"
+#include "cli/commands/admin/key_token.h"
 
 namespace holdfast::cli {
 
@@ -18,7 +19,8 @@ struct InitOptions {
   std::vector<std::string> hosts{"localhost", "127.0.0.1"};
   std::string listen = "127.0.0.1:8443";
   std::string evidence_listen = "127.0.0.1:8480";
-  std::string console_listen;        ///< empty: as console_beside says
+  std::string console_listen;  ///< empty: as console_beside says
+  TokenOptions token;
   bool enrolment = false;            ///< the server issues certificates, and the trustee gets a signing key
   bool passphrase = false;           ///< encrypts that key
   std::vector<std::string> invited;  ///< parties that get an invitation; implies `enrolment`

@@ -11,6 +11,7 @@
 #include "base/key_kind.h"
 #include "base/note.h"
 #include "base/secret.h"
+#include "cli/commands/admin/key_token.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
@@ -63,8 +64,7 @@ Result<VerifierKey> public_part(const std::string& path) {
   auto verifier = VerifierKey::parse(text);
   wipe(text);
   if (verifier) return verifier;
-  HF_TRY(const SigningKey key, load_key(path));
-  return key.verifier();
+  return load_public_part(path);
 }
 
 Result<int> show_key(const KeyOptions& options, bool as_json) {
@@ -269,6 +269,7 @@ void add_key(CLI::App& program, Session& session) {
   add_certificate(*group, session, options);
   add_key_renew(*group, session);
   add_key_authority(*group, session);
+  add_key_token(*group, session);
 
   CLI::App* rotating =
       add_command(*group, session, "rotate-root", "Rotate the server's root key without rewriting any records",

@@ -32,6 +32,7 @@
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
+#include "cli/frame/signing_key.h"
 #include "page/agreement_sheet.h"
 
 namespace holdfast::cli {
@@ -275,6 +276,8 @@ void print_head_and_parties(const Plan& plan, const std::vector<std::string>& si
   for (const auto& party : plan.parties) {
     print_line(fmt::format("  {:16} {:10} {}", party.name, agreement::to_string(party.role),
                            fmt::join(party.countries, ", ")));
+    if (!party.legal_name.empty()) print_line(fmt::format("  {:16}   legal name: {}", "", party.legal_name));
+    if (!party.contact.empty()) print_line(fmt::format("  {:16}   contact: {}", "", party.contact));
     if (party.safeguard.empty()) continue;
     print_line(fmt::format("  {:16}   safeguard: {} (declared, not proven)", "", party.safeguard));
   }
@@ -391,6 +394,8 @@ json::array parties_as_json(const Plan& plan) {
     json::object one{{"name", party.name},
                      {"role", std::string(agreement::to_string(party.role))},
                      {"countries", json::value_from(party.countries)}};
+    if (!party.legal_name.empty()) one["legal_name"] = party.legal_name;
+    if (!party.contact.empty()) one["contact"] = party.contact;
     if (party.key) one["key"] = party.key->text();
     if (!party.safeguard.empty()) one["safeguard"] = party.safeguard;
     out.push_back(std::move(one));
@@ -575,7 +580,7 @@ void add_agreement(CLI::App& program, Session& session) {
                            }),
                "Agreement file, unsigned or already signed by others");
   add_rules_option(*signing, options->rules);
-  signing->add_option("--key,-k", options->key, "Private key file of the signer")->required();
+  add_signing_key_option(*signing, "--key,-k", options->key);
   signing->add_option("--output,-o", options->out,
                       "Output file (default: FILE.signed, or FILE itself if its name ends in .signed)");
 

@@ -6,15 +6,19 @@
 #include <memory>
 
 #include "agreement/agreement.h"
+#include "agreement/errors.h"
 #include "analysis/compare.h"
 #include "analysis/reach.h"
 #include "base/file.h"
+#include "base/hash.h"
 #include "base/plain.h"
 #include "cli/commands/agreement/agreement_adopt.h"
 #include "cli/commands/agreement/agreement_file.h"
+#include "cli/commands/agreement/first_agreement.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
+#include "cli/frame/signing_key.h"
 #include "config/rules_folder.h"
 
 namespace holdfast::cli {
@@ -26,7 +30,7 @@ constexpr std::size_t kShortId = 12;
 
 struct ProposalOptions {
   std::string file, id, key, out, rules, reason;
-  bool withdraw = false, decline = false, adopt = false, yes = false;
+  bool sign = false, withdraw = false, decline = false, adopt = false, yes = false;
   ClientOptions client;
 };
 
@@ -155,34 +159,65 @@ Result<int> tell_answer(const std::string& body, bool as_json) {
   return exit_ok;
 }
 
-Result<int> propose(const ProposalOptions& options, bool as_json) {
-  HF_TRY(std::string text, read_agreement_text(options.file));
-  HF_TRY(Client client, Client::create(options.client));
-  HF_TRY(const auto answer, client.call("POST", "/v1/proposals", std::move(text), {kTextType}));
-  return tell_answer(answer.body, as_json);
-}
-
-/// What it changes, for whoever is about to sign. Nothing where one of the two cannot be read here.
-void tell_changes(Client& client, const agreement::PlanPtr& next, const std::string& rules) {
-  const auto was = read_in_force(client, rules);
-  if (!was) return;
-  const auto changes = analysis::compare(analysis::analyse(*was), analysis::analyse(next));
+/// What it changes, for whoever is about to sign.
+void tell_changes(const agreement::PlanPtr& was, const agreement::PlanPtr& next) {
+  const auto changes = analysis::compare(analysis::analyse(was), analysis::analyse(next));
   for (const auto& change : changes) fmt::print(stderr, "{:8} {}\n", to_string(change.kind), change.text);
   if (changes.empty()) fmt::print(stderr, "the same can be learnt by the same parties, and the same must sign\n");
 }
 
-Result<int> sign(Client& client, const Proposal& proposal, std::string text, const ProposalOptions& options,
-                 bool as_json) {
+/// Shows what is about to be signed, and returns it with the signature.
+Result<Note> review_and_sign(Client& client, std::string text, const ProposalOptions& options) {
   auto read = Note::parse(text);
   if (!read) read = Note::create(std::move(text));
   HF_TRY(Note note, std::move(read));
   HF_TRY(const agreement::PlanPtr plan, agreement::compile(note.text, server::packs_in(options.rules)));
-  HF_TRY(const SigningKey key, load_key(options.key));
-  HF_CHECK(signer_with(*plan, key, options.key));
-  tell_changes(client, plan, options.rules);
+  HF_TRY(const std::string path,
+         options.key.empty() ? own_signing_key(options.client.dir) : Result<std::string>(options.key));
+  HF_TRY(const SigningKey key, load_key(path));
+  HF_CHECK(signer_with(*plan, key, path));
+  const auto was = read_in_force(client, options.rules);
+  if (was) {
+    tell_changes(*was, plan);
+  } else if (agreement::is_without_agreement(was.error())) {
+    HF_CHECK(confirm_first_agreement(*plan, note.text, options.yes));
+    HF_CHECK(save_first_signers(WorkDir(options.client.dir), *plan));
+  }
   note.sign(key);
-  HF_TRY(const auto answer,
-         client.call("POST", fmt::format("/v1/proposals/{}/signatures", proposal.id), note.encode(), {kTextType}));
+  return note;
+}
+
+Result<fetch::Response> send_signatures(Client& client, const std::string& id, const Note& note) {
+  return client.call("POST", fmt::format("/v1/proposals/{}/signatures", id), note.encode(), {kTextType});
+}
+
+Result<int> propose(const ProposalOptions& options, bool as_json) {
+  HF_TRY(std::string text, read_agreement_text(options.file));
+  HF_TRY(Client client, Client::create(options.client));
+  if (!options.sign) {
+    HF_TRY(const auto answer, client.call("POST", "/v1/proposals", std::move(text), {kTextType}));
+    return tell_answer(answer.body, as_json);
+  }
+  HF_TRY(const Note note, of_file(review_and_sign(client, std::move(text), options), options.file));
+  HF_CHECK(client.call("POST", "/v1/proposals", note.encode(), {kTextType}));
+  // If the same text was proposed before, that call did not add the signature.
+  HF_TRY(const auto answer, send_signatures(client, to_hex(sha256(note.text).view()), note));
+  return tell_answer(answer.body, as_json);
+}
+
+Result<int> adopt_proposal(Client& client, const std::string& id, const ProposalOptions& options, bool as_json) {
+  HF_TRY(auto text, client.call("GET", "/v1/proposals/" + id));
+  return adopt_agreement(id.substr(0, kShortId), std::move(text.body), {options.rules, options.yes, options.client},
+                         as_json);
+}
+
+Result<int> sign(Client& client, const Proposal& proposal, std::string text, const ProposalOptions& options,
+                 bool as_json) {
+  HF_TRY(const Note note, review_and_sign(client, std::move(text), options));
+  HF_TRY(const auto answer, send_signatures(client, proposal.id, note));
+  HF_TRY(const json::value parsed, parse_answer(answer.body));
+  HF_TRY(const Proposal now, read_proposal(parsed));
+  if (options.adopt && now.complete) return adopt_proposal(client, proposal.id, options, as_json);
   return tell_answer(answer.body, as_json);
 }
 
@@ -194,11 +229,11 @@ Result<int> send_decline(Client& client, const Proposal& proposal, const std::st
 }
 
 Result<int> proposals(const ProposalOptions& options, bool as_json) {
-  const int acts = int{!options.key.empty()} + int{options.withdraw} + int{options.decline} + int{options.adopt} +
-                   int{!options.out.empty()};
+  const int acts =
+      int{options.sign || options.adopt} + int{options.withdraw} + int{options.decline} + int{!options.out.empty()};
   if (acts > 1) {
     return fail(Code::invalid, "cli.usage", "holdfast agreement proposals",
-                "give one of --output, --sign, --decline, --adopt and --withdraw");
+                "give one of --output, --sign, --decline, --adopt and --withdraw; only --sign and --adopt go together");
   }
   HF_CHECK(require_output(options.out, files_of(options.client)));
   HF_TRY(Client client, Client::create(options.client));
@@ -223,12 +258,9 @@ Result<int> proposals(const ProposalOptions& options, bool as_json) {
   }
   if (options.decline) return send_decline(client, chosen, options.reason, as_json);
   for (const ProposalDecline& each : chosen.declines) print_warning(decline_line(each));
+  if (options.adopt && !options.sign) return adopt_proposal(client, chosen.id, options, as_json);
   HF_TRY(auto text, client.call("GET", "/v1/proposals/" + chosen.id));
-  if (!options.key.empty()) return sign(client, chosen, std::move(text.body), options, as_json);
-  if (options.adopt) {
-    return adopt_agreement(chosen.id.substr(0, kShortId), std::move(text.body),
-                           {options.rules, options.yes, options.client}, as_json);
-  }
+  if (options.sign) return sign(client, chosen, std::move(text.body), options, as_json);
   if (options.out.empty()) {
     print_text(text.body);
   } else {
@@ -241,32 +273,42 @@ Result<int> proposals(const ProposalOptions& options, bool as_json) {
 
 void add_agreement_proposals(CLI::App& group, Session& session) {
   const auto options = std::make_shared<ProposalOptions>();
-  CLI::App* proposing = add_command(group, session, "propose",
-                                    "Upload a new version to the server for the other parties to review and sign",
-                                    "  holdfast agreement propose agreement.yaml --as bytedance\n"
-                                    "  holdfast agreement propose agreement.signed --as oracle",
-                                    [&session, options] { return propose(*options, session.json); });
+  CLI::App* proposing =
+      add_command(group, session, "propose",
+                  "Upload an agreement or a new version to the server for the other parties to review and sign",
+                  "  holdfast agreement propose agreement.yaml --as bytedance\n"
+                  "  holdfast agreement propose agreement.signed --as oracle",
+                  [&session, options] { return propose(*options, session.json); });
   proposing->add_option("FILE", options->file, "Agreement file, signed or unsigned")->required();
+  CLI::Option* const signing =
+      proposing->add_flag("--sign", options->sign, "Also sign it with the profile's signing key");
+  proposing->add_flag("--yes", options->yes, "Do not prompt to confirm the fingerprints in a first agreement")
+      ->needs(signing);
+  add_rules_option(*proposing, options->rules);
   add_client_options(*proposing, options->client);
 
   CLI::App* listing =
       add_command(group, session, "proposals", "List, show, sign, decline, adopt or withdraw proposed agreements",
-                  "  holdfast agreement proposals --as treasury\n"
                   "  holdfast agreement proposals 3f1c --sign treasury.key --as treasury\n"
                   "  holdfast agreement proposals 3f1c --decline --reason 'The limit is too high' --as treasury",
                   [&session, options] { return proposals(*options, session.json); });
   listing->add_option("ID", options->id, "Id or id prefix of the proposal to show (default: list all proposals)");
-  listing->add_option("--sign", options->key,
-                      "Show what the proposal changes, then sign it with this private key file");
+  const CLI::Option* const key =
+      listing
+          ->add_option("--sign", options->key,
+                       "Show what the proposal changes, then sign it with this private signing key, or the profile's")
+          ->expected(0, 1);
+  listing->parse_complete_callback([options, key] { options->sign = key->count() > 0; });
   CLI::Option* const declining =
       listing->add_flag("--decline", options->decline, "Tell the other parties that you will not sign the proposal");
   CLI::Option* const reason = listing->add_option(
       "--reason", options->reason, "With --decline: why, in one line of at most 500 bytes. All parties can read it");
   declining->needs(reason);
   reason->needs(declining);
-  listing->add_flag("--adopt", options->adopt, "Put the proposal into force once it has all required signatures");
+  listing->add_flag("--adopt", options->adopt,
+                    "Put the proposal into force; with --sign, only if it then has all required signatures");
   listing->add_flag("--yes", options->yes,
-                    "With --adopt: do not prompt for confirmation, even if stored values are removed");
+                    "Do not prompt for confirmation, even for a first agreement or if stored values are removed");
   listing->add_flag("--withdraw", options->withdraw, "Withdraw the proposal (proposer or trustee only)");
   listing->add_option("--output,-o", options->out, "Output file for the proposal's text (default: standard output)");
   add_rules_option(*listing, options->rules);
