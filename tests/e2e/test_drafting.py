@@ -185,7 +185,7 @@ def test_a_party_in_a_third_country_is_reported(tmp_path):
     assert "gdpr-transfers" not in draft.text and "safeguard" in json.dumps(draft.report["to_check"])
 
 
-@pytest.mark.skipif(not CHINOOK.exists(), reason="needs the Chinook database in the shared data")
+@pytest.mark.skipif(not CHINOOK.exists(), reason="the folder of third parties' data is not here")
 def test_chinook(postgres, tmp_path):
     with Draft(tmp_path, postgres.url(postgres.load_chinook())) as draft:
         assert list(draft.collections) == ["customer", "employee", "invoice", "invoice_line"] and not draft.unsure and len(draft.left_out) == 7

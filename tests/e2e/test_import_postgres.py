@@ -320,7 +320,7 @@ def test_no_error_shows_a_password(server, postgres):
         assert done.returncode != 0 and "HEAD" not in done.stdout + done.stderr and "TAIL" not in done.stdout + done.stderr, line
 
 
-@pytest.mark.skipif(not CHINOOK.exists(), reason="needs ../shared/data/chinook")
+@pytest.mark.skipif(not CHINOOK.exists(), reason="the folder of third parties' data is not here")
 def test_chinook(job):
     url = job.postgres.url(job.postgres.load_chinook())
     customers = ["--table", "customer", "--subject", "customer_id", "--map", "name=first_name,email,zip=postal_code"]
