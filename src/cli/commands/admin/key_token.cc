@@ -18,6 +18,7 @@
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
+#include "cli/workdir/profile.h"
 #include "cli/workdir/workdir.h"
 #include "config/config.h"
 #include "keys/files.h"
@@ -227,8 +228,10 @@ Result<int> move_to_token(const TokenMoveOptions& options, bool as_json) {
   const WorkDir dir(options.client.dir);
   HF_TRY(const server::Config config, server::load_config(dir.config()));
   HF_CHECK(require_owner(config.data, "holdfast key token move …"));
-  const bool has_caller = !options.client.as.empty() || !options.client.cert.empty();
-  if (!has_caller && is_serving(dir)) {
+  HF_TRY(const std::optional<Profile> profile, read_profile(dir));
+  const bool is_running = is_serving(dir);
+  const bool has_caller = !options.client.as.empty() || !options.client.cert.empty() || (profile && is_running);
+  if (!has_caller && is_running) {
     return fail(Code::invalid, "cli.token.server", "--as",
                 "the server is running; give --as TRUSTEE, so that the move can be checked and the root key rotated");
   }
