@@ -108,6 +108,7 @@ def test_each_sheet_of_a_workbook_is_a_table(tmp_path):
 @pytest.mark.parametrize("content, words, code", [
     ("Canary,Smith,Berlin\nCanary,Jones,Paris\n", (), "cli.draft.header"),
     ("1,canary@example.org,mobile,email\n", (), "cli.draft.header"),
+    ("Canary,health,Berlin\n", (), "cli.draft.header"),
     ("", (), "cli.draft.header"),
     ("id,name,price\n1,Canary,2\n", (), "cli.draft.people"),
     ("first_name,city\nCanary,Paris\n", ("--people", "table"), "cli.draft.people"),

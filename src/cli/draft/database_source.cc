@@ -101,9 +101,9 @@ class Catalogue {
       if (is_true_at(row, 7) || (!schemas.empty() && std::ranges::count(schemas, schema) == 0)) continue;
       SourceTable table{.name = text_at(row, 2), .schema = schema};
       if (is_true_at(row, 5))
-        table.doubt =
+        table.doubts.emplace_back(
             "row-level security hides rows from this role, so the import refuses it. Use another role, or add "
-            "--row-security";
+            "--row-security");
       if (!is_true_at(row, 4)) table.unusable = "this role may not read it";
       if (row.at(6))
         table.unusable = "it inherits from another table, whose import includes its rows but not its own columns";

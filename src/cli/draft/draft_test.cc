@@ -128,6 +128,7 @@ TEST(DraftTypes, follow_all_values) {
   EXPECT_EQ(typed("x\n1\n1.234,50").type, FieldType::decimal);
   EXPECT_EQ(typed("x\n2026-01-01T10:00:00Z").type, FieldType::time);
   EXPECT_TRUE(typed("x\n2026-01-01 10:00").needs_zone);
+  EXPECT_EQ(typed("reset_password_sent_at\n2026-01-01 10:00").type, FieldType::time);
   EXPECT_EQ(typed("x\n01.02.1990").type, FieldType::date);
   EXPECT_EQ(typed("x\nJa\nnein").yes_no, "ja/nein");
   EXPECT_EQ(typed("x\n{a,b}\n{}").type, FieldType::text_list);
@@ -190,6 +191,20 @@ TEST(DraftFiles, the_users_of_an_organisation_stay_separate_people) {
   const Drafting drafting({file_of("accounts", "id;first_name;last_name\nA1;a;b"),
                            file_of("users", "id;account_id;email\n1;A1;a@b.example")});
   EXPECT_EQ(drafting.proposal.people.size(), 2u);
+}
+
+TEST(DraftFiles, the_manager_of_a_customer_is_no_customer) {
+  const Drafting drafting(
+      {file_of("customers", "id;email;manager_id\n1;a@b.example;1"), file_of("employees", "id;email\n1;c@d.example")});
+  EXPECT_FALSE(drafting.proposal.collections.front().fields.back().is_reference());
+  EXPECT_EQ(drafting.proposal.unsure.size(), 1u);
+}
+
+TEST(DraftFiles, rows_of_unlisted_people_are_reported) {
+  const Drafting drafting(
+      {file_of("users", "id;email\n1;a@b.example"), file_of("posts", "id;user_id;title\n1;1;a\n2;99;b")});
+  ASSERT_EQ(drafting.proposal.doubts.size(), 1u);
+  EXPECT_TRUE(drafting.proposal.doubts.front().what.starts_with("user_id has ids that users.csv lacks"));
 }
 
 TEST(DraftDocument, no_flow_gives_an_unsure_field_and_no_export_a_secret) {

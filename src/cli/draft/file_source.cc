@@ -30,12 +30,16 @@ std::optional<std::string> name_in_header(const std::vector<std::string>& cells,
     if (has_column(cells, column)) return column;
   }
   if (cells.size() > kColumnsMax || std::ranges::any_of(cells, looks_like_value)) return std::nullopt;
+  // Under the wrong separator, a whole line is one cell.
+  if (cells.size() == 1 &&
+      (cells.front().find_first_of(",;\t|") != std::string::npos || split_words(cells.front()).size() > 3))
+    return std::nullopt;
   std::vector<std::string> known;
   for (const std::string& cell : cells) {
     const auto identified = identified_by(cell);
     const bool is_bare_id = identified && identified->empty() && folded(cell) != "no";
     // An id in a header is stronger evidence than a word such as "mobile", which may be a value.
-    if (is_bare_id || may_name_person(cell) || folded(cell) == "subject") return cell;
+    if (is_bare_id || may_name_person(cell) || folded(cell) == "subject" || folded(cell).ends_with("_id")) return cell;
     if ((identified && !identified->empty()) || category_by_name(cell, FieldType::text, true)) known.push_back(cell);
   }
   const bool is_enough = known.size() >= 2 || (cells.size() == 1 && !known.empty());

@@ -118,7 +118,8 @@ std::vector<SourceColumn> readings_of(const std::string& name, const ColumnCells
       if (yes_no.empty() || yes_no == words) add(FieldType::boolean, "yes or no").yes_no = words;
     }
   }
-  if (!identified_by(name) && (by_name == FieldType::date || (!only_digits && !is_label))) {
+  if (!identified_by(name) &&
+      (by_name == FieldType::date || (!only_digits && (!is_label || by_name == FieldType::time)))) {
     add(FieldType::date, "dates");
     // No country writes the month first with dots.
     add(FieldType::date, "dates").date_format = "D.M.YYYY";
@@ -157,7 +158,7 @@ void keep_as_text(SourceColumn& column, const ColumnCells& cells) {
     column.type_reason = "it has control characters";
   } else if (!identified_by(column.name) && type_by_name(column.name) != FieldType::text) {
     column.type_doubt = fmt::format(
-        "it stays text, because some values are ambiguous or no {}. For another type, the import may need "
+        "it stays text, because some values are ambiguous or not of type {}. For another type, the import may need "
         "--date-format or --decimal",
         agreement::to_string(type_by_name(column.name)));
   }

@@ -95,24 +95,28 @@ void infer_primary_key(SourceTable& table) {
   if (!table.primary_key.empty() || !of_people) return;
   if (const auto found = first_column(table, [&](std::size_t at) { return is_plain(at) || is_named(at); })) {
     table.primary_key = {*found};
-    table.doubt = fmt::format(
+    table.doubts.emplace_back(fmt::format(
         "{} is empty or repeats in some rows. The import rejects a row without an id, and merges rows with the same "
         "one",
-        table.columns[*found].name);
+        table.columns[*found].name));
   }
 }
 
-/// False if the samples show that most of the values are no ids of the target.
-bool values_may_match(const SourceColumn& column, const SourceTable& target, std::size_t id) {
-  if (!target.sample_is_whole || target.columns[id].sample.empty()) return true;
+/// How many sampled values are ids of the target. Both counts are 0 unless all its ids are known.
+struct IdMatches {
+  std::size_t found = 0, missing = 0;
+};
+
+IdMatches match_ids(const SourceColumn& column, const SourceTable& target, std::size_t id) {
+  IdMatches out;
+  if (!target.sample_is_whole || target.columns[id].sample.empty()) return out;
   std::unordered_set<std::string_view> ids;
   for (const std::string& value : target.columns[id].sample) ids.insert(disclosure::trimmed(value));
-  std::ptrdiff_t balance = 0;
   for (const std::string& each : column.sample) {
     const std::string_view value = disclosure::trimmed(each);
-    if (!value.empty()) balance += ids.contains(value) ? 1 : -1;
+    if (!value.empty()) ++(ids.contains(value) ? out.found : out.missing);
   }
-  return balance >= 0;
+  return out;
 }
 
 /// Adds the foreign key if names, types and values allow it.
@@ -128,7 +132,13 @@ bool try_link(Source& source, std::size_t from, std::size_t at, std::size_t to) 
       namesake && to != from && !is_linked(target, *namesake) && !names_person_by_role(column.name);
   const std::size_t id = means_namesake ? *namesake : target.primary_key.front();
   if (source.is_database() && (!target.is_unique({id}) || column.sql_type != target.columns[id].sql_type)) return false;
-  if (!values_may_match(column, target, id)) return false;
+  const IdMatches matches = match_ids(column, target, id);
+  if (matches.missing > matches.found) return false;
+  if (matches.missing > 0 && !source.is_database()) {
+    table.doubts.push_back(
+        fmt::format("{} has ids that {} lacks. If they are deleted people, remove their rows before the import",
+                    column.name, target.label));
+  }
   table.foreign_keys.push_back({.columns = {at}, .target = to, .target_columns = {id}, .declared = false});
   return true;
 }
@@ -213,8 +223,10 @@ void link_to_people(Source& source, std::size_t from, const std::vector<PersonTa
         source.tables[from].foreign_keys.push_back(
             {.columns = {at}, .target = main, .target_columns = id, .declared = false});
     } else if (names_person_by_role(column.name) && !is_polymorphic(table, at)) {
-      const bool lists_people = std::ranges::count(people, from, &PersonTable::table) > 0;
-      if (lists_people || people.size() == 1) try_link(source, from, at, lists_people ? from : main);
+      // With several tables of people, only an employee's manager is certain to be in the same one.
+      const auto own = std::ranges::find(people, from, &PersonTable::table);
+      const bool is_staff = own != people.end() && own->is_staff;
+      if (is_staff || people.size() == 1) try_link(source, from, at, is_staff ? from : main);
     }
   }
 }
@@ -232,8 +244,8 @@ void infer_person_id(SourceTable& table) {
     table.primary_key = {*id};
   } else if (email) {
     table.primary_key = {*email};
-    table.doubt = fmt::format("it has no id, so {} is the subject's id. An id that never changes is better",
-                              table.columns[*email].name);
+    table.doubts.emplace_back(fmt::format("it has no id, so {} is the subject's id. An id that never changes is better",
+                                          table.columns[*email].name));
   }
 }
 
@@ -272,8 +284,8 @@ void infer_row_key(SourceTable& table, const std::vector<PersonTable>& people) {
       topic == "user.account.settings" || topic == "user.contact.address" || (topic.empty() && !has_other_id);
   if (is_single && table.sample_is_whole && table.is_unique_in_sample({person})) {
     table.primary_key = {person};
-    table.doubt =
-        "it seems to have one row for each person. If a person has several, add a column that tells them apart";
+    table.doubts.emplace_back(
+        "it seems to have one row for each person. If a person has several, add a column that tells them apart");
     return;
   }
   const ColumnTest is_row_id = [&](std::size_t at) {
@@ -287,8 +299,9 @@ void infer_row_key(SourceTable& table, const std::vector<PersonTable>& people) {
     });
     if (!found) continue;
     table.primary_key = {person, *found};
-    table.doubt = fmt::format("{} is taken for the key. The import rejects a person's second row with the same value",
-                              table.columns[*found].name);
+    table.doubts.emplace_back(
+        fmt::format("{} is taken for the key. The import rejects a person's second row with the same value",
+                    table.columns[*found].name));
     return;
   }
 }

@@ -232,6 +232,9 @@ std::string Ownership::why_left_out(std::size_t at) const {
   }
   for (const ForeignKey& key : table.foreign_keys) {
     const std::string& column = table.columns[key.columns.back()].name;
+    if (std::ranges::count(clashing_, key.target) > 0) {
+      return fmt::format("{} names people of {}, which was left out", column, source_.tables[key.target].label);
+    }
     if (is_importable(table, key) && path_to_person(key)) {
       return fmt::format("it names a person only in {}, who does not seem to own the row. If they do, use --owner {}",
                          column, shell_word(table.label_of(key.columns.back())));

@@ -48,9 +48,8 @@ class CollectionBuilder {
     if (out_.fields.empty() || stores_nobody) add_only_field();
     out_.reason = reason();
     out_.hides_from_referenced = !topic_of(table_.name).is_shared;
-    for (const std::string& doubt : {table_.doubt, out_.rows.doubt}) {
-      if (!doubt.empty()) proposal_.doubts.push_back({table_.label, doubt});
-    }
+    for (const std::string& doubt : table_.doubts) proposal_.doubts.push_back({table_.label, doubt});
+    if (!out_.rows.doubt.empty()) proposal_.doubts.push_back({table_.label, out_.rows.doubt});
     if (!source_.is_database() && !table_.sample_is_whole) {
       proposal_.doubts.push_back(
           {table_.label, "only the first rows were examined. The import's --dry-run checks all of them"});

@@ -46,8 +46,8 @@ struct SourceTable {
   Columns primary_key{};
   std::vector<Columns> unique_keys{};
   std::vector<ForeignKey> foreign_keys{};
-  std::string unusable{};  ///< why it is left out whatever it holds; empty if it can be used
-  std::string doubt{};     ///< what the user should check if it is used
+  std::string unusable{};             ///< why it is left out whatever it holds; empty if it can be used
+  std::vector<std::string> doubts{};  ///< what the user should check if it is used
 
   std::string path{};                         ///< of a file
   std::vector<std::string> import_options{};  ///< what the import needs to read the file, such as --encoding
