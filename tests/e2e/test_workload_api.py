@@ -23,7 +23,7 @@ OPERATIONS = {name: (method, re.sub(r"\{[^}]+\}", "1", path)) for name, (method,
 FOR_WORKLOADS = {
     "disclose", "discloseRecord", "discloseRecords", "discloseBatch", "find", "aggregate", "query", "count", "putKeyedRecord", "writeRecords",
     "putRecord", "mergeRecord", "appendRecord", "mergeAppendedRecord", "removeAppendedRecord", "importRecords", "mergeRecords",
-    "listSubjects", "listUnfit", "followChanges",
+    "listSubjects", "listUnfit", "followChanges", "syncBasis",
     "exportSubject", "linkSubject", "restrict", "unrestrict", "showChoices", "choose", "withdrawChoice", "objectMany", "erase", "eraseMany",
     "notices", "acknowledgeNotices", "receipt", "entry", "privatePart", "showAgreement",
     "uploadFile", "uploadRecordFile", "createUpload", "createRecordUpload", "continueUpload", "endUpload", "overrideUpload",
