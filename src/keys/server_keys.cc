@@ -146,8 +146,10 @@ void ServerKeys::monitor(const std::stop_token& stop) {
 }
 
 void ServerKeys::tell(const ServerReport& before, const ServerReport& now) const {
-  if (now.root_uri != before.root_uri)
-    options_.notice("keys.moved", "the root keys are wrapped by " + now.root_uri, false);
+  if (now.root_uri != before.root_uri) {
+    const std::string place = now.root_uri.empty() ? "in a plain file again" : "wrapped by " + now.root_uri;
+    options_.notice("keys.moved", "the root keys are " + place, false);
+  }
   if (now.log_uri != before.log_uri) options_.notice("keys.moved", "checkpoints are signed by " + now.log_uri, false);
   if (now.problem == before.problem) return;
   if (now.problem.empty()) return options_.notice("keys.available", "the keys are available again", false);

@@ -66,6 +66,10 @@ Result<void> StoredRootKeys::adopt_file() {
                   "this file now holds other root keys than the server uses; put the right file back");
     }
     use(std::move(moved));
+  } else if (file && file->uri.empty() && set_.uri) {
+    // A move was undone. Otherwise the next rotation would make the store depend on a token that nobody backs up.
+    auto restored = RootKeySet::load(path_, tokens_);
+    if (restored && restored->ids() == set_.ids()) use(*std::move(restored));
   }
   stamp_ = stamp;
   return {};
@@ -146,7 +150,11 @@ Result<void> StoredRootKeys::add_new() {
   HF_TRY(const Descriptor file_lock, lock_root_key_file(path_));
   HF_CHECK(adopt_file());
   HF_CHECK(adopt_history());
-  if (cluster_) HF_CHECK(require_servers_ready());
+  if (cluster_) {
+    HF_CHECK(require_servers_ready());
+    // A published key takes effect even if it cannot be saved, and backups would then need a key that is in no file.
+    HF_CHECK(set_.save(path_));
+  }
   RootKeySet next = set_.copy();
   HF_CHECK(next.add(vault::RootKey::of(Key256::random()), false, tokens_));
   return commit(std::move(next));

@@ -150,6 +150,21 @@ def test_a_move_is_undone_if_the_server_cannot_reach_the_token(server, tmp_path,
     server.wait_for(lambda: key_status(server) == {"root-keys": "file", "log-key": "file"})
 
 
+def test_the_server_follows_a_root_key_file_that_was_put_back(server, hsm, tmp_path):
+    plain = key_files(server.dir)[0]
+    copy = tmp_path / "copy"
+    shutil.copytree(server.dir, copy, ignore=shutil.ignore_patterns("data", "ready.json"))
+    (copy / "data").mkdir()
+    run("key", "token", "move", "--dir", copy, "--root-key", hsm.uri())
+    for text, place in ((key_files(copy)[0], "pkcs11:"), (plain, "file")):
+        (copy / "next").write_text(text)
+        (copy / "next").chmod(0o600)
+        (copy / "next").replace(server.dir / "keys/root.keys")
+        server.wait_for(lambda: key_status(server)["root-keys"].startswith(place))
+    server.cli("key", "rotate-root", profile="oracle")
+    assert "pkcs11:" not in key_files(server.dir)[0] and reads_una(server)
+
+
 def test_without_its_token_the_server_signs_nothing_and_recovers_without_a_restart(server, hsm, tmp_path):
     log_key = (server.dir / "keys/log.vkey").read_text().strip()
     witnesses = [Witness(tmp_path, name, log_key) for name in ("treasury", "bytedance")]

@@ -15,6 +15,7 @@
 
 #include "base/file.h"
 #include "base/key_kind.h"
+#include "base/note.h"
 #include "base/plain.h"
 #include "base/secret.h"
 #include "cli/frame/client.h"
@@ -58,7 +59,7 @@ bool is_private_key(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   file.read(beginning.data(), static_cast<std::streamsize>(beginning.size()));
   const bool found = beginning.starts_with("PRIVATE+KEY+") || beginning.starts_with("HOLDFAST+SEALED+KEY+") ||
-                     beginning.starts_with("holdfast root keys ") ||
+                     beginning.starts_with("holdfast root keys ") || beginning.starts_with(kTokenKeyHeading) ||
                      (beginning.starts_with("-----BEGIN ") && beginning.find("PRIVATE KEY-----") != std::string::npos);
   wipe(beginning);
   return found;
