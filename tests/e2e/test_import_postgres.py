@@ -23,6 +23,9 @@ PEOPLE = """CREATE TABLE profile (subject text PRIMARY KEY, name text, zip text)
 def with_all_types(text):
     fields = "".join(f"      {name}: {{type: {kind}, category: user.content.public}}\n" for name, kind in TYPES.items())
     gives = ", ".join(f"{name}: clear" for name in TYPES)
+    text = text.replace("flows:\n", "  notes:\n    from: [app-us]\n    key: id\n    keep: 5y\n    fields:\n"
+                                    "      about: {type: subject, category: user.social, on-erasure: blank}\n"
+                                    "      body: {type: text, category: user.content.public}\nflows:\n")
     return text.replace("flows:\n", f"  typed:\n    from: [app-us]\n    keep: 5y\n    fields:\n{fields}flows:\n"
                                     f"  typed:\n    to: app-us\n    use: essential.service\n    gives: {{typed: {{{gives}}}}}\n")
 
@@ -169,6 +172,15 @@ def test_another_run_sends_only_changes(job):
     assert counts(job.run("views"), "changed", "unchanged", "emptied") == (1, 1, 1)
     assert sorted((view["video"], view.get("at")) for view in job.read("c1", "history", "views")) == [("b", None), ("z", None)]
     assert counts(job.run("profile", "--full"), "changed", "unchanged") == (1, 2) and job.read("c1")["name"] == "Ann"
+
+
+def test_a_refused_change_does_not_hold_up_the_subjects_other_rows(job):
+    job.sql("""INSERT INTO profile VALUES ('n1', 'Ann'); CREATE TABLE notes (subject text, id int, about text, body text);
+               INSERT INTO notes VALUES ('n1', 1, NULL, 'a'), ('n1', 2, NULL, 'b');""")
+    assert job.run("profile")["created"] == 1 and job.run("notes")["created"] == 2
+    job.sql("""UPDATE notes SET about = 'nobody' WHERE id = 1; UPDATE notes SET body = 'c' WHERE id = 2;
+               INSERT INTO notes VALUES ('n1', 3, NULL, 'd');""")
+    assert counts(job.run("notes", code=1), "created", "changed", "rejected") == (1, 1, 1)
 
 
 def test_erased_people_stay_erased_and_restricted_people_restricted(job):

@@ -590,14 +590,16 @@ class ImportStream final : public Import {
   Result<void> update_keyed(vault::Draft& draft, const vault::EncodedRow& row, Filled& filled) {
     vault::Record given;
     HF_CHECK(vault::decode_record(row.record, given));
+    std::uint64_t emptied = 0;
     const auto change = [&](const vault::Record& held) -> Result<std::optional<vault::Record>> {
       vault::Record out = terms_.merge ? held : vault::Record();
       merge(given, out);
-      for (const vault::FieldValue& field : held.values) filled.emptied += out.find(field.tag) == nullptr ? 1 : 0;
+      for (const vault::FieldValue& field : held.values) emptied += out.find(field.tag) == nullptr ? 1 : 0;
       return std::optional(std::move(out));
     };
     HF_TRY(const auto outcome, self_.vault->change_row(draft, retention_of(collection_), row.key, change));
     ++(outcome == vault::RowOutcome::unchanged ? filled.unchanged : filled.changed);
+    filled.emptied += emptied;
     return {};
   }
 
@@ -622,7 +624,12 @@ class ImportStream final : public Import {
         filled.refused.emplace_back(group.rows[i], std::move(*refusal++));
       if (outcomes[i] != vault::AppendOutcome::exists) continue;
       if (terms_.sync != Sync::off) {
-        HF_CHECK(update_keyed(draft, parts_of(group.rows[i]), filled));
+        auto updated = update_keyed(draft, parts_of(group.rows[i]), filled);
+        if (updated) continue;
+        // As for a new row, these refusals leave the draft untouched, so the subject's other rows are stored.
+        if (!vault::is_taken(updated.error()) && !vault::is_unknown_reference(updated.error()))
+          return tl::unexpected(std::move(updated).error());
+        filled.refused.emplace_back(group.rows[i], std::move(updated).error());
         continue;
       }
       filled.refused.emplace_back(group.rows[i],
