@@ -87,6 +87,9 @@ def test_a_party_enrols_with_one_command_and_needs_no_flags_afterwards(common, t
         assert key.stat().st_mode & 0o077 == 0 and max(key.read_bytes().splitlines(), key=len) not in on_the_server
     assert invitation_members(invitation)["secret"].encode() not in on_the_server
 
+    # The profile was not named, so its CA does not replace the system's for another address.
+    assert failure("log", "tail", "--log", common.url.replace("127.0.0.1", "localhost") + "/log", **home)["code"] == "http.tls.untrusted"
+
     assert failure("enrol", invitation, **home)["code"] == "invitation.used"
     assert failure("enrol", invite(common, "treasury"), **home)["code"] == "cli.enrol.directory"
     old_key = (profile / "clients/bytedance.tls.key").read_text()
@@ -270,6 +273,13 @@ def test_the_first_agreement_is_signed_through_the_server_and_needs_the_trustee(
         for key in ("false", "bytedance", "treasury"):
             run("agreement", "sign", forged, "--key", tmp_path / f"{key}.key")
         assert failure("agreement", "adopt", forged, "--dir", one.dir, "--as", "bytedance")["code"] == "agreement.first.trustee"
+
+        # A profile keeps the signers' keys of the first agreement that it signed.
+        profile = tmp_path / "treasury"
+        enrolled(one, "treasury", profile, "--no-signing-key")
+        (profile / "keys/first-signers.vkeys").write_text(one.vkeys["oracle"] + "\n")
+        again = failure("agreement", "proposals", "--dir", profile, "--sign", tmp_path / "treasury.key", "--yes")
+        assert again["code"] == "cli.agreement.first.other"
 
         sign = ("agreement", "proposals", "--adopt", "--dir", one.dir, "--sign")
         assert failure(*sign, tmp_path / "oracle.key", "--as", "oracle", input="yes\n")["code"] == "cli.agreement.unconfirmed"

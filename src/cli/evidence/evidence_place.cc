@@ -11,6 +11,7 @@
 #include "cli/evidence/auditor_options.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
+#include "cli/workdir/profile.h"
 #include "cli/workdir/workdir.h"
 #include "evidence/formats/entry.h"
 #include "evidence/formats/tile.h"
@@ -101,9 +102,7 @@ Result<Evidence> Evidence::open(const EvidenceOptions& options) {
   fetch::HttpOptions http;
   http.ca_file = options.ca;
   const WorkDir dir(options.dir);
-  if (http.ca_file.empty() && std::filesystem::exists(dir.authority_certificate())) {
-    http.ca_file = dir.authority_certificate();
-  }
+  if (http.ca_file.empty()) http.ca_file = default_authority(dir, place);
   Evidence out;
   out.place = place;
   while (out.place.size() > 1 && out.place.ends_with('/')) out.place.pop_back();

@@ -71,7 +71,8 @@ std::string certificate_option(std::string_view profile) {
 /// The files of --as, where no file was named by itself.
 Result<ClientOptions> complete(ClientOptions options) {
   const WorkDir dir(options.dir);
-  if (options.cert.empty() && options.key.empty()) {
+  const bool is_own_certificate = options.cert.empty() && options.key.empty();
+  if (is_own_certificate) {
     if (options.as.empty()) {
       HF_TRY(const auto profile, read_profile(dir));
       if (profile) options.as = profile->name;
@@ -107,9 +108,8 @@ Result<ClientOptions> complete(ClientOptions options) {
   if (options.cert.empty() || options.key.empty()) {
     return fail(Code::invalid, "cli.client.pair", "", "--cert and --key go together: give both");
   }
-  if (options.ca.empty() && std::filesystem::exists(dir.authority_certificate())) {
-    options.ca = dir.authority_certificate();
-  }
+  // The directory's own certificate may call any server of its cluster.
+  if (options.ca.empty()) options.ca = default_authority(dir, is_own_certificate ? "" : find_server(options).value_or(""));
   return options;
 }
 

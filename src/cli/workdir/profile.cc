@@ -36,6 +36,14 @@ Result<void> write_profile(const WorkDir& dir, const Profile& profile) {
   return write_file(dir.profile(), boost::json::serialize(out) + "\n");
 }
 
+std::string default_authority(const WorkDir& dir, std::string_view url) {
+  std::error_code unknown;
+  if (!std::filesystem::exists(dir.authority_certificate(), unknown)) return "";
+  if (url.empty() || dir.path() != user_profile_directory()) return dir.authority_certificate();
+  const std::string own = read_profile(dir).value_or(std::nullopt).value_or(Profile()).server;
+  return (std::string(url) + "/").starts_with(own + "/") ? dir.authority_certificate() : "";
+}
+
 Result<std::string> profile_signing_key(const WorkDir& dir) {
   HF_TRY(const auto profile, read_profile(dir));
   if (!profile) return std::string();

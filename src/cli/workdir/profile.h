@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "base/result.h"
 #include "cli/workdir/workdir.h"
@@ -21,6 +22,9 @@ std::string user_profile_directory();
 /// Empty if the directory has none. Errors: of read_file; invalid "cli.profile.malformed".
 Result<std::optional<Profile>> read_profile(const WorkDir& dir);
 Result<void> write_profile(const WorkDir& dir, const Profile& profile);
+/// The CA file for a call to `url` without --ca, or empty for the system's. The user's own profile is found without
+/// being named, so its CA applies only to its own server. An empty `url` stands for that server.
+std::string default_authority(const WorkDir& dir, std::string_view url);
 /// The file of the profile's private signing key. Empty if there is none. Errors: as read_profile.
 Result<std::string> profile_signing_key(const WorkDir& dir);
 

@@ -87,14 +87,15 @@ Result<std::string> renew_presented(Service& service, const Exchange& exchange) 
   const Peer* const peer = exchange.door() == Door::main ? exchange.peer() : nullptr;
   if (!peer) return fail(Code::unauthenticated, "caller.certificate.missing", "", "send the certificate to renew");
   HF_CHECK(service.trustee.may_renew(caller));
+  HF_TRY(const auto authority,
+         without_local_details(service, files, pki::Authority::load(files.ca_certificate, files.ca_key)));
+  if (!query.empty() && !authority.is_due(peer->certificate, SystemClock().now())) return std::string();
+  // Only real renewals count, because all of a party's machines may check at the same time each day.
   const auto wait = service.subject_rates.take("renewal " + caller.name, kRenewalsPerHour, RateLimiter::Clock::now());
   if (wait.count() > 0) {
     return fail(Code::exhausted, "certificate.renewal.rate", "", "this party has asked for too many renewals",
                 static_cast<int>(wait.count()));
   }
-  HF_TRY(const auto authority,
-         without_local_details(service, files, pki::Authority::load(files.ca_certificate, files.ca_key)));
-  if (!query.empty() && !authority.is_due(peer->certificate, SystemClock().now())) return std::string();
   HF_TRY(const std::string renewed, authority.renew(peer->certificate, caller, service.config.trust_domain));
   service.log.event(LogLevel::warn, "certificate.renewed",
                     fmt::format("{} renewed the certificate {}", caller.name, peer->serial));

@@ -338,7 +338,9 @@ Task<std::string> Governance::propose(Caller caller, std::string text) {
     HF_TRY(const std::vector<Proposal> there, read_proposals(impl_->store, ""));
     const auto same = std::ranges::find(there, made.id, &Proposal::id);
     if (same != there.end()) return json::serialize(describe(*same, in_force, packs));
-    if (there.size() >= kProposalsMax) {
+    // Before the first agreement, the trustee cannot withdraw a draft that does not name it, so no party may fill the list.
+    const auto own = static_cast<std::size_t>(std::ranges::count(there, caller.name, &Proposal::by));
+    if (there.size() >= kProposalsMax || (!adopted && own >= kProposalsMax / 8)) {
       return fail(Code::exhausted, "proposal.many", "",
                   "as many proposals wait as are kept; withdraw those that nobody wants any more");
     }

@@ -5,6 +5,7 @@
 
 #include <iostream>
 
+#include "base/file.h"
 #include "base/plain.h"
 #include "cli/workdir/profile.h"
 #include "pki/invitation.h"
@@ -34,6 +35,12 @@ Result<void> save_first_signers(const WorkDir& dir, const agreement::Plan& plan)
   std::string keys;
   for (const agreement::Party& party : plan.parties) {
     if (party.key) keys += party.key->text() + "\n";
+  }
+  // Otherwise a server that claims to have no agreement could change the keys that `verify` trusts.
+  if (const auto saved = read_file(dir.first_signers()); saved && *saved != keys) {
+    return fail(Code::conflict, "cli.agreement.first.other", dir.first_signers(),
+                "nothing was signed: you signed a first agreement with other keys before. If that one was never "
+                "adopted, delete this file and sign again; otherwise the server has lost its agreement");
   }
   return replace_files({{dir.first_signers(), keys}});
 }

@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "agreement/spelling.h"
+#include "base/certificate_serial.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/hash.h"
@@ -173,9 +174,9 @@ Result<std::vector<std::string>> suspensions_meant(const OrderOptions& options, 
     const json::object* const members = each.if_object();
     if (!members || text_in(*members, "says").starts_with("revoke ")) continue;
     const std::string hash = text_in(*members, "order");
-    if (hash == wanted || (text_in(*members, "what") == what && text_in(*members, "name") == wanted)) {
-      out.push_back(hash);
-    }
+    const std::string name = text_in(*members, "name");
+    const bool is_named = what == "certificate" ? same_serial_family(name, wanted) : name == wanted;
+    if (hash == wanted || (text_in(*members, "what") == what && is_named)) out.push_back(hash);
     list += "; " + text_in(*members, "says");
   }
   if (!out.empty()) return out;

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <thread>
 
+#include "cli/workdir/profile.h"
 #include "cli/workdir/workdir.h"
 #include "server/http/problem.h"
 
@@ -37,9 +38,7 @@ Result<Counter> Counter::find(const CounterOptions& options) {
   while (url.ends_with('/')) url.pop_back();
   if (url.ends_with("/log")) url.resize(url.size() - 4);  // as 'serve' prints the evidence's address
   fetch::HttpOptions http;
-  std::error_code unknown;
-  const bool own = options.ca.empty() && std::filesystem::exists(dir.authority_certificate(), unknown);
-  http.ca_file = own ? dir.authority_certificate() : options.ca;
+  http.ca_file = options.ca.empty() ? default_authority(dir, url) : options.ca;
   HF_CHECK(fetch::require_authority(http.ca_file));
   if (!options.as.empty()) {
     http.cert_file = dir.client_certificate(options.as);
