@@ -10,7 +10,7 @@ namespace {
 tl::unexpected<Error> unknown_reference(const ReferenceField& field) {
   return fail(Code::conflict, "vault.reference.unknown", field.name,
               "no subject has this id, or they were erased, so nothing was changed. A reference never creates a "
-              "subject: deposit a record for that person first");
+              "subject: deposit a record for a new person first, or leave out the reference to an erased one");
 }
 
 const Link* find_link(const OpenedRecord* opened, const FieldValue& value) {

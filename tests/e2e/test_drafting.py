@@ -250,6 +250,22 @@ def test_corrections_and_a_role_that_may_read_little(postgres, tmp_path):
     assert refused.returncode == 4 and "canary" not in refused.stderr
 
 
+def test_an_owner_column_leads_to_the_right_person(postgres, tmp_path):
+    url = postgres.url(postgres.create("""
+        CREATE TABLE users (id int PRIMARY KEY, email text, customer_number int UNIQUE, settings jsonb, deleted_at timestamptz);
+        CREATE TABLE tickets (id int PRIMARY KEY, customer_number int, body text);
+        CREATE TABLE invitations (id int PRIMARY KEY, email text);
+        INSERT INTO users VALUES (1, 'canary1@example.org', 2), (2, 'canary2@example.org', 1);
+        INSERT INTO tickets VALUES (1, 2, 'canary of 1');
+        INSERT INTO invitations VALUES (1, 'canary1@example.org');"""))
+    refused = holdfast(tmp_path, "agreement", "new", url, "--country", "DE", "--owner", "invitations.email", check=False)
+    assert "cli.draft.people" in refused.stderr, "users.email is not unique"
+    with Draft(tmp_path, url, "--owner", "tickets.customer_number") as draft:
+        assert "canary of 1" in draft.export("1") and "canary of 1" not in draft.export("2")
+        assert all(part in json.dumps(draft.report["to_check"]) for part in ("users.customer_number", "deleted_at"))
+        assert "users.settings" in draft.unsure
+
+
 @pytest.mark.full
 def test_prisma(postgres, tmp_path):
     with of_schema(postgres, tmp_path, "prisma") as draft:

@@ -42,7 +42,7 @@ constexpr auto kRules = std::to_array<CategoryRule>({
     {kCredentials, "a token or key", Match::anywhere, Holds::secret,
      "token secret apikey privatekey accesskey sessionkey authkey keyauth activationkey resetkey otp totp backupcodes "
      "recoverycodes recoverycode resetcode verificationcode confirmationcode authcode securitystamp securityanswer jwt "
-     "credential credentials authtoken accesstoken refreshtoken"},
+     "credential credentials authtoken accesstoken refreshtoken consumerkey"},
     {kPassword, "a password or its hash", Match::anywhere, Holds::secret,
      "password passwd pwd pw passphrase passcode passhash pwhash passwordhash hashedpassword salt passwort kennwort "
      "motdepasse mdp contrasena senha palavrapasse wachtwoord haslo heslo losenord adgangskode passord salasana jelszo "
@@ -61,7 +61,7 @@ constexpr auto kRules = std::to_array<CategoryRule>({
     {"user.health_and_medical", "health data", Match::anywhere, Holds::anything,
      "health medical diagnosis diagnose diagnostic diagnostico diagnosi allergy allergies allergie allergien alergias "
      "medication disability disabilities bloodtype bloodgroup blutgruppe pregnant smoker illness symptoms krankenkasse "
-     "behinderung"},
+     "behinderung icd schwanger raucher versichertennummer"},
     {"user.demographic.religious_belief", "a religion", Match::anywhere, Holds::anything,
      "religion religious konfession religione religie wyznanie"},
     {"user.demographic.race_ethnicity", "an ethnic origin", Match::anywhere, Holds::anything,
@@ -264,7 +264,8 @@ bool is_secret_by_table(const SourceTable& table, const SourceColumn& column) {
   if (!fits(Holds::secret, column.type)) return false;
   if (is_listed(name, "hash digest") && person_noun(table_noun(table.name)) != PersonNoun::none) return true;
   return holds_secrets &&
-         is_listed(name, "id sid sessionid key value code hash digest hashedkey keyhash data payload sessiondata");
+         is_listed(name,
+                   "id sid sessionid key value code hash digest hashedkey keyhash data payload sessiondata parent");
 }
 
 /// "state" is a part of an address only next to other parts.
@@ -305,8 +306,10 @@ bool is_bookkeeping(const SourceColumn& column, const Words& words) {
 /// Whether a column is what its table is about. Free text in a table of orders can be anything, so it is not.
 bool is_on_topic(const SourceColumn& column, const Words& words, const Topic& topic) {
   if (topic.category.empty() || words.empty()) return false;
-  if (is_sensitive(topic.category) || topic.category == "user.account.settings") return true;
+  if (is_sensitive(topic.category)) return true;
   if (column.type == FieldType::json || column.type == FieldType::bytes) return false;
+  // In a table of names and values, a value can be a password.
+  if (topic.category == "user.account.settings") return !is_listed(words.back(), "value val wert valeur valor");
   if (!is_text(column.type) && column.type != FieldType::text_list) return true;
   if (column.sql_type == "enum") return true;
   if (agreement::covers("user.content", topic.category)) {
@@ -355,7 +358,8 @@ Category category_of(const SourceTable& table, std::size_t column, bool of_peopl
   if (by_values && !(by_name && (is_sensitive(by_name->name) || by_name->name == "user.contact.fax_number"))) {
     return by_name && by_name->name == by_values->name ? *by_name : *by_values;
   }
-  if (by_name) return *by_name;
+  // Settings in JSON can hold a password.
+  if (by_name && (by_name->name != "user.account.settings" || own.type != FieldType::json)) return *by_name;
   const Words words = split_words(own.name);
   if (is_text(own.type) && is_state_of_address(table, words)) {
     return {"user.contact.address.state", "named like a state, next to an address"};

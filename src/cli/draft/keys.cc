@@ -119,6 +119,13 @@ IdMatches match_ids(const SourceColumn& column, const SourceTable& target, std::
   return out;
 }
 
+/// The target's own column of this name. A foreign key of the target is not its own.
+std::optional<std::size_t> namesake_in(const SourceTable& target, const std::string& name) {
+  return first_column(target, [&](std::size_t at) {
+    return folded(target.columns[at].name) == folded(name) && !is_linked(target, at);
+  });
+}
+
 /// Adds the foreign key if names, types and values allow it.
 bool try_link(Source& source, std::size_t from, std::size_t at, std::size_t to) {
   SourceTable& table = source.tables[from];
@@ -126,10 +133,8 @@ bool try_link(Source& source, std::size_t from, std::size_t at, std::size_t to) 
   const SourceColumn& column = table.columns[at];
   if (target.primary_key.size() != 1) return false;
   // With both "id" and "customer_number" in the target, a "customer_number" does not mean the primary key.
-  const auto namesake = first_column(
-      target, [&](std::size_t other) { return folded(target.columns[other].name) == folded(column.name); });
-  const bool means_namesake =
-      namesake && to != from && !is_linked(target, *namesake) && !names_person_by_role(column.name);
+  const auto namesake = namesake_in(target, column.name);
+  const bool means_namesake = namesake && to != from && !names_person_by_role(column.name);
   const std::size_t id = means_namesake ? *namesake : target.primary_key.front();
   if (source.is_database() && (!target.is_unique({id}) || column.sql_type != target.columns[id].sql_type)) return false;
   const IdMatches matches = match_ids(column, target, id);
@@ -178,12 +183,18 @@ class TableIndex {
   std::map<std::string, std::vector<Entry>, std::less<>> entries_;
 };
 
+/// A "customer_number" among users is their own number, even if there is a table of customers.
+bool is_own_number(const SourceTable& table, std::size_t at) {
+  const Words words = split_words(table.columns[at].name);
+  return person_noun(table_noun(table.name)) != PersonNoun::none && is_listed(words.back(), "number no nr num code");
+}
+
 void link_by_table_names(Source& source, std::size_t from, const TableIndex& index) {
   const SourceTable& table = source.tables[from];
   for (std::size_t at = 0; at < table.columns.size(); ++at) {
     auto entity = entity_of(table, at);
     if (!entity || entity->empty() || !table.columns[at].unusable.empty() || is_linked(table, at) ||
-        is_polymorphic(table, at))
+        is_polymorphic(table, at) || is_own_number(table, at))
       continue;
     auto target = index.find(*entity, table.schema);
     // "target_account_id" names an account, but "stripe_customer_id" is another system's id.
@@ -192,6 +203,46 @@ void link_by_table_names(Source& source, std::size_t from, const TableIndex& ind
     if (target && (*target != from || (has_role && table.primary_key != Columns{at})))
       try_link(source, from, at, *target);
   }
+}
+
+/// What the column that --owner names refers to: a column of the same name among people, else another table's primary
+/// key of that name, else the id of the main table of people.
+ForeignKey owner_target(const Source& source, std::size_t from, std::size_t at,
+                        const std::vector<PersonTable>& people) {
+  const std::string& name = source.tables[from].columns[at].name;
+  const auto link_to = [at](std::size_t table, Columns columns) {
+    return ForeignKey{.columns = {at}, .target = table, .target_columns = std::move(columns), .declared = false};
+  };
+  const std::size_t main = people.front().table;
+  if (is_plain_id(name)) return link_to(main, source.tables[main].primary_key);
+  for (const PersonTable& each : people) {
+    const auto found = namesake_in(source.tables[each.table], name);
+    if (found && each.table != from) return link_to(each.table, {*found});
+  }
+  for (std::size_t other = 0; other < source.tables.size() && source.is_database(); ++other) {
+    const auto found = namesake_in(source.tables[other], name);
+    if (found && other != from && source.tables[other].primary_key == Columns{*found} && !names_person_by_role(name))
+      return link_to(other, {*found});
+  }
+  return link_to(main, source.tables[main].primary_key);
+}
+
+/// A wrong link would give rows to the wrong people. Without a link, the draft refuses --owner.
+void link_owner(Source& source, std::size_t from, std::size_t at, const std::vector<PersonTable>& people) {
+  ForeignKey key = owner_target(source, from, at, people);
+  SourceTable& table = source.tables[from];
+  const SourceTable& target = source.tables[key.target];
+  const bool is_id = key.target_columns == target.primary_key;
+  if (key.target_columns.size() != 1 || !(is_id || (source.is_database() && target.is_unique(key.target_columns))))
+    return;
+  const std::size_t id = key.target_columns.front();
+  const IdMatches matches = match_ids(table.columns[at], target, id);
+  if (matches.found == 0 && matches.missing > 0) return;
+  if (!target.is_implied) {
+    table.doubts.push_back(fmt::format("{} is taken to hold values of {}{}", table.columns[at].name,
+                                       target.label_of(id), matches.missing > 0 ? ", which lacks some of them" : ""));
+  }
+  table.foreign_keys.push_back(std::move(key));
 }
 
 /// Links "author_id", the column that --owner names, and in files a column that is named like the people's id.
@@ -218,10 +269,7 @@ void link_to_people(Source& source, std::size_t from, const std::vector<PersonTa
     if (is_linked(table, at) || people.empty()) continue;
     const std::size_t main = people.front().table;
     if (table.owner_column == at) {
-      const Columns& id = source.tables[main].primary_key;
-      if (id.size() == 1)
-        source.tables[from].foreign_keys.push_back(
-            {.columns = {at}, .target = main, .target_columns = id, .declared = false});
+      link_owner(source, from, at, people);
     } else if (names_person_by_role(column.name) && !is_polymorphic(table, at)) {
       // With several tables of people, only an employee's manager is certain to be in the same one.
       const auto own = std::ranges::find(people, from, &PersonTable::table);

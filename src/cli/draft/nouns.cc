@@ -40,7 +40,7 @@ struct NamedTopic {
 /// Of two that match a name equally well, the earlier counts.
 constexpr std::array<NamedTopic, 13> kTopics{{
     {{"user.health_and_medical", "health"},
-     "diagnosis diagnose prescription medication treatment allergy vaccination medical health symptom befund"},
+     "diagnosis diagnose prescription medication treatment allergy vaccination medical health symptom befund lab"},
     {{"user.authorization", "access"},
      "token session credential authentication authenticator oauth permission role group grant key otp totp totpdevice "
      "password identity sitzung"},

@@ -59,6 +59,7 @@ class CollectionBuilder {
           {table_.label, "a person's erasure removes these rows. If a law requires keeping them, add a legal-hold"});
     }
     note_rows_without_owner();
+    note_soft_deletion();
     return std::move(out_);
   }
 
@@ -216,13 +217,12 @@ class CollectionBuilder {
         (other->is_staff && other != owner) || relation == Relation::incidental || relation == Relation::creator;
     const bool is_needed = table_.all_required(key.columns) || key.cascades;
     // One party's erasure must not take a purchase or a payment from the other.
-
     const bool stands_alone = out_.rows.is_one_per_person || of_people_ || is_commercial();
     const bool removes = is_needed && !is_clerk && !stands_alone;
     Category category{"user.social", fmt::format("a person of {}, whose erasure {}", target.label,
                                                  removes ? "removes the record" : "leaves the rest")};
     if (!table_.columns[at].category.empty()) category.name = table_.columns[at].category;
-    if (!key.declared && names_person_by_role(column)) {
+    if (!key.declared) {
       proposal_.doubts.push_back(
           {table_.label_of(at), fmt::format("only its name suggests that it holds ids of {}", target.label)});
     }
@@ -248,6 +248,15 @@ class CollectionBuilder {
                        &table == &table_ ? column_names(table, key.columns) : table.label_of(key.columns.back()),
                        source_.is_database() ? "not imported" : "rejected by the import")});
       return;
+    }
+  }
+
+  void note_soft_deletion() {
+    for (const SourceColumn& column : table_.columns) {
+      if (!is_listed(joined(split_words(column.name)), "deleted deletedat deletedon isdeleted discardedat")) continue;
+      proposal_.doubts.push_back({table_.label, fmt::format("rows that {} marks as deleted are imported too. Remove or "
+                                                            "filter them first",
+                                                            column.name)});
     }
   }
 
@@ -334,7 +343,8 @@ Result<void> require_followed(const Source& source, const Ownership& ownership) 
     };
     if (std::ranges::any_of(ownership.owned(), follows)) continue;
     return fail(Code::invalid, "cli.draft.people", "--owner " + table.label_of(column),
-                "this column does not lead to the id of a table of people; name that table with --people");
+                "this column does not lead to an id or a unique column of a table of people, or none of its values is "
+                "there; name that table with --people");
   }
   return {};
 }

@@ -42,10 +42,12 @@ bool is_plausible(std::string_view keyword, std::string_view value) {
 }
 
 tl::unexpected<Error> malformed_url() {
-  return fail(Code::invalid, "cli.postgres.url", "",
-              "the database URL is malformed, and is not shown because it may contain a password. Expected "
-              "postgres://USER@HOST:PORT/DATABASE?sslmode=MODE. Within a name or a password, write @ as %40, / as %2F, "
-              "? as %3F, & as %26 and % as %25, or put the password in PGPASSWORD or ~/.pgpass");
+  return fail(
+      Code::invalid, "cli.postgres.url", "",
+      "the database URL is malformed, and is not shown because it may contain a password. Expected "
+      "postgres://USER@HOST:PORT/DATABASE?sslmode=MODE. Within a name or a password, write @ as %40, / as %2F, "
+      "? as %3F, & as %26 and % as %25, or put the password in PGPASSWORD or ~/.pgpass. Remove parameters that psql "
+      "does not know, such as schema and pgbouncer");
 }
 
 }  // namespace

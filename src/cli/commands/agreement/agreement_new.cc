@@ -258,6 +258,17 @@ void print_draft(const Drafted& drafted, const NewOptions& options) {
   print_line("Then read a person:\n  " + drafted.read);
 }
 
+/// A table with rejected rows, whose import exits with 1, must not keep the later tables from being imported.
+std::string import_script(const std::vector<std::string>& commands) {
+  std::string out = R"(#!/bin/sh
+# Imports the tables. Options such as --dry-run are passed on. Rejected rows do not stop the script, but other errors do.
+status=0
+failed() { [ "$1" -eq 1 ] || exit "$1"; status=1; }
+)";
+  for (const std::string& command : commands) out += command + " \"$@\" || failed $?\n";
+  return out + "[ $status -eq 0 ] || echo 'Not all rows were imported; see the messages above.' >&2\nexit $status\n";
+}
+
 Result<int> draft_agreement(const NewOptions& options, bool as_json) {
   HF_CHECK(require_new_outputs(options));
   if (!options.timezone.empty()) HF_CHECK(Zone::parse(options.timezone));
@@ -275,13 +286,7 @@ Result<int> draft_agreement(const NewOptions& options, bool as_json) {
   // The questions may have taken long.
   HF_CHECK(require_new_outputs(options));
   HF_CHECK(write_output(options.out, drafted.keyed.document));
-  if (!options.script.empty()) {
-    HF_CHECK(write_output(
-        options.script,
-        fmt::format("#!/bin/sh\n# Imports the tables. Options such as --dry-run are passed on.\nset -e\n{} \"$@\"\n",
-                    fmt::join(drafted.imports, " \"$@\"\n")),
-        0755));
-  }
+  if (!options.script.empty()) HF_CHECK(write_output(options.script, import_script(drafted.imports), 0755));
   as_json ? print_draft_as_json(drafted, options.out) : print_draft(drafted, options);
   return exit_ok;
 }
