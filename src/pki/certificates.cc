@@ -284,7 +284,12 @@ Result<PemPair> Authority::issue(const CertificateWish& wish) const {
 
 Result<std::string> Authority::reissue(std::string_view pem, const CertificateWish& wish) const {
   const CertPtr present = read_one(reading(pem).get());
-  HF_TRY(const CertPtr certificate, impl_->certify(present ? X509_get0_pubkey(present.get()) : nullptr, wish));
+  if (!present) return library_error("read a certificate");
+  // Revocations go by a caller's start time and serial family, so a new authority must not change either.
+  const CertificateFacts facts = facts_of(present.get());
+  CertificateWish same = wish;
+  if (!wish.uri.empty()) same.not_before = facts.not_before;
+  HF_TRY(const CertPtr certificate, impl_->certify(X509_get0_pubkey(present.get()), same, facts.serial));
   return pem_of(certificate.get());
 }
 

@@ -139,6 +139,20 @@ def test_a_new_authority_takes_over_while_all_go_on(talking, tmp_path):
         assert disclose(caller(talking, folder), "account", "a1").status == 200, folder
 
 
+def test_revoked_certificates_stay_revoked_under_a_new_authority(talking):
+    talking.deposit(talking.client("app-us"), "a1")
+    revoke = ("revoke", "--key", talking.folder / "oracle.key", "--dir", talking.dir)
+    for file in ("ca.crt", "server.crt"):
+        assert "cli.order.certificate" in run(*revoke, "--certificate", talking.dir / "tls" / file, check=False).stderr
+    run(*revoke, "app-us")
+    run(*revoke, "--certificate", talking.dir / "clients/bytedance.crt")
+    run("key", "authority", "--dir", talking.dir)
+    reload(talking)
+    assert talking.cli("status", profile="oracle").returncode == 0
+    for party, flow in (("app-us", "account"), ("bytedance", "support")):
+        assert "revoked" in talking.cli("get", flow, "a1", profile=party, check=False).stderr, party
+
+
 def test_a_stolen_authority_is_replaced_at_once(talking, tmp_path):
     talking.deposit(talking.client("app-us"), "a1")
     old = hand_out(talking, tmp_path / "old")

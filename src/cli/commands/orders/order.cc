@@ -20,6 +20,7 @@
 #include "cli/workdir/profile.h"
 #include "cli/workdir/serial.h"
 #include "ledger/order.h"
+#include "pki/certificates.h"
 
 namespace holdfast::cli {
 namespace {
@@ -79,6 +80,19 @@ std::string serial_of(std::string text) {
   return text;
 }
 
+/// An order against the server's or the CA's certificate would succeed and stop nobody.
+Result<void> require_client_certificate(const std::string& path) {
+  const auto facts = pki::read_certificate(read_file(path).value_or(""));
+  const auto names_caller = [](const std::string& name) {
+    constexpr std::string_view kScheme = "spiffe://";
+    return name.starts_with(kScheme) && name.find('/', kScheme.size()) != std::string::npos;
+  };
+  if (!facts || std::ranges::any_of(facts->names, names_caller)) return {};
+  return fail(Code::invalid, "cli.order.certificate", path,
+              "this is no caller's certificate. To replace a stolen CA, run 'holdfast key authority --overlap 0'; for "
+              "the server's certificate, run 'holdfast key certificate --server'");
+}
+
 /// What is to be signed, all but its agreement.
 Result<Order> order_of(const OrderOptions& options, Order::Does does, UnixMillis now) {
   Order out;
@@ -92,6 +106,7 @@ Result<Order> order_of(const OrderOptions& options, Order::Does does, UnixMillis
     out.what = Order::What::module;
     out.name = options.module;
   } else if (!options.certificate.empty()) {
+    HF_CHECK(require_client_certificate(options.certificate));
     out.what = Order::What::certificate;
     out.name = serial_of(options.certificate);
     out.party = options.name;
