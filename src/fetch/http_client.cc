@@ -179,7 +179,7 @@ Error explain(CURLcode code, const std::string& url, const std::string& ca_file,
     return error(Code::unauthenticated, "http.tls.refused",
                  std::string("the server does not take the client certificate: ") + alert.meaning + " (" + detail +
                      "); " + (std::string_view(alert.meaning).ends_with("clock") ? "if that clock is right, " : "") +
-                     "have one issued by the authority that the server names");
+                     "have one issued by the authority that the server names, or ask the trustee for an invitation");
   }
   switch (code) {
     case CURLE_UNSUPPORTED_PROTOCOL:

@@ -78,6 +78,7 @@ Result<std::string> read_pin(const std::string& path, const CK_TOKEN_INFO& token
   }
   auto pin = read_file(path, kPinFileBytesMax);
   if (!pin) return unusable("the PIN file cannot be read: " + pin.error().what);
+  if (pin->starts_with("\xEF\xBB\xBF")) pin->erase(0, 3);  // a byte order mark would cost a login attempt
   while (pin->ends_with('\n') || pin->ends_with('\r')) pin->pop_back();
   const bool has_bounds = token.ulMaxPinLen != 0 && token.ulMinPinLen <= token.ulMaxPinLen;
   const bool fits = !has_bounds || (pin->size() >= token.ulMinPinLen && pin->size() <= token.ulMaxPinLen);
@@ -99,10 +100,12 @@ Result<void> require_safe_login(const Uri& uri, CK_FLAGS flags, const LoginRecor
                 "tool, then run 'holdfast key token login'");
   }
   if (login == Session::Login::requested || !(record.forbids_login() || (flags & CKF_USER_PIN_COUNT_LOW))) return {};
-  return fail(Code::invalid, "hsm.pin.blocked", uri.path(),
-              fmt::format("the last login to this token failed, so the PIN is not tried again automatically. Check the "
-                          "PIN in {}, then run 'holdfast key token login'",
-                          uri.pin_file()));
+  return fail(
+      Code::invalid, "hsm.pin.blocked", uri.path(),
+      fmt::format(
+          "the last login to this token failed, so the PIN is not tried again automatically. Check the "
+          "PIN in {}, then run 'holdfast key token login --dir DIR', with --token URI after a failed init or move",
+          uri.pin_file()));
 }
 
 /// Is it certain that the token did not count this attempt? Vendors report a wrong PIN with various codes.
@@ -214,7 +217,7 @@ Result<void> Session::log_in(const Uri& uri, const std::string& record_folder, L
   HF_CHECK(record.note_rejection());
   return fail(Code::invalid, "hsm.pin.wrong", uri.path(),
               fmt::format("the token rejected the PIN ({}), and it is not tried again automatically. Correct {}, then "
-                          "run 'holdfast key token login'",
+                          "run 'holdfast key token login --dir DIR', with --token URI after a failed init or move",
                           p11_kit_strerror(result), uri.pin_file()));
 }
 

@@ -79,6 +79,7 @@ def test_a_party_enrols_with_one_command_and_needs_no_flags_afterwards(common, t
     assert hashlib.sha256(stored.encode()).hexdigest().startswith(made["fingerprint"].replace(" ", ""))
     assert made["fingerprint"] in run("invite", "--list", "--dir", common.dir).stdout
 
+    assert "bytedance.crt, until" in run("doctor", **home).stdout
     common.deposit(common.client("app-us"), "u-1")
     assert result("get", "support", "u-1", **home)["data"]["profile"]["zip"] == "941"
     on_the_server = b"".join(path.read_bytes() for path in [*common.dir.rglob("*"), common.folder / "server.log"]

@@ -80,7 +80,7 @@ Result<ClientOptions> complete(ClientOptions options) {
     if (options.as.empty()) {
       return fail(Code::invalid, "cli.client.who", "",
                   "say who calls: --as NAME takes clients/NAME.crt of the working directory, or give --cert and --key; "
-                  "after 'holdfast enrol', neither is needed");
+                  "after 'holdfast enrol' or with --dir of a profile, neither is needed");
     }
     std::error_code failed;  // a name may be too long for a file
     const bool there = std::filesystem::exists(dir.client_certificate(options.as), failed);

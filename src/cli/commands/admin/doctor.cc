@@ -28,6 +28,7 @@
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
 #include "cli/workdir/certificates.h"
+#include "cli/workdir/profile.h"
 #include "cli/workdir/workdir.h"
 #include "config/config.h"
 #include "config/rules_folder.h"
@@ -95,6 +96,7 @@ class Doctor {
     checks_.push_back({std::move(name), Grade::bad, std::move(found), std::move(mend)});
   }
 
+  bool examine_profile();
   bool examine_config();
   bool examine_private(const std::string& name, const std::string& path, const std::string& mend);
   void examine_keys();
@@ -129,7 +131,19 @@ class Doctor {
   std::vector<Check> checks_;
 };
 
+/// An enrolled party's directory has no server. Returns false for any other directory.
+bool Doctor::examine_profile() {
+  const auto profile = read_profile(dir_).value_or(std::nullopt);
+  if (!profile || profile->server.empty()) return false;
+  good("profile", fmt::format("{} at {}", profile->name, profile->server));
+  const std::string mend = "run 'holdfast key renew', or ask the trustee for a new invitation";
+  examine_certificate("client certificate", dir_.client_certificate(profile->name), mend);
+  examine_certificate("server's authority", dir_.authority_certificate(), mend);
+  return true;
+}
+
 bool Doctor::examine_config() {
+  if (examine_profile()) return false;
   auto loaded = server::load_config(dir_.config());
   if (!loaded) {
     std::error_code ignored;

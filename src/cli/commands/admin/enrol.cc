@@ -235,8 +235,12 @@ void Enrolment::print(bool as_json) const {
   print_line("Compare this fingerprint with the trustee, by phone or in person.");
   print_line(fmt::format("The certificate expires on {}; run 'holdfast key renew' daily to extend it.",
                          to_rfc3339(not_after_).substr(0, 10)));
-  if (!signing_key.empty())
+  if (!signing_key.empty()) {
     print_line(fmt::format("Back up the signing key, which has no other copy: {}", signing_key));
+    print_line(
+        "An agreement accepts only the signing key that it names. If you signed one with another key, put that key in "
+        "this file's place, or use 'holdfast agreement replace-key'.");
+  }
   print_line(WorkDir().path() == dir_.path()
                  ? fmt::format("Later commands use the profile in {}.", dir_.path())
                  : fmt::format("To use this profile, add --dir {} or set HOLDFAST_DIR.", shell_word(dir_.path())));

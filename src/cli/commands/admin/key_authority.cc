@@ -171,6 +171,11 @@ void Succession::print(bool as_json) const {
   print_line(fmt::format("\n{}.old is needed only to go back; destroy it when all is well.", dir_.authority_key()));
   if (const auto ready = read_ready(dir_.ready_file())) {
     print_line(fmt::format("The running server takes all this without stopping: kill -HUP {}", ready->pid));
+    if (overlap_end_ == 0) print_line("Open connections outlast that. Restart the server to close them.");
+  }
+  if (config_.enrolment) {
+    print_line(overlap_end_ == 0 ? "Enrolled parties need new invitations: holdfast invite NAME"
+                                 : "Enrolled parties get the new authority with 'holdfast key renew'.");
   }
 }
 
