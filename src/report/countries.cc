@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <iterator>
 #include <map>
 #include <set>
@@ -41,7 +42,7 @@ std::vector<Country> sum_by_country(const Report& report, const std::vector<std:
     country.subjects = subjects.count();
     out.push_back(std::move(country));
   }
-  std::ranges::stable_partition(out, &Country::abroad);
+  std::ranges::stable_sort(out, std::ranges::greater{}, &Country::abroad);
   return out;
 }
 

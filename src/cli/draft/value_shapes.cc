@@ -41,7 +41,7 @@ bool is_iban(std::string_view value) {
   std::string text(value);
   std::erase(text, ' ');
   if (text.size() < 15 || text.size() > 34 || is_digit(text[0]) || is_digit(text[1])) return false;
-  std::ranges::rotate(text, text.begin() + 4);
+  text = text.substr(4) + text.substr(0, 4);
   int rest = 0;
   for (const char c : text) {
     if (!is_digit(c) && (c < 'A' || c > 'Z')) return false;

@@ -397,7 +397,7 @@ TEST_F(Chunks, a_json_path_through_another_shape_is_a_fault_of_its_row) {
     EXPECT_TRUE(read_ndjson_chunks(path_, profile(), options, taking()));
     const auto& problems = chunks_.at(0).problems;
     if (problems.empty()) return std::string("none");
-    const auto& [row, field, code, what] = problems.front();
+    const std::string& what = problems.front().detail;
     return what.substr(0, what.find(" in this row"));
   };
   EXPECT_EQ(fault("a.z", R"([{"z":"new"}])"), "a is an array");
