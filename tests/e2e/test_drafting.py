@@ -96,6 +96,13 @@ def test_from_spreadsheets_to_a_verified_read(tmp_path):
         draft.shell(draft.told["verify"])
 
 
+def test_a_column_named_utc_is_pointed_out_under_another_zone(tmp_path):
+    (tmp_path / "people.csv").write_text("id,name,email,created_at,created_at_gmt\n1,Canary,canary@example.org,2026-01-03 10:15,2026-01-03 09:15\n")
+    for zone, expected in (("Europe/Berlin", ["people.csv.created_at_gmt"]), ("UTC", [])):
+        doubts = Draft(tmp_path, "people.csv", "--timezone", zone, "--force").report["to_check"]
+        assert [each["where"] for each in doubts if "says UTC" in each["reason"]] == expected
+
+
 def test_each_sheet_of_a_workbook_is_a_table(tmp_path):
     sheets = {name: [workbooks.row(*map(workbooks.text, line.split(","))) for line in lines] for name, lines in (
         ("Clients", ["N° client,Prénom,Adresse e-mail", "C1,Canary,canary@example.org"]), ("Commandes", ["id,N° client,Montant", "1,C1,2.5"]))}

@@ -7,6 +7,7 @@
 
 #include "base/plain.h"
 #include "cli/draft/import_query.h"
+#include "cli/draft/words.h"
 #include "cli/table/column_names.h"
 
 namespace holdfast::cli::draft {
@@ -76,9 +77,15 @@ ImportCommands import_commands(const Source& source, const Proposal& proposal, c
   ImportCommands out;
   const auto add = [&](const ProposedCollection& collection, std::span<const ProposedField> fields) {
     Arguments words = source_arguments(source, proposal, collection, fields);
-    if (add_formats(words, source.tables[collection.rows.table], fields)) {
+    const SourceTable& table = source.tables[collection.rows.table];
+    if (add_formats(words, table, fields)) {
       add_option(words, "--timezone", zone);
       out.uses_zone = true;
+    }
+    for (const ProposedField& field : fields) {
+      const SourceColumn& column = table.columns[field.column];
+      if (column.needs_zone && any_listed(split_words(column.name), "utc gmt"))
+        out.named_utc.push_back(table.label + "." + column.name);
     }
     words.insert(words.end(), caller.begin(), caller.end());
     std::string& line = out.lines.emplace_back("holdfast import " + collection.name);

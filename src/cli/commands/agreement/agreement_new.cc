@@ -169,6 +169,14 @@ void add_commands(Drafted& drafted, const NewOptions& options, const std::string
     drafted.proposal.doubts.push_back(
         {"times", "some have no zone, and the commands take them as UTC. If they are local times, use --timezone"});
   }
+  if (!options.timezone.empty() && options.timezone != "UTC") {
+    for (const std::string& column : commands.named_utc) {
+      drafted.proposal.doubts.push_back(
+          {column,
+           "its name says UTC, but its command reads all times in the zone of --timezone. Correct the "
+           "command, or leave the column out with --exclude"});
+    }
+  }
   drafted.imports = std::move(commands.lines);
   drafted.read = fmt::format("holdfast get {} SUBJECT {}", draft::kServiceFlow, words);
 }
