@@ -153,6 +153,13 @@ def test_revoked_certificates_stay_revoked_under_a_new_authority(talking):
         assert "revoked" in talking.cli("get", flow, "a1", profile=party, check=False).stderr, party
 
 
+def test_revoking_a_certificate_of_another_server_warns(talking, tmp_path):
+    run("init", tmp_path / "other", "--party", "app-us")
+    revoke = ("revoke", "--key", talking.folder / "oracle.key", "--dir", talking.dir, "--certificate")
+    assert "stops nobody" in run(*revoke, tmp_path / "other/clients/app-us.crt").stderr
+    assert run(*revoke, talking.dir / "clients/app-us.crt").stderr == ""
+
+
 def test_a_stolen_authority_is_replaced_at_once(talking, tmp_path):
     talking.deposit(talking.client("app-us"), "a1")
     old = hand_out(talking, tmp_path / "old")

@@ -93,6 +93,14 @@ Result<void> require_client_certificate(const std::string& path) {
               "the server's certificate, run 'holdfast key certificate --server'");
 }
 
+/// This is only a warning, because the CA may have been replaced since this machine saved it, and the order is urgent.
+void warn_of_other_issuer(const std::string& path, const std::string& authority_path) {
+  const std::string certificate = read_file(path).value_or(""), authority = read_file(authority_path).value_or("");
+  if (!pki::read_certificate(certificate) || authority.empty() || pki::is_issued_by(certificate, authority)) return;
+  print_warning(fmt::format("{} was not issued by the CA in {}. If it belongs to another server, this order stops nobody",
+                            to_plain(path), to_plain(authority_path)));
+}
+
 /// What is to be signed, all but its agreement.
 Result<Order> order_of(const OrderOptions& options, Order::Does does, UnixMillis now) {
   Order out;
@@ -332,6 +340,7 @@ Result<int> order(OrderOptions options, Order::Does does, bool as_json) {
     orders.push_back(std::move(one));
   } else {
     HF_TRY(Order one, order_of(options, does, now));
+    if (counter && !options.certificate.empty()) warn_of_other_issuer(options.certificate, counter->authority());
     orders.push_back(std::move(one));
   }
   if (orders.size() > 1 && !options.out.empty()) {

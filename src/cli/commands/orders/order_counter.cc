@@ -45,7 +45,8 @@ Result<Counter> Counter::find(const CounterOptions& options) {
     http.key_file = dir.client_key(options.as);
     HF_CHECK(require_input(http.cert_file));
   }
-  return Counter(fetch::HttpClient(std::move(http)), std::move(url));
+  std::string authority = http.ca_file;
+  return Counter(fetch::HttpClient(std::move(http)), std::move(url), std::move(authority));
 }
 
 Result<json::object> Counter::standing() {

@@ -26,16 +26,19 @@ class Counter {
   /// What was asked for, and what became of it: {"agreement":…,"tickets":[…]}.
   Result<boost::json::object> tickets();
   Result<boost::json::object> give(const std::string& note);
+  /// The file of the CA that this machine knows for the server, or an empty text.
+  const std::string& authority() const { return authority_; }
 
  private:
-  Counter(fetch::HttpClient http, std::string url) : http_(std::move(http)), url_(std::move(url)) {}
+  Counter(fetch::HttpClient http, std::string url, std::string authority)
+      : http_(std::move(http)), url_(std::move(url)), authority_(std::move(authority)) {}
   /// An order is worth insisting on: others may be crowding the address.
   Result<std::string> call(const fetch::Request& request);
   /// An object that has all of `members`.
   Result<boost::json::object> read(const std::string& body, std::initializer_list<std::string_view> members) const;
 
   fetch::HttpClient http_;
-  std::string url_;
+  std::string url_, authority_;
 };
 
 /// Empty unless it is there, and a text.
