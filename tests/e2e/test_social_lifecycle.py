@@ -5,6 +5,7 @@ Expiry needs a clock that the test sets, so it is in tests/fault/test_social_fau
 import pathlib
 import random
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 from typing import Callable, Iterator
 
 import pytest
@@ -147,3 +148,22 @@ def test_indexes_references_holds_cursors_and_etags_outlast_a_rotation_of_the_ro
     assert [(each["subject"], each["key"]) for each in app.query("comments.by-video", where, cursor=cursor)["records"]] == found[1:]
     app.row("PATCH", *place, {}, headers={"If-Match": tag})
     keeps_working(server, circle)
+
+
+def test_a_row_can_be_rewritten_while_its_erased_reference_is_cleaned_up(start: Start) -> None:
+    """The cleanup removes the same rows in the background, so some writes are overtaken by it."""
+    server = start()
+    followers = {f"follower-{i}": App(server) for i in range(6)}
+    app = App(server)
+    app.join("stays", *followers)
+
+    def follow(followed: str) -> None:
+        list(pool.map(lambda name: followers[name].put("follows", name, "latest", followed=followed), followers))
+
+    with ThreadPoolExecutor(len(followers)) as pool:
+        for turn in range(150):
+            app.join(f"leaves-{turn}")
+            follow(f"leaves-{turn}")
+            app.erase(f"leaves-{turn}")
+            follow("stays")
+            assert all(app.rows("follows", name) == [{"followed": "stays"}] for name in followers)
