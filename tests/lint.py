@@ -56,7 +56,7 @@ def run(command: list[str]) -> bool:
 def tidy(name: str, build: str, basic: bool) -> bool:
     # Fuzzers and preloaded libraries are in no build of g++'s that names them. A header gets the flags of a source file near it.
     is_built = name.startswith("src/") and not name.endswith("_fuzz.cc")
-    flags = ["-p", build] if is_built else ["--", "-xc++", "-std=c++20", "-Isrc", "-I."]
+    flags = ["-p", build] if is_built else ["--", "-xc++", "-std=c++20", "-Isrc", "-I.", "-isystem/usr/include/p11-kit-1"]
     checks = [f"--checks={BASIC_CHECKS}"] if basic else []
     return run(["clang-tidy-19", "--quiet", "--extra-arg=-Wno-unknown-warning-option", *checks, name, *flags])
 

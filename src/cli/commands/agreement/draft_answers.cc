@@ -158,6 +158,7 @@ class Interview {
 
   Result<void> require_known_parties(std::string_view option, const std::vector<std::string>& pairs) const {
     std::vector<std::string> names;
+    names.reserve(out_.parties.size());
     for (const draft::DraftParty& party : out_.parties) names.push_back(party.name);
     for (const std::string& pair : pairs) {
       if (pair.find('=') != std::string::npos && has_party(split_pair(pair).first)) continue;

@@ -81,8 +81,9 @@ Result<FoundKeys> find_keys(const KeySources& sources) {
 std::string with_log_member(std::string document) {
   agreement::Findings findings;
   const auto root = agreement::read_yaml(document, findings);
-  const agreement::Node::Member* version = root ? root->find("version") : nullptr;
-  if (!version || root->find("log")) return document;
+  if (!root || root->find("log")) return document;
+  const agreement::Node::Member* version = root->find("version");
+  if (!version) return document;
   std::size_t at = 0;
   for (std::uint32_t line = 0; line < version->at.line; ++line) at = document.find('\n', at) + 1;
   return document.insert(at, std::string(version->at.column - 1, ' ') + "log: \"\"\n");
@@ -143,6 +144,7 @@ void add_key_source_options(CLI::App& command, KeySources& sources) {
 Result<std::vector<std::string>> parties_with_keys(const KeySources& sources) {
   HF_TRY(const FoundKeys found, find_keys(sources));
   std::vector<std::string> out;
+  out.reserve(found.parties.size());
   for (const auto& [name, key] : found.parties) out.push_back(name);
   return out;
 }
