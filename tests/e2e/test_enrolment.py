@@ -89,7 +89,8 @@ def test_a_party_enrols_with_one_command_and_needs_no_flags_afterwards(common, t
     assert invitation_members(invitation)["secret"].encode() not in on_the_server
 
     # The profile was not named, so its CA does not replace the system's for another address.
-    assert failure("log", "tail", "--log", common.url.replace("127.0.0.1", "localhost") + "/log", **home)["code"] == "http.tls.untrusted"
+    assert json.loads((profile / "profile.json").read_text())["server"] == common.url.replace("127.0.0.1", "localhost")
+    assert failure("log", "tail", "--log", common.url + "/log", **home)["code"] == "http.tls.untrusted"
 
     assert failure("enrol", invitation, **home)["code"] == "invitation.used"
     assert failure("enrol", invite(common, "treasury"), **home)["code"] == "cli.enrol.directory"
@@ -334,6 +335,7 @@ def test_a_key_of_the_wrong_kind_is_named(common, tmp_path):
             ((*status, "--as", "oracle", "--ca", public), "the public half of a signing key"),
             (("agreement", "sign", draft, "-o", tmp_path / "signed", "--key", tls), "a private TLS key"),
             (("suspend", "app-us", "--dir", common.dir, "--key", certificate), "a TLS certificate"),
+            (("key", "show", tls), "a private TLS key"),
             (("key", "show", common.dir / "keys/root.keys"), "the server's root keys"),
             (("verify", common.evidence_url, "--party", tls), "a private TLS key"),
             (("report", common.evidence_url, "--party", certificate), "a TLS certificate"),

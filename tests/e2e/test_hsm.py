@@ -280,8 +280,3 @@ def test_a_token_that_hangs_delays_no_read_and_no_stop(server, hsm):
     assert server.verify().returncode == 0
     (hsm.shim / "hang").touch()
     assert server.stop() == 0
-
-
-def test_a_tls_key_given_as_a_signing_key_is_called_one(tmp_path):
-    run("init", tmp_path / "hf", "--trustee", "oracle")
-    assert "a TLS key, not a signing key" in refusal("key", "show", tmp_path / "hf/clients/oracle.key")[1]

@@ -407,7 +407,8 @@ def exercise_enrolment(call, one, party, nobody):
                           (None, {**JSON, **LARGE}), (json.dumps({"secret": "", "signing-request": ""}), JSON)):
         call(nobody, "POST", "/v1/enrolments", sent, headers)
     renewal = "/v1/certificate/renewal"
-    for client, query in ((party, ""), (party, "?when=never"), (nobody, ""), (one.subject_client("p3"), ""), *[(party, "?when=due")] * 70):
+    for client, query in ((party, ""), (party, "?when=never"), (nobody, ""), (one.subject_client("p3"), ""), (party, "?when=due"),
+                          *[(party, "")] * 70):
         call(client, "POST", renewal + query)
 
 

@@ -175,7 +175,7 @@ def test_an_adoption_ends_the_party_s_change_feeds(unconfined, way):
 def test_without_the_proof_a_gateway_certificate_reaches_only_a_backend_s_routes(released):
     gateway = Gateway(released)
     assert other_than("caller.workload", outcomes(gateway.client)) == FOR_WORKLOADS
-    of_gateways = {name for name, (_, path) in OPERATIONS.items() if path.startswith("/v1/workloads")}
+    of_gateways = {name for name, (_, path) in OPERATIONS.items() if path.startswith("/v1/workloads")} | {"renewCertificate"}
     assert other_than("caller.workload", outcomes(gateway.client, gateway.proof)) == FOR_WORKLOADS | of_gateways
     # The connection has carried a valid proof by now, and no later request may profit from that.
     other_key = Gateway(released, party="app-us").proof["Holdfast-Gateway-Proof"]
