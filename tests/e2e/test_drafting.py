@@ -273,6 +273,47 @@ def test_an_owner_column_leads_to_the_right_person(postgres, tmp_path):
         assert "users.settings" in draft.unsure
 
 
+def test_an_id_in_another_case_is_the_same_person(postgres, tmp_path):
+    url = postgres.url(postgres.create("""
+        CREATE EXTENSION citext;
+        CREATE TABLE users (login citext PRIMARY KEY, email text);
+        CREATE TABLE posts (id int PRIMARY KEY, login citext NOT NULL REFERENCES users, body text);
+        INSERT INTO users VALUES ('ann', 'canary@example.org');
+        INSERT INTO posts VALUES (1, 'ann', 'canary'), (2, 'Ann', 'canary');"""))
+    with Draft(tmp_path, url) as draft:
+        assert len(draft.read("ann")["posts"]) == 2
+        draft.shell("holdfast get service Ann --as app", code=5)
+
+
+def test_rows_with_several_candidates_for_their_owner(postgres, tmp_path):
+    url = postgres.url(postgres.create("""
+        CREATE TABLE client (id text PRIMARY KEY, secret text, name text);
+        CREATE TABLE user_entity (id int PRIMARY KEY, first_name text, last_name text);
+        CREATE TABLE salesperson (id int PRIMARY KEY REFERENCES user_entity);
+        CREATE TABLE customer (id int PRIMARY KEY, user_id int REFERENCES user_entity);
+        CREATE TABLE orders (id int PRIMARY KEY, salesperson_id int REFERENCES salesperson, customer_id int NOT NULL REFERENCES customer);
+        CREATE TABLE articles (id int PRIMARY KEY, user_id int NOT NULL);
+        ALTER TABLE articles ADD FOREIGN KEY (user_id) REFERENCES user_entity NOT VALID;
+        CREATE TABLE comments (id int PRIMARY KEY, article_id int NOT NULL REFERENCES articles, name text, ip inet);
+        CREATE TABLE ratings (id int PRIMARY KEY, article_id int NOT NULL REFERENCES articles, rater_id int, stars int);
+        CREATE TABLE views (id int PRIMARY KEY, user_id int NOT NULL REFERENCES user_entity, viewer_id int REFERENCES user_entity, ip inet);"""))
+    draft = Draft(tmp_path, url)
+    doubts = [f"{each['where']}: {each['reason']}" for each in draft.report["to_check"]]
+    assert list(draft.left_out) == ["client"]
+    assert "belongs to the person in customer_id" in draft.collections["orders"]["reason"]
+    assert "belongs to the person in rater_id" in draft.collections["ratings"]["reason"]
+    for where, words in (("comments", "ip, name may be about somebody else"), ("views", "ip may be about another"), ("articles", "not imported")):
+        assert any(each.startswith(where) and words in each for each in doubts), doubts
+
+
+def test_a_patient_s_visits_and_notes_are_health_data(postgres, tmp_path):
+    draft = Draft(tmp_path, postgres.url(postgres.create("""
+        CREATE TABLE patients (id int PRIMARY KEY, last_name text);
+        CREATE TABLE notes (id int PRIMARY KEY, patient_id int NOT NULL REFERENCES patients, note_text text);
+        CREATE TABLE visits (id int PRIMARY KEY, patient_id int NOT NULL REFERENCES patients, visit_type text);""")))
+    assert {draft.field(name)[1] for name in ("notes.note_text", "visits.visit_type")} == {"user.health_and_medical"}
+
+
 @pytest.mark.full
 def test_prisma(postgres, tmp_path):
     with of_schema(postgres, tmp_path, "prisma") as draft:

@@ -44,7 +44,8 @@ constexpr auto kRules = std::to_array<CategoryRule>({
      "recoverycodes recoverycode resetcode verificationcode confirmationcode authcode securitystamp securityanswer jwt "
      "credential credentials authtoken accesstoken refreshtoken consumerkey"},
     {kPassword, "a password or its hash", Match::anywhere, Holds::secret,
-     "password passwd pwd pw passphrase passcode passhash pwhash passwordhash hashedpassword salt passwort kennwort "
+     "password passwd pwd pw passphrase passcode passhash pwhash passwordhash hashedpassword salt passwordsalt "
+     "passwort kennwort "
      "motdepasse mdp contrasena senha palavrapasse wachtwoord haslo heslo losenord adgangskode passord salasana jelszo "
      "parola"},
     {kPassword, "a password", Match::whole, Holds::code, "pass pin pincode clave"},
@@ -61,7 +62,7 @@ constexpr auto kRules = std::to_array<CategoryRule>({
     {"user.health_and_medical", "health data", Match::anywhere, Holds::anything,
      "health medical diagnosis diagnose diagnostic diagnostico diagnosi allergy allergies allergie allergien alergias "
      "medication disability disabilities bloodtype bloodgroup blutgruppe pregnant smoker illness symptoms krankenkasse "
-     "behinderung icd schwanger raucher versichertennummer"},
+     "behinderung icd schwanger raucher versichertennummer hiv systolic diastolic bloodpressure bmi"},
     {"user.demographic.religious_belief", "a religion", Match::anywhere, Holds::anything,
      "religion religious konfession religione religie wyznanie"},
     {"user.demographic.race_ethnicity", "an ethnic origin", Match::anywhere, Holds::anything,
@@ -256,10 +257,14 @@ std::optional<Category> category_by_values(const SourceColumn& column) {
 /// In a table of tokens or sessions, the secret often has a plain name, or is the primary key.
 bool is_secret_by_table(const SourceTable& table, const SourceColumn& column) {
   const Words names = table_words(table.name);
-  const bool holds_secrets = std::ranges::any_of(names, [](const std::string& word) {
-    return is_listed_noun(word,
-                          "token session credential key apikey otp totp totpdevice password secret verification reset");
-  });
+  constexpr std::string_view kSecretTables =
+      "token session credential key apikey otp totp totpdevice password secret verification reset mfa authenticator "
+      "emailconfirmation secondfactor twofactor recoverycode backupcode";
+  bool holds_secrets = false;
+  for (std::size_t at = 0; at < names.size(); ++at) {
+    holds_secrets = holds_secrets || is_listed_noun(names[at], kSecretTables) ||
+                    (at > 0 && is_listed_noun(names[at - 1] + names[at], kSecretTables));
+  }
   const std::string name = joined(split_words(column.name));
   if (!fits(Holds::secret, column.type)) return false;
   if (is_listed(name, "hash digest") && person_noun(table_noun(table.name)) != PersonNoun::none) return true;
@@ -296,7 +301,7 @@ bool is_bookkeeping(const SourceColumn& column, const Words& words) {
     return any_listed(words, kEvents) || is_listed(joined(words), "at date time timestamp datum fecha data");
   }
   if (column.type == FieldType::json || column.type == FieldType::bytes) return false;
-  // "hiv_status" is no bookkeeping, so every word must be known.
+  // "asylum_status" is no bookkeeping, so every word must be known.
   return is_listed(words.back(), kStates) && std::ranges::all_of(words, [&](const std::string& word) {
            return is_listed(word, kStates) || is_listed(word, kEvents) || is_qualifier(word) ||
                   is_listed(word, "is in failed email");

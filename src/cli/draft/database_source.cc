@@ -38,9 +38,11 @@ constexpr const char* kColumnsQuery = R"(
     UNION ALL
     SELECT d.oid, b.base, d.typnotnull OR b.required FROM pg_type d JOIN bases b ON d.typbasetype = b.type)
   SELECT a.attrelid, a.attname, a.attnotnull OR b.required, format_type(a.atttypid, a.atttypmod), t.typname,
-         t.typcategory, e.typcategory, a.attndims > 1
+         t.typcategory, e.typcategory, a.attndims > 1,
+         t.typname IN ('citext', 'numeric') OR NOT o.collisdeterministic
   FROM pg_attribute a JOIN pg_class c ON c.oid = a.attrelid JOIN bases b ON b.type = a.atttypid
        JOIN pg_type t ON t.oid = b.base LEFT JOIN pg_type e ON e.oid = t.typelem
+       LEFT JOIN pg_collation o ON o.oid = a.attcollation
   WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND a.attnum > 0 AND NOT a.attisdropped
   ORDER BY a.attrelid, a.attnum)";
 
@@ -134,6 +136,7 @@ class Catalogue {
     if (table == positions_.end()) return;
     SourceColumn column{.name = text_at(row, 1), .type_reason = text_at(row, 3), .required = is_true_at(row, 2)};
     set_type(column, text_at(row, 4), text_at(row, 5), text_at(row, 6), is_true_at(row, 7));
+    column.is_inexact = is_true_at(row, 8);
     if (!is_plain_line(column.name)) column.unusable = "its name has control characters";
     source_.tables[table->second].columns.push_back(std::move(column));
   }

@@ -104,7 +104,7 @@ TEST(DraftCategories, reads_several_languages) {
 
 TEST(DraftCategories, a_familiar_word_is_not_enough) {
   EXPECT_EQ(category_in("users", "email_subject"), kUnsureCategory);
-  EXPECT_EQ(category_in("users", "hiv_status"), kUnsureCategory);
+  EXPECT_EQ(category_in("users", "asylum_status"), kUnsureCategory);
   EXPECT_EQ(category_in("users", "is_vegan", FieldType::boolean), kUnsureCategory);
   EXPECT_EQ(category_in("orders", "product_name"), kUnsureCategory);
   EXPECT_EQ(category_in("orders", "note"), kUnsureCategory);
@@ -112,6 +112,18 @@ TEST(DraftCategories, a_familiar_word_is_not_enough) {
   EXPECT_EQ(category_in("users", "reset_password_sent_at", FieldType::time), "user.account");
   EXPECT_EQ(category_in("posts", "title"), "user.content");
   EXPECT_EQ(category_in("users", "title"), "user.job_title");
+}
+
+TEST(DraftCategories, second_factors_are_secrets) {
+  for (const auto& [table, column] :
+       std::vector<std::pair<std::string, std::string>>{{"recovery_codes", "code"},
+                                                        {"user_second_factors", "data"},
+                                                        {"mfa_authenticator", "data"},
+                                                        {"account_emailconfirmation", "key"}}) {
+    EXPECT_TRUE(is_secret(category_in(table, column))) << table;
+  }
+  EXPECT_FALSE(is_secret(category_in("discount_codes", "code")));
+  EXPECT_FALSE(is_secret(category_in("risk_factors", "value")));
 }
 
 TEST(DraftCategories, values_show_what_a_name_hides) {

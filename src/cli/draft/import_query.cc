@@ -34,9 +34,12 @@ const std::string& id_prefix(const Proposal& proposal, std::size_t table) {
   return std::ranges::find(proposal.people, table, &PersonTable::table)->id_prefix;
 }
 
-/// True if the foreign key holds the person's id, and the database guarantees that the person exists.
+/// True if the foreign key holds the person's id, and the database guarantees that the person exists. A citext key may
+/// hold "Alice" for "alice", which would become a second subject.
 bool holds_id(const Source& source, const ForeignKey& key) {
-  return key.validated && key.target_columns == source.tables[key.target].primary_key;
+  const SourceTable& target = source.tables[key.target];
+  return key.validated && key.target_columns == target.primary_key &&
+         std::ranges::none_of(key.target_columns, [&](std::size_t at) { return target.columns[at].is_inexact; });
 }
 
 class QueryBuilder {

@@ -139,10 +139,11 @@ bool try_link(Source& source, std::size_t from, std::size_t at, std::size_t to) 
   if (source.is_database() && (!target.is_unique({id}) || column.sql_type != target.columns[id].sql_type)) return false;
   const IdMatches matches = match_ids(column, target, id);
   if (matches.missing > matches.found) return false;
-  if (matches.missing > 0 && !source.is_database()) {
-    table.doubts.push_back(
-        fmt::format("{} has ids that {} lacks. If they are deleted people, remove their rows before the import",
-                    column.name, target.label));
+  if (matches.missing > 0) {
+    table.doubts.push_back(fmt::format(
+        "{} has ids that {} lacks. {}", column.name, target.label,
+        source.is_database() ? "An unknown owner's rows are not imported, and an unknown reference stays empty"
+                             : "If they are deleted people, remove their rows before the import"));
   }
   table.foreign_keys.push_back({.columns = {at}, .target = to, .target_columns = {id}, .declared = false});
   return true;
@@ -360,6 +361,7 @@ bool is_polymorphic(const SourceTable& table, std::size_t column) {
   const auto entity = identified_by(table.columns[column].name);
   // A "user_type" next to a "user_id" is the kind of user.
   if (!entity || entity->empty() || person_noun(entity->back()) != PersonNoun::none) return false;
+  if (category_by_name(table.columns[column].name, table.columns[column].type, false)) return false;
   const std::string type = *entity == Words{"object"} ? "contenttypeid" : joined(*entity) + "type";
   return std::ranges::any_of(table.columns,
                              [&](const SourceColumn& other) { return joined(split_words(other.name)) == type; });

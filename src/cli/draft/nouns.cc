@@ -7,7 +7,7 @@ namespace holdfast::cli::draft {
 namespace {
 
 constexpr std::string_view kFiller =
-    "tbl tb t dim export exports dump data daten list liste lista table all final copy new old csv sheet";
+    "tbl tb t dim export exports dump data daten list liste lista table all final copy new old csv sheet entity";
 constexpr std::string_view kPeople =
     "user customer client person people patient student pupil subscriber applicant candidate donor passenger player "
     "citizen buyer shopper learner lead appuser customuser "
@@ -31,7 +31,7 @@ constexpr std::string_view kAddresseeWords =
     "invitee mentioned other payee empfanger empfaenger destinataire destinatario";
 constexpr std::string_view kOwnerWords =
     "author owner sender from follower reporter reviewer buyer requester blocker uploader commenter payer voter "
-    "inviter autor auteur absender expediteur remitente";
+    "poster rater viewer visitor inviter autor auteur absender expediteur remitente";
 
 struct NamedTopic {
   Topic topic;
@@ -40,7 +40,8 @@ struct NamedTopic {
 /// Of two that match a name equally well, the earlier counts.
 constexpr std::array<NamedTopic, 13> kTopics{{
     {{"user.health_and_medical", "health"},
-     "diagnosis diagnose prescription medication treatment allergy vaccination medical health symptom befund lab"},
+     "diagnosis diagnose prescription medication treatment allergy vaccination medical health symptom befund lab drug "
+     "clinical immunization"},
     {{"user.authorization", "access"},
      "token session credential authentication authenticator oauth permission role group grant key otp totp totpdevice "
      "password identity sitzung"},

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -25,6 +26,23 @@ constexpr int kParent = 2, kCloseParent = 2, kRequiredParent = 1, kDoubtfulParen
 bool is_named_like(const std::string& column, const SourceTable& target) {
   return names_table(identified_by(column).value_or(split_words(column)), target.name) ||
          (target.primary_key.size() == 1 && target.columns[target.primary_key.front()].name == column);
+}
+
+/// The columns that may describe another person than the owner of the parent row, such as the guest who wrote a
+/// comment.
+std::vector<std::string> columns_about_others(const SourceTable& table, const ForeignKey& parent) {
+  std::vector<std::string> out = identifying_columns(table);
+  std::ranges::copy(device_columns(table), std::back_inserter(out));
+  const bool is_feedback = is_listed_noun(table_noun(table.name), "comment review reply rating answer");
+  for (std::size_t at = 0; at < table.columns.size(); ++at) {
+    const SourceColumn& column = table.columns[at];
+    if (!column.unusable.empty() || !is_text(column.type) || std::ranges::count(parent.columns, at) > 0 ||
+        std::ranges::count(out, column.name) > 0)
+      continue;
+    if (relation_of(column.name) == Relation::owner || (is_feedback && split_words(column.name) == Words{"name"}))
+      out.push_back(column.name);
+  }
+  return out;
 }
 
 /// True if the two files can share an id. Numbers are counted up, so they will meet even if they do not yet.
@@ -112,12 +130,19 @@ std::optional<Path> Ownership::path_to_person(const ForeignKey& key) const {
   return out;
 }
 
+bool Ownership::leads_to_staff(const Path& path) const {
+  return std::ranges::any_of(path, [this](const ForeignKey& key) {
+    const PersonTable* people = person_table(key.target);
+    return people ? people->is_staff : person_noun(table_noun(source_.tables[key.target].name)) == PersonNoun::staff;
+  });
+}
+
 std::optional<Ownership::Candidate> Ownership::by_person(const SourceTable& table, const ForeignKey& key,
                                                          Path path) const {
   const std::string& column = table.columns[key.columns.back()].name;
   const bool required = table.all_required(key.columns);
   Candidate out{std::move(path), required ? kRequired : 0};
-  if (!person_table(out.path.back().target)->is_staff) out.score += kNotStaff;
+  if (!leads_to_staff(out.path)) out.score += kNotStaff;
   if (table.owner_column && std::ranges::count(key.columns, *table.owner_column) > 0)
     return Candidate{std::move(out.path), kChosen};
   const bool named = is_named_like(column, source_.tables[key.target]);
@@ -170,10 +195,10 @@ std::optional<Ownership::Candidate> Ownership::by_parent(std::size_t at, const F
   const std::string& column = table.columns[key.columns.back()].name;
   // An optional "cover_image_id" does not make a row the property of whoever uploaded the image.
   if (!required && !is_close && !is_named_like(column, parent)) return std::nullopt;
-  if (!person_table(out.path.back().target)->is_staff) out.score += kNotStaff;
+  if (!leads_to_staff(out.path)) out.score += kNotStaff;
   out.score +=
       (is_close ? kCloseParent : 0) + (required ? kRequiredParent : 0) + (owner->doubt.empty() ? 0 : kDoubtfulParent);
-  if (const auto own = identifying_columns(table); !own.empty()) {
+  if (const auto own = columns_about_others(table, key); !own.empty()) {
     out.doubt = fmt::format("its rows go to the person of {}, but {} may be about somebody else", parent.label,
                             fmt::join(own, ", "));
   } else if (!required && !is_close) {
@@ -186,12 +211,15 @@ std::optional<Ownership::Candidate> Ownership::by_parent(std::size_t at, const F
 std::optional<Ownership::Candidate> Ownership::best_candidate(std::size_t at) const {
   const SourceTable& table = source_.tables[at];
   std::optional<Candidate> best;
+  int people_in_row = 0;
   for (const ForeignKey& key : table.foreign_keys) {
     if (!is_importable(table, key) || key.target == at) continue;
     std::optional<Path> path = path_to_person(key);
     if (path && std::ranges::count(*path, at, &ForeignKey::target) > 0) continue;
+    const bool is_person = path.has_value();
     std::optional<Candidate> next = path ? by_person(table, key, *std::move(path)) : by_parent(at, key);
     if (!next) continue;
+    people_in_row += is_person ? 1 : 0;
     if (!best || next->score > best->score) {
       best = std::move(next);
     } else if (next->score == best->score && best->doubt.empty()) {
@@ -199,6 +227,12 @@ std::optional<Ownership::Candidate> Ownership::best_candidate(std::size_t at) co
           fmt::format("its rows go to the person of {}. If they belong to that of {}, use --owner",
                       table.columns[best->path.front().columns.back()].name, table.columns[key.columns.back()].name);
     }
+  }
+  if (!best || !best->doubt.empty() || best->score == kChosen || people_in_row < 2) return best;
+  if (const auto devices = device_columns(table); !devices.empty()) {
+    best->doubt = fmt::format(
+        "its rows go to the person of {}, but {} may be about another person in the row. If so, use --owner",
+        table.columns[best->path.front().columns.back()].name, fmt::join(devices, ", "));
   }
   return best;
 }
@@ -257,8 +291,10 @@ std::string Ownership::why_left_out(std::size_t at) const {
                        table.columns[column].name, shell_word(table.label_of(column)));
   }
   if (const auto own = identifying_columns(table); !own.empty()) {
-    return fmt::format("it has no link to a person, but has personal data in {}. If it lists people, use --people {}",
-                       fmt::join(own, ", "), shell_word(table.label + (table.primary_key.empty() ? "=ID_COLUMN" : "")));
+    return fmt::format(
+        "it has no link to a person, but has personal data in {}. If it lists people, use --people {}. If a "
+        "column holds a person's id, use --owner",
+        fmt::join(own, ", "), shell_word(table.label + (table.primary_key.empty() ? "=ID_COLUMN" : "")));
   }
   return std::string(kNoLinkToPerson);
 }

@@ -37,6 +37,8 @@ class Ownership {
   const PersonTable* person_table(std::size_t table) const;
   /// The path to the person whom `key` names. Nothing if it names something else.
   std::optional<Path> path_to_person(const ForeignKey& key) const;
+  /// True if the path ends at staff, or passes a table such as "salesperson" on its way to the people.
+  bool leads_to_staff(const Path& path) const;
   /// Why a table that is not among owned() was left out, and what to do about it.
   std::string why_left_out(std::size_t table) const;
 

@@ -25,7 +25,7 @@ PersonNoun noun_of(const SourceTable& table) {
 /// The kinds of identifying data that a table has.
 struct Identity {
   bool name = false, first_name = false, last_name = false, birth = false, email = false, username = false,
-       password = false, any = false;
+       password = false, credentials = false, any = false;
   /// An organisation has a name, an e-mail address and a telephone too, but not these.
   bool is_personal() const { return (first_name && last_name) || birth || ((email || username) && password); }
 };
@@ -42,6 +42,7 @@ Identity identity_of(const SourceTable& table) {
     out.email |= category->name == "user.contact.email";
     out.username |= category->name == "user.account.username";
     out.password |= category->name == "user.authorization.password";
+    out.credentials |= category->name == "user.authorization.credentials";
   }
   out.any = !identifying_columns(table).empty();
   return out;
@@ -53,6 +54,8 @@ bool is_named_like_people(const SourceTable& table, const Identity& identity) {
   if (noun != PersonNoun::person && noun != PersonNoun::staff) return false;
   if (identity.any) return true;
   if (!topic_of(table.name).category.empty()) return false;
+  // A client with a secret is an OAuth application.
+  if (identity.credentials && is_same_noun(table_noun(table.name), "client")) return false;
   if (table_words(table.name).size() == 1) return noun == PersonNoun::person || identity.name;
   return table.path.empty() ? is_listed_noun(table_noun(table.name), "user customer person employee")
                             : noun == PersonNoun::person;
@@ -138,6 +141,16 @@ std::vector<std::string> identifying_columns(const SourceTable& table) {
         name == "user.account.username" || name == "user.demographic.date_of_birth") {
       out.push_back(column.name);
     }
+  }
+  return out;
+}
+
+std::vector<std::string> device_columns(const SourceTable& table) {
+  std::vector<std::string> out;
+  for (const SourceColumn& column : table.columns) {
+    const auto category = category_by_name(column.name, column.type, false);
+    if (category && column.unusable.empty() && agreement::covers("user.device", category->name))
+      out.push_back(column.name);
   }
   return out;
 }

@@ -19,7 +19,10 @@ struct PersonTable {
 /// The names of the columns that identify a person, such as an e-mail address.
 std::vector<std::string> identifying_columns(const SourceTable& table);
 
-/// True if it has one of those, or several columns that usually describe a person, such as "name" and "age".
+/// The names of the columns that describe a device, such as an IP address.
+std::vector<std::string> device_columns(const SourceTable& table);
+
+/// True if it has an identifying column, or several columns that usually describe a person, such as "name" and "age".
 bool has_personal_columns(const SourceTable& table);
 
 /// The main table comes first.

@@ -18,10 +18,16 @@ using agreement::OnErasure;
 constexpr std::size_t kCollectionsMax = 200, kFieldsMax = 200;
 constexpr std::ptrdiff_t kReferencesMax = 8;
 
+constexpr std::string_view kHealth = "user.health_and_medical";
+
 std::string column_names(const SourceTable& table, const Columns& columns) {
   std::vector<std::string_view> names;
   for (const std::size_t at : columns) names.push_back(table.columns[at].name);
   return fmt::format("{}", fmt::join(names, ", "));
+}
+
+bool lists_patients(const SourceTable& table) {
+  return is_listed_noun(table_noun(table.name), "patient paciente paziente pacjent");
 }
 
 /// Builds the collection of one table, and adds its remarks to the proposal.
@@ -99,8 +105,18 @@ class CollectionBuilder {
   }
 
   Category category_at(std::size_t at) const {
+    if (!table_.columns[at].category.empty()) return {table_.columns[at].category, "as --category says"};
+    Category category = guessed_category(at);
+    // A patient's visits and notes are health data, although a customer's are not.
+    const Path& path = out_.rows.path;
+    const bool is_general = category.name == "user.behavior" || agreement::covers("user.content", category.name);
+    if (is_general && !path.empty() && lists_patients(source_.tables[path.back().target]))
+      return {std::string(kHealth), "part of a row about a patient"};
+    return category;
+  }
+
+  Category guessed_category(std::size_t at) const {
     const SourceColumn& column = table_.columns[at];
-    if (!column.category.empty()) return {column.category, "as --category says"};
     Category category = category_of(table_, at, of_people_);
     if (is_secret(category.name) || is_sensitive(category.name)) return category;
     const auto link = std::ranges::find_if(
@@ -196,7 +212,7 @@ class CollectionBuilder {
     // Text would change line ends and refuse control characters.
     const bool is_free = !field.category.is_sure() || agreement::covers("user.content", category) ||
                          category == "user.contact.address" || is_secret(category) ||
-                         agreement::covers("user.health_and_medical", category);
+                         agreement::covers(kHealth, category);
     if (column.sql_type == "text" && column.type == FieldType::text && is_free && !identified_by(column.name))
       field.type = FieldType::raw_text;
     if (!field.category.is_sure() && column.category.empty())
@@ -214,7 +230,9 @@ class CollectionBuilder {
         ownership_.person_table(out_.rows.path.empty() ? out_.rows.table : out_.rows.path.back().target);
     const Relation relation = relation_of(column);
     const bool is_clerk =
-        (other->is_staff && other != owner) || relation == Relation::incidental || relation == Relation::creator;
+        (other->is_staff ? other != owner
+                         : ownership_.leads_to_staff(path) && !ownership_.leads_to_staff(out_.rows.path)) ||
+        relation == Relation::incidental || relation == Relation::creator;
     const bool is_needed = table_.all_required(key.columns) || key.cascades;
     // One party's erasure must not take a purchase or a payment from the other.
     const bool stands_alone = out_.rows.is_one_per_person || of_people_ || is_commercial();
@@ -241,6 +259,12 @@ class CollectionBuilder {
     std::size_t from = out_.rows.table;
     for (const ForeignKey& key : out_.rows.path) {
       const SourceTable& table = source_.tables[std::exchange(from, key.target)];
+      if (key.declared && !key.validated) {
+        proposal_.doubts.push_back(
+            {table_.label,
+             fmt::format("the database does not guarantee that {} exists in {}. Rows without a match are not imported",
+                         table.label_of(key.columns.back()), source_.tables[key.target].label)});
+      }
       if (table.all_required(key.columns)) continue;
       proposal_.doubts.push_back(
           {table_.label,
@@ -349,12 +373,17 @@ Result<void> require_followed(const Source& source, const Ownership& ownership) 
   return {};
 }
 
-void note_patients(const Source& source, Proposal& proposal) {
+void note_patients(const Source& source, const Ownership& ownership, Proposal& proposal) {
   for (const PersonTable& each : proposal.people) {
     const SourceTable& table = source.tables[each.table];
-    if (!is_listed_noun(table_noun(table.name), "patient paciente paziente pacjent")) continue;
+    const auto is_medical = [&](const Owned& rows) {
+      return !rows.path.empty() && rows.path.back().target == each.table &&
+             topic_of(source.tables[rows.table].name).category == kHealth;
+    };
+    if (!lists_patients(table) && std::ranges::none_of(ownership.owned(), is_medical)) continue;
     proposal.doubts.push_back(
-        {table.label, "any row about a patient may be health data, whatever its columns are called"});
+        {table.label,
+         "its people seem to be patients, so any row about them may be health data, whatever its columns are called"});
   }
 }
 
@@ -365,7 +394,7 @@ Result<Proposal> propose(const Source& source) {
   HF_CHECK(require_followed(source, ownership));
   Proposal out{ownership.people(), category_of_ids(source, ownership.people()), {}, {}, {}, {}};
   note_separate_people(source, out);
-  note_patients(source, out);
+  note_patients(source, ownership, out);
   Names names;
   std::set<std::size_t> placed;
   for (const Owned& rows : ownership.owned()) {

@@ -21,6 +21,7 @@ struct SourceColumn {
   std::string unusable{};     ///< why it cannot be imported; empty if it can
   bool required = false;      ///< every row has a value
   bool needs_zone = false;    ///< it holds times without a zone
+  bool is_inexact = false;    ///< values with different spellings can be equal, as in citext
   std::string sql_type{};     ///< columns with the same one can be joined
   std::string date_format{};  ///< for the import's --date-format
   std::string yes_no{};       ///< for the import's --boolean
