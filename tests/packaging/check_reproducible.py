@@ -5,12 +5,15 @@ The first two builds compile everything. With CACHED=1, all builds use your comp
 import hashlib
 import os
 import shlex
+import subprocess
 
 from test_package import ROOT, sh
 
 BUILD_SECONDS = 4 * 3600
 CACHED = bool(os.environ.get("CACHED"))
 LOCALE = "et_EE.UTF-8"  # Estonian sorts z between s and t.
+# The builds take long enough for HEAD to move between them.
+COMMIT = subprocess.run(["git", "rev-parse", "HEAD"], cwd=ROOT, check=True, capture_output=True, text=True).stdout.strip()
 
 
 def make_deb(source, *before, umask=0o022, **variables):
@@ -32,14 +35,15 @@ def differences(one, other):
 
 
 def clone(folder):
-    sh("git", "clone", "-q", f"file://{ROOT}", folder, umask=0o022)
+    sh("git", "clone", "-q", "--no-checkout", f"file://{ROOT}", folder, umask=0o022)
+    sh("git", "checkout", "-q", COMMIT, cwd=folder, umask=0o022)
     return folder
 
 
 def source_archive(folder):
     """The sources without .git, private to their owner, and dated long ago."""
     folder.mkdir(parents=True)
-    sh("bash", "-o", "pipefail", "-c", f"git archive HEAD | tar -x --no-same-permissions -C {shlex.quote(str(folder))}", cwd=ROOT, umask=0o077)
+    sh("bash", "-o", "pipefail", "-c", f"git archive {COMMIT} | tar -x --no-same-permissions -C {shlex.quote(str(folder))}", cwd=ROOT, umask=0o077)
     for path in folder.rglob("*"):
         os.utime(path, (10**9, 10**9), follow_symlinks=False)
     return folder
