@@ -58,7 +58,9 @@ def tidy(name: str, build: str, basic: bool) -> bool:
     is_built = name.startswith("src/") and not name.endswith("_fuzz.cc")
     flags = ["-p", build] if is_built else ["--", "-xc++", "-std=c++20", "-Isrc", "-I.", "-isystem/usr/include/p11-kit-1"]
     checks = [f"--checks={BASIC_CHECKS}"] if basic else []
-    return run(["clang-tidy-19", "--quiet", "--extra-arg=-Wno-unknown-warning-option", *checks, name, *flags])
+    # libstdc++ 12's stable_sort calls a deprecated function, which clang reports in the caller. g++ checks our own calls.
+    warnings = ["--extra-arg=-Wno-unknown-warning-option", "--extra-arg=-Wno-deprecated-declarations"]
+    return run(["clang-tidy-19", "--quiet", *warnings, *checks, name, *flags])
 
 
 def ending(names: list[str], *suffixes: str) -> list[str]:
