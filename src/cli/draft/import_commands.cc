@@ -85,7 +85,7 @@ ImportCommands import_commands(const Source& source, const Proposal& proposal, c
     for (const ProposedField& field : fields) {
       const SourceColumn& column = table.columns[field.column];
       if (column.needs_zone && any_listed(split_words(column.name), "utc gmt"))
-        out.named_utc.push_back(table.label + "." + column.name);
+        out.named_utc.push_back(table.label_of(field.column));
     }
     words.insert(words.end(), caller.begin(), caller.end());
     std::string& line = out.lines.emplace_back("holdfast import " + collection.name);

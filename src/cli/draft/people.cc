@@ -129,30 +129,28 @@ bool has_uuids(const SourceTable& table) {
   return table.primary_key.size() == 1 && table.columns[table.primary_key.front()].sql_type == "uuid";
 }
 
-}  // namespace
-
-std::vector<std::string> identifying_columns(const SourceTable& table) {
+/// The usable columns whose names suggest a category that `is_wanted` accepts.
+std::vector<std::string> columns_by_category(const SourceTable& table, bool (*is_wanted)(const std::string&)) {
   std::vector<std::string> out;
   for (const SourceColumn& column : table.columns) {
     const auto category = category_by_name(column.name, column.type, false);
-    if (!category || !column.unusable.empty()) continue;
-    const std::string& name = category->name;
-    if (agreement::covers("user.name", name) || name == "user.contact.email" || name == "user.contact.phone_number" ||
-        name == "user.account.username" || name == "user.demographic.date_of_birth") {
-      out.push_back(column.name);
-    }
+    if (category && column.unusable.empty() && is_wanted(category->name)) out.push_back(column.name);
   }
   return out;
 }
 
+}  // namespace
+
+std::vector<std::string> identifying_columns(const SourceTable& table) {
+  return columns_by_category(table, [](const std::string& name) {
+    return agreement::covers("user.name", name) || name == "user.contact.email" ||
+           name == "user.contact.phone_number" || name == "user.account.username" ||
+           name == "user.demographic.date_of_birth";
+  });
+}
+
 std::vector<std::string> device_columns(const SourceTable& table) {
-  std::vector<std::string> out;
-  for (const SourceColumn& column : table.columns) {
-    const auto category = category_by_name(column.name, column.type, false);
-    if (category && column.unusable.empty() && agreement::covers("user.device", category->name))
-      out.push_back(column.name);
-  }
-  return out;
+  return columns_by_category(table, [](const std::string& name) { return agreement::covers("user.device", name); });
 }
 
 bool has_personal_columns(const SourceTable& table) {

@@ -229,10 +229,10 @@ class CollectionBuilder {
     const PersonTable* owner =
         ownership_.person_table(out_.rows.path.empty() ? out_.rows.table : out_.rows.path.back().target);
     const Relation relation = relation_of(column);
-    const bool is_clerk =
-        (other->is_staff ? other != owner
-                         : ownership_.leads_to_staff(path) && !ownership_.leads_to_staff(out_.rows.path)) ||
-        relation == Relation::incidental || relation == Relation::creator;
+    const bool refers_to_staff = other->is_staff
+                                     ? other != owner
+                                     : ownership_.leads_to_staff(path) && !ownership_.leads_to_staff(out_.rows.path);
+    const bool is_clerk = refers_to_staff || relation == Relation::incidental || relation == Relation::creator;
     const bool is_needed = table_.all_required(key.columns) || key.cascades;
     // One party's erasure must not take a purchase or a payment from the other.
     const bool stands_alone = out_.rows.is_one_per_person || of_people_ || is_commercial();
