@@ -31,6 +31,7 @@ using ledger::Order;
 struct OrderOptions {
   std::string name;                       ///< a party; of resume also an order's hash
   std::string flow, module, certificate;  ///< instead of it
+  std::string certificate_pem;            ///< the contents of `certificate`, if that names a file
   std::string until, before, reason;
   std::string lasts;     ///< of an emergency
   std::string subjects;  ///< of a ticket, if fewer than were asked for
@@ -70,10 +71,9 @@ Result<std::chrono::minutes> span_of(const std::string& text) {
 }
 
 /// The number of a certificate, given as that or as its file: "1a:2b" is "1A2B".
-std::string serial_of(std::string text) {
-  if (const auto pem = read_file(text)) {
-    if (const auto serial = read_serial(*pem)) return *serial;
-  }
+std::string serial_of(const OrderOptions& options) {
+  if (const auto serial = read_serial(options.certificate_pem)) return *serial;
+  std::string text = options.certificate;
   std::erase(text, ':');
   std::ranges::transform(text, text.begin(), [](char c) { return c >= 'a' && c <= 'z' ? char(c - 32) : c; });
   if (text.size() % 2 == 1) text.insert(0, 1, '0');
@@ -81,24 +81,25 @@ std::string serial_of(std::string text) {
 }
 
 /// An order against the server's or the CA's certificate would succeed and stop nobody.
-Result<void> require_client_certificate(const std::string& path) {
-  const auto facts = pki::read_certificate(read_file(path).value_or(""));
+Result<void> require_client_certificate(const OrderOptions& options) {
+  const auto facts = pki::read_certificate(options.certificate_pem);
   const auto names_caller = [](const std::string& name) {
     constexpr std::string_view kScheme = "spiffe://";
     return name.starts_with(kScheme) && name.find('/', kScheme.size()) != std::string::npos;
   };
   if (!facts || std::ranges::any_of(facts->names, names_caller)) return {};
-  return fail(Code::invalid, "cli.order.certificate", path,
+  return fail(Code::invalid, "cli.order.certificate", options.certificate,
               "this is no caller's certificate. To replace a stolen CA, run 'holdfast key authority --overlap 0'; for "
               "the server's certificate, run 'holdfast key certificate --server'");
 }
 
 /// This is only a warning, because the CA may have been replaced since this machine saved it, and the order is urgent.
-void warn_of_other_issuer(const std::string& path, const std::string& authority_path) {
-  const std::string certificate = read_file(path).value_or(""), authority = read_file(authority_path).value_or("");
+void warn_of_other_issuer(const OrderOptions& options, const std::string& authority_path) {
+  const std::string& certificate = options.certificate_pem;
+  const std::string authority = read_file(authority_path).value_or("");
   if (!pki::read_certificate(certificate) || authority.empty() || pki::is_issued_by(certificate, authority)) return;
   print_warning(fmt::format("{} was not issued by the CA in {}. If it belongs to another server, this order stops nobody",
-                            to_plain(path), to_plain(authority_path)));
+                            to_plain(options.certificate), to_plain(authority_path)));
 }
 
 /// What is to be signed, all but its agreement.
@@ -114,9 +115,9 @@ Result<Order> order_of(const OrderOptions& options, Order::Does does, UnixMillis
     out.what = Order::What::module;
     out.name = options.module;
   } else if (!options.certificate.empty()) {
-    HF_CHECK(require_client_certificate(options.certificate));
+    HF_CHECK(require_client_certificate(options));
     out.what = Order::What::certificate;
-    out.name = serial_of(options.certificate);
+    out.name = serial_of(options);
     out.party = options.name;
   } else {
     out.name = options.name;
@@ -185,7 +186,7 @@ Result<std::vector<std::string>> suspensions_meant(const OrderOptions& options, 
   std::vector<std::string> out;
   const std::string wanted = !options.flow.empty()          ? options.flow
                              : !options.module.empty()      ? options.module
-                             : !options.certificate.empty() ? serial_of(options.certificate)
+                             : !options.certificate.empty() ? serial_of(options)
                                                             : options.name;
   const std::string_view what = !options.flow.empty()          ? "flow"
                                 : !options.module.empty()      ? "module"
@@ -313,6 +314,7 @@ Result<int> order(OrderOptions options, Order::Does does, bool as_json) {
     return fail(Code::invalid, "cli.order.key", "", "give the key that signs the order: --key FILE");
   }
   if (!options.out.empty()) HF_CHECK(require_output(options.out, {options.key}));
+  if (!options.certificate.empty()) options.certificate_pem = read_file(options.certificate).value_or("");
   std::optional<Counter> counter;
   // Without a server's help nothing but the agreement's name is needed, and the hash of what is to be lifted. Of a
   // ticket the server says what it is for.
@@ -340,7 +342,7 @@ Result<int> order(OrderOptions options, Order::Does does, bool as_json) {
     orders.push_back(std::move(one));
   } else {
     HF_TRY(Order one, order_of(options, does, now));
-    if (counter && !options.certificate.empty()) warn_of_other_issuer(options.certificate, counter->authority());
+    if (counter && !options.certificate.empty()) warn_of_other_issuer(options, counter->authority());
     orders.push_back(std::move(one));
   }
   if (orders.size() > 1 && !options.out.empty()) {
