@@ -19,7 +19,7 @@ from table import Table  # noqa: E402
 
 GROUPS = ("read", "client", "lone", "disk", "auditors", "deposit", "app", "social", "files", "importing", "append", "analysis", "decision",
           "bulk", "upheaval", "witnessed", "erasures", "erasure_scale", "export", "upkeep", "suspension", "batch", "memory", "start", "consents",
-          "population", "verify", "report", "sealed", "growth", "hsm", "cluster", "ceph_import", "postgres_import",
+          "population", "verify", "report", "sealed", "growth", "hsm", "cluster", "ceph_scale", "postgres_import",
           "workload", "workload_site")
 BIG_VIEWS, BIG_ENTRIES, BIG_SUBJECTS = 2_000_000, 2_000_000, 10_000
 

@@ -1,13 +1,16 @@
-"""Imports people with a unique e-mail address into one OSD of this machine, and measures the largest RADOS object."""
+"""A large store on one OSD of this machine: its import, its largest RADOS object, and erasures. CEPH_PEOPLE sets its size."""
+import contextlib
 import importlib
 import os
 import pathlib
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
 from typing import Any
 
 from ours import Ours
+from rows.erasure_scale import compare_erasures
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "tests/rados"))
 # Of the tests, which have no types.
@@ -49,25 +52,43 @@ def calculated_keys(people: int, lookups: int) -> int:
     return max(2 * WEIGHT_MAX + PAGE, people // LEAVES, 2 * people * lookups // (WEIGHT_MAX * 3 // 4))
 
 
-def measure(bench: Any) -> None:
-    ceph = bench.once("ceph of one OSD", lambda: cluster.Cluster(disk_bytes=32 << 30, cache_bytes=3 << 30))
-    ours = bench.once("ceph import", lambda: Ours(bench.folder / "ceph-import", bench.build, 0, with_lookup, harness.store_lines(ceph, NAMESPACE)))
+@contextlib.contextmanager
+def own_store(bench: Any, name: str, people: int) -> Iterator[tuple[Any, Ours]]:
+    """Each store has its own OSD. In a shared one, the large store would slow the small one too, and hide the growth."""
+    with contextlib.ExitStack() as stack:
+        ceph = cluster.Cluster(disk_bytes=32 << 30, cache_bytes=3 << 30)
+        stack.callback(ceph.stop)
+        ours = bench.once(name, lambda: Ours(bench.folder / name, bench.build, people, with_lookup, harness.store_lines(ceph, NAMESPACE)))
+        stack.callback(ours.stop)
+        yield ceph, ours
+
+
+def measure_import(bench: Any, ours: Ours) -> None:
     rates, step = [], PEOPLE // bench.round_count
-    try:
-        for each in bench.rounds(f"import of {step:,} people into Ceph"):
-            begun = time.perf_counter()
-            ours.import_people(each * step, (each + 1) * step)
-            rates.append(step / (time.perf_counter() - begun))
-        sizes = [omap_size(ceph, name) for name in ceph.rados("-N", NAMESPACE, "ls").split() if may_be_large(name)]
-    finally:
-        ours.stop()
-        ceph.stop()
+    for each in bench.rounds(f"import of {step:,} people into Ceph"):
+        begun = time.perf_counter()
+        ours.import_people(each * step, (each + 1) * step)
+        rates.append(step / (time.perf_counter() - begun))
+        bench.say(f"{ours.subjects:,} people are stored; {rates[-1]:,.0f} a second in this round")
+    bench.table.row("ceph_import", f"import of {ours.subjects:,} people into Ceph, with a unique lookup", "people/s", rates,
+                    reach=3 * RATE_OF_9BC4785, stretch=10 * RATE_OF_9BC4785, of="value")
+
+
+def measure_objects(bench: Any, ceph: Any) -> None:
+    bench.say("measuring the largest RADOS objects")
+    sizes = [omap_size(ceph, name) for name in ceph.rados("-N", NAMESPACE, "ls").split() if may_be_large(name)]
     row = bench.table.row
-    row("ceph_import", f"import of {ours.subjects:,} people into Ceph, with a unique lookup", "people/s", rates,
-        reach=3 * RATE_OF_9BC4785, stretch=10 * RATE_OF_9BC4785, of="value")
     row("ceph_object_keys", "most omap keys in one object after it", "keys", [max(keys for keys, _ in sizes)],
         reach=KEYS_WARNING, of="value", less=True)
     row("ceph_object_bytes", "most bytes of omap values in one object after it", "bytes", [max(size for _, size in sizes)],
         reach=BYTES_WARNING, of="value", less=True)
     row("ceph_object_keys_200m", "most omap keys in one object, calculated for 200 million people and four lookups", "keys",
         [calculated_keys(200_000_000, 4)], reach=KEYS_WARNING, of="value", less=True)
+
+
+def measure(bench: Any) -> None:
+    with own_store(bench, "ceph-large", 0) as (ceph, large):
+        measure_import(bench, large)
+        measure_objects(bench, ceph)
+        with own_store(bench, "ceph-small", large.subjects // 10) as (_, small):
+            compare_erasures(bench, "Ceph", small, large)
