@@ -144,8 +144,10 @@ def test_revoked_certificates_stay_revoked_under_a_new_authority(talking):
     revoke = ("revoke", "--key", talking.folder / "oracle.key", "--dir", talking.dir)
     for file in ("ca.crt", "server.crt"):
         assert "cli.order.certificate" in run(*revoke, "--certificate", talking.dir / "tls" / file, check=False).stderr
+    for file in ("mistyped.crt", "holdfast.yaml"):
+        assert f"{file}: this is neither a readable certificate" in run(*revoke, "--certificate", talking.dir / file, check=False).stderr
     run(*revoke, "app-us")
-    run(*revoke, "--certificate", talking.dir / "clients/bytedance.crt")
+    run(*revoke, "--certificate", "/dev/stdin", input=(talking.dir / "clients/bytedance.crt").read_text())
     run("key", "authority", "--dir", talking.dir)
     reload(talking)
     assert talking.cli("status", profile="oracle").returncode == 0
