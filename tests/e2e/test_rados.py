@@ -648,7 +648,8 @@ def test_without_the_library_the_message_names_the_package(tmp_path, ceph):
     alone = tmp_path / "bin/holdfast"
     alone.parent.mkdir()
     shutil.copy(BINARY, alone)
-    subprocess.run([alone, "init", tmp_path / "hf", "--party", "app", "--trust-domain", TRUST_DOMAIN], check=True, capture_output=True)
+    free_ports = [word for option in ("--listen", "--evidence-listen") for word in (option, "127.0.0.1:0")]
+    subprocess.run([alone, "init", tmp_path / "hf", "--party", "app", "--trust-domain", TRUST_DOMAIN, *free_ports], check=True, capture_output=True)
     with open(tmp_path / "hf/holdfast.yaml", "a") as config:
         config.write(f"store: rados\nrados: {{pool: {POOL}, conf: {ceph.conf}}}\n")
     done = subprocess.run([alone, "serve", "--dir", tmp_path / "hf"], capture_output=True, text=True, check=False)
