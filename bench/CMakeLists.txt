@@ -21,7 +21,7 @@ add_executable(vault_bench ${CMAKE_SOURCE_DIR}/src/vault/vault_bench.cc)
 target_link_libraries(vault_bench PRIVATE vault storage_rocksdb storage base benchmark::benchmark_main)
 set_target_properties(vault_bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
-add_executable(rolling_bench ${CMAKE_SOURCE_DIR}/src/ledger/rolling_bench.cc)
+add_executable(rolling_bench ${CMAKE_SOURCE_DIR}/src/ledger/limits/rolling_bench.cc)
 target_link_libraries(rolling_bench PRIVATE ledger agreement base benchmark::benchmark_main)
 set_target_properties(rolling_bench PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "base/secret.h"
-#include "vault/cipher.h"
+#include "vault/keys/cipher.h"
 
 namespace holdfast::bench {
 namespace {

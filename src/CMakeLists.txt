@@ -2,9 +2,9 @@
 add_custom_target(unit_tests)
 # tests/negative links a copy of each of these, with a bug in it, before the room: here too they are objects of their own.
 set_source_files_properties(disclosure/form.cc disclosure/inspect.cc disclosure/token.cc evidence/checkpoints.cc
-  evidence/committer.cc ledger/choices.cc ledger/rules.cc ledger/spending.cc storage/journal/journal.cc trustee/read/disclose.cc vault/cipher.cc
-  vault/key_tree_shred.cc vault/reading.cc vault/sweep.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-set_source_files_properties(agreement/channels.cc ledger/disclosed.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  evidence/committer.cc ledger/subjects/choices.cc ledger/rules.cc ledger/limits/spending.cc storage/journal/journal.cc trustee/read/disclose.cc vault/keys/cipher.cc
+  vault/keys/key_tree_shred.cc vault/records/reading.cc vault/lifecycle/sweep.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(agreement/checks/channels.cc ledger/subjects/disclosed.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # The kernel's header does not go with the C library's, a report's flow is not an agreement's, and Google's headers define
 # names of everybody's.
 set_source_files_properties(base/priority.cc disclosure/phone.cc page/report_page.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -21,15 +21,15 @@ endif()
 holdfast_room(storage_rocksdb DIR storage/rocksdb SHARDS 4 USES storage_journal storage_local storage base LIBS PkgConfig::rocksdb fmt::fmt SUITES storage/conformance_test.cc storage/conformance_log_test.cc storage/conformance_shared_test.cc storage/conformance_copy_test.cc)
 # The engine of a Ceph cluster is a library that is loaded when it is asked for; this asks.
 holdfast_room(storage_rados_library DIR storage/rados/library USES storage base LIBS ${CMAKE_DL_LIBS})
-holdfast_room(agreement USES base LIBS yaml-cpp Boost::json fmt::fmt)
+holdfast_room(agreement FOLDERS syntax sections checks rules signing USES base LIBS yaml-cpp Boost::json fmt::fmt)
 # Of every room that knows flow kinds and forms: where a new one was not thought of, the border might let it through.
 target_compile_options(agreement PUBLIC -Werror=switch)
 holdfast_room(analysis USES agreement base LIBS Boost::json fmt::fmt TESTS_USE disclosure)
 holdfast_room(evidence_formats DIR evidence/formats USES base LIBS Boost::json)
 # What is said of a module and its source, and who signed it.
 holdfast_room(provenance DIR sealed/provenance USES evidence_formats base LIBS Boost::json fmt::fmt)
-holdfast_room(ledger USES agreement provenance evidence_formats base)
-holdfast_room(vault USES storage base LIBS OpenSSL::Crypto Boost::json TESTS_USE storage_rocksdb)
+holdfast_room(ledger FOLDERS limits subjects governance modules USES agreement provenance evidence_formats base)
+holdfast_room(vault FOLDERS keys records index files lifecycle USES storage base LIBS OpenSSL::Crypto Boost::json TESTS_USE storage_rocksdb)
 holdfast_room(pkcs11 USES base LIBS PkgConfig::p11kit fmt::fmt Threads::Threads)
 # The server's root keys and log key, in files or in a token.
 holdfast_room(keys USES pkcs11 vault storage base LIBS fmt::fmt Threads::Threads)

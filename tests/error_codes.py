@@ -28,7 +28,7 @@ ENTRY_KINDS = ROOT / "src/evidence/formats/entry.cc"
 NOT_OVER_HTTP = re.compile(
     r"src/(analysis|cli|fetch|page|report|verify|workload)/|src/base/(clock|cosignature|file|gateway_proof|key|secret)\.cc|src/config/|src/server/(server|http/tls)\.cc"
     r"|src/trustee/upkeep/whole\.cc|src/storage/(memory|rules)\.cc|src/storage/local/disk\.cc storage\.part"
-    r"|src/evidence/recovery\.cc|src/vault/root_keys\.cc|src/sealed/provenance/source|src/trustee/jobs/job_runner\.cc job\.empty"
+    r"|src/evidence/recovery\.cc|src/vault/keys/root_keys\.cc|src/sealed/provenance/source|src/trustee/jobs/job_runner\.cc job\.empty"
     r"|src/ledger/rules\.cc (job\.(product|size)|evidence\.time\.backwards)|src/storage/local/open_file\.cc"
     r"|src/witness/(service|witness)\.cc|src/evidence/formats/add_checkpoint"
     r"|src/storage/rocksdb/(format|history|instance|look|parts|restore)\.cc")
@@ -131,7 +131,7 @@ def sentence(argument):
 
 def kind_of_helpers(path, text):
     """The kind that a file gives to codes which it hands to a function of its own."""
-    if path.parent.name == "agreement":
+    if path.is_relative_to(ROOT / "src/agreement") or path.parent.name == "agreement":
         return "invalid"  # the first finding is the error of an agreement that does not compile
     given = re.search(r"Code::(\w+),\s*(?:\w+\.)?slug\b", text)
     return given.group(1) if given else None

@@ -1,4 +1,4 @@
-"""A bulk threshold's check of a release, by itself (src/ledger/rolling_bench.cc): 12 months, ten million subjects seen,
+"""A bulk threshold's check of a release, by itself (src/ledger/limits/rolling_bench.cc): 12 months, ten million subjects seen,
 while days pass. Memory: of each limit, beside what all limits share."""
 import json
 import subprocess

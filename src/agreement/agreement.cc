@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
-#include "agreement/channels.h"
-#include "agreement/files.h"
-#include "agreement/other_packs.h"
-#include "agreement/spelling.h"
-#include "agreement/terms.h"
-#include "agreement/workload_channels.h"
+#include "agreement/checks/channels.h"
+#include "agreement/checks/workload_channels.h"
+#include "agreement/rules/other_packs.h"
+#include "agreement/sections/files.h"
+#include "agreement/syntax/spelling.h"
+#include "agreement/syntax/terms.h"
 #include "base/hash.h"
 
 namespace holdfast::agreement {

@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "agreement/findings.h"
 #include "agreement/plan.h"
+#include "agreement/syntax/findings.h"
 #include "base/note.h"
 #include "base/result.h"
 

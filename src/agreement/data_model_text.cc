@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
-#include "agreement/files.h"
-#include "agreement/indexes.h"
-#include "agreement/legal_holds.h"
-#include "agreement/references.h"
-#include "agreement/withholding.h"
+#include "agreement/sections/files.h"
+#include "agreement/sections/indexes.h"
+#include "agreement/sections/legal_holds.h"
+#include "agreement/sections/references.h"
+#include "agreement/sections/withholding.h"
 
 namespace holdfast::agreement {
 

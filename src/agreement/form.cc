@@ -6,7 +6,7 @@
 #include <array>
 #include <span>
 
-#include "agreement/spelling.h"
+#include "agreement/syntax/spelling.h"
 #include "base/result.h"
 
 namespace holdfast::agreement {

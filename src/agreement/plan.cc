@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "agreement/spelling.h"
+#include "agreement/syntax/spelling.h"
 #include "base/hash.h"
 #include "base/result.h"
 

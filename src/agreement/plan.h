@@ -9,7 +9,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "agreement/findings.h"
+#include "agreement/syntax/findings.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/cosignature.h"
@@ -472,7 +472,7 @@ struct RuleStanding {
 };
 std::string_view to_string(RuleStanding::Stands);  ///< "always", "limited", "broken"
 
-/// One way in which somebody learns something about a person. agreement/channels.h says what each carries.
+/// One way in which somebody learns something about a person. agreement/checks/channels.h says what each carries.
 struct Channel {
   enum class Kind : std::uint8_t {
     fields,           ///< a flow gives fields in their agreed forms

@@ -8,7 +8,7 @@
 
 #include "agreement/agreement.h"
 #include "agreement/form.h"
-#include "agreement/spelling.h"
+#include "agreement/syntax/spelling.h"
 #include "agreement/taxonomy.h"
 #include "base/hash.h"
 

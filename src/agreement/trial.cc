@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "agreement/draft.h"
-#include "agreement/other_packs.h"
+#include "agreement/rules/other_packs.h"
+#include "agreement/syntax/draft.h"
 
 namespace holdfast::agreement {
 namespace {

@@ -6,9 +6,9 @@
 #include <set>
 #include <tuple>
 
-#include "agreement/findings.h"
 #include "agreement/form.h"
-#include "agreement/spelling.h"
+#include "agreement/syntax/findings.h"
+#include "agreement/syntax/spelling.h"
 #include "agreement/taxonomy.h"
 #include "base/near.h"
 

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "agreement/spelling.h"
+#include "agreement/syntax/spelling.h"
 
 namespace holdfast::analysis {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <map>
 
-#include "agreement/channels.h"
+#include "agreement/checks/channels.h"
 #include "agreement/party_names.h"
 #include "analysis/danger.h"
 

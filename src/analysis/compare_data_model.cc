@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <map>
 
-#include "agreement/files.h"
-#include "agreement/indexes.h"
-#include "agreement/legal_holds.h"
-#include "agreement/references.h"
-#include "agreement/withholding.h"
+#include "agreement/sections/files.h"
+#include "agreement/sections/indexes.h"
+#include "agreement/sections/legal_holds.h"
+#include "agreement/sections/references.h"
+#include "agreement/sections/withholding.h"
 #include "analysis/danger.h"
 
 namespace holdfast::analysis {

@@ -7,11 +7,11 @@
 #include <set>
 #include <tuple>
 
-#include "agreement/basis.h"
-#include "agreement/emergency.h"
-#include "agreement/files.h"
+#include "agreement/sections/basis.h"
+#include "agreement/sections/emergency.h"
+#include "agreement/sections/files.h"
 #include "agreement/span.h"
-#include "agreement/spelling.h"
+#include "agreement/syntax/spelling.h"
 #include "analysis/answers.h"
 #include "analysis/compare_data_model.h"
 #include "analysis/compare_terms.h"

@@ -8,7 +8,7 @@
 #include <set>
 
 #include "agreement/form.h"
-#include "agreement/spelling.h"
+#include "agreement/syntax/spelling.h"
 #include "agreement/taxonomy.h"
 #include "analysis/assurances.h"
 #include "analysis/budgets.h"

@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "agreement/findings.h"
+#include "agreement/syntax/findings.h"
 #include "analysis/reach.h"
 
 namespace holdfast::analysis {

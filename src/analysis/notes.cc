@@ -6,7 +6,7 @@
 #include <map>
 #include <set>
 
-#include "agreement/channels.h"
+#include "agreement/checks/channels.h"
 #include "analysis/assurances.h"
 
 namespace holdfast::analysis {

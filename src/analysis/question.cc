@@ -7,7 +7,7 @@
 #include <span>
 #include <vector>
 
-#include "agreement/findings.h"
+#include "agreement/syntax/findings.h"
 #include "base/near.h"
 
 namespace holdfast::analysis {

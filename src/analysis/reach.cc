@@ -7,10 +7,10 @@
 #include <tuple>
 #include <unordered_map>
 
-#include "agreement/emergency.h"
+#include "agreement/checks/workload_channels.h"
 #include "agreement/form.h"
+#include "agreement/sections/emergency.h"
 #include "agreement/taxonomy.h"
-#include "agreement/workload_channels.h"
 
 namespace holdfast::analysis {
 namespace {

@@ -6,10 +6,10 @@
 #include <string_view>
 #include <vector>
 
-#include "agreement/channels.h"
-#include "agreement/control.h"
+#include "agreement/checks/channels.h"
+#include "agreement/checks/control.h"
+#include "agreement/checks/spread.h"
 #include "agreement/plan.h"
-#include "agreement/spread.h"
 
 namespace holdfast::analysis {
 

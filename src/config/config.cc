@@ -10,8 +10,8 @@
 #include <functional>
 #include <vector>
 
-#include "agreement/spelling.h"
-#include "agreement/yaml.h"
+#include "agreement/syntax/spelling.h"
+#include "agreement/syntax/yaml.h"
 #include "base/errors.h"
 #include "base/file.h"
 #include "base/near.h"

@@ -4,8 +4,8 @@
 #include <functional>
 #include <set>
 
-#include "agreement/rule_pack.h"
-#include "agreement/yaml.h"
+#include "agreement/rules/rule_pack.h"
+#include "agreement/syntax/yaml.h"
 #include "base/file.h"
 #include "base/hash.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "vault/cipher.h"
+#include "vault/keys/cipher.h"
 
 namespace holdfast::keys {
 namespace {

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "pkcs11/tokens.h"
-#include "vault/root_key_file.h"
-#include "vault/root_keys.h"
+#include "vault/keys/root_key_file.h"
+#include "vault/keys/root_keys.h"
 
 namespace holdfast::keys {
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/bytes.h"
-#include "vault/root_keys.h"
+#include "vault/keys/root_keys.h"
 
 namespace holdfast::keys {
 

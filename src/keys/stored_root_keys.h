@@ -9,7 +9,7 @@
 #include "keys/root_key_set.h"
 #include "keys/server_report.h"
 #include "storage/shared.h"
-#include "vault/root_keys.h"
+#include "vault/keys/root_keys.h"
 
 namespace holdfast::keys {
 

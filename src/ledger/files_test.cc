@@ -1,5 +1,5 @@
 // Releases of files and links, and what ends a link for good.
-#include "ledger/interruptions.h"
+#include "ledger/governance/interruptions.h"
 #include "ledger/log_test.h"
 
 namespace holdfast::ledger {

@@ -10,8 +10,8 @@
 #include "agreement/plan.h"
 #include "evidence/formats/entry.h"
 #include "evidence/formats/pieces.h"
-#include "ledger/notices.h"
-#include "ledger/order.h"
+#include "ledger/governance/order.h"
+#include "ledger/subjects/notices.h"
 
 namespace holdfast::ledger {
 
@@ -98,7 +98,7 @@ class Ledger {
   bool any_erased() const;
   std::vector<Pseudonym> erasures_unfinished() const;  ///< sorted
   const Notices& notices() const;                      ///< of erasures, for recipients
-  const Interruptions& interruptions() const;          ///< ledger/interruptions.h
+  const Interruptions& interruptions() const;          ///< ledger/governance/interruptions.h
 
   /// Something that an order stopped: a suspension, or certificates that are revoked.
   struct Suspension {
@@ -257,7 +257,7 @@ class Ledger {
   /// What flows that run `module` run: its newest release; null without one, and when it was withdrawn.
   const ReleasedModule* released_module(std::string_view module) const;
 
-  /// ledger/workloads.h. Their releases are among the modules above.
+  /// ledger/modules/workloads.h. Their releases are among the modules above.
   const Workloads& workloads() const;
   /// The workload, if this instance of it has not stopped and runs the release in force. Errors:
   /// "workload.undeclared", "workload.instance.unknown", "workload.instance.stopped", "workload.release".

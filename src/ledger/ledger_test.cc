@@ -8,7 +8,7 @@
 
 #include "agreement/agreement.h"
 #include "base/hash.h"
-#include "ledger/window.h"
+#include "ledger/limits/window.h"
 
 namespace holdfast::ledger {
 namespace {

@@ -1,8 +1,8 @@
 #include <algorithm>
 
-#include "agreement/files.h"
-#include "agreement/indexes.h"
-#include "agreement/references.h"
+#include "agreement/sections/files.h"
+#include "agreement/sections/indexes.h"
+#include "agreement/sections/references.h"
 #include "base/plain.h"
 #include "ledger/state.h"
 

@@ -6,16 +6,16 @@
 #include <string_view>
 #include <vector>
 
-#include "ledger/choices.h"
-#include "ledger/document.h"
-#include "ledger/emergencies.h"
-#include "ledger/interruptions.h"
+#include "ledger/governance/document.h"
+#include "ledger/governance/emergencies.h"
+#include "ledger/governance/interruptions.h"
+#include "ledger/governance/orders.h"
+#include "ledger/governance/tickets.h"
 #include "ledger/ledger.h"
-#include "ledger/orders.h"
-#include "ledger/pseudonym_set.h"
-#include "ledger/spending.h"
-#include "ledger/tickets.h"
-#include "ledger/workloads.h"
+#include "ledger/limits/spending.h"
+#include "ledger/modules/workloads.h"
+#include "ledger/subjects/choices.h"
+#include "ledger/subjects/pseudonym_set.h"
 #include "sealed/provenance/statement.h"
 
 namespace holdfast::ledger {

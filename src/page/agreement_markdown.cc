@@ -1,7 +1,7 @@
 #include <fmt/format.h>
 
 #include "agreement/agreement.h"
-#include "agreement/basis.h"
+#include "agreement/sections/basis.h"
 #include "analysis/assurances.h"
 #include "analysis/budgets.h"
 #include "page/agreement_sheet.h"

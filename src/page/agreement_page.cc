@@ -5,11 +5,11 @@
 #include <cctype>
 
 #include "agreement/agreement.h"
-#include "agreement/basis.h"
-#include "agreement/control.h"
+#include "agreement/checks/control.h"
 #include "agreement/data_model_text.h"
 #include "agreement/form.h"
-#include "agreement/lookups.h"
+#include "agreement/sections/basis.h"
+#include "agreement/sections/lookups.h"
 #include "agreement/span.h"
 #include "analysis/assurances.h"
 #include "analysis/budgets.h"

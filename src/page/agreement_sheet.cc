@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <map>
 
-#include "agreement/emergency.h"
+#include "agreement/sections/emergency.h"
 #include "agreement/span.h"
 #include "analysis/answers.h"
 #include "base/plain.h"

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "agreement/spelling.h"
+#include "agreement/syntax/spelling.h"
 #include "base/hash.h"
 #include "base/plain.h"
 #include "pki/armour.h"

@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "agreement/spelling.h"
+#include "agreement/syntax/spelling.h"
 #include "base/errors.h"
 #include "base/file.h"
 #include "base/secret.h"

@@ -7,7 +7,7 @@
 #include <charconv>
 
 #include "base/plain.h"
-#include "ledger/disclosed.h"
+#include "ledger/subjects/disclosed.h"
 
 namespace holdfast::report {
 

@@ -1,7 +1,7 @@
 #include <boost/json.hpp>
 #include <chrono>
 
-#include "ledger/notices_json.h"
+#include "ledger/subjects/notices_json.h"
 #include "report/countries.h"
 #include "report/report.h"
 #include "verify/replaced_json.h"

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <map>
 
-#include "agreement/channels.h"
-#include "agreement/control.h"
+#include "agreement/checks/channels.h"
+#include "agreement/checks/control.h"
 #include "agreement/form.h"
 #include "report/counter.h"
 #include "report/countries.h"

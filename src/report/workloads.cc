@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "agreement/channels.h"
+#include "agreement/checks/channels.h"
 #include "analysis/assurances.h"
 #include "report/counter.h"
 #include "sealed/provenance/workload_spec.h"

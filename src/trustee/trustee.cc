@@ -23,7 +23,7 @@
 #include "trustee/upkeep/whole.h"
 #include "trustee/workloads/workloads.h"
 #include "trustee/write/writes.h"
-#include "vault/files.h"
+#include "vault/files/files.h"
 
 namespace holdfast::trustee {
 

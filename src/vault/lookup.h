@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "vault/record.h"
+#include "vault/records/record.h"
 
 namespace holdfast::vault {
 

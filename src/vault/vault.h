@@ -16,11 +16,11 @@
 #include "base/secret.h"
 #include "base/stored_file.h"
 #include "storage/store.h"
-#include "vault/index.h"
+#include "vault/index/index.h"
+#include "vault/keys/root_keys.h"
 #include "vault/lookup.h"
 #include "vault/names.h"
-#include "vault/record.h"
-#include "vault/root_keys.h"
+#include "vault/records/record.h"
 #include "vault/schema.h"
 
 namespace holdfast::vault {

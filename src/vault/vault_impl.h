@@ -7,12 +7,12 @@
 #include <unordered_set>
 
 #include "vault/gate.h"
-#include "vault/items.h"
-#include "vault/key_cache.h"
-#include "vault/migration.h"
-#include "vault/record_entries.h"
+#include "vault/index/record_entries.h"
+#include "vault/keys/key_cache.h"
+#include "vault/keys/wrapped_keys.h"
+#include "vault/lifecycle/migration.h"
+#include "vault/records/items.h"
 #include "vault/vault.h"
-#include "vault/wrapped_keys.h"
 
 namespace holdfast::vault {
 

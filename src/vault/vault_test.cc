@@ -7,8 +7,8 @@
 #include <thread>
 
 #include "base/hash.h"
-#include "vault/items.h"
-#include "vault/key_tree.h"
+#include "vault/keys/key_tree.h"
+#include "vault/records/items.h"
 #include "vault/testing.h"
 
 namespace holdfast::vault {

@@ -6,7 +6,7 @@
 
 #include "base/file.h"
 #include "base/hash.h"
-#include "ledger/window.h"
+#include "ledger/limits/window.h"
 
 // The file: magic | log key | parties' digest | checkpoint | tree | ledger | kinds | time of the last entry, in
 // older files not there | place | elsewhere, both in older files not there | SHA-256 of all before.

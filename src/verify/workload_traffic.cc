@@ -5,7 +5,7 @@
 
 #include "base/plain.h"
 #include "evidence/formats/canonical.h"
-#include "ledger/workloads.h"
+#include "ledger/modules/workloads.h"
 
 namespace holdfast::verify {
 namespace {

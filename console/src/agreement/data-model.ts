@@ -1,4 +1,4 @@
-// What keys, references, queries and counts disclose (src/agreement/channels.cc, indexes.cc and references.cc).
+// What keys, references, queries and counts disclose (src/agreement/checks/channels.cc, indexes.cc and references.cc).
 import { type Collection, type Index, OWNER } from "./collections";
 import type { Field, Flow, Grant, Plan } from "./plan";
 

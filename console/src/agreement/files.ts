@@ -1,4 +1,4 @@
-// Which files a flow gives, and which of them leave by links (src/agreement/files.cc).
+// Which files a flow gives, and which of them leave by links (src/agreement/sections/files.cc).
 import { collectionNamed } from "./data-model";
 import type { Field, Flow, Plan } from "./plan";
 

@@ -1,4 +1,4 @@
-// What can reach a workload, and whom the workload can pass it to (src/agreement/workload_channels.cc).
+// What can reach a workload, and whom the workload can pass it to (src/agreement/checks/workload_channels.cc).
 import { carried, tellsId } from "./carried";
 import { findSpread } from "./control";
 import { categoryOf, countedFields, givesRecordIds, indexedBy, isKey, queriedFields } from "./data-model";

@@ -5,7 +5,7 @@ interface Version {
   text: string;
 }
 
-/** The party whose key `next` replaces, if it changes nothing else but the version. The texts decide, as in src/agreement/lost_key.cc. */
+/** The party whose key `next` replaces, if it changes nothing else but the version. The texts decide, as in src/agreement/signing/lost_key.cc. */
 export function replacedKeyOf(before: Version, next: Version): string | undefined {
   const changed = before.plan.parties.flatMap(({ name, key }, i) => {
     const fresh = next.plan.parties[i]?.key ?? "";

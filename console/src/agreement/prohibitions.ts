@@ -69,7 +69,7 @@ function outletsOf(plan: Plan): Outlet[] {
 
 /**
  * The first prohibition that a field breaks by leaving through a flow, a query, a count, an export, a module's log, a link or a workload
- * (src/agreement/static_check.cc). The program also checks the other channels of record keys and subject ids, deposit times, custody
+ * (src/agreement/checks/static_check.cc). The program also checks the other channels of record keys and subject ids, deposit times, custody
  * and the audit; log/not-checked.ts lists that gap.
  */
 export function findBrokenProhibition(plan: Plan): Prohibition | undefined {

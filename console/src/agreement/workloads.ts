@@ -64,7 +64,7 @@ function readEndpoints(workload: string, node: Node, hasPartyNamedSubjects: bool
   return [...destinations, ...ports];
 }
 
-/** Reads the section `workloads`, as src/agreement/workloads.cc does. */
+/** Reads the section `workloads`, as src/agreement/sections/workloads.cc does. */
 export function readWorkloads(root: Node): Workload[] {
   return membersAt(root, "workloads").map(({ name, line, value }) => {
     const isCollectionDeclared = at(value, "collects") !== undefined;

@@ -6,7 +6,7 @@ import type { Field, Flow, Grant, Plan } from "../agreement/plan";
 import { isAbroad } from "../agreement/sheet";
 import type { Entry } from "./entry";
 
-/** What an entry disclosed, as in src/ledger/disclosed.cc. `plan` is always the agreement in force at the entry. */
+/** What an entry disclosed, as in src/ledger/subjects/disclosed.cc. `plan` is always the agreement in force at the entry. */
 
 export type Gives = Record<string, Record<string, string>>;
 

@@ -8,7 +8,7 @@ const OVERRIDING_BASES = ["contract", "legal obligation", "vital interests"];
 const showsOwnData = ({ toSubject, kind }: Flow): boolean => toSubject && kind === "gives";
 const yieldsToObjection = (flow: Flow): boolean => covers("marketing", flow.use) || !(showsOwnData(flow) || OVERRIDING_BASES.includes(flow.basis));
 
-/** What people have asked for so far, by pseudonym: erasures, restrictions, objections and consents (src/ledger/choices.cc). */
+/** What people have asked for so far, by pseudonym: erasures, restrictions, objections and consents (src/ledger/subjects/choices.cc). */
 export class Subjects {
   private readonly erasures = new Map<string, "asked" | "done">();
   private readonly restricted = new Set<string>();

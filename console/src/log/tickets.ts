@@ -35,7 +35,7 @@ export const WAITS_HOURS = 7 * 24;
 const later = (at: string, minutes: number): string => new Date(Date.parse(at) + minutes * 60_000).toISOString();
 export const answersTicket = ({ order = "" }: Entry): boolean => /^(approve|refuse) ticket /.test(order);
 
-/** Follows the tickets that were asked for before `until` (ms) through the entries, as src/ledger/tickets.cc does. */
+/** Follows the tickets that were asked for before `until` (ms) through the entries, as src/ledger/governance/tickets.cc does. */
 export class Tickets {
   private readonly all = new Map<number, Followed>();
   /** No ticket lasts beyond this. */

@@ -18,7 +18,7 @@ interface Instance extends Release {
 const MACHINE_NAME = /^[\w.-]{1,253}$/;
 const judgeTerm = (plan: Plan, { at }: Entry): Code => (hasEnded(plan.until, Date.parse(at)) ? "ended" : undefined);
 
-/** The rules of src/ledger/workload_rules.cc, without those that not-checked.ts lists. */
+/** The rules of src/ledger/modules/workload_rules.cc, without those that not-checked.ts lists. */
 export class WorkloadRules {
   private readonly releases = new Map<string | undefined, Release>();
   /** The last instance on each machine, by the index of the entry that started it. */

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <functional>
 
-#include "agreement/references.h"
-#include "agreement/transfers.h"
+#include "agreement/sections/references.h"
+#include "agreement/sections/transfers.h"
 #include "base/hash.h"
 #include "base/plain.h"
 

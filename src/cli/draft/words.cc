@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <array>
 
-#include "agreement/spelling.h"
+#include "agreement/syntax/spelling.h"
 #include "disclosure/unicode.h"
 
 namespace holdfast::cli::draft {

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "agreement/findings.h"
-#include "agreement/spelling.h"
+#include "agreement/syntax/findings.h"
+#include "agreement/syntax/spelling.h"
 #include "base/hash.h"
 #include "cli/workdir/serial.h"
 #include "vault/vault.h"

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "agreement/channels.h"
+#include "agreement/checks/channels.h"
 
 namespace holdfast::server {
 

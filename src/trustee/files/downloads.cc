@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "agreement/files.h"
+#include "agreement/sections/files.h"
 #include "trustee/files/links.h"
 #include "trustee/held.h"
 #include "trustee/read/referenced_people.h"

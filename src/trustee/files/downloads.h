@@ -9,7 +9,7 @@
 #include "trustee/loops/task.h"
 #include "trustee/read/disclosure.h"
 #include "trustee/trustee.h"
-#include "vault/file_segments.h"
+#include "vault/files/file_segments.h"
 
 namespace holdfast::trustee {
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/stored_file.h"
-#include "vault/record.h"
+#include "vault/records/record.h"
 
 namespace holdfast::trustee {
 

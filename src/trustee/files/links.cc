@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "ledger/interruptions.h"
+#include "ledger/governance/interruptions.h"
 #include "trustee/read/cursor.h"
 
 namespace holdfast::trustee {

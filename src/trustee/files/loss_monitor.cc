@@ -5,7 +5,7 @@
 #include "base/pause.h"
 #include "base/priority.h"
 #include "trustee/impl.h"
-#include "vault/files.h"
+#include "vault/files/files.h"
 
 namespace holdfast::trustee {
 namespace {

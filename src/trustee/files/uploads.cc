@@ -9,7 +9,7 @@
 #include "trustee/held.h"
 #include "trustee/write/record_write.h"
 #include "trustee/write/rows.h"
-#include "vault/file_segments.h"
+#include "vault/files/file_segments.h"
 
 namespace holdfast::trustee {
 namespace {

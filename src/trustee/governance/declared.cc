@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "agreement/withholding.h"
-#include "ledger/document.h"
+#include "agreement/sections/withholding.h"
+#include "ledger/governance/document.h"
 
 namespace holdfast::trustee {
 

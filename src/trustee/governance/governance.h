@@ -61,7 +61,7 @@ class Governance {
   /// analysis::answer_json, unless the question is not whole yet, with "completions". invalid draft.question.
   Task<std::string> ask_draft(Caller caller, std::string json);
 
-  // Orders, by which parties stop something with their signature alone: ledger/order.h.
+  // Orders, by which parties stop something with their signature alone: ledger/governance/order.h.
   /// `text`: the signed order, from whoever carries it; `caller` may be nobody. From its entry on it holds. Errors,
   /// nothing being written: those of Ledger::judge_order.
   Task<OrderTaken> give_order(Caller caller, std::string text);

@@ -6,9 +6,9 @@
 #include <boost/json.hpp>
 
 #include "agreement/agreement.h"
-#include "agreement/lost_key.h"
 #include "agreement/party_names.h"
-#include "agreement/quorum.h"
+#include "agreement/signing/lost_key.h"
+#include "agreement/signing/quorum.h"
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/plain.h"

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "agreement/references.h"
+#include "agreement/sections/references.h"
 #include "base/hash.h"
 #include "disclosure/value.h"
 #include "disclosure/written/convert.h"

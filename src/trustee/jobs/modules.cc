@@ -1,5 +1,5 @@
 // The life of a sealed module, from its submission to its release and withdrawal. What may be done is the ledger's to
-// say (ledger/modules.cc); here is what it takes to do it.
+// say (ledger/modules/modules.cc); here is what it takes to do it.
 #include "trustee/jobs/modules.h"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "trustee/modules/files.h"
 
 #include "base/hash.h"
-#include "vault/cipher.h"
+#include "vault/keys/cipher.h"
 
 namespace holdfast::trustee {
 namespace {

@@ -6,7 +6,7 @@
 #include <charconv>
 
 #include "base/hash.h"
-#include "vault/cipher.h"
+#include "vault/keys/cipher.h"
 
 namespace holdfast::trustee {
 namespace {

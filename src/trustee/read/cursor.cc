@@ -1,6 +1,6 @@
 #include "trustee/read/cursor.h"
 
-#include "vault/cipher.h"
+#include "vault/keys/cipher.h"
 
 namespace holdfast::trustee {
 

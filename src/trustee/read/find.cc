@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "agreement/lookups.h"
+#include "agreement/sections/lookups.h"
 #include "base/json.h"
 #include "base/priority.h"
 #include "disclosure/lookup.h"

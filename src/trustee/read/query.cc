@@ -2,7 +2,7 @@
 // own. A count or an empty page tells something too, so it is logged and can spend a limit before it is sent.
 #include <fmt/format.h>
 
-#include "agreement/indexes.h"
+#include "agreement/sections/indexes.h"
 #include "base/hash.h"
 #include "trustee/held.h"
 #include "trustee/read/cursor.h"

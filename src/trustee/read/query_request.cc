@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "agreement/indexes.h"
+#include "agreement/sections/indexes.h"
 #include "base/json.h"
 #include "disclosure/value.h"
 #include "trustee/write/record_schema.h"

@@ -5,7 +5,7 @@
 #include "agreement/plan.h"
 #include "base/result.h"
 #include "trustee/read/partial_view.h"
-#include "vault/record.h"
+#include "vault/records/record.h"
 
 namespace holdfast::trustee {
 

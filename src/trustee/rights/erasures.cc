@@ -7,7 +7,7 @@
 #include "trustee/impl.h"
 #include "trustee/rights/legal_holds.h"
 #include "trustee/rights/rights.h"
-#include "vault/files.h"
+#include "vault/files/files.h"
 
 namespace holdfast::trustee {
 namespace {

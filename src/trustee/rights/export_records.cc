@@ -5,8 +5,8 @@
 #include <map>
 #include <set>
 
-#include "agreement/references.h"
-#include "agreement/withholding.h"
+#include "agreement/sections/references.h"
+#include "agreement/sections/withholding.h"
 #include "base/json.h"
 #include "disclosure/value.h"
 #include "trustee/files/file_name.h"

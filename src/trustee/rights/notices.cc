@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "ledger/notices_json.h"
+#include "ledger/subjects/notices_json.h"
 #include "trustee/governance/orders.h"
 #include "trustee/impl.h"
 #include "trustee/read/evidence.h"

@@ -6,7 +6,7 @@
 #include <set>
 #include <tuple>
 
-#include "ledger/disclosed.h"
+#include "ledger/subjects/disclosed.h"
 
 namespace holdfast::trustee {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "trustee/impl.h"
-#include "vault/hold_copies.h"
+#include "vault/lifecycle/hold_copies.h"
 
 namespace holdfast::trustee {
 namespace {

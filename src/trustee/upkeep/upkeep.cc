@@ -1,7 +1,7 @@
 #include "trustee/upkeep/upkeep.h"
 
 #include "trustee/impl.h"
-#include "vault/files.h"
+#include "vault/files/files.h"
 
 namespace holdfast::trustee {
 

@@ -3,8 +3,8 @@
 #include <charconv>
 #include <sstream>
 
-#include "ledger/window.h"
-#include "ledger/workloads.h"
+#include "ledger/limits/window.h"
+#include "ledger/modules/workloads.h"
 #include "sealed/provenance/json_members.h"
 #include "sealed/provenance/workload_spec.h"
 #include "trustee/workloads/requests.h"

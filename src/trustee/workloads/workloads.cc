@@ -1,8 +1,8 @@
 // What parties see of workloads and do to them.
 #include "trustee/workloads/workloads.h"
 
-#include "ledger/window.h"
-#include "ledger/workloads.h"
+#include "ledger/limits/window.h"
+#include "ledger/modules/workloads.h"
 #include "sealed/provenance/json_members.h"
 #include "trustee/workloads/requests.h"
 

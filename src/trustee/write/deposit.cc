@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <set>
 
-#include "agreement/deposits.h"
+#include "agreement/sections/deposits.h"
 #include "base/hash.h"
 #include "base/near.h"
 #include "trustee/write/record_write.h"

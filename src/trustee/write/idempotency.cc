@@ -3,7 +3,7 @@
 #include "base/hash.h"
 #include "trustee/impl.h"
 #include "trustee/write/writes.h"
-#include "vault/cipher.h"
+#include "vault/keys/cipher.h"
 
 namespace holdfast::trustee {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "agreement/plan.h"
 #include "base/result.h"
-#include "vault/record.h"
+#include "vault/records/record.h"
 
 namespace holdfast::trustee {
 

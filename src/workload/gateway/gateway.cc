@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 
-#include "ledger/workloads.h"
+#include "ledger/modules/workloads.h"
 #include "workload/filter/dns.h"
 #include "workload/gateway/vault_proxy.h"
 

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 
 #include "base/plain.h"
-#include "ledger/workloads.h"
+#include "ledger/modules/workloads.h"
 #include "workload/filter/client_hello.h"
 #include "workload/gateway/gateway.h"
 #include "workload/gateway/resolve.h"

@@ -66,7 +66,7 @@ function says(wish: Wish): string {
   }
 }
 
-/** The text that src/ledger/order.h says, byte for byte. */
+/** The text that src/ledger/governance/order.h says, byte for byte. */
 export const textAround = (agreement: string, order: string, signed: number, reason: string): string =>
   `Holdfast order\nagreement: ${agreement}\norder: ${order}\nsigned: ${rfc3339(signed)}\n${reason && `reason: ${reason}\n`}`;
 export const orderText = (agreement: string, { wish, signed, reason }: Order): string => textAround(agreement, says(wish), signed, reason);

@@ -19,8 +19,8 @@
 #include "storage/local/disk.h"
 #include "storage/rocksdb/history.h"
 #include "trustee/upkeep/whole.h"
-#include "vault/files.h"
-#include "vault/hold_copies.h"
+#include "vault/files/files.h"
+#include "vault/lifecycle/hold_copies.h"
 
 namespace holdfast::cli {
 namespace {

@@ -42,7 +42,7 @@
 #include "storage/errors.h"
 #include "storage/local/disk.h"
 #include "trustee/upkeep/whole.h"
-#include "vault/root_keys.h"
+#include "vault/keys/root_keys.h"
 #include "vault/vault.h"
 
 namespace holdfast::cli {

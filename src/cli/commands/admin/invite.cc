@@ -9,7 +9,7 @@
 #include <memory>
 #include <optional>
 
-#include "agreement/spelling.h"
+#include "agreement/syntax/spelling.h"
 #include "base/file.h"
 #include "base/plain.h"
 #include "base/secret.h"

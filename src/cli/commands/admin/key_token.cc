@@ -24,7 +24,7 @@
 #include "keys/files.h"
 #include "keys/provision.h"
 #include "keys/token_log_key.h"
-#include "vault/root_key_file.h"
+#include "vault/keys/root_key_file.h"
 
 namespace holdfast::cli {
 namespace {

@@ -34,7 +34,7 @@
 #include "server/signals.h"
 #include "trustee/handover.h"
 #include "trustee/trustee.h"
-#include "vault/root_keys.h"
+#include "vault/keys/root_keys.h"
 #include "witness/rounds/rounds.h"
 
 namespace holdfast::cli {

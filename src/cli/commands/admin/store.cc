@@ -17,7 +17,7 @@
 #include "storage/rados/library/rados.h"
 #include "storage/rocksdb/foreign_backup.h"
 #include "storage/shared.h"
-#include "vault/files.h"
+#include "vault/files/files.h"
 
 namespace holdfast::cli {
 namespace {

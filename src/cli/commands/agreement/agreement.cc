@@ -9,14 +9,14 @@
 #include <iterator>
 #include <memory>
 
-#include "agreement/basis.h"
-#include "agreement/channels.h"
+#include "agreement/checks/channels.h"
 #include "agreement/data_model_text.h"
-#include "agreement/emergency.h"
-#include "agreement/indexes.h"
-#include "agreement/lookups.h"
 #include "agreement/party_names.h"
-#include "agreement/references.h"
+#include "agreement/sections/basis.h"
+#include "agreement/sections/emergency.h"
+#include "agreement/sections/indexes.h"
+#include "agreement/sections/lookups.h"
+#include "agreement/sections/references.h"
 #include "agreement/span.h"
 #include "analysis/lint.h"
 #include "analysis/notes.h"

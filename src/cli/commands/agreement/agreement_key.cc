@@ -4,7 +4,7 @@
 #include <boost/json.hpp>
 #include <memory>
 
-#include "agreement/lost_key.h"
+#include "agreement/signing/lost_key.h"
 #include "base/plain.h"
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/groups.h"

@@ -10,7 +10,7 @@
 #include <memory>
 #include <utility>
 
-#include "agreement/yaml.h"
+#include "agreement/syntax/yaml.h"
 #include "base/plain.h"
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/agreement/draft_answers.h"

@@ -9,7 +9,7 @@
 #include <iostream>
 #include <optional>
 
-#include "agreement/spelling.h"
+#include "agreement/syntax/spelling.h"
 #include "base/plain.h"
 #include "cli/table/column_names.h"
 #include "disclosure/unicode.h"

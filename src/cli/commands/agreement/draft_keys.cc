@@ -9,8 +9,8 @@
 #include <memory>
 #include <optional>
 
+#include "agreement/syntax/yaml.h"
 #include "agreement/trial.h"
-#include "agreement/yaml.h"
 #include "base/plain.h"
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/evidence/evidence_place.h"

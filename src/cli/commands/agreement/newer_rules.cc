@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "agreement/other_packs.h"
+#include "agreement/rules/other_packs.h"
 #include "agreement/trial.h"
 #include "base/hash.h"
 #include "cli/frame/command.h"

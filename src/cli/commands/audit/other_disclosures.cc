@@ -6,7 +6,7 @@
 
 #include "base/plain.h"
 #include "cli/frame/command.h"
-#include "ledger/disclosed.h"
+#include "ledger/subjects/disclosed.h"
 
 namespace holdfast::cli {
 namespace {

@@ -16,7 +16,7 @@
 #include "cli/evidence/evidence_source.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
-#include "ledger/notices_json.h"
+#include "ledger/subjects/notices_json.h"
 #include "verify/replaced_json.h"
 #include "verify/skipped_checks.h"
 

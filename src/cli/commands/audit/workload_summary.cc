@@ -7,7 +7,7 @@
 #include "base/plain.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
-#include "ledger/workloads.h"
+#include "ledger/modules/workloads.h"
 
 namespace holdfast::cli {
 namespace {

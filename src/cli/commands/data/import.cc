@@ -13,7 +13,7 @@
 #include <thread>
 
 #include "agreement/agreement.h"
-#include "agreement/deposits.h"
+#include "agreement/sections/deposits.h"
 #include "base/hash.h"
 #include "base/near.h"
 #include "base/plain.h"

@@ -6,7 +6,7 @@
 
 #include "trustee/write/findable.h"
 #include "trustee/write/rows.h"
-#include "vault/record.h"
+#include "vault/records/record.h"
 
 namespace holdfast::cli {
 

@@ -8,7 +8,7 @@
 #include <cstdlib>
 #include <system_error>
 
-#include "vault/cipher.h"
+#include "vault/keys/cipher.h"
 
 namespace holdfast::cli {
 namespace {

@@ -8,8 +8,8 @@
 #include <filesystem>
 #include <sstream>
 
-#include "agreement/indexes.h"
-#include "agreement/lookups.h"
+#include "agreement/sections/indexes.h"
+#include "agreement/sections/lookups.h"
 #include "base/plain.h"
 #include "cli/workdir/certificates.h"
 

@@ -8,7 +8,7 @@
 #include <memory>
 #include <thread>
 
-#include "agreement/spelling.h"
+#include "agreement/syntax/spelling.h"
 #include "base/certificate_serial.h"
 #include "base/clock.h"
 #include "base/file.h"
@@ -19,7 +19,7 @@
 #include "cli/frame/passphrase.h"
 #include "cli/workdir/profile.h"
 #include "cli/workdir/serial.h"
-#include "ledger/order.h"
+#include "ledger/governance/order.h"
 #include "pki/certificates.h"
 
 namespace holdfast::cli {

@@ -2,7 +2,7 @@
 
 #include <boost/json.hpp>
 
-#include "agreement/spelling.h"
+#include "agreement/syntax/spelling.h"
 #include "base/near.h"
 #include "base/plain.h"
 #include "cli/commands/groups.h"

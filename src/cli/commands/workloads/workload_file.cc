@@ -5,8 +5,8 @@
 #include <boost/algorithm/string/replace.hpp>
 #include <filesystem>
 
-#include "agreement/spelling.h"
-#include "agreement/terms.h"
+#include "agreement/syntax/spelling.h"
+#include "agreement/syntax/terms.h"
 #include "base/file.h"
 #include "base/plain.h"
 #include "cli/frame/command.h"

@@ -17,7 +17,7 @@
 #include "cli/commands/workloads/server_control.h"
 #include "cli/commands/workloads/workload_settings.h"
 #include "cli/workdir/certificates.h"
-#include "ledger/workloads.h"
+#include "ledger/modules/workloads.h"
 #include "workload/runner.h"
 #include "workload/sandbox/output_log.h"
 

@@ -6,7 +6,7 @@
 #include <memory>
 #include <set>
 
-#include "agreement/spelling.h"
+#include "agreement/syntax/spelling.h"
 #include "base/plain.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/commands/workloads/workload_file.h"

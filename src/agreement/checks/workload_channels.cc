@@ -1,0 +1,132 @@
+#include "agreement/checks/workload_channels.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+
+#include "agreement/checks/spread.h"
+
+namespace holdfast::agreement {
+namespace {
+
+/// Marks the parties whose data can arrive at `target`: by ownership, operation or sharing, or through other workloads.
+std::vector<bool> upstream_parties(const Plan& plan, const Spread& spread, PartyIndex target) {
+  std::vector<bool> out(plan.parties.size());
+  std::vector<PartyIndex> pending{target};
+  while (!pending.empty()) {
+    const PartyIndex reached = pending.back();
+    pending.pop_back();
+    if (out[reached]) continue;
+    out[reached] = true;
+    for (std::size_t from = 0; from < plan.parties.size(); ++from) {
+      const auto party = static_cast<PartyIndex>(from);
+      if (!out[party] && spread.distance(party, reached)) pending.push_back(party);
+    }
+    for (const Channel& channel : plan.channels) {
+      if (channel.workload && channel.to == reached) pending.push_back(plan.workloads[*channel.workload].party);
+    }
+  }
+  return out;
+}
+
+/// A set of data in which a value in the clear replaces all its other forms.
+class Holdings {
+ public:
+  void add(Datum datum) {
+    datum.reader.reset();
+    std::vector<Datum>& forms = by_item_[{datum.kind, datum.collection, datum.field}];
+    const auto includes_it = [&](const Datum& held) {
+      return held.level == Level::clear || (held.level == datum.level && held.form == datum.form);
+    };
+    if (std::ranges::any_of(forms, includes_it)) return;
+    if (datum.level == Level::clear) forms.clear();
+    forms.push_back(datum);
+  }
+
+  /// A party holds whatever it deposits.
+  void add_deposits(const Plan& plan, PartyIndex party) {
+    for (std::size_t index = 0; index < plan.collections.size(); ++index) {
+      const Collection& collection = plan.collections[index];
+      if (std::ranges::count(collection.depositors, party) == 0) continue;
+      for (std::size_t field = 0; field < collection.fields.size(); ++field) {
+        add({Datum::Kind::field, static_cast<CollectionIndex>(index), static_cast<FieldIndex>(field)});
+      }
+    }
+  }
+
+  std::vector<Datum> list() const {
+    std::vector<Datum> out;
+    for (const auto& [item, forms] : by_item_) out.insert(out.end(), forms.begin(), forms.end());
+    return out;
+  }
+
+ private:
+  std::map<std::tuple<Datum::Kind, CollectionIndex, FieldIndex>, std::vector<Datum>> by_item_;
+};
+
+}  // namespace
+
+void list_workload_channels(const Plan& plan, std::vector<Channel>& out) {
+  for (std::size_t index = 0; index < plan.workloads.size(); ++index) {
+    const Workload& workload = plan.workloads[index];
+    const auto add = [&](Channel::Kind kind, PartyIndex to, std::uint32_t line, std::size_t endpoint = 0) {
+      out.push_back({kind, to, {}, {}, line, static_cast<WorkloadIndex>(index), static_cast<std::uint16_t>(endpoint)});
+    };
+    for (std::size_t i = 0; i < workload.destinations.size(); ++i) {
+      add(Channel::Kind::destination, workload.destinations[i].party, workload.destinations[i].line, i);
+    }
+    for (std::size_t i = 0; i < workload.ports.size(); ++i) {
+      const PublishedPort& port = workload.ports[i];
+      if (port.party) add(Channel::Kind::published_port, *port.party, port.line, i);
+    }
+    add(Channel::Kind::workload_host, plan.trustee(), workload.line);
+    for (const PartyIndex auditor : plan.auditors) add(Channel::Kind::workload_audit, auditor, workload.line);
+  }
+}
+
+void find_workload_holdings(Plan& plan) {
+  if (plan.workloads.empty()) return;
+  const Spread spread(plan.parties);
+  for (Workload& workload : plan.workloads) {
+    const std::vector<bool> upstream = upstream_parties(plan, spread, workload.party);
+    Holdings holdings;
+    for (const Channel& channel : plan.channels) {
+      if (channel.workload || !channel.to || !upstream[*channel.to]) continue;
+      for (const Datum& datum : carried_by(plan, channel)) holdings.add(datum);
+    }
+    for (const Workload& source : plan.workloads) {
+      if (!upstream[source.party]) continue;
+      holdings.add_deposits(plan, source.party);
+      for (const FieldIndex collected : source.collects) holdings.add({Datum::Kind::collected, 0, collected});
+    }
+    workload.holds = std::make_shared<const std::vector<Datum>>(holdings.list());
+  }
+}
+
+std::vector<Datum> carried_by_workload(const Plan& plan, const Channel& channel) {
+  std::vector<Datum> out = *plan.workloads[channel.workload.value_or(0)].holds;
+  for (Datum& datum : out) datum.line = channel.line;
+  return out;
+}
+
+std::string describe_workload_channel(const Plan& plan, const Channel& channel) {
+  const Workload& workload = plan.workloads[channel.workload.value_or(0)];
+  if (channel.kind == Channel::Kind::destination) {
+    const Destination& destination = workload.destinations[channel.endpoint];
+    return fmt::format("receives whatever workload '{}' sends to its destination '{}' ({})", workload.name,
+                       destination.name, destination.address());
+  }
+  if (channel.kind == Channel::Kind::published_port) {
+    return fmt::format("receives whatever workload '{}' sends from its port '{}'", workload.name,
+                       workload.ports[channel.endpoint].name);
+  }
+  if (channel.kind == Channel::Kind::workload_host) {
+    return fmt::format("hosts workload '{}' and reads its output", workload.name);
+  }
+  return fmt::format("reads the byte counts and blocked attempts of workload '{}', in which it could spell data",
+                     workload.name);
+}
+
+}  // namespace holdfast::agreement

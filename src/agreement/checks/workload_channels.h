@@ -1,0 +1,18 @@
+// The channels of confined workloads. The gateway cannot see into a connection, so each carries all that its workload
+// holds.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "agreement/checks/channels.h"
+
+namespace holdfast::agreement {
+
+void list_workload_channels(const Plan& plan, std::vector<Channel>& out);
+/// Fills Workload::holds. Plan::channels must be complete.
+void find_workload_holdings(Plan& plan);
+std::vector<Datum> carried_by_workload(const Plan& plan, const Channel& channel);
+std::string describe_workload_channel(const Plan& plan, const Channel& channel);
+
+}  // namespace holdfast::agreement

@@ -1,0 +1,89 @@
+// `by`: what opens a flow that is shut otherwise.
+#include "agreement/sections/emergency.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "agreement/agreement.h"
+#include "agreement/span.h"
+#include "agreement/syntax/terms.h"
+
+namespace holdfast::agreement {
+namespace {
+
+constexpr std::array<std::string_view, 2> kBys{"emergency", "request"};
+/// What only a flow that gives by request says.
+constexpr std::array<std::string_view, 3> kOfRequest{"approved-by", "for-at-most", "subjects-at-most"};
+
+void check_emergency(const Node& node, const Flow& flow, Draft& draft) {
+  if (!draft.has_emergency) {
+    draft.findings.add(
+        "agreement.emergency.undeclared", node.at,
+        "nobody could open this flow: 'changes' does not say who declares an emergency, and for how long "
+        "(emergency: {signed-by: any 2, for-at-most: 4h})");
+  }
+  if (flow.makes) {
+    draft.findings.add("agreement.product.stays", node.at,
+                       "nothing leaves by this flow, so an emergency would open nothing");
+  }
+}
+
+}  // namespace
+
+std::string describe_by(const Plan& plan, const Flow& flow) {
+  switch (flow.by) {
+    case Flow::By::itself:
+      return "";
+    case Flow::By::request:
+      return fmt::format("by request alone, each approved by {}, for at most {} {} and {}",
+                         plan.parties[flow.request->approver].name, flow.request->subjects,
+                         flow.request->subjects == 1 ? "subject" : "subjects", span_text(flow.request->at_most));
+    case Flow::By::emergency:
+      break;
+  }
+  return fmt::format("in an emergency alone, which {} declare, for at most {}",
+                     plan.change_emergency ? describe(plan, *plan.change_emergency) : "nobody may",
+                     span_text(plan.emergency_at_most));
+}
+
+std::string_view describe_by_briefly(const Flow& flow) {
+  switch (flow.by) {
+    case Flow::By::itself:
+      return "";
+    case Flow::By::request:
+      return "by request alone";
+    case Flow::By::emergency:
+      break;
+  }
+  return "in an emergency alone";
+}
+
+void read_by(const Terms& terms, Flow& flow, Draft& draft) {
+  const Node* const node = terms.optional("by");
+  const std::string* text = node ? text_of(*node, "emergency or request", draft.findings) : nullptr;
+  const bool known = text && std::ranges::find(kBys, *text) != kBys.end();
+  if (text && !known) {
+    draft.findings.add_unknown(
+        "agreement.by.unknown", node->at, *text,
+        "opens no flow; expected 'emergency' or 'request', or leave 'by' out for one that is always open", kBys);
+  }
+  if (known && *text == "request") {
+    flow.by = Flow::By::request;
+    return read_request(terms, node->at, flow, draft);
+  }
+  if (known) {
+    flow.by = Flow::By::emergency;
+    check_emergency(*node, flow, draft);
+  }
+  if (node && !known) return;
+  for (const std::string_view term : kOfRequest) {
+    if (const Node* misplaced = terms.optional(term)) {
+      draft.findings.add("agreement.request.term", misplaced->at,
+                         fmt::format("'{}' belongs to a flow that gives by request: 'by: request'", term));
+    }
+  }
+}
+
+}  // namespace holdfast::agreement

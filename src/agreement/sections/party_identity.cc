@@ -1,0 +1,66 @@
+#include "agreement/sections/party_identity.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "base/plain.h"
+
+namespace holdfast::agreement {
+namespace {
+
+constexpr std::size_t kLegalNameCharactersMax = 200, kContactCharactersMax = 300;
+
+/// The scalar without the spaces and line feeds at its end, which a block scalar has.
+std::string trimmed_scalar(const std::string& text) { return text.substr(0, text.find_last_not_of(" \n") + 1); }
+
+/// Why `line` cannot be shown as one line of text. Empty if it can.
+std::string line_problem(std::string_view line, std::size_t characters_max) {
+  if (line.empty()) return "is empty; fill it in or remove the term";
+  if (line.find('\n') != std::string_view::npos) return "has several lines; separate them with commas";
+  // The document's bytes are checked already, but an escape in double quotes can produce any character.
+  if (!is_plain_line(line)) return "has a control character, or one that changes the direction of writing; remove it";
+  const auto starts_character = [](char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; };
+  const auto characters = static_cast<std::size_t>(std::ranges::count_if(line, starts_character));
+  if (characters <= characters_max) return {};
+  return fmt::format("has {} characters; at most {} are allowed", characters, characters_max);
+}
+
+/// Why a contact that starts like a URL (RFC 3986, section 3) is refused. Empty for any other text.
+std::string url_problem(std::string_view contact) {
+  if (contact.starts_with("mailto:")) return "starts with 'mailto:'; write only the e-mail address";
+  constexpr std::string_view kSeparator = "://";
+  const std::size_t end = contact.find_first_of(": ");
+  if (end == std::string_view::npos || !contact.substr(end).starts_with(kSeparator)) return {};
+  if (contact.substr(0, end) != "https") return "is a URL that does not start with 'https://'";
+  const std::string_view rest = contact.substr(end + kSeparator.size());
+  const std::string_view authority = rest.substr(0, rest.find_first_of("/?# "));
+  if (authority.empty()) return "is a URL without a host";
+  // In https://bank.example@other.example, a reader takes the user name for the host.
+  if (authority.find('@') != std::string_view::npos) return "is a URL with a user name; remove the part up to '@'";
+  return {};
+}
+
+}  // namespace
+
+void read_identity(const Terms& terms, Party& party, Findings& findings) {
+  const Node* const name = terms.optional("legal-name");
+  if (const std::string* text = name ? text_of(*name, "the party's registered name", findings) : nullptr) {
+    party.legal_name = trimmed_scalar(*text);
+    const std::string problem = line_problem(party.legal_name, kLegalNameCharactersMax);
+    if (!problem.empty()) findings.add("agreement.party.name", name->at, fmt::format("the legal name {}", problem));
+  }
+  const Node* const contact = terms.optional("contact");
+  constexpr std::string_view kContact = "an e-mail address, an https URL or a postal address";
+  if (const std::string* text = contact ? text_of(*contact, kContact, findings) : nullptr) {
+    party.contact = trimmed_scalar(*text);
+    std::string problem = line_problem(party.contact, kContactCharactersMax);
+    if (problem.empty()) problem = url_problem(party.contact);
+    if (!problem.empty()) findings.add("agreement.party.contact", contact->at, fmt::format("the contact {}", problem));
+  }
+}
+
+}  // namespace holdfast::agreement

@@ -1,0 +1,72 @@
+// `by: request`: a flow that gives nothing but by tickets, each asked for and approved by itself.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "agreement/syntax/spelling.h"
+#include "agreement/syntax/terms.h"
+
+namespace holdfast::agreement {
+namespace {
+
+/// Whoever is counted under a ticket is kept in memory while it lasts.
+constexpr std::uint64_t kSubjectsMax = 1000;
+
+/// Who runs `party` in the end.
+PartyIndex head_of(const Plan& plan, PartyIndex party) {
+  for (std::size_t steps = 0; plan.parties[party].operated_by && steps <= plan.parties.size(); ++steps) {
+    party = *plan.parties[party].operated_by;
+  }
+  return party;
+}
+
+std::optional<PartyIndex> read_approver(const Node& node, const Flow& flow, Draft& draft) {
+  const std::string* text = text_of(node, "a role or a party, such as trustee", draft.findings);
+  const auto meant = text ? parties_meant(node, draft) : std::vector<PartyIndex>();
+  if (meant.empty()) return std::nullopt;
+  const Party& who = draft.plan.parties[meant.front()];
+  if (meant.size() > 1 || who.role == Role::recipient) {
+    draft.findings.add("agreement.request.approver", node.at,
+                       meant.size() > 1 ? fmt::format("several parties have the role {}; name one of them", *text)
+                                        : fmt::format("'{}' has no key, so it cannot approve anything", who.name));
+    return std::nullopt;
+  }
+  if (head_of(draft.plan, meant.front()) == head_of(draft.plan, flow.to)) {
+    draft.findings.add("agreement.request.approver", node.at,
+                       fmt::format("'{}' would approve its own requests, or those of a party that it operates; name "
+                                   "another",
+                                   who.name));
+  }
+  return meant.front();
+}
+
+}  // namespace
+
+void read_request(const Terms& terms, Position at, Flow& flow, Draft& draft) {
+  if (flow.kind != Flow::Kind::gives) {
+    draft.findings.add("agreement.request.kind", at,
+                       "a ticket is for fields of some people, and this flow gives no fields; leave 'by' out");
+  }
+  Request request;
+  if (const Node* node = terms.required("approved-by", "who approves each request, such as trustee")) {
+    if (const auto approver = read_approver(*node, flow, draft)) request.approver = *approver;
+  }
+  if (const Node* node = terms.required("for-at-most", "how long a ticket lasts at most, such as 4h")) {
+    const std::string* text = text_of(*node, "a duration such as 4h", draft.findings);
+    const auto at_most = text ? parse_duration(*text) : std::nullopt;
+    if (text && !at_most) {
+      add_expected("agreement.duration.malformed", *node, "a duration such as 4h or 2d", draft.findings);
+    }
+    request.at_most = at_most.value_or(request.at_most);
+  }
+  if (const Node* node = terms.required("subjects-at-most", "of how many people a ticket is at most, such as 20")) {
+    const auto most = number_of(*node, "a number of people from 1 to 1000", kSubjectsMax, draft.findings);
+    if (most && *most == 0) {
+      add_expected("agreement.number.malformed", *node, "a number of people from 1 to 1000", draft.findings);
+    }
+    request.subjects = static_cast<std::uint32_t>(most.value_or(0));
+  }
+  flow.request = request;
+}
+
+}  // namespace holdfast::agreement

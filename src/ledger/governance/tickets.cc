@@ -1,0 +1,319 @@
+// Flows that give by request alone: a party asks with a purpose, another approves, and each release counts against the
+// ticket that it names.
+#include "ledger/governance/tickets.h"
+
+#include <algorithm>
+
+#include "agreement/sections/emergency.h"
+#include "base/plain.h"
+#include "ledger/state.h"
+
+namespace holdfast::ledger {
+namespace {
+
+using State = Ledger::Ticket::State;
+
+/// So many of a flow wait or are open at once, since each is kept in memory.
+constexpr std::size_t kTicketsMax = 1000;
+/// So many are kept of all, for whoever asks what became of one: the oldest that are over go first.
+constexpr std::size_t kTicketsKept = 2000;
+constexpr std::size_t kPurposeBytesMax = 500;
+
+/// Of an order that was read: digits, below 2^53.
+std::uint64_t number_in(const Order& order) {
+  std::uint64_t out = 0;
+  for (const char digit : order.name) out = out * 10 + static_cast<std::uint64_t>(digit - '0');
+  return out;
+}
+
+std::string name_of(std::uint64_t number) { return "ticket " + std::to_string(number); }
+
+}  // namespace
+
+// ---- What is kept
+
+const Ledger::Ticket* Tickets::find(std::uint64_t number) const {
+  const auto found = all_.find(number);
+  return found == all_.end() ? nullptr : &found->second.ticket;
+}
+
+Tickets::Held* Tickets::held(std::uint64_t number) {
+  const auto found = all_.find(number);
+  return found == all_.end() ? nullptr : &found->second;
+}
+
+std::vector<Ledger::Ticket> Tickets::all() const {
+  std::vector<Ticket> out;
+  for (const auto& [number, held] : all_) out.push_back(held.ticket);
+  return out;
+}
+
+std::uint64_t Tickets::lowest_free_number() const {
+  constexpr std::uint64_t kAboveAnyIndex = std::uint64_t{1} << 40;
+  return std::max(kAboveAnyIndex, all_.empty() ? 0 : all_.rbegin()->first) + 1;
+}
+
+bool Tickets::any_open(std::string_view flow, UnixMillis at) const {
+  return std::ranges::any_of(
+      all_, [&](const auto& each) { return each.second.ticket.stands(at) && each.second.ticket.flow == flow; });
+}
+
+std::size_t Tickets::count(std::string_view flow, UnixMillis at) const {
+  return static_cast<std::size_t>(std::ranges::count_if(all_, [&](const auto& each) {
+    const Ticket& ticket = each.second.ticket;
+    return ticket.flow == flow && (ticket.stands(at) || ticket.waits(at));
+  }));
+}
+
+bool Tickets::counts(std::uint64_t number, const Pseudonym& subject) const {
+  const auto found = all_.find(number);
+  return found != all_.end() && found->second.subjects.contains(subject);
+}
+
+void Tickets::add(Ticket asked) {
+  const std::uint64_t number = asked.number;
+  const UnixMillis now = asked.asked_at;
+  for (auto& each : all_) {
+    if (!each.second.ticket.stands(now)) each.second.subjects = {};
+  }
+  all_.emplace(number, Held{std::move(asked), {}});
+  for (auto each = all_.begin(); each != all_.end() && all_.size() > kTicketsKept;) {
+    const Ticket& ticket = each->second.ticket;
+    each = ticket.stands(now) || ticket.waits(now) ? std::next(each) : all_.erase(each);
+  }
+}
+
+void Tickets::take(const Ledger::Suspension& given) {
+  Held* const found = given.says.what == Order::What::ticket ? held(number_in(given.says)) : nullptr;
+  if (!found) return;
+  Ticket& ticket = found->ticket;
+  ticket.answer = given;
+  if (given.says.does == Order::Does::approve) {
+    ticket.state = State::approved;
+    ticket.lasts = given.says.lasts.value_or(std::chrono::minutes(0));
+    ticket.subjects_most = given.says.subjects;
+    ticket.until = given.since + std::chrono::milliseconds(ticket.lasts).count();
+  } else {
+    ticket.state = State::refused;
+    ticket.until = given.since;
+    found->subjects = {};
+  }
+}
+
+void Tickets::end(std::uint64_t number, std::string_view by, UnixMillis at) {
+  Held* const found = held(number);
+  if (!found || found->ticket.state == State::refused || found->ticket.state == State::ended) return;
+  found->ticket.state = State::ended;
+  found->ticket.ended_by = by;
+  found->ticket.until = std::min(found->ticket.until, at);
+  found->subjects = {};
+}
+
+void Tickets::end_all(UnixMillis at) {
+  for (const auto& each : all_) end(each.first, "", at);
+}
+
+void Tickets::spend(std::uint64_t number, std::string_view flow, const Pseudonym& subject) {
+  Held* const found = held(number);
+  if (!found || found->ticket.flow != flow) return;
+  ++found->ticket.releases;
+  // A forged log may have more of them: they are findings, and counted no further.
+  if (found->subjects.size() <= found->ticket.subjects_most && !found->subjects.contains(subject)) {
+    found->subjects.add(subject);
+    ++found->ticket.subjects;
+  }
+}
+
+void Tickets::encode(SnapshotWriter& writer) const {
+  Bytes& out = writer.bytes();
+  put_varint(out, all_.size());
+  for (const auto& [number, held] : all_) {
+    const Ticket& each = held.ticket;
+    put_varint(out, number);
+    put_sized(out, each.flow);
+    put_sized(out, each.party);
+    put_sized(out, each.purpose);
+    put_u64(out, static_cast<std::uint64_t>(each.asked_at));
+    put_u64(out, static_cast<std::uint64_t>(each.until));
+    put_varint(out, static_cast<std::uint64_t>(each.lasts.count()));
+    for (const std::uint64_t count : {each.subjects_most, each.subjects, each.releases}) put_varint(out, count);
+    out.push_back(static_cast<char>(each.state));
+    put_sized(out, each.ended_by);
+    out.push_back(each.answer ? 1 : 0);
+    if (each.answer) put_suspension(out, *each.answer);
+    held.subjects.encode(writer);
+  }
+}
+
+void Tickets::decode(SnapshotReader& in) {
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    Held held;
+    Ticket& each = held.ticket;
+    each.number = in.varint();
+    each.flow = in.sized();
+    each.party = in.sized();
+    each.purpose = in.sized();
+    each.asked_at = static_cast<UnixMillis>(in.u64());
+    each.until = static_cast<UnixMillis>(in.u64());
+    each.lasts = std::chrono::minutes(static_cast<std::int64_t>(in.varint()));
+    for (std::uint64_t* count : {&each.subjects_most, &each.subjects, &each.releases}) *count = in.varint();
+    const std::uint8_t state = in.u8();
+    if (state > static_cast<std::uint8_t>(State::ended)) return in.fail();
+    each.state = static_cast<State>(state);
+    each.ended_by = in.sized();
+    const std::uint8_t answered = in.u8();
+    if (answered > 1) return in.fail();
+    if (answered == 1) each.answer = take_suspension(in);
+    held.subjects.decode(in);
+    const std::uint64_t number = each.number;
+    if (!all_.emplace(number, std::move(held)).second) return in.fail();
+  }
+  if (empty()) in.fail();  // then the snapshot has no place for them
+}
+
+// ---- What is right
+
+Result<void> Ledger::State::may_ask(const evidence::TicketAsked& asked, std::string_view party, UnixMillis at) const {
+  const auto index = find_flow(asked.flow);
+  const agreement::Flow* const flow = index ? &plan->flows[*index] : nullptr;
+  if (!flow || plan->parties[flow->to].name != party) {
+    return fail(Code::refused, "release.recipient", shown(asked.flow),
+                "the agreement in force has no such flow to this party");
+  }
+  if (!flow->request) {
+    return fail(Code::refused, "ticket.needless", flow->name,
+                "this flow takes no tickets: only one that is 'by: request' in the agreement does");
+  }
+  HF_CHECK(in_term(*flow, at));
+  if (asked.purpose.empty() || asked.purpose.size() > kPurposeBytesMax || !is_plain_line(asked.purpose)) {
+    return fail(Code::invalid, "ticket.purpose", flow->name,
+                "say what for, on one line of at most " + std::to_string(kPurposeBytesMax) +
+                    " bytes; everybody can read it in the evidence, so name nobody");
+  }
+  const auto most = std::chrono::duration_cast<std::chrono::minutes>(flow->request->at_most).count();
+  if (asked.minutes == 0 || asked.minutes > static_cast<std::uint64_t>(most) || asked.subjects == 0 ||
+      asked.subjects > flow->request->subjects) {
+    return fail(Code::refused, "ticket.large", flow->name,
+                "by the agreement a ticket of this flow is for 1 to " + std::to_string(most) + " minutes and 1 to " +
+                    std::to_string(flow->request->subjects) + " subjects");
+  }
+  if (asked.ticket && *asked.ticket < tickets.lowest_free_number()) {
+    return fail(Code::conflict, "ticket.number", flow->name,
+                "a ticket that states its number must have one above 2^40 and above those of all earlier tickets");
+  }
+  if (tickets.count(flow->name, at) < kTicketsMax) return {};
+  return fail(Code::refused, "ticket.many", flow->name,
+              std::to_string(kTicketsMax) + " tickets of this flow wait or are open; end what is not needed");
+}
+
+const agreement::Request* Ledger::State::request_of(std::string_view flow) const {
+  const auto index = find_flow(flow);
+  return index && plan->flows[*index].request ? &*plan->flows[*index].request : nullptr;
+}
+
+Result<void> Ledger::State::may_answer(const Order& order, const std::vector<agreement::PartyIndex>& signed_by,
+                                       UnixMillis at) const {
+  const std::uint64_t number = number_in(order);
+  const Ticket* const ticket = tickets.find(number);
+  const agreement::Request* const request = request_of(order.flow);
+  if (!ticket || !request || ticket->flow != order.flow) {
+    return fail(Code::not_found, "ticket.unknown", order.name,
+                "nobody asked for this ticket by this flow (holdfast ticket list)");
+  }
+  const bool approves = order.does == Order::Does::approve;
+  if (!ticket->waits(at) && (approves || !ticket->stands(at))) {
+    return fail(Code::conflict, "ticket.answered", ticket->flow,
+                name_of(number) + " waits for no answer: it is " + std::string(ticket->state_at(at)));
+  }
+  if (approves && (*order.lasts > ticket->lasts || order.subjects > ticket->subjects_most)) {
+    return fail(Code::refused, "ticket.large", ticket->flow,
+                name_of(number) + " was asked for less: for " + std::to_string(ticket->lasts.count()) +
+                    " minutes and " + std::to_string(ticket->subjects_most) + " subjects");
+  }
+  if (std::ranges::find(signed_by, request->approver) != signed_by.end()) return {};
+  return fail(Code::refused, "ticket.approver", ticket->flow,
+              "the agreement has '" + plan->parties[request->approver].name +
+                  "' approve or refuse what is asked for by this flow, and this is signed by another");
+}
+
+Result<void> Ledger::State::may_end(const evidence::TicketEnded& ended, std::string_view party, UnixMillis at) const {
+  const Ticket* const ticket = tickets.find(ended.ticket);
+  if (!ticket || (!ticket->stands(at) && !ticket->waits(at))) {
+    return fail(Code::not_found, "ticket.unknown", std::to_string(ended.ticket),
+                "no ticket of this number waits or is open");
+  }
+  const agreement::Request* const request = request_of(ticket->flow);
+  const bool approver = request && plan->parties[request->approver].name == party;
+  return approver || ticket->party == party || is_trustee(party) ? Result<void>() : wrong_party(party, "ticket.ended");
+}
+
+Result<void> Ledger::State::by_ticket(const agreement::Flow& flow, const std::optional<std::uint64_t>& number,
+                                      UnixMillis at) const {
+  if (!flow.request) {
+    if (!number) return {};
+    return fail(Code::refused, "ticket.needless", flow.name, "this flow takes no tickets, and the entry names one");
+  }
+  if (!number) {
+    return fail(Code::refused, "ticket.missing", flow.name,
+                "this flow gives " + agreement::describe_by(*plan, flow) + ". Ask for a ticket (holdfast ticket ask " +
+                    flow.name + " --purpose '…'), and name it: --ticket NUMBER, or the header Holdfast-Ticket");
+  }
+  const Ticket* const ticket = tickets.find(*number);
+  if (!ticket || ticket->flow != flow.name) {
+    return fail(Code::refused, "ticket.unknown", flow.name,
+                "nobody asked for " + name_of(*number) + " by this flow, or it ended long ago (holdfast ticket list)");
+  }
+  if (ticket->stands(at)) return {};
+  if (ticket->waits(at)) {
+    return fail(Code::refused, "ticket.waits", flow.name,
+                name_of(*number) + " waits for '" + plan->parties[flow.request->approver].name + "' to approve it");
+  }
+  if (ticket->state == Ticket::State::refused) {
+    return fail(Code::refused, "ticket.refused", flow.name,
+                name_of(*number) + " was refused at " + to_rfc3339(ticket->until) + ": " + ticket->answer->says.reason);
+  }
+  const std::string how = ticket->state == Ticket::State::asked ? "was not answered within 7 days"
+                                                                : "ended at " + to_rfc3339(ticket->until);
+  return fail(Code::refused, "ticket.ended", flow.name,
+              name_of(*number) + " " + how + "; ask for another: holdfast ticket ask " + flow.name);
+}
+
+Result<void> Ledger::State::within_ticket(const std::optional<std::uint64_t>& number, const Pseudonym& subject) const {
+  const Ticket* const ticket = number ? tickets.find(*number) : nullptr;
+  if (!ticket || ticket->subjects < ticket->subjects_most || tickets.counts(*number, subject)) return {};
+  return fail(Code::refused, "ticket.spent", ticket->flow,
+              name_of(*number) + " has reached its limit on subjects (" + std::to_string(ticket->subjects_most) +
+                  "); those can still be read. For others, request another ticket: holdfast ticket ask " +
+                  ticket->flow);
+}
+
+void Ledger::State::take_ticket(std::uint64_t index, const evidence::Entry& entry, const evidence::TicketAsked& asked) {
+  Ticket ticket;
+  ticket.number = asked.ticket.value_or(index);
+  ticket.flow = asked.flow;
+  ticket.party = entry.party;
+  ticket.purpose = asked.purpose;
+  ticket.asked_at = std::max(entry.at, newest_at);
+  ticket.until = ticket.asked_at + kOrderLasts.count();
+  ticket.lasts = std::chrono::minutes(static_cast<std::int64_t>(asked.minutes));
+  ticket.subjects_most = asked.subjects;
+  tickets.add(std::move(ticket));
+}
+
+std::string_view Ledger::Ticket::state_at(UnixMillis now) const {
+  if (waits(now)) return "waiting";
+  if (stands(now)) return "open";
+  return state == State::refused ? "refused" : "ended";
+}
+
+std::vector<Ledger::Ticket> Ledger::tickets() const { return state_->tickets.all(); }
+std::uint64_t Ledger::lowest_free_ticket() const { return state_->tickets.lowest_free_number(); }
+const Ledger::Ticket* Ledger::ticket(std::uint64_t number) const { return state_->tickets.find(number); }
+
+Result<void> Ledger::by_ticket(agreement::FlowIndex flow, const std::optional<std::uint64_t>& ticket,
+                               UnixMillis now) const {
+  HF_ASSERT(state_->plan && flow < state_->plan->flows.size());
+  return state_->by_ticket(state_->plan->flows[flow], ticket, time(now));
+}
+
+}  // namespace holdfast::ledger

@@ -1,0 +1,182 @@
+// When an entry about a confined workload is valid. The server and `verify` both apply these rules.
+#include <algorithm>
+
+#include "base/plain.h"
+#include "ledger/limits/window.h"
+#include "ledger/state.h"
+
+namespace holdfast::ledger {
+
+class WorkloadRules {
+ public:
+  WorkloadRules(const Ledger::State& state, UnixMillis at) : state_(state), plan_(*state.plan), at_(at) {}
+
+  Result<void> check(const evidence::Entry& entry, const evidence::WorkloadStarted& started) const {
+    HF_CHECK(of_gateway(entry, started.workload));
+    HF_CHECK(state_.in_term(at_));
+    HF_TRY(const Ledger::ReleasedModule* const release, in_force(started.workload, started.hash, started.version));
+    HF_TRY(const SignedStatement signed_statement, read_statement(state_.documents, release->statement));
+    const auto& spec = signed_statement.statement.workload;
+    if (!spec || spec->images() != started.images) {
+      return fail(Code::refused, "workload.images", shown(started.workload),
+                  "the images are not those of the release that the parties signed");
+    }
+    if (is_machine_name(started.machine)) return {};
+    return fail(Code::invalid, "workload.machine", shown(started.machine),
+                "a machine's name has 1 to 253 letters, digits, '-', '_' and '.'");
+  }
+
+  /// An instance can be stopped after its workload has left the agreement.
+  Result<void> check(const evidence::Entry& entry, const evidence::WorkloadStopped& stopped) const {
+    if (!state_.is_trustee(entry.party)) {
+      HF_TRY(const agreement::Workload* const workload, declared(stopped.workload));
+      if (const std::string& party = plan_.parties[workload->party].name; party != entry.party) {
+        return fail(Code::refused, "party.wrong", shown(entry.party),
+                    "only the trustee can stop a workload; parties that may suspend can close its ports and "
+                    "destinations with 'holdfast suspend " +
+                        party + "'");
+      }
+    }
+    HF_CHECK(running(stopped.workload, stopped.instance));
+    return {};
+  }
+
+  Result<void> check(const evidence::Entry& entry, const evidence::WorkloadConnected& connected) const {
+    return may_reserve(entry, connected.reserved);
+  }
+  Result<void> check(const evidence::Entry& entry, const evidence::WorkloadReserved& reserved) const {
+    return may_reserve(entry, reserved.reserved);
+  }
+
+  /// Totals are accepted during a suspension and after a stop, because they describe the time before.
+  Result<void> check(const evidence::Entry& entry, const evidence::WorkloadTraffic& traffic) const {
+    HF_TRY(const agreement::Workload* const workload, of_gateway(entry, traffic.workload));
+    HF_TRY(const Workloads::Instance* const instance, known(traffic.workload, traffic.instance));
+    const agreement::Destination* destination = workload->find_destination(traffic.endpoint);
+    if (!destination && !workload->find_port(traffic.endpoint)) return undeclared_endpoint(traffic.endpoint);
+    if (entry.is_withheld() || state_.partial || traffic.returned == 0) return {};
+    if (destination && traffic.returned <= Workloads::returnable(*instance, *destination, traffic.sent, at_)) return {};
+    return fail(Code::refused, "workload.returned", shown(traffic.endpoint),
+                "the instance returns more bytes than it has left of its reservations in this window");
+  }
+
+  Result<void> check(const evidence::Entry& entry, const evidence::WorkloadBlocked& blocked) const {
+    HF_CHECK(of_gateway(entry, blocked.workload));
+    HF_CHECK(known(blocked.workload, blocked.instance));
+    const auto is_printable = [](const std::string& text) {
+      return text.size() <= kAttemptBytesMax && is_plain_line(text);
+    };
+    if (blocked.attempts.size() == blocked.counts.size() && blocked.attempts.size() <= kAttemptsPerEntryMax &&
+        std::ranges::all_of(blocked.attempts, is_printable)) {
+      return {};
+    }
+    return fail(Code::invalid, "workload.attempts", "",
+                "expected at most 64 attempts, each one line of at most 300 bytes and each with a count");
+  }
+
+  Result<void> check(const evidence::Entry& entry, const evidence::WorkloadLogRead& read) const {
+    HF_CHECK(declared(read.workload));
+    return state_.is_trustee(entry.party) ? Result<void>() : wrong_party(entry.party, entry.kind());
+  }
+
+  /// Ledger::judge sends only the kinds above here.
+  Result<void> check(const evidence::Entry& entry, const auto&) const { return wrong_party(entry.party, entry.kind()); }
+
+  /// The instance runs the release that is in force.
+  Result<const agreement::Workload*> current(std::string_view name, std::uint64_t index) const {
+    HF_TRY(const agreement::Workload* const workload, declared(name));
+    HF_TRY(const Workloads::Instance* const instance, running(name, index));
+    HF_CHECK(in_force(name, instance->release, instance->version));
+    return workload;
+  }
+
+  Result<void> may_send(const agreement::Workload& workload, std::optional<agreement::PartyIndex> to) const {
+    HF_CHECK(state_.in_term(at_));
+    HF_CHECK(state_.may_receive(plan_.parties[workload.party].name, at_));
+    return to ? state_.may_receive(plan_.parties[*to].name, at_) : Result<void>();
+  }
+
+ private:
+  static tl::unexpected<Error> undeclared_endpoint(std::string_view name) {
+    return fail(Code::refused, "workload.destination", shown(name),
+                "the agreement in force gives the workload no such destination or port");
+  }
+
+  Result<const agreement::Workload*> declared(std::string_view name) const {
+    if (const agreement::Workload* workload = plan_.find_workload(name)) return workload;
+    return fail(Code::refused, "workload.undeclared", shown(name), "the agreement in force declares no such workload");
+  }
+
+  Result<const agreement::Workload*> of_gateway(const evidence::Entry& entry, std::string_view name) const {
+    HF_TRY(const agreement::Workload* const workload, declared(name));
+    if (plan_.parties[workload->party].name != entry.party) return wrong_party(entry.party, entry.kind());
+    return workload;
+  }
+
+  Result<const Ledger::ReleasedModule*> in_force(std::string_view name, const Hash& hash, std::uint32_t version) const {
+    const Ledger::ReleasedModule* release = state_.released_module(name);
+    if (release && release->hash == hash && release->version == version) return release;
+    return fail(Code::refused, "workload.release", shown(name),
+                release ? "another release of this workload is in force"
+                        : "no release of this workload is in force: none was released, or it was withdrawn");
+  }
+
+  Result<const Workloads::Instance*> known(std::string_view name, std::uint64_t index) const {
+    const Workloads::Instance* instance = state_.workloads.find(index);
+    if (instance && instance->workload == name) return instance;
+    return fail(Code::not_found, "workload.instance.unknown", std::to_string(index),
+                "the log has no such instance of this workload, or a later start on its machine replaced it");
+  }
+
+  Result<const Workloads::Instance*> running(std::string_view name, std::uint64_t index) const {
+    HF_TRY(const Workloads::Instance* const instance, known(name, index));
+    if (instance->stopped_by.empty()) return instance;
+    return fail(Code::conflict, "workload.instance.stopped", std::to_string(index),
+                "this instance was stopped by '" + instance->stopped_by + "'");
+  }
+
+  Result<void> may_reserve(const evidence::Entry& entry, const evidence::Reservation& reservation) const {
+    HF_CHECK(of_gateway(entry, reservation.workload));
+    HF_TRY(const agreement::Workload* const workload, current(reservation.workload, reservation.instance));
+    const agreement::Destination* destination = workload->find_destination(reservation.destination);
+    if (!destination || plan_.parties[destination->party].name != reservation.to) {
+      return undeclared_endpoint(reservation.destination);
+    }
+    HF_CHECK(may_send(*workload, destination->party));
+    if (entry.is_withheld() || reservation.bytes <= state_.workloads.left(workload->name, *destination, at_)) return {};
+    return fail(Code::exhausted, "workload.limit", destination->name,
+                "the destination's limit of " + destination->limit.text + " is used up",
+                seconds_until(calendar_window(destination->limit.window, at_).end, at_));
+  }
+
+  const Ledger::State& state_;
+  const agreement::Plan& plan_;
+  UnixMillis at_;
+};
+
+Result<void> Ledger::State::judge_workload(const evidence::Entry& entry) const {
+  const WorkloadRules rules(*this, std::max(entry.at, newest_at));
+  return std::visit([&](const auto& event) { return rules.check(entry, event); }, entry.event);
+}
+
+void Ledger::State::take_workload(std::uint64_t index, const evidence::Entry& entry) {
+  if (entry.is_withheld()) partial = true;
+  if (!plan) return;
+  const UnixMillis at = std::max(entry.at, newest_at);
+  if (judge(entry)) workloads.apply(index, entry, *plan, at);
+  const evidence::Reservation* reservation = reservation_of(entry.event);
+  if (reservation && !entry.is_withheld()) workloads.reserve(*reservation, *plan, at);
+}
+
+const Workloads& Ledger::workloads() const { return state_->workloads; }
+
+Result<const agreement::Workload*> Ledger::current_workload(std::string_view name, std::uint64_t instance) const {
+  return WorkloadRules(*state_, state_->newest_at).current(name, instance);
+}
+
+Result<void> Ledger::may_send(const agreement::Workload& workload, std::optional<agreement::PartyIndex> to,
+                              UnixMillis now) const {
+  return WorkloadRules(*state_, time(now)).may_send(workload, to);
+}
+
+}  // namespace holdfast::ledger

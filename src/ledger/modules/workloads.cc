@@ -1,0 +1,207 @@
+#include "ledger/modules/workloads.h"
+
+#include <algorithm>
+
+#include "evidence/formats/canonical.h"
+#include "ledger/limits/window.h"
+
+namespace holdfast::ledger {
+namespace {
+
+/// These bound the memory of the server and of a verifier, whatever a gateway logs.
+constexpr std::size_t kInstancesMax = 4096, kAttemptsKeptPerWorkload = 200;
+
+void add_capped(std::uint64_t& total, std::uint64_t more) { total = std::min(total + more, evidence::kJsonIntegerMax); }
+
+const agreement::Destination* destination_in(const agreement::Plan& plan, const Workloads::Key& key) {
+  const agreement::Workload* workload = plan.find_workload(key.first);
+  return workload ? workload->find_destination(key.second) : nullptr;
+}
+
+void put_time(Bytes& out, UnixMillis at) { put_u64(out, static_cast<std::uint64_t>(at)); }
+UnixMillis take_time(ByteReader& in) { return static_cast<UnixMillis>(in.u64()); }
+
+void put_window_bytes(Bytes& out, const Workloads::WindowBytes& value) {
+  put_varint(out, value.bytes);
+  put_time(out, value.last_at);
+}
+Workloads::WindowBytes take_window_bytes(ByteReader& in) { return {in.varint(), take_time(in)}; }
+
+void put_key(Bytes& out, const Workloads::Key& key) {
+  put_sized(out, key.first);
+  put_sized(out, key.second);
+}
+Workloads::Key take_key(ByteReader& in) { return {std::string(in.sized()), std::string(in.sized())}; }
+
+}  // namespace
+
+bool is_about_workload(const evidence::Event& event) {
+  using namespace evidence;
+  return reservation_of(event) != nullptr || std::holds_alternative<WorkloadStarted>(event) ||
+         std::holds_alternative<WorkloadStopped>(event) || std::holds_alternative<WorkloadTraffic>(event) ||
+         std::holds_alternative<WorkloadBlocked>(event) || std::holds_alternative<WorkloadLogRead>(event);
+}
+
+const evidence::Reservation* reservation_of(const evidence::Event& event) {
+  if (const auto* connected = std::get_if<evidence::WorkloadConnected>(&event)) return &connected->reserved;
+  if (const auto* reserved = std::get_if<evidence::WorkloadReserved>(&event)) return &reserved->reserved;
+  return nullptr;
+}
+
+bool is_machine_name(std::string_view name) {
+  return !name.empty() && name.size() <= 253 && std::ranges::all_of(name, [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' ||
+           c == '.';
+  });
+}
+
+std::uint64_t Workloads::WindowBytes::at(const agreement::ByteLimit& limit, UnixMillis now) const {
+  return last_at >= calendar_window(limit.window, now).start ? bytes : 0;
+}
+
+const Workloads::Instance* Workloads::find(std::uint64_t instance) const {
+  const auto found = instances_.find(instance);
+  return found == instances_.end() ? nullptr : &found->second;
+}
+
+Workloads::Usage Workloads::usage(const std::string& workload, const std::string& endpoint) const {
+  const auto found = usage_.find({workload, endpoint});
+  return found == usage_.end() ? Usage{} : found->second;
+}
+
+std::uint64_t Workloads::left(const std::string& workload, const agreement::Destination& destination,
+                              UnixMillis now) const {
+  const std::uint64_t used = usage(workload, destination.name).reserved.at(destination.limit, now);
+  return destination.limit.bytes - std::min(used, destination.limit.bytes);
+}
+
+std::uint64_t Workloads::returnable(const Instance& instance, const agreement::Destination& destination,
+                                    std::uint64_t sent, UnixMillis now) {
+  const auto own = instance.reserved.find(destination.name);
+  const std::uint64_t held = own == instance.reserved.end() ? 0 : own->second.at(destination.limit, now);
+  return held - std::min(held, sent);
+}
+
+void Workloads::apply(std::uint64_t index, const evidence::Entry& entry, const agreement::Plan& plan, UnixMillis at) {
+  if (const auto* started = std::get_if<evidence::WorkloadStarted>(&entry.event)) {
+    start(index, *started, at);
+  } else if (const auto* stopped = std::get_if<evidence::WorkloadStopped>(&entry.event)) {
+    instances_.at(stopped->instance).stopped_by = entry.party;
+  } else if (const auto* connected = std::get_if<evidence::WorkloadConnected>(&entry.event)) {
+    add_capped(usage_[{connected->reserved.workload, connected->reserved.destination}].connections, 1);
+  } else if (entry.is_withheld()) {
+    return;
+  } else if (const auto* traffic = std::get_if<evidence::WorkloadTraffic>(&entry.event)) {
+    count_traffic(*traffic, plan, at);
+  } else if (const auto* blocked = std::get_if<evidence::WorkloadBlocked>(&entry.event)) {
+    count_attempts(*blocked, at);
+  }
+}
+
+void Workloads::start(std::uint64_t index, const evidence::WorkloadStarted& started, UnixMillis at) {
+  std::erase_if(instances_, [&](const auto& each) {
+    return each.second.workload == started.workload && each.second.machine == started.machine;
+  });
+  if (instances_.size() == kInstancesMax) {
+    const auto stopped =
+        std::ranges::find_if(instances_, [](const auto& each) { return !each.second.stopped_by.empty(); });
+    instances_.erase(stopped == instances_.end() ? instances_.begin() : stopped);
+  }
+  instances_[index] = {started.workload, started.machine, started.version, started.hash, at, {}, {}};
+}
+
+void Workloads::reserve(const evidence::Reservation& reservation, const agreement::Plan& plan, UnixMillis at) {
+  const Key key{reservation.workload, reservation.destination};
+  const agreement::Destination* destination = destination_in(plan, key);
+  if (!destination || empty()) return;
+  const auto add = [&](WindowBytes& counted) {
+    counted = {counted.at(destination->limit, at), at};
+    add_capped(counted.bytes, reservation.bytes);
+  };
+  add(usage_[key].reserved);
+  if (const auto instance = instances_.find(reservation.instance); instance != instances_.end()) {
+    add(instance->second.reserved[reservation.destination]);
+  }
+}
+
+void Workloads::count_traffic(const evidence::WorkloadTraffic& traffic, const agreement::Plan& plan, UnixMillis at) {
+  const Key key{traffic.workload, traffic.endpoint};
+  Usage& total = usage_[key];
+  add_capped(total.sent, traffic.sent);
+  add_capped(total.received, traffic.received);
+  const agreement::Destination* destination = destination_in(plan, key);
+  if (!destination) return add_capped(total.connections, traffic.connections);
+  // What an instance has sent can never be returned, so it keeps only the rest.
+  Instance& instance = instances_.at(traffic.instance);
+  const std::uint64_t rest = returnable(instance, *destination, traffic.sent + traffic.returned, at);
+  instance.reserved[traffic.endpoint].bytes = rest;
+  total.reserved.bytes -= std::min(total.reserved.bytes, traffic.returned);
+}
+
+void Workloads::count_attempts(const evidence::WorkloadBlocked& blocked, UnixMillis at) {
+  for (std::size_t i = 0; i < blocked.attempts.size(); ++i) {
+    Attempt& attempt = attempts_.try_emplace({blocked.workload, blocked.attempts[i]}, Attempt{0, at, at}).first->second;
+    add_capped(attempt.count, blocked.counts[i]);
+    attempt.last_at = at;
+  }
+  while (true) {
+    const auto first = attempts_.lower_bound({blocked.workload, ""});
+    const auto last = attempts_.lower_bound({blocked.workload + '\0', ""});
+    if (static_cast<std::size_t>(std::distance(first, last)) <= kAttemptsKeptPerWorkload) return;
+    attempts_.erase(std::min_element(first, last,
+                                     [](const auto& a, const auto& b) { return a.second.last_at < b.second.last_at; }));
+  }
+}
+
+void Workloads::encode(Bytes& out) const {
+  put_varint(out, instances_.size());
+  for (const auto& [index, instance] : instances_) {
+    put_varint(out, index);
+    for (const std::string* text : {&instance.workload, &instance.machine, &instance.stopped_by}) put_sized(out, *text);
+    put_varint(out, instance.version);
+    out += instance.release.view();
+    put_time(out, instance.started_at);
+    put_varint(out, instance.reserved.size());
+    for (const auto& [destination, reserved] : instance.reserved) {
+      put_sized(out, destination);
+      put_window_bytes(out, reserved);
+    }
+  }
+  put_varint(out, usage_.size());
+  for (const auto& [key, total] : usage_) {
+    put_key(out, key);
+    put_window_bytes(out, total.reserved);
+    for (const std::uint64_t number : {total.connections, total.sent, total.received}) put_varint(out, number);
+  }
+  put_varint(out, attempts_.size());
+  for (const auto& [key, attempt] : attempts_) {
+    put_key(out, key);
+    put_varint(out, attempt.count);
+    put_time(out, attempt.first_at);
+    put_time(out, attempt.last_at);
+  }
+}
+
+void Workloads::decode(ByteReader& in) {
+  for (std::uint64_t count = in.varint(); count > 0 && in.ok(); --count) {
+    Instance& instance = instances_[in.varint()];
+    for (std::string* text : {&instance.workload, &instance.machine, &instance.stopped_by}) *text = in.sized();
+    instance.version = static_cast<std::uint32_t>(in.varint());
+    instance.release = Hash::from(in.take(Hash::kSize)).value_or(Hash{});
+    instance.started_at = take_time(in);
+    for (std::uint64_t destinations = in.varint(); destinations > 0 && in.ok(); --destinations) {
+      WindowBytes& reserved = instance.reserved[std::string(in.sized())];
+      reserved = take_window_bytes(in);
+    }
+  }
+  for (std::uint64_t count = in.varint(); count > 0 && in.ok(); --count) {
+    Usage& total = usage_[take_key(in)];
+    total = {take_window_bytes(in), in.varint(), in.varint(), in.varint()};
+  }
+  for (std::uint64_t count = in.varint(); count > 0 && in.ok(); --count) {
+    Attempt& attempt = attempts_[take_key(in)];
+    attempt = {in.varint(), take_time(in), take_time(in)};
+  }
+}
+
+}  // namespace holdfast::ledger

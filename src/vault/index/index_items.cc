@@ -1,0 +1,82 @@
+#include "vault/index/index_items.h"
+
+#include "base/hash.h"
+#include "vault/keys/cipher.h"
+#include "vault/vault_impl.h"
+
+namespace holdfast::vault::index_items {
+namespace {
+
+Bytes sealed(const Key256& key, ByteView item_key, ByteView plaintext) {
+  Bytes out;
+  seal(key, item_key, plaintext, out);
+  return out;
+}
+
+}  // namespace
+
+Bytes mac(const Key256& key, char purpose, std::initializer_list<ByteView> parts, std::size_t size) {
+  Bytes data(1, purpose);
+  for (const ByteView part : parts) data.append(part);
+  return Bytes(hmac_sha256(key.view(), data).view().substr(0, size));
+}
+
+Bytes value_prefix(const Key256& key, ByteView lookup_id, std::string_view plain) {
+  return "f" + Bytes(lookup_id) + mac(key, 'v', {lookup_id, plain});
+}
+
+Bytes owner_prefix(const Key256& key, const LockerId& locker) { return "b" + mac(key, 'o', {locker.view()}); }
+
+Bytes backward_item(const Key256& key, const LockerId& locker, ByteView forward) {
+  return owner_prefix(key, locker) + mac(key, 'e', {forward});
+}
+
+Result<Bytes> opened(const Key256& key, ByteView item_key, ByteView value) {
+  Bytes out;
+  if (unseal(key, item_key, value, out)) return out;
+  return fail(Code::corrupt, "vault.sealed.damaged", place(kIndexLocker, item_key),
+              "an entry by which people are found is damaged; restore a backup");
+}
+
+storage::LockerChange index_change() { return {storage::Shelf::records, kIndexLocker, storage::kAnyVersion, {}, {}}; }
+
+void add_entry(const Key256& key, const Lookups::Each& each, std::string_view plain, const LockerId& locker,
+               storage::Version version, storage::LockerChange& out) {
+  Bytes forward = value_prefix(key, each.id, plain);
+  forward += mac(key, 's', {locker.view(), forward});
+  put_u64(forward, version);
+  Bytes backward = backward_item(key, locker, forward);
+  Bytes link = sealed(key, backward, forward);
+  Bytes whose = sealed(key, forward, locker.view());
+  out.puts.push_back({std::move(backward), std::move(link)});
+  out.puts.push_back({std::move(forward), std::move(whose)});
+}
+
+void add_bounds(storage::LockerChange& change) {
+  change.puts.push_back({"a", {}});
+  change.puts.push_back({"z", {}});
+}
+
+Result<void> write_entries(storage::Store& store, storage::LockerChange change) {
+  if (change.puts.empty() && change.deletes.empty()) return {};
+  add_bounds(change);
+  HF_CHECK(store.apply({&change, 1}).front());
+  return {};
+}
+
+ByteView value_in(const Lookup& lookup, ByteView record) {
+  if (record.empty()) return {};
+  FieldReader fields(record);
+  while (fields.next()) {
+    if (fields.tag() == lookup.field) return fields.value();
+  }
+  return {};
+}
+
+Closeness closeness(const Lookup& lookup, ByteView wanted, ByteView held) {
+  if (wanted.empty() || held.empty()) return Closeness::none;
+  if (lookup.compare) return lookup.compare(wanted, held);
+  return lookup.plain(wanted) == lookup.plain(held) ? Closeness::identical : Closeness::none;
+}
+
+}  // namespace holdfast::vault::index_items

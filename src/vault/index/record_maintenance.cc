@@ -1,0 +1,260 @@
+// Builds and drops the indexes of the schema, and cleans up the references that an erasure leaves in others' records.
+#include <algorithm>
+#include <thread>
+
+#include "base/priority.h"
+#include "vault/index/index_items.h"
+#include "vault/vault_impl.h"
+
+namespace holdfast::vault {
+namespace {
+
+constexpr std::string_view kIndexStateItem = "x";
+constexpr std::size_t kPassIdBytes = 8, kPointersPerCommit = 256;
+constexpr int kCleanupPassesMax = 8;
+
+bool is_same_schema(const Schema& a, const Schema& b) {
+  const auto is_same_index = [](const RecordIndex& x, const RecordIndex& y) {
+    return x.id == y.id && x.unique == y.unique;
+  };
+  return std::ranges::equal(a.collections, b.collections, [&](const CollectionSchema& x, const CollectionSchema& y) {
+    return x.retention.collection == y.retention.collection && x.retention.keep == y.retention.keep &&
+           x.references == y.references && std::ranges::equal(x.indexes, y.indexes, is_same_index);
+  });
+}
+
+/// The id of the pass, sized; then each declared index's id, and 1 if it is complete.
+template <class State>
+storage::Item state_of_indexes(const State& state) {
+  Bytes out;
+  put_sized(out, state.run);
+  for (const Bytes& id : state.declared) out.append(id).push_back(state.complete.contains(id) ? '\1' : '\0');
+  return {Bytes(kIndexStateItem), std::move(out)};
+}
+
+template <class State>
+State parse_state_of_indexes(ByteView item) {
+  ByteReader in(item);
+  State out;
+  if (!item.empty()) out.run = in.sized();
+  while (in.ok() && in.left() > record_entries::kIndexIdBytes) {
+    const Bytes id(in.take(record_entries::kIndexIdBytes));
+    out.declared.insert(id);
+    if (in.u8() == 1) out.complete.insert(id);
+  }
+  return out;
+}
+
+}  // namespace
+
+Result<void> Vault::set_schema(Schema schema) {
+  std::set<Bytes> declared;
+  for (CollectionSchema& collection : schema.collections) {
+    for (RecordIndex& index : collection.indexes) {
+      index.id =
+          index_items::mac(impl_->index_key, 'I', {index.oldest_first ? "+" : "-", index.name, "\n", index.definition},
+                           record_entries::kIndexIdBytes);
+      declared.insert(index.id);
+    }
+  }
+  bool is_changed = false;
+  {
+    const std::lock_guard lock(impl_->schema_mutex);
+    if (!impl_->index_state) {
+      HF_TRY(const auto item, impl_->store.get(storage::Shelf::records, kIndexLocker, kIndexStateItem));
+      const std::lock_guard entries(impl_->entries_mutex);
+      HF_CHECK(impl_->load_unsettled());
+      impl_->index_state = parse_state_of_indexes<Impl::IndexState>(item.value_or(Bytes()));
+    }
+    if (const auto state = impl_->index_state.value_or(Impl::IndexState()); state.declared != declared) {
+      // An index that is no longer kept up must be marked so on disk before anything is written without it.
+      Impl::IndexState next{random_bytes(kPassIdBytes), declared, {}};
+      std::ranges::set_intersection(state.complete, declared, std::inserter(next.complete, next.complete.end()));
+      storage::LockerChange change = index_items::index_change();
+      change.puts.push_back(state_of_indexes(next));
+      HF_CHECK(index_items::write_entries(impl_->store, std::move(change)));
+      impl_->index_state = std::move(next);
+    }
+    const auto before = impl_->schema.load();
+    is_changed = before ? !is_same_schema(*before, schema) : !schema.collections.empty();
+    if (is_changed) {
+      if (!declared.empty()) impl_->has_entries = true;
+      impl_->schema = schema.collections.empty() ? nullptr : std::make_shared<const Schema>(std::move(schema));
+      impl_->gate.drain();  // Earlier drafts are written by now, or will be stale.
+    }
+  }
+  if (!is_changed) return {};
+  const auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds(200);
+  // maintain_records retries and reports a failure.
+  static_cast<void>(impl_->build_indexes([until] { return std::chrono::steady_clock::now() > until; }));
+  return {};
+}
+
+Result<void> Vault::Impl::sync_owners(std::span<const LockerId> lockers) {
+  // Writers wait for the lock, so it is released often.
+  constexpr std::chrono::milliseconds kLockedFor{10};
+  while (!lockers.empty()) {
+    {
+      const Gate::Pass pass(gate);
+      const std::lock_guard lock(entries_mutex);
+      const auto until = std::chrono::steady_clock::now() + kLockedFor;
+      storage::LockerChange change = index_items::index_change();
+      for (; !lockers.empty() && std::chrono::steady_clock::now() < until; lockers = lockers.subspan(1)) {
+        if (lockers.front() != kBatchLocker && lockers.front() != kIndexLocker)
+          HF_CHECK(sync_owner(lockers.front(), change));
+      }
+      HF_CHECK(index_items::write_entries(store, std::move(change)));
+    }
+    std::this_thread::yield();
+  }
+  return {};
+}
+
+Result<void> Vault::Impl::build_indexes(const std::function<bool()>& stop) {
+  const auto due_run = [this] {
+    const std::lock_guard lock(schema_mutex);
+    return index_state ? index_state->run : Bytes();
+  };
+  // The thread that is at work checks again after it has let go, so it also serves a schema that changed meanwhile.
+  for (Bytes run = due_run(); !run.empty() && !stop(); run = due_run()) {
+    const Exclusive turn(records_building);
+    if (!turn.owns()) break;
+    HF_TRY(const bool more,
+           record_migration.step_batch(run, [this](std::span<const LockerId> lockers, storage::LockerChange& change) {
+             index_items::add_bounds(change);
+             return sync_owners(lockers);
+           }));
+    const std::lock_guard lock(schema_mutex);
+    if (more || !index_state || index_state->run != run) continue;
+    IndexState done{{}, index_state->declared, index_state->declared};
+    storage::LockerChange change = index_items::index_change();
+    record_migration.finish(change);
+    change.puts.push_back(state_of_indexes(done));
+    HF_CHECK(index_items::write_entries(store, std::move(change)));
+    index_state = std::move(done);
+  }
+  return {};
+}
+
+// ---- After an erasure
+
+Result<void> Vault::Impl::schedule_cleanup(std::span<const LockerId> erased, std::uint64_t number) {
+  if (!has_entries) return {};
+  storage::LockerChange change = index_items::index_change();
+  for (const LockerId& locker : erased) {
+    LockerId target = locker;
+    if (is_hold_locker(locker)) {
+      const auto hold = open(locker);
+      if (!hold) continue;  // An earlier attempt has scheduled it.
+      HF_TRY(const auto held, stored_hold(*hold));
+      if (held) target = held->subject_locker;
+    }
+    HF_TRY(const bool is_referenced, has_index_item(record_entries::pointer_prefix(index_key, target)));
+    if (!is_referenced) continue;
+    Bytes item_key = "e";
+    put_u64(item_key, number);
+    item_key += index_items::mac(index_key, 'X', {locker.view()});
+    Bytes sealed = record_entries::sealed_item(index_key, item_key, Bytes(locker.view()).append(target.view()));
+    change.puts.push_back({std::move(item_key), std::move(sealed)});
+  }
+  return index_items::write_entries(store, std::move(change));
+}
+
+Result<bool> Vault::Impl::clean_references_to(Vault& vault, const LockerId& target, const std::function<bool()>& stop,
+                                              const OnChanged& changed) {
+  bool is_complete = true;
+  std::map<LockerId, Draft> drafts;
+  // A record whose reference is kept is not rewritten, but it has changed for the flows that can no longer give it.
+  std::map<LockerId, std::set<CollectionId>> affected;
+  const auto commit_all = [&]() -> Result<void> {
+    std::vector<Draft> all;
+    std::vector<std::pair<LockerId, std::set<CollectionId>>> owners;
+    for (auto& [locker, draft] : std::exchange(drafts, {})) {
+      owners.emplace_back(locker, std::move(affected[locker]));
+      all.push_back(std::move(draft));
+    }
+    affected.clear();
+    const auto results = vault.commit(std::move(all));
+    for (std::size_t i = 0; i < results.size(); ++i) {
+      if (!results[i] && !is_overtaken(results[i].error()) && !is_being_erased(results[i].error())) return results[i];
+      is_complete = is_complete && results[i].has_value();
+      const auto subject = results[i] && !owners[i].second.empty() ? open(owners[i].first) : unknown_subject();
+      for (const CollectionId collection : subject ? owners[i].second : std::set<CollectionId>())
+        changed(collection, *subject);
+    }
+    return {};
+  };
+  std::size_t seen = 0;
+  HF_CHECK(visit_entries(record_entries::pointer_prefix(index_key, target),
+                         [&](const storage::Item&, const record_entries::EntryPayload& entry) -> Result<bool> {
+                           yield_now_and_then();
+                           if (++seen % kPointersPerCommit == 0) HF_CHECK(commit_all());
+                           if (stop()) return is_complete = false;
+                           if (!drafts.contains(entry.locker)) {
+                             HF_TRY(auto subject, open_owner(entry));
+                             if (!subject) return true;
+                             HF_TRY(Draft draft, vault.begin(*std::move(subject)));
+                             drafts.emplace(entry.locker, std::move(draft));
+                           }
+                           affected[entry.locker].insert(entry.collection);
+                           const auto dropped = drop_lost_references(drafts.at(entry.locker), entry.name());
+                           if (!dropped && !is_erased_since(dropped.error()))
+                             return tl::unexpected<Error>(dropped.error());
+                           return true;
+                         }));
+  HF_CHECK(commit_all());
+  return is_complete;
+}
+
+Result<void> Vault::Impl::clean_references(Vault& vault, const std::function<bool()>& stop, const OnChanged& changed) {
+  const storage::LockerRead due{kIndexLocker, std::nullopt, "e"};
+  HF_TRY(const storage::LockerContent tasks, std::move(store.fetch(storage::Shelf::records, {&due, 1}).front()));
+  storage::LockerChange done = index_items::index_change();
+  for (const auto& [item_key, value] : tasks.items) {
+    HF_TRY(const Bytes lockers, index_items::opened(index_key, item_key, value));
+    // While the key still exists, its references look alive. The end of the erasure calls for another cleanup.
+    if (is_erasing(LockerId::from(lockers.substr(0, LockerId::kSize)).value_or(LockerId()))) continue;
+    const LockerId target = LockerId::from(lockers.substr(LockerId::kSize)).value_or(LockerId());
+    bool is_complete = false;
+    for (int pass = 0; pass < kCleanupPassesMax && !is_complete && !stop(); ++pass) {
+      HF_TRY(is_complete, clean_references_to(vault, target, stop, changed));
+    }
+    if (is_complete) done.deletes.push_back(item_key);
+  }
+  if (done.deletes.empty()) return {};
+  // The entries that were deleted just now came after the last scrub of the engine's files.
+  const std::lock_guard lock(scrub_mutex);
+  done.deletes.emplace_back(index_items::kScrubbedItem);
+  return index_items::write_entries(store, std::move(done));
+}
+
+void Vault::maintain_records(const std::function<bool()>& stop, const OnChanged& changed) {
+  Result<void> outcome = impl_->settle();
+  impl_->cleanup_due = true;
+  while (impl_->cleanup_due && impl_->has_entries && !stop()) {
+    const Exclusive turn(impl_->records_cleaning);
+    if (!turn.owns()) break;
+    impl_->cleanup_due = false;
+    if (auto cleaned = impl_->clean_references(*this, stop, changed); !cleaned) outcome = std::move(cleaned);
+  }
+  if (auto built = impl_->build_indexes(stop); !built) outcome = std::move(built);
+  const std::lock_guard lock(impl_->schema_mutex);
+  impl_->record_problem = outcome ? "" : outcome.error().text();
+}
+
+RecordIndexStatus Vault::record_index_status() const {
+  const std::lock_guard lock(impl_->schema_mutex);
+  RecordIndexStatus out{{}, impl_->record_migration.percent_done(), impl_->record_problem};
+  const auto now = impl_->schema.load();
+  if (!now || !impl_->index_state) return out;
+  const std::set<Bytes> complete = impl_->index_state.value_or(Impl::IndexState()).complete;
+  for (const CollectionSchema& collection : now->collections) {
+    for (const RecordIndex& index : collection.indexes) {
+      if (out.indexes.empty() || out.indexes.back().first != index.name) out.indexes.emplace_back(index.name, true);
+      out.indexes.back().second = out.indexes.back().second && complete.contains(index.id);
+    }
+  }
+  return out;
+}
+
+}  // namespace holdfast::vault

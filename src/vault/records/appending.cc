@@ -1,0 +1,193 @@
+// Appends rows whose keys the subject does not have yet.
+#include <algorithm>
+#include <unordered_map>
+
+#include "vault/records/appender.h"
+#include "vault/records/chunks_back.h"
+
+namespace holdfast::vault {
+namespace {
+
+/// A lookup by key opens about this many chunks. With more rows than that allows, one scan is cheaper.
+constexpr std::size_t kChunksPerLookup = 8;
+
+Result<void> check_rows(std::span<const EncodedRow> rows) {
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    auto fine = check_row_key(rows[i].key);
+    if (fine) fine = check_encoded(rows[i].record);
+    if (fine) continue;
+    fine.error().where = "row " + std::to_string(i);
+    return fine;
+  }
+  return {};
+}
+
+/// Every key above all that were there, and above the one before: then none can be known.
+bool ascend_from(ByteView running_max, std::span<const EncodedRow> rows) {
+  for (const EncodedRow& row : rows) {
+    if (!key_less(running_max, row.key)) return false;
+    running_max = row.key;
+  }
+  return true;
+}
+
+}  // namespace
+
+Result<void> Vault::Impl::Appender::load_tail() {
+  const Bytes tail_key = chunk_item(collection_, kTail);
+  HF_TRY(const auto stored, vault_.load(draft_, tail_key));
+  was_stored_ = stored.has_value();
+  if (!stored) return {};
+  HF_TRY(tail_, vault_.open_chunk(draft_.subject(), tail_key, *stored));
+  return {};
+}
+
+Result<void> Vault::Impl::Appender::close_tail() {
+  const Subject& subject = draft_.subject();
+  const std::uint32_t number = tail_.header().number;
+  if (number + 1 == kTail)
+    return fail(Code::exhausted, "vault.rows.many", "", "this subject's collection takes no more records");
+  if (!is_directory_whole_ && number > 0) {
+    HF_TRY(const std::uint32_t covered, vault_.directory_size(subject, &draft_, collection_));
+    is_directory_whole_ = covered == number;
+    ChunksBack chunks(vault_, subject, &draft_, collection_);
+    HF_TRY(const bool has_lower, chunks.go_to(number - 1));
+    if (has_lower) {
+      HF_TRY(const Chunk lower, chunks.open());
+      lower_max_ = lower.running_max();
+    }
+  }
+  is_directory_whole_ = is_directory_whole_.value_or(true);
+  if (is_directory_whole_ == true)
+    HF_CHECK(add_to_directory(draft_, collection_, tail_, lower_max_, DepositSpan().first));
+  lower_max_ = tail_.running_max();
+  // Numbers are never reused, so there is none to replace.
+  draft_.change_.puts.push_back(
+      {chunk_item(collection_, number), seal_chunk(subject.key_, subject.locker(), collection_, tail_)});
+  tail_ = tail_.successor();
+  return {};
+}
+
+Result<void> Vault::Impl::Appender::add(ByteView key, UnixMillis deposited, ByteView stored) {
+  if (tail_.full()) HF_CHECK(close_tail());
+  tail_.add(key, deposited, stored);
+  has_added_ = true;
+  return {};
+}
+
+Result<void> Vault::Impl::Appender::finish() {
+  const Subject& subject = draft_.subject();
+  if (has_added_)
+    put(draft_, chunk_item(collection_, kTail), seal_chunk(subject.key_, subject.locker(), collection_, tail_));
+  return has_added_ || was_stored_ ? vault_.keep_name(draft_, collection_) : Result<void>();
+}
+
+Result<std::vector<AppendOutcome>> Vault::append(Draft& draft, const Retention& retention,
+                                                 std::span<const Row> rows) const {
+  std::vector<Bytes> records(rows.size());
+  std::vector<EncodedRow> encoded(rows.size());
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    if (auto fine = encode_record(rows[i].record, records[i]); !fine) {
+      fine.error().where = "row " + std::to_string(i);
+      return tl::unexpected(std::move(fine).error());
+    }
+    encoded[i] = {rows[i].key, records[i]};
+  }
+  return append_encoded(draft, retention, encoded);
+}
+
+Result<std::vector<AppendOutcome>> Vault::append_encoded(Draft& draft, const Retention& retention,
+                                                         std::span<const EncodedRow> rows, RowErrors* refusals) const {
+  HF_CHECK(check_rows(rows));
+  if (draft.subject().is_hold()) return hold_closed();
+  const CollectionId collection = retention.collection;
+  Impl::Appender appender(*impl_, draft, collection);
+  HF_CHECK(appender.load_tail());
+  std::vector<AppendOutcome> outcomes(rows.size(), AppendOutcome::appended);
+  const bool may_repeat = !ascend_from(appender.tail().running_max(), rows);
+  if (may_repeat) {
+    HF_CHECK(impl_->find_known(draft, retention, rows, appender.tail().header().number, outcomes));
+    HF_CHECK(appender.load_tail());
+  }
+  const bool has_schema = draft.schema_ && draft.schema_->find(collection);
+  // A clock that went back must not make rows look older than those before them: retention drops the oldest chunks.
+  UnixMillis now = std::max(impl_->clock.now(), appender.tail().header().last);
+  std::unordered_map<ByteView, ByteView> added;
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    if (outcomes[i] != AppendOutcome::appended) continue;
+    const auto& [key, record] = rows[i];
+    if (const auto earlier = added.find(key); earlier != added.end()) {
+      outcomes[i] = earlier->second == record ? AppendOutcome::unchanged : AppendOutcome::exists;
+      continue;
+    }
+    Result<Bytes> stored;
+    if (has_schema) {
+      Record decoded;
+      HF_CHECK(decode_record(record, decoded));
+      now = std::max(now, impl_->stamp(draft, collection));
+      stored = impl_->prepare_record(draft, {collection, key, now}, std::move(decoded), nullptr, 0);
+    }
+    if (!stored) {
+      if (!refusals || !(is_taken(stored.error()) || is_unknown_reference(stored.error())))
+        return tl::unexpected<Error>(stored.error());
+      refusals->push_back(std::move(stored).error());
+      outcomes[i] = AppendOutcome::refused;
+      continue;
+    }
+    HF_CHECK(appender.add(key, now, has_schema ? ByteView(*stored) : record));
+    if (may_repeat) added.emplace(key, record);
+  }
+  HF_CHECK(appender.finish());
+  return outcomes;
+}
+
+Result<void> Vault::Impl::find_known(Draft& draft, const Retention& retention, std::span<const EncodedRow> rows,
+                                     std::uint32_t chunk_count, std::vector<AppendOutcome>& outcomes) const {
+  const CollectionId collection = retention.collection;
+  const DepositSpan kept{expired_until(retention.keep) + 1};
+  std::unordered_multimap<ByteView, std::size_t> wanted;
+  wanted.reserve(rows.size());
+  ByteView low = rows.front().key, high = low;
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    wanted.emplace(rows[i].key, i);
+    if (key_less(rows[i].key, low)) low = rows[i].key;
+    if (key_less(high, rows[i].key)) high = rows[i].key;
+  }
+  std::set<Bytes> removed;
+  const auto compare = [&](ByteView key, Record stored) -> Result<void> {
+    HF_TRY(const OpenedRecord opened, open_stored(collection, std::move(stored)));
+    if (opened.is_removed) return removed.emplace(key), Result<void>();
+    Bytes held;
+    HF_CHECK(encode_record(opened.record, held));
+    for (auto [at, end] = wanted.equal_range(key); at != end; ++at) {
+      outcomes[at->second] = rows[at->second].record == held ? AppendOutcome::unchanged : AppendOutcome::exists;
+    }
+    return {};
+  };
+  if (chunk_count > kChunksPerLookup * rows.size()) {
+    for (const EncodedRow& each : rows) {
+      HF_TRY(auto row, locate_row(draft.subject(), &draft, collection, each.key, kept));
+      if (row) HF_CHECK(compare(each.key, std::move(row->stored)));
+    }
+  } else {
+    HF_CHECK(chunks(draft.subject(), &draft, collection, [&](const Chunk& chunk) -> Result<bool> {
+      if (chunk.header().last < kept.first || !chunk.covers(low, high)) return true;
+      RowReader row(chunk);
+      while (row.next()) {
+        if (row.deposited() < kept.first || !wanted.contains(row.key())) continue;
+        Record stored;
+        row.copy_to(stored);
+        HF_CHECK(compare(row.key(), std::move(stored)));
+      }
+      if (!row.ok()) return rows_malformed(draft.subject().locker(), chunk);
+      return true;
+    }));
+  }
+  for (const Bytes& key : removed) {
+    HF_TRY(const auto row, locate_row(draft.subject(), &draft, collection, key, kept));
+    if (row) HF_CHECK(replace_row(draft, collection, *row, key, std::nullopt));
+  }
+  return {};
+}
+
+}  // namespace holdfast::vault

@@ -1,0 +1,132 @@
+#include "vault/records/envelope.h"
+
+#include <algorithm>
+
+#include "base/hash.h"
+#include "vault/keys/cipher.h"
+
+namespace holdfast::vault {
+namespace {
+
+constexpr std::string_view kValueContext = "reference", kFieldsContext = "referencing record";
+
+tl::unexpected<Error> malformed_envelope() {
+  return fail(Code::corrupt, "vault.envelope.malformed", "", "a record's references are damaged; restore a backup");
+}
+
+bool takes_record(const Referenced& referenced) { return referenced.on_erasure != OnErasure::blank; }
+
+/// Nothing if the record outlasts all of its references.
+std::optional<Key256> joint_key(const std::vector<Link>& links) {
+  std::optional<Key256> out;
+  for (const Link& link : links) {
+    if (!takes_record(link.stored)) continue;
+    Hash next = hmac_sha256(link.secret.view(), out ? out->view() : kFieldsContext);
+    out = *Key256::from(next.view());
+    wipe(&next, sizeof next);
+  }
+  return out;
+}
+
+}  // namespace
+
+void put_referenced(Bytes& out, const Referenced& referenced) {
+  put_u32(out, referenced.field);
+  out.push_back(static_cast<char>(referenced.on_erasure));
+  out.append(referenced.locker.view()).append(referenced.pseudonym.view());
+}
+
+Referenced take_referenced(ByteReader& in) {
+  Referenced out;
+  out.field = in.u32();
+  const std::uint8_t policy = in.u8();
+  if (policy > static_cast<std::uint8_t>(OnErasure::keep)) in.fail();
+  if (in.ok()) out.on_erasure = static_cast<OnErasure>(policy);
+  out.locker = LockerId::from(in.take(LockerId::kSize)).value_or(LockerId());
+  out.pseudonym = Pseudonym::from(in.take(Pseudonym::kSize)).value_or(Pseudonym());
+  return out;
+}
+
+Bytes Envelope::encode() const {
+  Bytes out;
+  put_sized(out, sealed_fields);
+  for (const Reference& reference : references) {
+    put_referenced(out, reference.target);
+    put_sized(out, reference.sealed_value);
+  }
+  return out;
+}
+
+Result<Envelope> Envelope::decode(ByteView encoded) {
+  ByteReader in(encoded);
+  Envelope out;
+  out.sealed_fields = in.sized();
+  while (in.ok() && in.left() > 0) {
+    const Referenced target = take_referenced(in);
+    out.references.push_back({target, Bytes(in.sized())});
+  }
+  if (!in.done() || out.references.empty()) return malformed_envelope();
+  return out;
+}
+
+std::vector<Referenced> OpenedRecord::referenced() const {
+  std::vector<Referenced> out;
+  out.reserve(links.size());
+  for (const Link& link : links) out.push_back(link.current);
+  return out;
+}
+
+Result<Bytes> seal_references(const OpenedRecord& opened) {
+  Record stored = opened.record;
+  Envelope envelope;
+  for (const Link& link : opened.links) {
+    const auto field = std::ranges::find(stored.values, link.stored.field, &FieldValue::tag);
+    HF_ASSERT(field != stored.values.end());
+    seal(link.secret, kValueContext, field->value,
+         envelope.references.emplace_back(Envelope::Reference{link.stored, {}}).sealed_value);
+    stored.values.erase(field);
+  }
+  Bytes out;
+  if (const auto key = joint_key(opened.links)) {
+    HF_CHECK(encode_record(stored, out));
+    seal(*key, kFieldsContext, out, envelope.sealed_fields);
+    wipe(out);
+    stored.values.clear();
+  }
+  if (!opened.links.empty()) stored.set(kEnvelopeTag, envelope.encode());
+  HF_CHECK(encode_record(stored, out));
+  return out;
+}
+
+Result<OpenedRecord> open_references(Record stored, const FollowReference& follow) {
+  OpenedRecord out;
+  if (!has_envelope(stored)) {
+    out.record = std::move(stored);
+    return out;
+  }
+  HF_TRY(const Envelope envelope, Envelope::decode(stored.values.back().value));
+  stored.values.pop_back();
+  std::vector<FieldValue> values;
+  for (const Envelope::Reference& reference : envelope.references) {
+    HF_TRY(std::optional<Link> link, follow(reference.target));
+    if (!link) {
+      out.lost.push_back(reference.target);
+      out.is_removed = out.is_removed || takes_record(reference.target);
+      continue;
+    }
+    FieldValue& value = values.emplace_back(FieldValue{reference.target.field, {}});
+    if (!unseal(link->secret, kValueContext, reference.sealed_value, value.value)) return malformed_envelope();
+    out.links.push_back(*std::move(link));
+  }
+  if (out.is_removed) return out;
+  if (const auto key = joint_key(out.links)) {
+    Bytes fields;
+    if (!unseal(*key, kFieldsContext, envelope.sealed_fields, fields)) return malformed_envelope();
+    HF_CHECK(decode_record(fields, stored));
+  }
+  for (FieldValue& value : values) stored.set(value.tag, std::move(value.value));
+  out.record = std::move(stored);
+  return out;
+}
+
+}  // namespace holdfast::vault
