@@ -54,11 +54,11 @@ holdfast_room(report USES analysis verify ledger agreement provenance evidence_f
 holdfast_room(page USES analysis report verify ledger agreement evidence_formats base LIBS Boost::json fmt::fmt)
 include(${CMAKE_CURRENT_SOURCE_DIR}/page/files.cmake)
 # A table's rows on their way to an import.
-holdfast_room(cli_table DIR cli/table USES written disclosure agreement base LIBS Boost::json csv PkgConfig::zip PkgConfig::expat ZLIB::ZLIB fmt::fmt)
+holdfast_room(importer_table DIR importer/table USES written disclosure agreement base LIBS Boost::json csv PkgConfig::zip PkgConfig::expat ZLIB::ZLIB fmt::fmt)
 # A live PostgreSQL database as the source of an import or of a draft.
-holdfast_room(cli_postgres DIR cli/postgres USES cli_table written disclosure agreement base LIBS PkgConfig::pq PkgConfig::sodium fmt::fmt)
+holdfast_room(importer_postgres DIR importer/postgres USES importer_table written disclosure agreement base LIBS PkgConfig::pq PkgConfig::sodium fmt::fmt)
 # Proposes an agreement for existing tables.
-holdfast_room(cli_draft DIR cli/draft USES cli_postgres cli_table written disclosure agreement base LIBS PkgConfig::utf8proc fmt::fmt)
+holdfast_room(importer_draft DIR importer/draft USES importer_postgres importer_table written disclosure agreement base LIBS PkgConfig::utf8proc fmt::fmt)
 # Confined workloads: the gateway's parsers and counters, child processes, images, and the sandbox.
 holdfast_room(workload_filter DIR workload/filter USES base)
 holdfast_room(workload_host DIR workload/host USES base LIBS fmt::fmt)
@@ -95,8 +95,8 @@ if(NOT HOLDFAST_FUZZ)
   holdfast_room(cli_workdir PLAIN DIR cli/workdir USES pki config trustee vault agreement base LIBS Boost::json fmt::fmt)
   holdfast_room(cli_frame PLAIN DIR cli/frame USES pki cli_workdir config fetch base LIBS CLI11::CLI11 Boost::json fmt::fmt)
   holdfast_room(cli_evidence PLAIN DIR cli/evidence USES cli_frame cli_workdir verify ledger agreement evidence_formats base LIBS CLI11::CLI11 fmt::fmt)
-  holdfast_room(cli_commands PLAIN DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin USES pki keys pkcs11 workload workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence cli_draft cli_postgres cli_table cli_workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
-  holdfast_room(cli PLAIN USES cli_commands cli_frame cli_postgres base LIBS CLI11::CLI11 Boost::json fmt::fmt)
+  holdfast_room(cli_commands PLAIN DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin USES pki keys pkcs11 workload workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_draft importer_postgres importer_table cli_workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
+  holdfast_room(cli PLAIN USES cli_commands cli_frame importer_postgres base LIBS CLI11::CLI11 Boost::json fmt::fmt)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
     add_executable(holdfast cli/main.cc)
     target_link_libraries(holdfast PRIVATE cli)

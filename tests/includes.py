@@ -8,7 +8,7 @@ SOURCE = ROOT / "src"
 # Third-party headers that one room alone may see, and the files that may.
 ONLY_IN = {"rocksdb/": "storage/rocksdb/", "rados/": "storage/rados/", "curl/": "fetch/", "yaml-cpp/": ("agreement/", "config/config"),
            "zstd": ("evidence/compress", "workload/image/decompress"),
-           "js/": "sealed/worker/", "jsapi.h": "sealed/worker/", "seccomp.h": "sealed/worker/", "libpq-fe.h": "cli/postgres/",
+           "js/": "sealed/worker/", "jsapi.h": "sealed/worker/", "seccomp.h": "sealed/worker/", "libpq-fe.h": "importer/postgres/",
            "p11-kit/": "pkcs11/"}
 
 

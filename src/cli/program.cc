@@ -15,7 +15,7 @@
 #include "base/near.h"
 #include "cli/commands/groups.h"
 #include "cli/commands/orders/order.h"
-#include "cli/postgres/url.h"
+#include "importer/postgres/url.h"
 
 namespace holdfast::cli {
 namespace {
@@ -114,7 +114,7 @@ void reserve_closed_streams() {
 void hide_passwords(int argc, char** argv) {
   for (char* const word : std::span(argv, static_cast<std::size_t>(argc))) {
     const std::size_t size = std::strlen(word);
-    const std::string shown = postgres::without_password(word);
+    const std::string shown = importer::postgres::without_password(word);
     if (shown.size() < size) std::fill(std::ranges::copy(shown, word).out, word + size, '\0');
   }
 }
@@ -124,7 +124,7 @@ Error without_passwords(Error error, const std::vector<std::string>& arguments) 
   for (const std::string& argument : arguments) {
     const bool has_value = argument.starts_with("--") && argument.find('=') != std::string::npos;
     for (const std::string& word : {argument, has_value ? argument.substr(argument.find('=') + 1) : ""}) {
-      const std::string shown = postgres::without_password(word);
+      const std::string shown = importer::postgres::without_password(word);
       if (shown == word) continue;
       for (std::string* const text : {&error.where, &error.what}) {
         for (std::size_t at = 0; (at = text->find(word, at)) != std::string::npos; at += shown.size()) {

@@ -15,17 +15,17 @@
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/agreement/draft_answers.h"
 #include "cli/commands/agreement/draft_keys.h"
-#include "cli/draft/corrections.h"
-#include "cli/draft/database_source.h"
-#include "cli/draft/document.h"
-#include "cli/draft/file_source.h"
-#include "cli/draft/import_commands.h"
-#include "cli/draft/keys.h"
-#include "cli/draft/words.h"
-#include "cli/table/column_names.h"
-#include "cli/table/options.h"
 #include "cli/workdir/workdir.h"
 #include "config/rules_folder.h"
+#include "importer/draft/corrections.h"
+#include "importer/draft/database_source.h"
+#include "importer/draft/document.h"
+#include "importer/draft/file_source.h"
+#include "importer/draft/import_commands.h"
+#include "importer/draft/keys.h"
+#include "importer/draft/words.h"
+#include "importer/table/column_names.h"
+#include "importer/table/options.h"
 
 namespace holdfast::cli {
 namespace {
@@ -34,16 +34,16 @@ struct NewOptions {
   std::vector<std::string> sources, schemas;
   std::string out = "agreement.yaml", script, timezone, rules;
   bool force = false, no_sample = false;
-  draft::FileOptions files;
-  draft::Corrections corrections;
+  importer::draft::FileOptions files;
+  importer::draft::Corrections corrections;
   AnswerFlags answers;
   KeySources keys;
 };
 
 /// Everything that the command reports.
 struct Drafted {
-  draft::Source source;
-  draft::Proposal proposal;
+  importer::draft::Source source;
+  importer::draft::Proposal proposal;
   KeyedDraft keyed;
   std::vector<std::string> imports;
   std::string read;
@@ -66,10 +66,10 @@ Result<void> require_new_outputs(const NewOptions& options) {
 
 /// The URL without its secrets. Unlike display_url, it keeps parameters such as sslmode, which protect the import too.
 Result<std::string> url_for_commands(const std::string& url) {
-  HF_TRY(const postgres::Parameters parameters, postgres::parse_url(url));
+  HF_TRY(const importer::postgres::Parameters parameters, importer::postgres::parse_url(url));
   std::map<std::string, std::string> parts(parameters.begin(), parameters.end());
   std::erase_if(parts, [](const auto& part) {
-    return draft::any_listed(draft::split_words(part.first), "password sslpassword secret scram");
+    return importer::draft::any_listed(importer::draft::split_words(part.first), "password sslpassword secret scram");
   });
   const auto take = [&parts](const std::string& keyword, std::string_view before, std::string_view after) {
     const auto part = parts.extract(keyword);
@@ -88,17 +88,17 @@ Result<std::string> url_for_commands(const std::string& url) {
   return out;
 }
 
-Result<draft::Source> read_database_source(const NewOptions& options) {
-  HF_TRY(postgres::Connection connection, postgres::Connection::open(options.sources.front()));
+Result<importer::draft::Source> read_database_source(const NewOptions& options) {
+  HF_TRY(importer::postgres::Connection connection, importer::postgres::Connection::open(options.sources.front()));
   HF_TRY(const std::string url, url_for_commands(options.sources.front()));
-  HF_TRY(draft::Source source, draft::read_catalogue(connection, url, options.schemas));
-  HF_CHECK(draft::apply_corrections(source, options.corrections));
-  if (!options.no_sample) HF_CHECK(draft::sample_tables(connection, source));
+  HF_TRY(importer::draft::Source source, importer::draft::read_catalogue(connection, url, options.schemas));
+  HF_CHECK(importer::draft::apply_corrections(source, options.corrections));
+  if (!options.no_sample) HF_CHECK(importer::draft::sample_tables(connection, source));
   return source;
 }
 
-Result<draft::Source> read_draft_source(const NewOptions& options) {
-  const bool is_database = options.sources.size() == 1 && postgres::is_url(options.sources.front());
+Result<importer::draft::Source> read_draft_source(const NewOptions& options) {
+  const bool is_database = options.sources.size() == 1 && importer::postgres::is_url(options.sources.front());
   if (is_database ? !(options.files.encoding + options.files.separator).empty() : !options.schemas.empty()) {
     return fail(Code::invalid, "cli.draft.source", "",
                 "--schema is for a database, and --encoding and --separator are for files");
@@ -106,21 +106,21 @@ Result<draft::Source> read_draft_source(const NewOptions& options) {
   if (is_database) return read_database_source(options);
   // Such an argument may hold a password, so the error does not repeat it.
   const auto is_address = [](const std::string& each) {
-    return each.find("://") != std::string::npos || postgres::without_password(each) != each;
+    return each.find("://") != std::string::npos || importer::postgres::without_password(each) != each;
   };
   if (std::ranges::any_of(options.sources, is_address)) {
     return fail(Code::invalid, "cli.draft.source", "", "expected CSV or .xlsx files, or one postgres:// URL");
   }
-  draft::FileOptions files = options.files;
+  importer::draft::FileOptions files = options.files;
   files.samples = !options.no_sample;
   for (const std::string& each : options.corrections.people) {
-    if (each.find('=') != std::string::npos) files.id_columns.push_back(split_pair(each).second);
+    if (each.find('=') != std::string::npos) files.id_columns.push_back(importer::split_pair(each).second);
   }
   for (const std::string& each : options.corrections.owners)
     files.id_columns.push_back(each.substr(each.rfind('.') + 1));
   for (const std::string& path : options.sources) HF_CHECK(require_input(path));
-  HF_TRY(draft::Source source, draft::read_files(options.sources, files));
-  HF_CHECK(draft::apply_corrections(source, options.corrections));
+  HF_TRY(importer::draft::Source source, importer::draft::read_files(options.sources, files));
+  HF_CHECK(importer::draft::apply_corrections(source, options.corrections));
   return source;
 }
 
@@ -137,9 +137,9 @@ std::vector<std::string> certified_parties(const WorkDir& dir) {
 }
 
 /// Adopts the rules on transfers where they apply. If the parties break them, the user must choose a safeguard.
-Result<std::string> write_draft(Drafted& drafted, draft::Answers answers, const std::string& rules) {
-  if (draft::is_in_eea(answers.country)) answers.rules = server::newest_pack_in(rules, "gdpr-transfers");
-  std::string document = draft::write_document(drafted.source, drafted.proposal, answers);
+Result<std::string> write_draft(Drafted& drafted, importer::draft::Answers answers, const std::string& rules) {
+  if (importer::draft::is_in_eea(answers.country)) answers.rules = server::newest_pack_in(rules, "gdpr-transfers");
+  std::string document = importer::draft::write_document(drafted.source, drafted.proposal, answers);
   if (document.size() > agreement::kDocumentBytesMax) {
     return fail(Code::invalid, "cli.draft.source", drafted.source.name,
                 "the draft would exceed 1 MiB; leave tables out with --schema or --exclude");
@@ -150,7 +150,7 @@ Result<std::string> write_draft(Drafted& drafted, draft::Answers answers, const 
        "personal data reaches a country outside the EEA without an adequacy decision, so the draft does not "
        "adopt the rule pack gdpr-transfers. Give that party a 'safeguard', and adopt the pack"});
   answers.rules.reset();
-  return draft::write_document(drafted.source, drafted.proposal, answers);
+  return importer::draft::write_document(drafted.source, drafted.proposal, answers);
 }
 
 void add_commands(Drafted& drafted, const NewOptions& options, const std::string& depositor) {
@@ -163,8 +163,8 @@ void add_commands(Drafted& drafted, const NewOptions& options, const std::string
     caller.insert(caller.end(), {"--dir", options.keys.dir});
     words += " --dir " + shell_word(options.keys.dir);
   }
-  draft::ImportCommands commands = draft::import_commands(drafted.source, drafted.proposal, caller,
-                                                          options.timezone.empty() ? "UTC" : options.timezone);
+  importer::draft::ImportCommands commands = importer::draft::import_commands(
+      drafted.source, drafted.proposal, caller, options.timezone.empty() ? "UTC" : options.timezone);
   if (commands.uses_zone && options.timezone.empty()) {
     drafted.proposal.doubts.push_back(
         {"times", "some have no zone, and the commands take them as UTC. If they are local times, use --timezone"});
@@ -178,21 +178,21 @@ void add_commands(Drafted& drafted, const NewOptions& options, const std::string
     }
   }
   drafted.imports = std::move(commands.lines);
-  drafted.read = fmt::format("holdfast get {} SUBJECT {}", draft::kServiceFlow, words);
+  drafted.read = fmt::format("holdfast get {} SUBJECT {}", importer::draft::kServiceFlow, words);
 }
 
-boost::json::array remarks_as_json(const std::vector<draft::Remark>& remarks) {
+boost::json::array remarks_as_json(const std::vector<importer::draft::Remark>& remarks) {
   boost::json::array out;
-  for (const draft::Remark& each : remarks)
+  for (const importer::draft::Remark& each : remarks)
     out.push_back(boost::json::object{{"where", each.where}, {"reason", each.what}});
   return out;
 }
 
 void print_draft_as_json(const Drafted& drafted, const std::string& path) {
   boost::json::array collections;
-  for (const draft::ProposedCollection& each : drafted.proposal.collections) {
+  for (const importer::draft::ProposedCollection& each : drafted.proposal.collections) {
     boost::json::object fields;
-    for (const draft::ProposedField& field : each.fields) {
+    for (const importer::draft::ProposedField& field : each.fields) {
       fields[field.name] = {{"type", std::string(to_string(field.type))},
                             {"category", field.category.name},
                             {"reason", field.category.reason}};
@@ -215,11 +215,11 @@ void print_draft_as_json(const Drafted& drafted, const std::string& path) {
 }
 
 /// Remarks with the same reason share a line, as far as their names fit on one.
-void print_remarks(std::string_view title, const std::vector<draft::Remark>& remarks) {
+void print_remarks(std::string_view title, const std::vector<importer::draft::Remark>& remarks) {
   constexpr std::size_t kNamesWidthMax = 100;
-  std::vector<draft::Remark> lines;
-  for (const draft::Remark& each : remarks) {
-    const auto same = std::ranges::find_if(lines, [&](const draft::Remark& line) {
+  std::vector<importer::draft::Remark> lines;
+  for (const importer::draft::Remark& each : remarks) {
+    const auto same = std::ranges::find_if(lines, [&](const importer::draft::Remark& line) {
       return line.what == each.what && line.where.size() + each.where.size() < kNamesWidthMax;
     });
     if (same == lines.end()) {
@@ -229,20 +229,21 @@ void print_remarks(std::string_view title, const std::vector<draft::Remark>& rem
     }
   }
   if (!lines.empty()) print_line(fmt::format("\n{}", title));
-  for (const draft::Remark& line : lines) print_line(to_plain(fmt::format("  {}: {}", line.where, line.what)));
+  for (const importer::draft::Remark& line : lines)
+    print_line(to_plain(fmt::format("  {}: {}", line.where, line.what)));
 }
 
 void print_draft(const Drafted& drafted, const NewOptions& options) {
-  const draft::Proposal& proposal = drafted.proposal;
+  const importer::draft::Proposal& proposal = drafted.proposal;
   std::size_t fields = 0, width = 0;
-  for (const draft::ProposedCollection& each : proposal.collections) {
+  for (const importer::draft::ProposedCollection& each : proposal.collections) {
     fields += each.fields.size();
     width = std::max(width, each.name.size());
   }
   print_line(fmt::format("{}: drafted {} with {}. Its comments give the reason for each.", options.out,
                          counted(proposal.collections.size(), "collection", "collections"),
                          counted(fields, "field", "fields")));
-  for (const draft::ProposedCollection& each : proposal.collections)
+  for (const importer::draft::ProposedCollection& each : proposal.collections)
     print_line(to_plain(fmt::format("  {:{}}  {}", each.name, width, each.reason)));
   print_remarks(
       "Unsure, so stored as 'user' and given by no flow. Edit the draft, or use --category TABLE.COLUMN=CATEGORY:",
@@ -279,15 +280,15 @@ failed() { [ "$1" -eq 1 ] || exit "$1"; status=1; }
 
 Result<int> draft_agreement(const NewOptions& options, bool as_json) {
   HF_CHECK(require_new_outputs(options));
-  if (!options.timezone.empty()) HF_CHECK(Zone::parse(options.timezone));
+  if (!options.timezone.empty()) HF_CHECK(importer::Zone::parse(options.timezone));
   AnswerDefaults defaults{.name = "", .keyed_parties = {}, .callers = certified_parties(WorkDir(options.keys.dir))};
   HF_TRY(defaults.keyed_parties, parties_with_keys(options.keys));
   Drafted drafted;
   HF_TRY(drafted.source, read_draft_source(options));
-  draft::infer_keys(drafted.source);
-  HF_TRY(drafted.proposal, draft::propose(drafted.source));
-  defaults.name = draft::Names().take(drafted.source.name, "data");
-  HF_TRY(const draft::Answers answers, collect_answers(options.answers, defaults));
+  importer::draft::infer_keys(drafted.source);
+  HF_TRY(drafted.proposal, importer::draft::propose(drafted.source));
+  defaults.name = importer::draft::Names().take(drafted.source.name, "data");
+  HF_TRY(const importer::draft::Answers answers, collect_answers(options.answers, defaults));
   HF_TRY(const std::string document, write_draft(drafted, answers, options.rules));
   HF_TRY(drafted.keyed, with_keys(document, "the draft, which was not written", options.keys, options.rules));
   add_commands(drafted, options, answers.depositor);
@@ -303,7 +304,7 @@ void add_source_options(CLI::App& command, NewOptions& options) {
   const auto add = [&command](const char* name, auto& value, const char* what) {
     command.add_option(name, value, what)->allow_extra_args(false)->group("Tables");
   };
-  draft::Corrections& corrections = options.corrections;
+  importer::draft::Corrections& corrections = options.corrections;
   add("--people", corrections.people, "A table that lists people, as TABLE or TABLE=ID_COLUMN; may be repeated");
   add("--owner", corrections.owners, "The column that says whose rows a table holds, as TABLE.COLUMN; may be repeated");
   add("--category", corrections.categories, "A column's category, as TABLE.COLUMN=CATEGORY; may be repeated");

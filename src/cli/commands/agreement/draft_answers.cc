@@ -11,8 +11,8 @@
 
 #include "agreement/syntax/spelling.h"
 #include "base/plain.h"
-#include "cli/table/column_names.h"
 #include "disclosure/unicode.h"
+#include "importer/table/column_names.h"
 
 namespace holdfast::cli {
 namespace {
@@ -53,13 +53,13 @@ class Interview {
     asks_ = !flags.no_input && !is_complete && ::isatty(STDIN_FILENO) == 1;
   }
 
-  Result<draft::Answers> run() {
+  Result<importer::draft::Answers> run() {
     HF_TRY(out_.name, answer({"--name", "Name of the agreement", flags_.name, defaults_.name, check_name_answer}));
     HF_TRY(out_.country, answer({"--country", "Country in which the people live, such as DE", flags_.country,
                                  std::nullopt, check_country_answer}));
     HF_TRY(out_.keep, answer({"--keep", "How long records are kept", flags_.keep, "5y", check_keep_answer}));
     if (asks_ && !defaults_.keyed_parties.empty())
-      fmt::print(stderr, "Found the keys of {}.\n", to_plain(list_names(defaults_.keyed_parties)));
+      fmt::print(stderr, "Found the keys of {}.\n", to_plain(importer::list_names(defaults_.keyed_parties)));
     HF_CHECK(add_signer(Role::operator_, flags_.operator_name, "company", "the company whose users these are"));
     HF_CHECK(add_signer(Role::trustee, flags_.trustee, "custodian", "who runs Holdfast and holds the data"));
     HF_CHECK(add_signer(Role::overseer, flags_.overseer, "auditor", "who checks the log"));
@@ -102,7 +102,7 @@ class Interview {
   }
 
   bool has_party(const std::string& name) const {
-    return std::ranges::count(out_.parties, name, &draft::DraftParty::name) > 0;
+    return std::ranges::count(out_.parties, name, &importer::draft::DraftParty::name) > 0;
   }
 
   static std::string check_party_name(std::string& name) {
@@ -113,7 +113,7 @@ class Interview {
   static std::string given_for(const std::string& party, const std::vector<std::string>& pairs) {
     const auto found =
         std::ranges::find_if(pairs, [&](const std::string& pair) { return pair.starts_with(party + "="); });
-    return found == pairs.end() ? std::string() : split_pair(*found).second;
+    return found == pairs.end() ? std::string() : importer::split_pair(*found).second;
   }
 
   Result<void> add_signer(Role role, const std::string& given, const std::string& placeholder, std::string_view who) {
@@ -124,8 +124,9 @@ class Interview {
              name == flags_.app;
     });
     const bool may_default = unused.empty() || std::ranges::count(unused, placeholder) > 0;
-    const std::string prompt = fmt::format("Short name of the {}, {}{}", to_string(role), who,
-                                           may_default ? "" : fmt::format(" ({})", to_plain(list_names(unused))));
+    const std::string prompt =
+        fmt::format("Short name of the {}, {}{}", to_string(role), who,
+                    may_default ? "" : fmt::format(" ({})", to_plain(importer::list_names(unused))));
     const AnswerCheck check = [this](std::string& name) {
       return has_party(name) ? "another name, because a party has one role" : check_party_name(name);
     };
@@ -135,7 +136,7 @@ class Interview {
   }
 
   Result<void> add_party(const std::string& name, Role role) {
-    draft::DraftParty party{name, role};
+    importer::draft::DraftParty party{name, role};
     HF_TRY(party.country, answer({"--party-country", "  Its country", given_for(name, flags_.countries), out_.country,
                                   check_country_answer}));
     HF_TRY(party.legal_name, answer({"--legal-name", "  Its legal name, which people see",
@@ -159,11 +160,11 @@ class Interview {
   Result<void> require_known_parties(std::string_view option, const std::vector<std::string>& pairs) const {
     std::vector<std::string> names;
     names.reserve(out_.parties.size());
-    for (const draft::DraftParty& party : out_.parties) names.push_back(party.name);
+    for (const importer::draft::DraftParty& party : out_.parties) names.push_back(party.name);
     for (const std::string& pair : pairs) {
-      if (pair.find('=') != std::string::npos && has_party(split_pair(pair).first)) continue;
+      if (pair.find('=') != std::string::npos && has_party(importer::split_pair(pair).first)) continue;
       return fail(Code::invalid, "cli.draft.answer", fmt::format("{} {}", option, to_plain(pair)),
-                  fmt::format("expected PARTY=TEXT, for one of {}", list_names(names)));
+                  fmt::format("expected PARTY=TEXT, for one of {}", importer::list_names(names)));
     }
     return {};
   }
@@ -171,7 +172,7 @@ class Interview {
   const AnswerFlags& flags_;
   const AnswerDefaults& defaults_;
   bool asks_ = false;
-  draft::Answers out_;
+  importer::draft::Answers out_;
 };
 
 }  // namespace
@@ -194,7 +195,7 @@ void add_answer_options(CLI::App& command, AnswerFlags& flags) {
   command.add_flag("--no-input", flags.no_input, "Ask nothing, and use the defaults")->group("Answers");
 }
 
-Result<draft::Answers> collect_answers(const AnswerFlags& flags, const AnswerDefaults& defaults) {
+Result<importer::draft::Answers> collect_answers(const AnswerFlags& flags, const AnswerDefaults& defaults) {
   return Interview(flags, defaults).run();
 }
 

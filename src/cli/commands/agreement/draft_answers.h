@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/draft/document.h"
+#include "importer/draft/document.h"
 
 namespace holdfast::cli {
 
@@ -25,6 +25,6 @@ struct AnswerDefaults {
 };
 
 /// Asks on a terminal if the country or a signer is not given. invalid "cli.draft.answer".
-Result<draft::Answers> collect_answers(const AnswerFlags& flags, const AnswerDefaults& defaults);
+Result<importer::draft::Answers> collect_answers(const AnswerFlags& flags, const AnswerDefaults& defaults);
 
 }  // namespace holdfast::cli

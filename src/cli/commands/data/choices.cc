@@ -120,7 +120,7 @@ Result<int> choose(const ChoiceOptions& options, bool as_json) {
 Result<int> suppress(const ChoiceOptions& options) {
   constexpr std::size_t kObjectionsPerRequest = 2048;
   // A mailing tool exports addresses, and as ids they would suppress nobody.
-  const auto refuse_address = [&options](const IdLine& line) -> Result<void> {
+  const auto refuse_address = [&options](const importer::IdLine& line) -> Result<void> {
     if (options.ids_are_addresses || line.json.find('@') == std::string::npos) return {};
     return fail(Code::invalid, "cli.suppress.addresses", fmt::format("{}:{}", options.from, line.number),
                 "this is an e-mail address, and the list takes subject ids; 'holdfast find' returns the id for an "

@@ -27,9 +27,9 @@
 #include "cli/frame/command.h"
 #include "cli/frame/interruption.h"
 #include "cli/frame/progress.h"
-#include "cli/table/chunks.h"
 #include "cli/workdir/certificates.h"
 #include "cli/workdir/workdir.h"
+#include "importer/table/chunks.h"
 #include "ledger/ledger.h"
 #include "server/http/problem.h"
 
@@ -41,18 +41,18 @@ constexpr unsigned kAttempts = 5;
 struct ImportOptions {
   std::string collection, file, format, rejects, timezone;
   bool replace = false, if_exists = false, dry_run = false;
-  MappingOptions mapping;
+  importer::MappingOptions mapping;
   ClientOptions client;
   DatabaseOptions database;
   bool row_security = false;
 
-  bool from_database() const { return postgres::is_url(file); }
+  bool from_database() const { return importer::postgres::is_url(file); }
 };
 
 /// Between the thread that reads the file and those that talk to the server: one chunk that waits, no more.
 class Queue {
  public:
-  bool put(Chunk&& chunk) {
+  bool put(importer::Chunk&& chunk) {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return chunks_.empty() || stopped_; });
     if (stopped_) return false;
@@ -62,11 +62,11 @@ class Queue {
   }
   void end() { set(ended_); }
   void stop() { set(stopped_); }
-  std::optional<Chunk> take() {
+  std::optional<importer::Chunk> take() {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return !chunks_.empty() || ended_; });
     if (chunks_.empty()) return std::nullopt;
-    Chunk chunk = std::move(chunks_.front());
+    importer::Chunk chunk = std::move(chunks_.front());
     chunks_.pop_front();
     changed_.notify_all();
     return chunk;
@@ -80,7 +80,7 @@ class Queue {
   }
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::deque<Chunk> chunks_;
+  std::deque<importer::Chunk> chunks_;
   bool ended_ = false, stopped_ = false;
 };
 
@@ -133,10 +133,10 @@ class Uploader {
 
   /// Thread-safe, with a client each. The chunk's last byte, and with it the whole, goes out when its turn has come.
   /// Answers what the server said. `references` is the value of Holdfast-References, or empty.
-  Result<std::string> send(Client& client, const Chunk& chunk, Turns& turns, std::string_view references) const {
+  Result<std::string> send(Client& client, const importer::Chunk& chunk, Turns& turns, std::string_view references) const {
     // Names this run, not the file: importing it again another day, after an erasure say, is another deposit, and rows
     // that are there already are recognised by their content.
-    fetch::Headers headers{{"Content-Type", chunk.format == Chunk::Format::csv ? "text/csv" : "application/x-ndjson"},
+    fetch::Headers headers{{"Content-Type", chunk.format == importer::Chunk::Format::csv ? "text/csv" : "application/x-ndjson"},
                            kIdsAsWritten};
     if (sync_.empty()) {
       headers.emplace_back("Idempotency-Key", fmt::format("{}-{}", run_, chunk.number));
@@ -203,23 +203,23 @@ Result<agreement::Collection> find_collection(Client& client, const ImportOption
 
 /// Whether a file is a table or JSON, by --format or its name.
 bool is_table(const ImportOptions& options) {
-  return options.format.empty() ? is_named_as_table(options.file) : options.format != "ndjson";
+  return options.format.empty() ? importer::is_named_as_table(options.file) : options.format != "ndjson";
 }
 
 /// Hands a chunk over when its turn has come, and answers what came of it.
 using Send =
-    std::function<Result<std::string>(Client& client, const Chunk& chunk, Turns& turns, std::string_view references)>;
+    std::function<Result<std::string>(Client& client, const importer::Chunk& chunk, Turns& turns, std::string_view references)>;
 
 /// `sum` tells also of an error how far it came. `database` is null for a file.
 Result<void> transfer(const ImportOptions& options, const agreement::Collection& collection,
                       std::span<Client, 2> clients, const Send& send, DatabaseImport* database, Sum& sum) {
   Queue queue;
-  Result<ReadSummary> read;
+  Result<importer::ReadSummary> read;
   std::jthread reader([&] {
-    const auto take = [&](Chunk&& chunk) { return queue.put(std::move(chunk)); };
+    const auto take = [&](importer::Chunk&& chunk) { return queue.put(std::move(chunk)); };
     read = database            ? database->read(take)
-           : is_table(options) ? read_csv_chunks(options.file, collection, options.mapping, take)
-                               : read_ndjson_chunks(options.file, collection, options.mapping, take);
+           : is_table(options) ? importer::read_csv_chunks(options.file, collection, options.mapping, take)
+                               : importer::read_ndjson_chunks(options.file, collection, options.mapping, take);
     queue.end();
   });
   std::error_code ignored;
@@ -227,13 +227,13 @@ Result<void> transfer(const ImportOptions& options, const agreement::Collection&
   Progress progress(options.collection, "rows", ignored ? std::nullopt : std::optional(size));
   Turns turns;
   std::mutex counting;
-  const auto count = [&](Chunk& chunk, const std::string& answer) -> Result<void> {
+  const auto count = [&](importer::Chunk& chunk, const std::string& answer) -> Result<void> {
     const std::lock_guard lock(counting);
     sum.rejected += chunk.rejected;
     sum.rows += chunk.rows.size() + chunk.rejected + chunk.skipped;
     sum.unchanged += chunk.skipped;
     sum.skipped += chunk.skipped;
-    for (RowProblem& problem : chunk.problems) sum.add(std::move(problem));
+    for (importer::RowProblem& problem : chunk.problems) sum.add(std::move(problem));
     progress.update(chunk.file_bytes, sum.rows);
     if (chunk.rows.empty()) return {};
     HF_CHECK(sum.add_answer(chunk, answer));
@@ -241,7 +241,7 @@ Result<void> transfer(const ImportOptions& options, const agreement::Collection&
   };
   const bool may_defer = !options.dry_run && std::ranges::any_of(collection.fields, &agreement::Field::is_reference);
   DeferredChunks deferred;
-  const auto deposit = [&](Client& client, Chunk& chunk, bool defers) -> Result<void> {
+  const auto deposit = [&](Client& client, importer::Chunk& chunk, bool defers) -> Result<void> {
     if (chunk.rows.empty()) return count(chunk, {});
     if (defers) HF_CHECK(turns.wait(chunk.number));
     HF_TRY(const std::string answer, send(client, chunk, turns, defers ? deferred.step() : ""));
@@ -262,11 +262,11 @@ Result<void> transfer(const ImportOptions& options, const agreement::Collection&
   reader.join();
   const auto deposit_deferred = [&]() -> Result<void> {
     HF_CHECK(turns.outcome());
-    HF_CHECK(deferred.declare([&](Chunk& subjects) -> Result<void> {
+    HF_CHECK(deferred.declare([&](importer::Chunk& subjects) -> Result<void> {
       HF_CHECK(send(clients[0], subjects, turns, "declare"));
       return {};
     }));
-    return deferred.replay([&](Chunk& chunk) { return deposit(clients[0], chunk, false); });
+    return deferred.replay([&](importer::Chunk& chunk) { return deposit(clients[0], chunk, false); });
   };
   if (auto outcome = deposit_deferred(); !outcome) {
     sum.cut_off = outcome.error().code == Code::unavailable;
@@ -305,21 +305,21 @@ Result<void> require_file(const ImportOptions& options) {
 }
 
 Result<void> prepare_database(ImportOptions& options) {
-  const MappingOptions& mapping = options.mapping;
+  const importer::MappingOptions& mapping = options.mapping;
   if (!(options.format + mapping.separator + mapping.quotes + mapping.sheet + mapping.encoding).empty() ||
       mapping.keep_apostrophes) {
     return fail(
         Code::invalid, "cli.import.source", "",
         "--format, --separator, --quotes, --sheet, --encoding and --keep-apostrophes are for files; leave them out");
   }
-  HF_CHECK(postgres::parse_url(options.file));
+  HF_CHECK(importer::postgres::parse_url(options.file));
   // A core file would hold the password.
   const rlimit no_core{0, 0};
   ::setrlimit(RLIMIT_CORE, &no_core);
   DatabaseOptions& database = options.database;
   database.source.url = options.file;
   if (database.source.table.empty()) database.source.table = options.collection;
-  if (options.row_security) database.source.row_security = postgres::RowSecurity::apply;
+  if (options.row_security) database.source.row_security = importer::postgres::RowSecurity::apply;
   database.replace = options.replace;
   database.sync.if_exists = options.if_exists;
   if (database.sync.folder.empty()) database.sync.folder = WorkDir(options.client.dir).path() + "/imports";
@@ -330,10 +330,10 @@ Result<void> prepare_database(ImportOptions& options) {
 /// What can be told to be wrong before anything is asked of the server.
 Result<void> prepare(ImportOptions& options) {
   if (!options.timezone.empty()) {
-    HF_TRY(options.mapping.writing.zone, Zone::parse(options.timezone));  // before there are threads
+    HF_TRY(options.mapping.writing.zone, importer::Zone::parse(options.timezone));  // before there are threads
   }
   if (options.mapping.writing.list_separator == "\\n") options.mapping.writing.list_separator = "\n";
-  const MappingOptions& mapping = options.mapping;
+  const importer::MappingOptions& mapping = options.mapping;
   if (!options.from_database() && !is_table(options) &&
       !(mapping.separator.empty() && mapping.quotes.empty() && mapping.sheet.empty())) {
     return fail(Code::invalid, "cli.import.mapping", options.file,
@@ -353,7 +353,7 @@ Result<void> prepare(ImportOptions& options) {
 /// Told whatever becomes of --rejects, since what was taken is in custody.
 Result<int> tell_all(const ImportOptions& options, Sum& sum, bool as_json, double seconds, Result<void> transferred) {
   std::sort(sum.problems.begin(), sum.problems.end(),
-            [](const RowProblem& a, const RowProblem& b) { return a.row < b.row; });
+            [](const importer::RowProblem& a, const importer::RowProblem& b) { return a.row < b.row; });
   if (sum.read.remarks.escapes > 0) {
     print_warning(fmt::format(
         "{} with a backslash in front of n, t or another one, which may stand for a line end, a tab and a backslash, "
@@ -376,7 +376,7 @@ Result<int> import(ImportOptions& options, bool as_json) {
   HF_TRY(const agreement::Collection collection, find_collection(clients[0], options));
   const Uploader uploader(options, collection.append_only());
   DryRun dry_run(collection, !options.replace && !collection.append_only());
-  const Send send = [&](Client& client, const Chunk& chunk, Turns& turns,
+  const Send send = [&](Client& client, const importer::Chunk& chunk, Turns& turns,
                         std::string_view references) -> Result<std::string> {
     if (!options.dry_run) return uploader.send(client, chunk, turns, references);
     HF_CHECK(turns.wait(chunk.number));
@@ -413,7 +413,7 @@ Result<int> import(ImportOptions& options, bool as_json) {
   return tell_all(options, sum, as_json, seconds, std::move(transferred));
 }
 
-void add_column_options(CLI::App& command, MappingOptions& mapping) {
+void add_column_options(CLI::App& command, importer::MappingOptions& mapping) {
   command
       .add_option("--map", mapping.maps,
                   "Map fields to columns or JSON paths, as FIELD=COLUMN,…; unmapped fields are not imported")
@@ -430,8 +430,8 @@ void add_column_options(CLI::App& command, MappingOptions& mapping) {
 
 /// What a file does not say of itself.
 void add_writing_options(CLI::App& command, ImportOptions& options) {
-  MappingOptions& mapping = options.mapping;
-  Writing& writing = mapping.writing;
+  importer::MappingOptions& mapping = options.mapping;
+  importer::Writing& writing = mapping.writing;
   command.add_option("--encoding", mapping.encoding,
                      "Character encoding, such as windows-1252 (default: UTF-8, or as the byte order mark indicates)");
   command.add_option("--separator", mapping.separator,
@@ -471,8 +471,8 @@ void add_writing_options(CLI::App& command, ImportOptions& options) {
 
 void add_database_options(CLI::App& command, ImportOptions& options) {
   const std::string group = "Importing from PostgreSQL";
-  postgres::SourceOptions& source = options.database.source;
-  postgres::SyncOptions& sync = options.database.sync;
+  importer::postgres::SourceOptions& source = options.database.source;
+  importer::postgres::SyncOptions& sync = options.database.sync;
   CLI::Option* const table =
       command
           .add_option("--table", source.table, "Table or view, as NAME or SCHEMA.NAME (default: the collection's name)")

@@ -17,23 +17,23 @@ tl::unexpected<Error> unfit_sync_answer() {
               "the server's answer lacks what an import from a database needs; is it an older release?");
 }
 
-Result<postgres::ServerBasis> fetch_basis(Client& client, const std::string& collection) {
+Result<importer::postgres::ServerBasis> fetch_basis(Client& client, const std::string& collection) {
   auto answer = client.call("GET", fmt::format("/v1/collections/{}/sync", percent_encode(collection)));
   if (!answer && answer.error().code == Code::not_found) return unfit_sync_answer();
   HF_CHECK(answer);
   try {
     const boost::json::value parsed = boost::json::parse(answer->body);
     const auto time = [&parsed](const char* name) { return from_rfc3339(parsed.at(name).as_string()).value(); };
-    return postgres::ServerBasis{Key256::from(from_base64(parsed.at("key").as_string()).value_or("")).value(),
-                                 parsed.at("erasures").to_number<std::uint64_t>(), time("time"),
-                                 time("remembered_since"),
-                                 parsed.at("restored_at").is_null() ? 0 : time("restored_at")};
+    return importer::postgres::ServerBasis{Key256::from(from_base64(parsed.at("key").as_string()).value_or("")).value(),
+                                           parsed.at("erasures").to_number<std::uint64_t>(), time("time"),
+                                           time("remembered_since"),
+                                           parsed.at("restored_at").is_null() ? 0 : time("restored_at")};
   } catch (const std::exception&) {
     return unfit_sync_answer();
   }
 }
 
-Result<std::uint64_t> count_with_progress(postgres::Source& source) {
+Result<std::uint64_t> count_with_progress(importer::postgres::Source& source) {
   Progress progress("counting the source's rows", "", std::nullopt);
   auto count = std::async(std::launch::async, [&source] { return source.count(); });
   while (count.wait_for(std::chrono::milliseconds(200)) != std::future_status::ready) progress.update(0, 0);
@@ -41,26 +41,28 @@ Result<std::uint64_t> count_with_progress(postgres::Source& source) {
 }
 
 struct Snapshot {
-  postgres::Source source;
-  postgres::RowConverter converter;
+  importer::postgres::Source source;
+  importer::postgres::RowConverter converter;
   std::uint64_t rows = 0;
 };
 
 /// A migration that was running has ended once the rows are counted, so another snapshot sees what it wrote.
-Result<Snapshot> open_snapshot(const agreement::Collection& collection, const MappingOptions& mapping,
-                               const postgres::SourceOptions& options) {
+Result<Snapshot> open_snapshot(const agreement::Collection& collection, const importer::MappingOptions& mapping,
+                               const importer::postgres::SourceOptions& options) {
   constexpr int kSnapshotsMax = 5;
   for (int attempt = 1;; ++attempt) {
-    HF_TRY(postgres::Source source, postgres::Source::open(options));
-    HF_TRY(postgres::RowConverter converter, postgres::RowConverter::create(collection, source.columns(), mapping));
+    HF_TRY(importer::postgres::Source source, importer::postgres::Source::open(options));
+    HF_TRY(importer::postgres::RowConverter converter,
+           importer::postgres::RowConverter::create(collection, source.columns(), mapping));
     const auto rows = count_with_progress(source);
     if (rows) return Snapshot{std::move(source), std::move(converter), *rows};
-    if (!postgres::is_rewritten(rows.error()) || attempt == kSnapshotsMax) return tl::unexpected<Error>(rows.error());
+    if (!importer::postgres::is_rewritten(rows.error()) || attempt == kSnapshotsMax)
+      return tl::unexpected<Error>(rows.error());
   }
 }
 
 /// Everything beside a row's line that decides what the server stores for it.
-std::string stored_format(const agreement::Collection& collection, const postgres::RowConverter& converter,
+std::string stored_format(const agreement::Collection& collection, const importer::postgres::RowConverter& converter,
                           bool replace) {
   std::string format = replace ? "replace\n" : "merge\n";
   for (const std::string& field : converter.fields()) {
@@ -73,25 +75,25 @@ std::string stored_format(const agreement::Collection& collection, const postgre
 }  // namespace
 
 Result<DatabaseImport> DatabaseImport::open(Client& client, const agreement::Collection& collection,
-                                            const MappingOptions& mapping, const DatabaseOptions& options) {
-  postgres::ServerBasis basis{Key256::random()};
+                                            const importer::MappingOptions& mapping, const DatabaseOptions& options) {
+  importer::postgres::ServerBasis basis{Key256::random()};
   if (!options.sync.folder.empty()) {
     HF_TRY(basis, fetch_basis(client, collection.name));
   }
   // The lock precedes the snapshot, so that an older snapshot never overwrites a newer one.
   const auto on_wait = [] { fmt::print(stderr, "note: waiting for another import that uses the same state\n"); };
-  HF_TRY(postgres::SyncState state, postgres::SyncState::open(options.sync, basis, on_wait));
+  HF_TRY(importer::postgres::SyncState state, importer::postgres::SyncState::open(options.sync, basis, on_wait));
   HF_TRY(Snapshot snapshot, open_snapshot(collection, mapping, options.source));
   auto& [source, converter, rows] = snapshot;
   HF_CHECK(state.select_source(collection.name + "\n" + source.identity(),
                                stored_format(collection, converter, options.replace), rows, collection.append_only()));
   Sum::Database described{source.display(), rows};
-  return DatabaseImport(std::make_unique<postgres::Sync>(std::move(source), std::move(converter), std::move(state),
-                                                         collection.append_only()),
+  return DatabaseImport(std::make_unique<importer::postgres::Sync>(std::move(source), std::move(converter),
+                                                                   std::move(state), collection.append_only()),
                         std::move(described));
 }
 
-Result<void> DatabaseImport::add_answer(const Chunk& chunk, const std::string& answer, Sum& sum) {
+Result<void> DatabaseImport::add_answer(const importer::Chunk& chunk, const std::string& answer, Sum& sum) {
   if (sum.dry_run) return {};
   std::vector<std::uint64_t> rejected, absent;
   try {
@@ -105,10 +107,10 @@ Result<void> DatabaseImport::add_answer(const Chunk& chunk, const std::string& a
   } catch (const std::exception&) {
     return unfit_sync_answer();
   }
-  HF_TRY(postgres::AbsentRows rows, sync_->confirm(chunk, rejected, absent));
+  HF_TRY(importer::postgres::AbsentRows rows, sync_->confirm(chunk, rejected, absent));
   sum.erased += rows.erased;
   sum.rejected -= rows.erased;
-  for (RowProblem& problem : rows.rejected) sum.add(std::move(problem));
+  for (importer::RowProblem& problem : rows.rejected) sum.add(std::move(problem));
   return {};
 }
 

@@ -7,7 +7,7 @@
 
 #include "cli/commands/data/import_graph.h"
 #include "cli/commands/data/import_spool.h"
-#include "cli/table/chunks.h"
+#include "importer/table/chunks.h"
 
 namespace holdfast::cli {
 
@@ -20,18 +20,18 @@ class DeferredChunks {
   std::string_view step() const { return chunks_.empty() ? "defer" : "check"; }
   /// If the server has deferred the chunk, takes its rows and leaves only its rejected and skipped ones.
   /// Errors: those of Spool; corrupt "cli.import.answer".
-  Result<void> keep_if_deferred(Chunk& chunk, const std::string& answer);
+  Result<void> keep_if_deferred(importer::Chunk& chunk, const std::string& answer);
 
   /// Passes on chunks of the subjects to declare, each with the number of the chunk that creates them.
-  Result<void> declare(const std::function<Result<void>(Chunk&)>& send) const;
-  Result<void> replay(const std::function<Result<void>(Chunk&)>& send) const;
+  Result<void> declare(const std::function<Result<void>(importer::Chunk&)>& send) const;
+  Result<void> replay(const std::function<Result<void>(importer::Chunk&)>& send) const;
 
  private:
   std::uint64_t hash(std::string_view text) const;
   Result<ReferenceGraph> solve() const;
 
-  std::vector<Chunk> chunks_;  ///< without their rows
-  Spool spool_;                ///< for each chunk, the server's report and then the rows
+  std::vector<importer::Chunk> chunks_;  ///< without their rows
+  Spool spool_;                          ///< for each chunk, the server's report and then the rows
   ReferenceGraph::Size size_;
   Bytes salt_ = random_bytes(16);  ///< so that the graph's file confirms no id
 };

@@ -12,7 +12,7 @@ namespace holdfast::cli {
 
 namespace json = boost::json;
 
-Result<std::string> DryRun::judge(const Chunk& chunk) {
+Result<std::string> DryRun::judge(const importer::Chunk& chunk) {
   std::uint64_t accepted = 0, rejected = 0, last = 0;
   json::array errors;
   const auto reject = [&](std::uint64_t line, const Error& error) {
@@ -38,7 +38,7 @@ Result<std::string> DryRun::judge(const Chunk& chunk) {
     ++accepted;
   };
   const trustee::NoValue no_value = merge_ ? trustee::NoValue::told : trustee::NoValue::left_out;
-  const auto rows = chunk.format == Chunk::Format::csv
+  const auto rows = chunk.format == importer::Chunk::Format::csv
                         ? trustee::RowReader::csv(collection_, on_row, reject, no_value)
                         : trustee::RowReader::ndjson(collection_, on_row, reject, no_value);
   HF_CHECK(rows->feed(chunk.body));

@@ -5,7 +5,7 @@
 #include <unordered_map>
 
 #include "agreement/plan.h"
-#include "cli/table/chunks.h"
+#include "importer/table/chunks.h"
 
 namespace holdfast::cli {
 
@@ -16,7 +16,7 @@ class DryRun {
   /// `merge`: a row changes what it has a value for.
   DryRun(const agreement::Collection& collection, bool merge) : collection_(collection), merge_(merge) {}
   /// A chunk's answer as the server's import gives it, with every fault. One after the other, in their order.
-  Result<std::string> judge(const Chunk& chunk);
+  Result<std::string> judge(const importer::Chunk& chunk);
 
  private:
   struct First {

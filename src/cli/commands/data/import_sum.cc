@@ -20,7 +20,7 @@ constexpr std::size_t kKeptProblems = 100'000;
 
 std::string ctid_text(std::uint64_t ctid) { return fmt::format("({},{})", ctid >> 16, ctid & 0xffff); }
 
-json::object to_json(const RowProblem& problem) {
+json::object to_json(const importer::RowProblem& problem) {
   json::object out{{"row", problem.row}, {"field", problem.field}, {"code", problem.code}, {"detail", problem.detail}};
   if (problem.ctid != 0) out["ctid"] = ctid_text(problem.ctid);
   return out;
@@ -55,7 +55,7 @@ void print_source_count(const Sum& sum) {
 }
 
 /// Of values that were handed on before the file showed that they are others.
-std::string text_of(const Suspects& suspects, const Sum& sum) {
+std::string text_of(const importer::Suspects& suspects, const Sum& sum) {
   const bool both = suspects.option.empty();  // so that those above may be right
   const std::string begin =
       fmt::format("{}: {} above row {} {} wrong, since that row shows that the column is written in {} way{}",
@@ -76,7 +76,7 @@ std::string text_of(const Suspects& suspects, const Sum& sum) {
   return fmt::format("{}. They are in custody. To put them right, {}", begin, again);
 }
 
-void warn_of_ids(const ReadSummary& read, std::vector<std::string>& out) {
+void warn_of_ids(const importer::ReadSummary& read, std::vector<std::string>& out) {
   if (read.alike.ids > 0) {
     out.push_back(
         fmt::format("subject: {} ids differ from others by the case of letters alone, first in rows {} and {}; they "
@@ -92,9 +92,9 @@ void warn_of_ids(const ReadSummary& read, std::vector<std::string>& out) {
 
 std::vector<std::string> warnings_of(const Sum& sum) {
   if (sum.database) return database_warnings(sum, *sum.database);
-  const ReadSummary& read = sum.read;
+  const importer::ReadSummary& read = sum.read;
   std::vector<std::string> out = read.remarks.warnings;
-  for (const Suspects& suspects : read.suspects) out.push_back(text_of(suspects, sum));
+  for (const importer::Suspects& suspects : read.suspects) out.push_back(text_of(suspects, sum));
   if (sum.emptied > 0) {
     out.push_back(fmt::format("{} no longer held, since {}", counted(sum.emptied, "value is", "values are"),
                               sum.whole_records
@@ -119,7 +119,7 @@ std::vector<std::string> warnings_of(const Sum& sum) {
   warn(read.oddities.wrapped, "with = or a quote in front, which an export may have added; " + stands);
   warn(read.oddities.date_cells, "that the workbook holds as a date, perhaps made of 1-1 or 1/1; read as YYYY-MM-DD");
   auto decimals = read.oddities.decimals;
-  for (const Suspects& suspects : read.suspects) decimals.erase(suspects.field);  // told above
+  for (const importer::Suspects& suspects : read.suspects) decimals.erase(suspects.field);  // told above
   warn(decimals,
        "such as 1.200, read as one and a fifth. If they are thousands, import the file again with --decimal ,");
   warn(read.oddities.formulas, "with an error of a spreadsheet's formula, such as #REF!; " + stands);
@@ -164,7 +164,7 @@ std::string accepted_text(const Sum& sum) {
 }
 
 /// "line 3 has this already": of the chunk, which is nothing to whoever reads the file.
-std::string by_rows(const Chunk& chunk, std::string detail) {
+std::string by_rows(const importer::Chunk& chunk, std::string detail) {
   std::uint64_t line = 0;
   const char* const begin = detail.data() + trustee::kLineOfRival.size();
   if (!detail.starts_with(trustee::kLineOfRival)) return detail;
@@ -175,11 +175,11 @@ std::string by_rows(const Chunk& chunk, std::string detail) {
 
 }  // namespace
 
-void Sum::add(RowProblem problem) {
+void Sum::add(importer::RowProblem problem) {
   if (problems.size() < kKeptProblems) problems.push_back(std::move(problem));
 }
 
-Result<void> Sum::add_answer(const Chunk& chunk, const std::string& body) {
+Result<void> Sum::add_answer(const importer::Chunk& chunk, const std::string& body) {
   boost::system::error_code wrong;
   const json::value parsed = json::parse(body, wrong);
   const json::object* object = wrong ? nullptr : parsed.if_object();
@@ -218,7 +218,7 @@ Result<void> Sum::add_answer(const Chunk& chunk, const std::string& body) {
 
 Result<void> write_rejects(const std::string& path, const Sum& sum) {
   std::string out;
-  for (const RowProblem& problem : sum.problems) out += json::serialize(to_json(problem)) + "\n";
+  for (const importer::RowProblem& problem : sum.problems) out += json::serialize(to_json(problem)) + "\n";
   auto written = write_output(path, out);
   if (written) return written;
   Error error = std::move(written).error();
@@ -229,7 +229,7 @@ Result<void> write_rejects(const std::string& path, const Sum& sum) {
 
 void tell(const Sum& sum, const std::string& collection, bool keeps_rejects, double seconds) {
   for (std::size_t i = 0; i < std::min(kShownProblems, sum.problems.size()); ++i) {
-    const RowProblem& problem = sum.problems[i];
+    const importer::RowProblem& problem = sum.problems[i];
     fmt::print(stderr, "row {}{}: {}{}{} [{}]\n", problem.row,
                problem.ctid == 0 ? "" : ", ctid " + ctid_text(problem.ctid), problem.field,
                problem.field.empty() ? "" : ": ", problem.detail, problem.code);
@@ -242,7 +242,7 @@ void tell(const Sum& sum, const std::string& collection, bool keeps_rejects, dou
   for (const std::string& warning : warnings_of(sum)) print_warning(warning);
   for (const std::string& note : sum.read.remarks.notes) fmt::print(stderr, "note: {}\n", to_plain(note));
   if (!sum.read.left_out.empty()) {
-    fmt::print(stderr, "columns left out: {}\n", to_plain(list_names(sum.read.left_out)));
+    fmt::print(stderr, "columns left out: {}\n", to_plain(importer::list_names(sum.read.left_out)));
   }
   if (sum.read.rows_above > 0) {
     fmt::print(stderr, "above the header: {} passed over\n", counted(sum.read.rows_above, "row", "rows"));

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/table/chunks.h"
+#include "importer/table/chunks.h"
 
 namespace holdfast::cli {
 
@@ -18,8 +18,8 @@ struct Sum {
   bool whole_records = false;        ///< a row is the whole record
   bool dry_run = false;              ///< nothing was deposited
   bool cut_off = false;              ///< the server stayed away
-  ReadSummary read;                  ///< empty when the server broke off
-  std::vector<RowProblem> problems;  ///< the first kKeptProblems
+  importer::ReadSummary read;                  ///< empty when the server broke off
+  std::vector<importer::RowProblem> problems;  ///< the first kKeptProblems
 
   struct Database {
     std::string name;
@@ -31,9 +31,9 @@ struct Sum {
   std::uint64_t skipped = 0;         ///< of the unchanged, those that were not sent
   std::uint64_t erased = 0;          ///< rows of erased people, which are not counted as rejected
 
-  void add(RowProblem problem);
+  void add(importer::RowProblem problem);
   /// The server's answer for one chunk, its lines told as rows of the file. corrupt "cli.import.answer".
-  Result<void> add_answer(const Chunk& chunk, const std::string& body);
+  Result<void> add_answer(const importer::Chunk& chunk, const std::string& body);
 };
 
 /// The first faults, warnings and columns left out on standard error; the counts on standard output.

@@ -35,7 +35,7 @@ class ListSender {
 
   /// Sends the list as it is read.
   Result<SubjectAnswers> stream(const std::string& path) {
-    HF_CHECK(read_id_list(path, call_.encoding, call_.ids_alone, [this](IdLine line) { return add(line); }));
+    HF_CHECK(importer::read_id_list(path, call_.encoding, call_.ids_alone, [this](importer::IdLine line) { return add(line); }));
     HF_CHECK(send());
     return answers_;
   }
@@ -45,14 +45,14 @@ class ListSender {
   Result<SubjectAnswers> send_whole(const std::string& path) {
     std::signal(SIGPIPE, SIG_IGN);  // a reader who leaves must not stop the list
     notice_.emplace("nothing was " + call_.done);
-    std::deque<IdLine> lines;
-    auto sent = read_id_list(path, call_.encoding, call_.ids_alone, [&](IdLine line) -> Result<void> {
+    std::deque<importer::IdLine> lines;
+    auto sent = importer::read_id_list(path, call_.encoding, call_.ids_alone, [&](importer::IdLine line) -> Result<void> {
       if (call_.check_line) HF_CHECK(call_.check_line(line));
       lines.push_back(std::move(line));
       return {};
     });
     if (!sent) return with_outcome(std::move(sent).error(), "nothing was " + call_.done);
-    if (lines.size() > 1 && is_column_name(lines.front().json)) {
+    if (lines.size() > 1 && importer::is_column_name(lines.front().json)) {
       print_warning(fmt::format(R"(line {} was skipped as a header; if it is an id, write it as {{"subject": "ID"}})",
                                 lines.front().number));
       lines.pop_front();
@@ -84,7 +84,7 @@ class ListSender {
     return count_left() + open + "; give the same list again";
   }
 
-  Result<void> add(const IdLine& line) {
+  Result<void> add(const importer::IdLine& line) {
     body_.append(line.json).push_back('\n');
     waiting_.push_back(line.number);
     return waiting_.size() == call_.together ? send() : Result<void>();

@@ -7,7 +7,7 @@
 
 #include "base/result.h"
 #include "cli/frame/client.h"
-#include "cli/table/id_list.h"
+#include "importer/table/id_list.h"
 
 namespace holdfast::cli {
 
@@ -28,7 +28,7 @@ struct SubjectCall {
   /// Completes the warning "3 ids matched nobody: ".
   std::string unmatched = "erased earlier, never held, or not the id that was deposited";
   /// Sees every line of a call that changes something before any is sent, and can refuse the list.
-  std::function<Result<void>(const IdLine& line)> check_line = {};
+  std::function<Result<void>(const importer::IdLine& line)> check_line = {};
 };
 
 /// What came of the subjects: so many went well, and so many failed, by the error's code.

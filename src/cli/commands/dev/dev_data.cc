@@ -10,9 +10,9 @@
 
 #include "base/near.h"
 #include "cli/frame/command.h"
-#include "cli/table/chunks.h"
-#include "cli/table/csv_parser.h"
 #include "disclosure/unicode.h"
+#include "importer/table/chunks.h"
+#include "importer/table/csv_parser.h"
 
 namespace holdfast::cli {
 namespace {
@@ -25,7 +25,7 @@ constexpr std::size_t kRowBytes = 1u << 20;  ///< of the longest row that is tak
 FirstRow first_row_of_table(std::string_view body) {
   std::vector<std::string> header;
   FirstRow out;
-  CsvParser parser(',', false, [&](std::vector<std::string>& cells) {
+  importer::CsvParser parser(',', false, [&](std::vector<std::string>& cells) {
     if (header.empty()) {
       header = std::move(cells);
     } else if (out.empty()) {
@@ -48,29 +48,29 @@ Error without_options(Error error) {
 /// Do the rows of the file fit the collection? Then the first one.
 Result<FirstRow> try_table(const std::string& path, const agreement::Collection& collection,
                            const std::string& id_column, const std::vector<std::string>& maps = {}) {
-  MappingOptions mapping;
+  importer::MappingOptions mapping;
   mapping.subject = id_column;
   mapping.maps = maps;
   FirstRow first;
-  const auto take = [&](Chunk&& chunk) {
+  const auto take = [&](importer::Chunk&& chunk) {
     if (first.empty() && !chunk.rows.empty()) first = first_row_of_table(chunk.body);
     return false;
   };
-  auto read = read_csv_chunks(path, collection, mapping, take);
+  auto read = importer::read_csv_chunks(path, collection, mapping, take);
   if (!read) return tl::unexpected(without_options(std::move(read).error()));
   return first;
 }
 
 Result<FirstRow> try_rows(const std::string& path, const agreement::Collection& collection,
                           const std::string& id_column) {
-  MappingOptions mapping;
-  mapping.subject = id_column_of(path, id_column);
+  importer::MappingOptions mapping;
+  mapping.subject = importer::id_column_of(path, id_column);
   std::string first;
-  const auto take = [&](Chunk&& chunk) {
+  const auto take = [&](importer::Chunk&& chunk) {
     if (first.empty()) first = chunk.body.substr(0, chunk.body.find('\n'));
     return false;
   };
-  HF_CHECK(read_ndjson_chunks(path, collection, mapping, take));
+  HF_CHECK(importer::read_ndjson_chunks(path, collection, mapping, take));
   boost::system::error_code wrong;
   const json::value row = json::parse(first, wrong);
   FirstRow out;
@@ -89,7 +89,7 @@ Result<FirstRow> try_rows(const std::string& path, const agreement::Collection& 
 
 Result<FirstRow> try_file(const std::string& path, const agreement::Collection& collection,
                           const std::string& id_column) {
-  return is_named_as_table(path) ? try_table(path, collection, id_column) : try_rows(path, collection, id_column);
+  return importer::is_named_as_table(path) ? try_table(path, collection, id_column) : try_rows(path, collection, id_column);
 }
 
 Result<DataFile> of_collection(const agreement::Plan& plan, const std::string& name, const std::string& path,
@@ -115,15 +115,15 @@ std::pair<std::string, std::string> split_given(const std::string& given) {
 }
 
 /// Of the collections that the columns may be meant for, the one that takes most of them, or has the file's name.
-std::optional<std::pair<agreement::CollectionIndex, ColumnGuess>> guess_collection(
+std::optional<std::pair<agreement::CollectionIndex, importer::ColumnGuess>> guess_collection(
     const agreement::Plan& plan, const std::vector<std::string>& header, const std::string& name,
     const std::string& stem, const std::string& id_column) {
-  std::optional<std::pair<agreement::CollectionIndex, ColumnGuess>> best;
+  std::optional<std::pair<agreement::CollectionIndex, importer::ColumnGuess>> best;
   bool tied = false;
   for (std::size_t i = 0; i < plan.collections.size(); ++i) {
     const agreement::Collection& collection = plan.collections[i];
     if (!name.empty() && collection.name != name) continue;
-    ColumnGuess guess = guess_columns(collection, header, id_column);
+    importer::ColumnGuess guess = importer::guess_columns(collection, header, id_column);
     const auto index = static_cast<agreement::CollectionIndex>(i);
     if (disclosure::fold_case(collection.name) == stem) return std::pair(index, std::move(guess));
     if (best && guess.maps.size() <= best->second.maps.size()) {
@@ -146,9 +146,9 @@ Result<TrialData> place_trial_data(const agreement::Plan& plan, const std::strin
   HF_CHECK(require_input(path));
   if (!name.empty() && !plan.find_collection(name)) return tl::unexpected<Error>(std::move(placed).error());
   TrialData out{{path, 0, {}}, {}, placed.error()};
-  if (!is_named_as_table(path)) return out;
-  const auto header = read_header(path, {});
-  const std::string stem = folded_stem(path);
+  if (!importer::is_named_as_table(path)) return out;
+  const auto header = importer::read_header(path, {});
+  const std::string stem = importer::folded_stem(path);
   auto guessed = header ? guess_collection(plan, *header, name, stem, id_column) : std::nullopt;
   if (!guessed) return out;
   out.file.collection = guessed->first;
@@ -165,7 +165,7 @@ Result<TrialData> place_trial_data(const agreement::Plan& plan, const std::strin
 }
 
 std::vector<std::string> column_words(const TrialData& data, const std::string& id_column) {
-  if (!data.guess) return {"--subject", id_column_of(data.file.path, id_column)};
+  if (!data.guess) return {"--subject", importer::id_column_of(data.file.path, id_column)};
   std::vector<std::string> out{"--subject", data.guess->subject.empty() ? "COLUMN" : data.guess->subject};
   std::vector<std::string> maps = data.guess->maps;
   if (data.why_not) {
@@ -181,7 +181,7 @@ Result<DataFile> place_data(const agreement::Plan& plan, const std::string& give
   if (!name.empty()) return of_collection(plan, name, path, id_column);
   if (plan.collections.size() == 1) return of_collection(plan, plan.collections.front().name, given, id_column);
   HF_CHECK(require_input(given));
-  const std::string stem = folded_stem(given);
+  const std::string stem = importer::folded_stem(given);
   std::vector<DataFile> fitting;
   std::optional<Error> first_fault;
   for (std::size_t i = 0; i < plan.collections.size(); ++i) {

@@ -6,7 +6,7 @@
 
 #include "agreement/plan.h"
 #include "base/result.h"
-#include "cli/table/guess.h"
+#include "importer/table/guess.h"
 
 namespace holdfast::cli {
 
@@ -29,7 +29,7 @@ Result<DataFile> place_data(const agreement::Plan& plan, const std::string& give
 /// A file for a trial, which goes on whatever the columns are called.
 struct TrialData {
   DataFile file;
-  std::optional<ColumnGuess> guess;  ///< of a table whose columns are not called as the fields are
+  std::optional<importer::ColumnGuess> guess;  ///< of a table whose columns are not called as the fields are
   std::optional<Error> why_not;      ///< it is not imported
 };
 /// As place_data, but what does not fit is no error: that leaves not_found "file.missing", and a collection that the

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "cli/frame/command.h"
-#include "cli/table/chunks.h"
+#include "importer/table/chunks.h"
 #include "sealed/formats/records.h"
 #include "trustee/write/merge.h"
 #include "trustee/write/rows.h"
@@ -51,14 +51,14 @@ class Reading {
     }
     const auto table = static_cast<std::size_t>(source - sources_.begin());
     Result<void> broken;
-    const auto take = [&](Chunk&& chunk) {
+    const auto take = [&](importer::Chunk&& chunk) {
       broken = read_chunk(file, table, chunk);
       return broken.has_value();
     };
-    MappingOptions mapping;
-    mapping.subject = id_column_of(file.path, id_column);
-    const auto read_chunks = is_named_as_table(file.path) ? read_csv_chunks : read_ndjson_chunks;
-    HF_TRY(const ReadSummary summary, read_chunks(file.path, plan_.collections[file.collection], mapping, take));
+    importer::MappingOptions mapping;
+    mapping.subject = importer::id_column_of(file.path, id_column);
+    const auto read_chunks = importer::is_named_as_table(file.path) ? importer::read_csv_chunks : importer::read_ndjson_chunks;
+    HF_TRY(const importer::ReadSummary summary, read_chunks(file.path, plan_.collections[file.collection], mapping, take));
     HF_CHECK(broken);
     if (summary.broken) return of_file(Result<void>(tl::unexpected<Error>(*summary.broken)), file.path);
     for (const auto* remarks : {&summary.remarks.warnings, &summary.remarks.notes}) {
@@ -111,9 +111,9 @@ class Reading {
     if (out_.problems.size() < kProblemsTold) out_.problems.push_back(fmt::format("{}:{}: {}", file.path, row, why));
   }
 
-  Result<void> read_chunk(const DataFile& file, std::size_t table, const Chunk& chunk) {
+  Result<void> read_chunk(const DataFile& file, std::size_t table, const importer::Chunk& chunk) {
     const agreement::Collection& collection = plan_.collections[file.collection];
-    for (const RowProblem& problem : chunk.problems) reject(file, problem.row, problem.field + ": " + problem.detail);
+    for (const importer::RowProblem& problem : chunk.problems) reject(file, problem.row, problem.field + ": " + problem.detail);
     out_.rejected += chunk.rejected;
     std::uint64_t last = 0;
     const auto on_row = [&](trustee::IncomingRow&& row) { take(table, collection, std::move(row)); };
@@ -122,7 +122,7 @@ class Reading {
       out_.rejected += line == last ? 0 : 1;
       last = line;
     };
-    const auto rows = chunk.format == Chunk::Format::csv ? trustee::RowReader::csv(collection, on_row, on_problem)
+    const auto rows = chunk.format == importer::Chunk::Format::csv ? trustee::RowReader::csv(collection, on_row, on_problem)
                                                          : trustee::RowReader::ndjson(collection, on_row, on_problem);
     HF_CHECK(of_file(rows->feed(chunk.body), file.path));
     return of_file(rows->finish(), file.path);

@@ -1,0 +1,93 @@
+#include "importer/draft/corrections.h"
+
+#include <fmt/format.h>
+
+#include <optional>
+
+#include "agreement/taxonomy.h"
+#include "base/near.h"
+#include "importer/table/column_names.h"
+
+namespace holdfast::importer::draft {
+namespace {
+
+struct Named {
+  SourceTable* table;
+  std::optional<std::size_t> column;
+};
+enum class Wanted : std::uint8_t { table, column, either };
+
+Result<Named> find_named(Source& source, const std::string& given, Wanted wanted, std::string_view option) {
+  std::vector<Named> exact, near;
+  std::vector<std::string> known;
+  const std::string name = folded(given);
+  for (SourceTable& table : source.tables) {
+    const auto look = [&](const std::string& suffix, std::optional<std::size_t> column) {
+      known.push_back(table.label + suffix);
+      if (known.back() == given) exact.push_back({&table, column});
+      const auto is_it = [&](const std::string& start) { return folded(start + suffix) == name; };
+      if (is_it(table.label) || is_it(table.name) || is_it(table.path) || is_it(table.schema + "." + table.name)) {
+        near.push_back({&table, column});
+      }
+    };
+    if (wanted != Wanted::column) look("", std::nullopt);
+    for (std::size_t i = 0; wanted != Wanted::table && i < table.columns.size(); ++i)
+      look("." + table.columns[i].name, i);
+  }
+  if (exact.size() == 1) return exact.front();
+  if (near.size() == 1) return near.front();
+  const std::string where = fmt::format("{} {}", option, given);
+  if (!near.empty()) {
+    return fail(Code::invalid, "cli.draft.name", where,
+                "several tables have this name; put the schema or folder in front");
+  }
+  const std::vector<std::string_view> views(known.begin(), known.end());
+  const std::string_view what = wanted == Wanted::table    ? "table"
+                                : wanted == Wanted::column ? "TABLE.COLUMN"
+                                                           : "table or TABLE.COLUMN";
+  return fail(Code::invalid, "cli.draft.name", where,
+              fmt::format("there is no such {}{}", what, did_you_mean(given, views)));
+}
+
+Result<void> mark_people(Source& source, const std::string& given) {
+  const auto [name, column] = split_pair(given);
+  HF_TRY(const Named named, find_named(source, name, Wanted::table, "--people"));
+  named.table->is_of_people = true;
+  if (given.find('=') == std::string::npos) return {};
+  HF_TRY(const Named id, find_named(source, named.table->label + "." + column, Wanted::column, "--people"));
+  if (!named.table->primary_key.empty()) named.table->unique_keys.push_back(named.table->primary_key);
+  named.table->primary_key = {id.column.value_or(0)};
+  return {};
+}
+
+Result<void> set_category(Source& source, const std::string& given) {
+  const std::size_t equals = given.rfind('=');
+  const std::string category = equals == std::string::npos ? "" : given.substr(equals + 1);
+  const agreement::Taxonomy known(agreement::fideslang_categories());
+  if (!known.has(category)) {
+    return fail(Code::invalid, "cli.draft.category", "--category " + given,
+                fmt::format("expected TABLE.COLUMN=CATEGORY, with a category that 'holdfast agreement terms' lists{}",
+                            did_you_mean(category, known.keys())));
+  }
+  HF_TRY(const Named named, find_named(source, given.substr(0, equals), Wanted::column, "--category"));
+  named.table->columns[named.column.value_or(0)].category = category;
+  return {};
+}
+
+}  // namespace
+
+Result<void> apply_corrections(Source& source, const Corrections& corrections) {
+  for (const std::string& given : corrections.people) HF_CHECK(mark_people(source, given));
+  for (const std::string& given : corrections.categories) HF_CHECK(set_category(source, given));
+  for (const std::string& given : corrections.owners) {
+    HF_TRY(const Named named, find_named(source, given, Wanted::column, "--owner"));
+    named.table->owner_column = named.column;
+  }
+  for (const std::string& given : corrections.excluded) {
+    HF_TRY(const Named named, find_named(source, given, Wanted::either, "--exclude"));
+    (named.column ? named.table->columns[*named.column].unusable : named.table->unusable) = "--exclude names it";
+  }
+  return {};
+}
+
+}  // namespace holdfast::importer::draft

@@ -1,0 +1,36 @@
+// Writes a proposal as an agreement in YAML, with the reasons as comments.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "agreement/agreement.h"
+#include "importer/draft/proposal.h"
+
+namespace holdfast::importer::draft {
+
+/// The flow that gives the depositor the recognised fields.
+inline constexpr std::string_view kServiceFlow = "service";
+
+struct DraftParty {
+  std::string name;
+  agreement::Role role = agreement::Role::recipient;
+  std::string country{}, legal_name{}, contact{};
+};
+
+/// What the data cannot tell. Names, countries and `keep` are valid in an agreement.
+struct Answers {
+  std::string name, country, keep;
+  std::vector<DraftParty> parties;  ///< the operator, the trustee, the overseer, and perhaps a recipient
+  std::string depositor;
+  std::optional<agreement::PackReference> rules{};
+};
+
+bool is_in_eea(const std::string& country);
+
+/// The parties' keys are empty; see signing_keys.h.
+std::string write_document(const Source& source, const Proposal& proposal, const Answers& answers);
+
+}  // namespace holdfast::importer::draft

@@ -1,0 +1,384 @@
+#include "importer/draft/keys.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <optional>
+#include <unordered_set>
+
+#include "disclosure/unicode.h"
+#include "importer/draft/categories.h"
+#include "importer/draft/nouns.h"
+#include "importer/draft/people.h"
+#include "importer/table/column_names.h"
+
+namespace holdfast::importer::draft {
+namespace {
+
+using ColumnTest = std::function<bool(std::size_t)>;
+
+std::optional<std::size_t> first_column(const SourceTable& table, const ColumnTest& test) {
+  for (std::size_t at = 0; at < table.columns.size(); ++at) {
+    if (table.columns[at].unusable.empty() && test(at)) return at;
+  }
+  return std::nullopt;
+}
+
+/// What the column identifies. A telephone number or a postal code identifies no row.
+std::optional<Words> entity_of(const SourceTable& table, std::size_t at) {
+  const SourceColumn& column = table.columns[at];
+  // The import's own name for the id. In any other place it is more probably the subject of a message.
+  if (at == 0 && folded(column.name) == "subject") return Words{"subject"};
+  if (!is_text(column.type) && column.type != FieldType::integer) return std::nullopt;
+  auto identified = identified_by(column.name);
+  if (!identified) {
+    Words words = split_words(column.name);
+    const bool is_noun = words.size() == 1 && person_noun(words.front()) != PersonNoun::none;
+    // A column "customer" holds ids, unless it holds names.
+    const auto is_spaced = [](const std::string& value) {
+      return disclosure::trimmed(value).find(' ') != std::string_view::npos;
+    };
+    if (is_noun && std::ranges::none_of(column.sample, is_spaced)) return words;
+  }
+  return identified && !category_by_name(column.name, column.type, false) ? identified : std::nullopt;
+}
+
+bool is_person_id(const SourceTable& table, std::size_t at) {
+  const auto entity = entity_of(table, at);
+  if (at == 0 && entity == Words{"subject"}) return true;
+  return entity && entity->size() == 1 && person_noun(entity->front()) != PersonNoun::none;
+}
+
+bool is_email(const SourceTable& table, std::size_t at) {
+  const auto category = category_by_name(table.columns[at].name, table.columns[at].type, false);
+  return category && category->name == "user.contact.email";
+}
+
+bool is_linked(const SourceTable& table, std::size_t at) {
+  return std::ranges::any_of(table.foreign_keys,
+                             [at](const ForeignKey& key) { return std::ranges::count(key.columns, at) > 0; });
+}
+
+bool is_plain_id(std::string_view column) { return is_listed(joined(split_words(column)), "id uuid guid pk"); }
+
+/// True for "roles_users" with a "role_id": its "user_id" is not its own id.
+bool is_join_table(const SourceTable& table) {
+  Words words = table_words(table.name);
+  if (words.size() != 2) return false;
+  return std::ranges::all_of(words, [&](const std::string& word) {
+    return std::ranges::any_of(table.columns, [&](const SourceColumn& column) {
+      return is_same_noun(joined(identified_by(column.name).value_or(Words())), word);
+    });
+  });
+}
+
+void infer_primary_key(SourceTable& table) {
+  if (!table.primary_key.empty() && table.all_usable(table.primary_key)) return;
+  table.primary_key.clear();
+  for (const Columns& key : table.unique_keys) {
+    if (table.primary_key.empty() && table.all_required(key) && table.all_usable(key)) table.primary_key = key;
+  }
+  if (!table.primary_key.empty()) return;
+  const bool of_people = table.is_of_people || person_noun(table_noun(table.name)) != PersonNoun::none;
+  const ColumnTest is_plain = [&](std::size_t at) { return is_plain_id(table.columns[at].name); };
+  const ColumnTest is_named = [&](std::size_t at) {
+    const auto entity = entity_of(table, at);
+    return entity && identified_by(table.columns[at].name) && names_table(*entity, table.name) && !is_join_table(table);
+  };
+  const ColumnTest is_bare = [&](std::size_t at) { return entity_of(table, at) == Words(); };
+  for (const ColumnTest& test : {is_plain, is_named, is_bare}) {
+    const auto found = first_column(table, [&](std::size_t at) { return test(at) && table.is_unique_in_sample({at}); });
+    if (found && table.primary_key.empty()) table.primary_key = {*found};
+  }
+  if (!table.primary_key.empty() || !of_people) return;
+  if (const auto found = first_column(table, [&](std::size_t at) { return is_plain(at) || is_named(at); })) {
+    table.primary_key = {*found};
+    table.doubts.emplace_back(fmt::format(
+        "{} is empty or repeats in some rows. The import rejects a row without an id, and merges rows with the same "
+        "one",
+        table.columns[*found].name));
+  }
+}
+
+/// How many sampled values are ids of the target. Both counts are 0 unless all its ids are known.
+struct IdMatches {
+  std::size_t found = 0, missing = 0;
+};
+
+IdMatches match_ids(const SourceColumn& column, const SourceTable& target, std::size_t id) {
+  IdMatches out;
+  if (!target.sample_is_whole || target.columns[id].sample.empty()) return out;
+  std::unordered_set<std::string_view> ids;
+  for (const std::string& value : target.columns[id].sample) ids.insert(disclosure::trimmed(value));
+  for (const std::string& each : column.sample) {
+    const std::string_view value = disclosure::trimmed(each);
+    if (!value.empty()) ++(ids.contains(value) ? out.found : out.missing);
+  }
+  return out;
+}
+
+/// The target's own column of this name. A foreign key of the target is not its own.
+std::optional<std::size_t> namesake_in(const SourceTable& target, const std::string& name) {
+  return first_column(target, [&](std::size_t at) {
+    return folded(target.columns[at].name) == folded(name) && !is_linked(target, at);
+  });
+}
+
+/// Adds the foreign key if names, types and values allow it.
+bool try_link(Source& source, std::size_t from, std::size_t at, std::size_t to) {
+  SourceTable& table = source.tables[from];
+  const SourceTable& target = source.tables[to];
+  const SourceColumn& column = table.columns[at];
+  if (target.primary_key.size() != 1) return false;
+  // With both "id" and "customer_number" in the target, a "customer_number" does not mean the primary key.
+  const auto namesake = namesake_in(target, column.name);
+  const bool means_namesake = namesake && to != from && !names_person_by_role(column.name);
+  const std::size_t id = means_namesake ? *namesake : target.primary_key.front();
+  if (source.is_database() && (!target.is_unique({id}) || column.sql_type != target.columns[id].sql_type)) return false;
+  const IdMatches matches = match_ids(column, target, id);
+  if (matches.missing > matches.found) return false;
+  if (matches.missing > 0) {
+    table.doubts.push_back(fmt::format(
+        "{} has ids that {} lacks. {}", column.name, target.label,
+        source.is_database() ? "An unknown owner's rows are not imported, and an unknown reference stays empty"
+                             : "If they are deleted people, remove their rows before the import"));
+  }
+  table.foreign_keys.push_back({.columns = {at}, .target = to, .target_columns = {id}, .declared = false});
+  return true;
+}
+
+/// Finds tables by the names that columns give them.
+class TableIndex {
+ public:
+  explicit TableIndex(const Source& source) : source_(source) {
+    for (std::size_t at = 0; at < source.tables.size(); ++at) {
+      const Words words = table_words(source.tables[at].name);
+      for (std::size_t first = 0; first < words.size() && !source.tables[at].primary_key.empty(); ++first) {
+        const std::string name = joined(std::span(words).subspan(first));
+        if (name.find('?') == std::string::npos) entries_[std::string(noun_stem(name))].push_back({at, first == 0});
+      }
+    }
+  }
+
+  /// The one table that `entity` names. If several do, the one in `schema` whose whole name it is.
+  std::optional<std::size_t> find(const Words& entity, const std::string& schema) const {
+    const auto found = entries_.find(noun_stem(joined(entity)));
+    if (found == entries_.end()) return std::nullopt;
+    std::vector<Entry> entries = found->second;
+    if (entries.size() > 1) {
+      std::erase_if(entries, [&](const Entry& each) {
+        return !each.is_whole_name || source_.tables[each.table].schema != schema;
+      });
+    }
+    return entries.size() == 1 ? std::optional(entries.front().table) : std::nullopt;
+  }
+
+ private:
+  struct Entry {
+    std::size_t table;
+    bool is_whole_name;
+  };
+  const Source& source_;
+  std::map<std::string, std::vector<Entry>, std::less<>> entries_;
+};
+
+/// A "customer_number" among users is their own number, even if there is a table of customers.
+bool is_own_number(const SourceTable& table, std::size_t at) {
+  const Words words = split_words(table.columns[at].name);
+  return person_noun(table_noun(table.name)) != PersonNoun::none && is_listed(words.back(), "number no nr num code");
+}
+
+void link_by_table_names(Source& source, std::size_t from, const TableIndex& index) {
+  const SourceTable& table = source.tables[from];
+  for (std::size_t at = 0; at < table.columns.size(); ++at) {
+    auto entity = entity_of(table, at);
+    if (!entity || entity->empty() || !table.columns[at].unusable.empty() || is_linked(table, at) ||
+        is_polymorphic(table, at) || is_own_number(table, at))
+      continue;
+    auto target = index.find(*entity, table.schema);
+    // "target_account_id" names an account, but "stripe_customer_id" is another system's id.
+    const bool has_role = relation_of(table.columns[at].name) != Relation::unknown;
+    if (!target && has_role) target = index.find({entity->back()}, table.schema);
+    if (target && (*target != from || (has_role && table.primary_key != Columns{at})))
+      try_link(source, from, at, *target);
+  }
+}
+
+/// What the column that --owner names refers to: a column of the same name among people, else another table's primary
+/// key of that name, else the id of the main table of people.
+ForeignKey owner_target(const Source& source, std::size_t from, std::size_t at,
+                        const std::vector<PersonTable>& people) {
+  const std::string& name = source.tables[from].columns[at].name;
+  const auto link_to = [at](std::size_t table, Columns columns) {
+    return ForeignKey{.columns = {at}, .target = table, .target_columns = std::move(columns), .declared = false};
+  };
+  const std::size_t main = people.front().table;
+  if (is_plain_id(name)) return link_to(main, source.tables[main].primary_key);
+  for (const PersonTable& each : people) {
+    const auto found = namesake_in(source.tables[each.table], name);
+    if (found && each.table != from) return link_to(each.table, {*found});
+  }
+  for (std::size_t other = 0; other < source.tables.size() && source.is_database(); ++other) {
+    const auto found = namesake_in(source.tables[other], name);
+    if (found && other != from && source.tables[other].primary_key == Columns{*found} && !names_person_by_role(name))
+      return link_to(other, {*found});
+  }
+  return link_to(main, source.tables[main].primary_key);
+}
+
+/// A wrong link would give rows to the wrong people. Without a link, the draft refuses --owner.
+void link_owner(Source& source, std::size_t from, std::size_t at, const std::vector<PersonTable>& people) {
+  ForeignKey key = owner_target(source, from, at, people);
+  SourceTable& table = source.tables[from];
+  const SourceTable& target = source.tables[key.target];
+  const bool is_id = key.target_columns == target.primary_key;
+  if (key.target_columns.size() != 1 || !(is_id || (source.is_database() && target.is_unique(key.target_columns))))
+    return;
+  const std::size_t id = key.target_columns.front();
+  const IdMatches matches = match_ids(table.columns[at], target, id);
+  if (matches.found == 0 && matches.missing > 0) return;
+  if (!target.is_implied) {
+    table.doubts.push_back(fmt::format("{} is taken to hold values of {}{}", table.columns[at].name,
+                                       target.label_of(id), matches.missing > 0 ? ", which lacks some of them" : ""));
+  }
+  table.foreign_keys.push_back(std::move(key));
+}
+
+/// Links "author_id", the column that --owner names, and in files a column that is named like the people's id.
+void link_to_people(Source& source, std::size_t from, const std::vector<PersonTable>& people) {
+  const SourceTable& table = source.tables[from];
+  for (std::size_t at = 0; at < table.columns.size(); ++at) {
+    const SourceColumn& column = table.columns[at];
+    if (!column.unusable.empty()) continue;
+    for (const PersonTable& each : people) {
+      const SourceTable& target = source.tables[each.table];
+      const std::string& id = target.columns[target.primary_key.front()].name;
+      const bool is_namesake = !source.is_database() && each.table != from && folded(id) == folded(column.name) &&
+                               entity_of(target, target.primary_key.front()) != Words();
+      const bool links_back = std::ranges::count(target.foreign_keys, from, &ForeignKey::target) > 0;
+      if (is_namesake && !links_back && !is_linked(table, at) &&
+          (table.primary_key != Columns{at} || each.table < from))
+        try_link(source, from, at, each.table);
+    }
+    if (table.owner_column == at) {
+      std::erase_if(source.tables[from].foreign_keys, [&](const ForeignKey& key) {
+        return key.columns == Columns{at} && !source.tables[key.target].unusable.empty();
+      });
+    }
+    if (is_linked(table, at) || people.empty()) continue;
+    const std::size_t main = people.front().table;
+    if (table.owner_column == at) {
+      link_owner(source, from, at, people);
+    } else if (names_person_by_role(column.name) && !is_polymorphic(table, at)) {
+      // With several tables of people, only an employee's manager is certain to be in the same one.
+      const auto own = std::ranges::find(people, from, &PersonTable::table);
+      const bool is_staff = own != people.end() && own->is_staff;
+      if (is_staff || people.size() == 1) try_link(source, from, at, is_staff ? from : main);
+    }
+  }
+}
+
+/// A file of people whose id is not named like the file: "export.csv" with "customer_id", or with only an address.
+void infer_person_id(SourceTable& table) {
+  const bool named = table.is_of_people || person_noun(table_noun(table.name)) != PersonNoun::none;
+  const bool may_list_people = named || (topic_of(table.name).category.empty() && has_personal_columns(table));
+  if (!table.primary_key.empty() || !may_list_people || table.owner_column || is_join_table(table)) return;
+  const auto id = first_column(table, [&](std::size_t at) { return is_person_id(table, at); });
+  if (id && (is_linked(table, *id) || !table.is_unique_in_sample({*id}))) return;
+  const auto email =
+      first_column(table, [&](std::size_t at) { return is_email(table, at) && table.is_unique_in_sample({at}); });
+  if (id) {
+    table.primary_key = {*id};
+  } else if (email) {
+    table.primary_key = {*email};
+    table.doubts.emplace_back(fmt::format("it has no id, so {} is the subject's id. An id that never changes is better",
+                                          table.columns[*email].name));
+  }
+}
+
+/// Adds a table for the people whom the files name, for example by "customer_id", but do not list.
+void imply_people(Source& source) {
+  for (const SourceTable& table : source.tables) {
+    auto id = table.owner_column;
+    if (!id) id = first_column(table, [&](std::size_t at) { return is_person_id(table, at); });
+    if (!id)
+      id = first_column(table, [&](std::size_t at) {
+        return relation_of(table.columns[at].name) == Relation::owner && entity_of(table, at);
+      });
+    if (!id) id = first_column(table, [&](std::size_t at) { return is_email(table, at); });
+    if (!id || !table.unusable.empty()) continue;
+    const std::string name = table.columns[*id].name;
+    source.tables.push_back(
+        {.name = name, .label = name, .columns = {{.name = name}}, .primary_key = {0}, .is_implied = true});
+    return;
+  }
+}
+
+/// Finds what tells the rows of a file apart, alone or together with the person.
+void infer_row_key(SourceTable& table, const std::vector<PersonTable>& people) {
+  const auto link = std::ranges::find_if(table.foreign_keys, [&](const ForeignKey& key) {
+    return std::ranges::count(people, key.target, &PersonTable::table) > 0 &&
+           table.owner_column.value_or(key.columns.front()) == key.columns.front();
+  });
+  if (!table.primary_key.empty() || link == table.foreign_keys.end()) return;
+  const std::size_t person = link->columns.front();
+  const std::string_view topic = topic_of(table.name).category;
+  const auto is_id = [&](std::size_t at) {
+    return entity_of(table, at) || is_listed(folded(table.columns[at].name), "event key slug");
+  };
+  const bool has_other_id = first_column(table, [&](std::size_t at) { return at != person && is_id(at); }).has_value();
+  const bool is_single =
+      topic == "user.account.settings" || topic == "user.contact.address" || (topic.empty() && !has_other_id);
+  if (is_single && table.sample_is_whole && table.is_unique_in_sample({person})) {
+    table.primary_key = {person};
+    table.doubts.emplace_back(
+        "it seems to have one row for each person. If a person has several, add a column that tells them apart");
+    return;
+  }
+  const ColumnTest is_row_id = [&](std::size_t at) {
+    return is_id(at) && !is_linked(table, at) && !is_person_id(table, at);
+  };
+  const ColumnTest is_time = [&](std::size_t at) { return table.columns[at].type == FieldType::time; };
+  const ColumnTest is_date = [&](std::size_t at) { return table.columns[at].type == FieldType::date; };
+  for (const ColumnTest& test : {is_row_id, ColumnTest(is_id), is_time, is_date}) {
+    const auto found = first_column(table, [&](std::size_t at) {
+      return at != person && test(at) && table.is_unique_in_sample({person, at});
+    });
+    if (!found) continue;
+    table.primary_key = {person, *found};
+    table.doubts.emplace_back(
+        fmt::format("{} is taken for the key. The import rejects a person's second row with the same value",
+                    table.columns[*found].name));
+    return;
+  }
+}
+
+}  // namespace
+
+bool is_polymorphic(const SourceTable& table, std::size_t column) {
+  const auto entity = identified_by(table.columns[column].name);
+  // A "user_type" next to a "user_id" is the kind of user.
+  if (!entity || entity->empty() || person_noun(entity->back()) != PersonNoun::none) return false;
+  if (category_by_name(table.columns[column].name, table.columns[column].type, false)) return false;
+  const std::string type = *entity == Words{"object"} ? "contenttypeid" : joined(*entity) + "type";
+  return std::ranges::any_of(table.columns,
+                             [&](const SourceColumn& other) { return joined(split_words(other.name)) == type; });
+}
+
+void infer_keys(Source& source) {
+  const bool of_files = !source.is_database();
+  for (SourceTable& table : source.tables) infer_primary_key(table);
+  const TableIndex index(source);
+  for (std::size_t at = 0; at < source.tables.size(); ++at) link_by_table_names(source, at, index);
+  if (of_files) std::ranges::for_each(source.tables, infer_person_id);
+  if (of_files && find_person_tables(source).empty()) imply_people(source);
+  const std::vector<PersonTable> people = find_person_tables(source);
+  for (std::size_t at = 0; at < source.tables.size(); ++at) {
+    link_to_people(source, at, people);
+    if (of_files) infer_row_key(source.tables[at], people);
+  }
+}
+
+}  // namespace holdfast::importer::draft

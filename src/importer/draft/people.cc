@@ -1,0 +1,190 @@
+#include "importer/draft/people.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <tuple>
+
+#include "agreement/taxonomy.h"
+#include "importer/draft/categories.h"
+#include "importer/draft/nouns.h"
+
+namespace holdfast::importer::draft {
+namespace {
+
+PersonNoun noun_of(const SourceTable& table) {
+  const PersonNoun own = person_noun(table_noun(table.name));
+  if (own != PersonNoun::none || table.path.empty() || table.primary_key.size() != 1) return own;
+  // A file's name is often arbitrary, so the name of its id counts too.
+  const auto identified = identified_by(table.columns[table.primary_key.front()].name);
+  return identified && !identified->empty() ? person_noun(identified->back()) : own;
+}
+
+/// The kinds of identifying data that a table has.
+struct Identity {
+  bool name = false, first_name = false, last_name = false, birth = false, email = false, username = false,
+       password = false, credentials = false, any = false;
+  /// An organisation has a name, an e-mail address and a telephone too, but not these.
+  bool is_personal() const { return (first_name && last_name) || birth || ((email || username) && password); }
+};
+
+Identity identity_of(const SourceTable& table) {
+  Identity out;
+  for (const SourceColumn& column : table.columns) {
+    const auto category = category_by_name(column.name, column.type, true);
+    if (!category) continue;
+    out.name |= category->name == "user.name";
+    out.first_name |= category->name == "user.name.first";
+    out.last_name |= category->name == "user.name.last";
+    out.birth |= category->name == "user.demographic.date_of_birth";
+    out.email |= category->name == "user.contact.email";
+    out.username |= category->name == "user.account.username";
+    out.password |= category->name == "user.authorization.password";
+    out.credentials |= category->name == "user.authorization.credentials";
+  }
+  out.any = !identifying_columns(table).empty();
+  return out;
+}
+
+/// "oauth_clients" and "user_agents" are named like people too, so a longer name needs more evidence.
+bool is_named_like_people(const SourceTable& table, const Identity& identity) {
+  const PersonNoun noun = noun_of(table);
+  if (noun != PersonNoun::person && noun != PersonNoun::staff) return false;
+  if (identity.any) return true;
+  if (!topic_of(table.name).category.empty()) return false;
+  // A client with a secret is an OAuth application.
+  if (identity.credentials && is_same_noun(table_noun(table.name), "client")) return false;
+  if (table_words(table.name).size() == 1) return noun == PersonNoun::person || identity.name;
+  return table.path.empty() ? is_listed_noun(table_noun(table.name), "user customer person employee")
+                            : noun == PersonNoun::person;
+}
+
+/// Why the table may list people, before its foreign keys are considered.
+std::optional<std::string> reason_for_people(const SourceTable& table, bool is_only_candidate) {
+  if (!table.unusable.empty() || table.primary_key.empty() || !table.all_usable(table.primary_key)) return std::nullopt;
+  if (table.is_of_people) return "--people names it";
+  if (table.is_implied) return "its ids are in the files";
+  if (table.owner_column) return std::nullopt;
+  const PersonNoun noun = noun_of(table);
+  if (noun == PersonNoun::none && !topic_of(table.name).category.empty()) return std::nullopt;
+  const Identity identity = identity_of(table);
+  const bool by_name = is_named_like_people(table, identity);
+  const bool is_login =
+      identity.username || identity.last_name || (identity.email && !is_same_noun(table_noun(table.name), "account"));
+  if (!by_name && !identity.is_personal() && !(noun == PersonNoun::possible && is_login) &&
+      !(is_only_candidate && has_personal_columns(table))) {
+    return std::nullopt;
+  }
+  std::vector<std::string> columns = identifying_columns(table);
+  if (columns.empty()) return by_name ? "its name or its id says so" : "its columns describe a person";
+  columns.resize(std::min<std::size_t>(columns.size(), 3));
+  return fmt::format("it has {}", fmt::join(columns, ", "));
+}
+
+/// True if the rows belong to people of another table: as their profile, their contacts or their memberships.
+bool belongs_to_others(const Source& source, std::size_t at, const std::set<std::size_t>& candidates) {
+  const SourceTable& table = source.tables[at];
+  if (table.is_of_people) return false;
+  const PersonNoun noun = noun_of(table);
+  const Identity identity = identity_of(table);
+  const bool has_own_people =
+      (noun == PersonNoun::person || noun == PersonNoun::staff) && (identity.any || identity.name);
+  return std::ranges::any_of(table.foreign_keys, [&](const ForeignKey& key) {
+    if (key.target == at || !candidates.contains(key.target)) return false;
+    if (is_same_person(source, table, key)) return true;
+    const Relation relation = relation_of(table.columns[key.columns.back()].name);
+    const bool may_own = relation == Relation::unknown || relation == Relation::owner;
+    return !has_own_people && may_own &&
+           (!identity.any || table.all_required(key.columns) || table.is_unique(key.columns));
+  });
+}
+
+std::vector<PersonTable> find_candidates(const Source& source, bool is_last_try) {
+  std::vector<PersonTable> out;
+  std::set<std::size_t> candidates;
+  for (std::size_t at = 0; at < source.tables.size(); ++at) {
+    auto reason = reason_for_people(source.tables[at], is_last_try);
+    if (!reason) continue;
+    out.push_back({at, *std::move(reason), noun_of(source.tables[at]) == PersonNoun::staff});
+    candidates.insert(at);
+  }
+  // Of two tables that refer to each other, one must stay.
+  std::erase_if(out, [&](const PersonTable& each) {
+    return belongs_to_others(source, each.table, candidates) && candidates.erase(each.table) > 0;
+  });
+  return out;
+}
+
+std::size_t count_keys_to(const Source& source, std::size_t target) {
+  std::size_t count = 0;
+  for (const SourceTable& table : source.tables) {
+    count += static_cast<std::size_t>(std::ranges::count(table.foreign_keys, target, &ForeignKey::target));
+  }
+  return count;
+}
+
+bool has_uuids(const SourceTable& table) {
+  return table.primary_key.size() == 1 && table.columns[table.primary_key.front()].sql_type == "uuid";
+}
+
+/// The usable columns whose names suggest a category that `is_wanted` accepts.
+std::vector<std::string> columns_by_category(const SourceTable& table, bool (*is_wanted)(const std::string&)) {
+  std::vector<std::string> out;
+  for (const SourceColumn& column : table.columns) {
+    const auto category = category_by_name(column.name, column.type, false);
+    if (category && column.unusable.empty() && is_wanted(category->name)) out.push_back(column.name);
+  }
+  return out;
+}
+
+}  // namespace
+
+std::vector<std::string> identifying_columns(const SourceTable& table) {
+  return columns_by_category(table, [](const std::string& name) {
+    return agreement::covers("user.name", name) || name == "user.contact.email" ||
+           name == "user.contact.phone_number" || name == "user.account.username" ||
+           name == "user.demographic.date_of_birth";
+  });
+}
+
+std::vector<std::string> device_columns(const SourceTable& table) {
+  return columns_by_category(table, [](const std::string& name) { return agreement::covers("user.device", name); });
+}
+
+bool has_personal_columns(const SourceTable& table) {
+  const auto is_personal = [](const SourceColumn& column) {
+    return category_by_name(column.name, column.type, true).has_value();
+  };
+  return !identifying_columns(table).empty() || std::ranges::count_if(table.columns, is_personal) > 1;
+}
+
+bool is_same_person(const Source& source, const SourceTable& table, const ForeignKey& key) {
+  if (!table.all_required(key.columns)) return false;
+  const std::string& column = table.columns[key.columns.back()].name;
+  if (relation_of(column) != Relation::unknown && relation_of(column) != Relation::owner) return false;
+  if (table.is_unique(key.columns)) return true;
+  // Logins often lack the constraint. An organisation's account has several users, and no user name.
+  const SourceTable& target = source.tables[key.target];
+  const std::string noun = table_noun(target.name);
+  return is_same_noun(table_noun(table.name), "user") && table.is_unique_in_sample(key.columns) &&
+         (is_listed_noun(noun, "person profile") || (is_same_noun(noun, "account") && identity_of(target).username));
+}
+
+std::vector<PersonTable> find_person_tables(const Source& source) {
+  std::vector<PersonTable> out = find_candidates(source, false);
+  if (out.empty() && !source.is_database()) out = find_candidates(source, true);
+  std::ranges::stable_sort(out, std::greater(), [&](const PersonTable& each) {
+    return std::tuple(!each.is_staff, noun_of(source.tables[each.table]) != PersonNoun::none,
+                      count_keys_to(source, each.table));
+  });
+  Names prefixes;
+  for (std::size_t i = 1; source.is_database() && i < out.size(); ++i) {
+    const SourceTable& table = source.tables[out[i].table];
+    if (!has_uuids(table)) out[i].id_prefix = prefixes.take(table.label, "person") + "-";
+  }
+  return out;
+}
+
+}  // namespace holdfast::importer::draft

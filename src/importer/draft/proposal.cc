@@ -1,0 +1,423 @@
+#include "importer/draft/proposal.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "agreement/taxonomy.h"
+#include "importer/draft/nouns.h"
+
+namespace holdfast::importer::draft {
+namespace {
+
+using agreement::OnErasure;
+
+// The limits of the agreement language (docs/limits.md).
+constexpr std::size_t kCollectionsMax = 200, kFieldsMax = 200;
+constexpr std::ptrdiff_t kReferencesMax = 8;
+
+constexpr std::string_view kHealth = "user.health_and_medical";
+
+std::string column_names(const SourceTable& table, const Columns& columns) {
+  std::vector<std::string_view> names;
+  for (const std::size_t at : columns) names.push_back(table.columns[at].name);
+  return fmt::format("{}", fmt::join(names, ", "));
+}
+
+bool lists_patients(const SourceTable& table) {
+  return is_listed_noun(table_noun(table.name), "patient paciente paziente pacjent");
+}
+
+/// Builds the collection of one table, and adds its remarks to the proposal.
+class CollectionBuilder {
+ public:
+  CollectionBuilder(const Source& source, const Ownership& ownership, const Owned& rows, Proposal& proposal)
+      : source_(source),
+        ownership_(ownership),
+        table_(source.tables[rows.table]),
+        proposal_(proposal),
+        out_{.name = "", .rows = rows} {
+    of_people_ = rows.path.empty() ||
+                 (person_noun(table_noun(table_.name)) != PersonNoun::none && topic_of(table_.name).category.empty()) ||
+                 (rows.is_one_per_person && topic_of(table_.name).category.empty());
+    subject_columns_ = rows.path.empty() ? table_.primary_key : rows.path.front().columns;
+  }
+
+  /// Nothing if the table had to be left out.
+  std::optional<ProposedCollection> build() {
+    if (!out_.rows.is_one_per_person && !choose_key()) return std::nullopt;
+    for (std::size_t at = 0; at < table_.columns.size(); ++at) add_column(at);
+    // A person is stored with the first value that is no reference.
+    const bool stores_nobody = out_.rows.path.empty() && std::ranges::all_of(out_.fields, &ProposedField::is_reference);
+    if (out_.fields.empty() || stores_nobody) add_only_field();
+    out_.reason = reason();
+    out_.hides_from_referenced = !topic_of(table_.name).is_shared;
+    for (const std::string& doubt : table_.doubts) proposal_.doubts.push_back({table_.label, doubt});
+    if (!out_.rows.doubt.empty()) proposal_.doubts.push_back({table_.label, out_.rows.doubt});
+    if (!source_.is_database() && !table_.sample_is_whole) {
+      proposal_.doubts.push_back(
+          {table_.label, "only the first rows were examined. The import's --dry-run checks all of them"});
+    }
+    if (is_commercial()) {
+      proposal_.doubts.push_back(
+          {table_.label, "a person's erasure removes these rows. If a law requires keeping them, add a legal-hold"});
+    }
+    note_rows_without_owner();
+    note_soft_deletion();
+    return std::move(out_);
+  }
+
+ private:
+  bool is_commercial() const {
+    const std::string_view topic = topic_of(table_.name).category;
+    return !out_.rows.path.empty() && (topic == "user.payment" || topic == "user.behavior.purchase_history");
+  }
+
+  /// The path to the second person whom this column names.
+  std::optional<Path> person_in(std::size_t column) const {
+    for (const ForeignKey& key : table_.foreign_keys) {
+      if (naming_column(key) != column || is_owner_key(key) || !table_.all_usable(key.columns)) continue;
+      auto path = ownership_.path_to_person(key);
+      if (!path) continue;
+      // The import of a file cannot look an id up, and a reference needs a person who is stored already.
+      const SourceTable& target = source_.tables[key.target];
+      if (source_.is_database() ||
+          (path->size() == 1 && key.target_columns == target.primary_key && !target.is_implied))
+        return path;
+    }
+    return std::nullopt;
+  }
+
+  /// Of (tenant_id, manager_id), the column that is not also part of the row's own subject.
+  std::size_t naming_column(const ForeignKey& key) const {
+    const auto own = std::find_if(key.columns.rbegin(), key.columns.rend(),
+                                  [this](std::size_t at) { return !is_subject_column(at); });
+    return own == key.columns.rend() ? key.columns.back() : *own;
+  }
+  bool is_owner_key(const ForeignKey& key) const { return !out_.rows.path.empty() && key.columns == subject_columns_; }
+  bool is_subject_column(std::size_t at) const { return std::ranges::count(subject_columns_, at) > 0; }
+  /// False if the columns only lead to a parent row, whose id the record must keep.
+  bool owner_columns_name_person() const {
+    const Path& path = out_.rows.path;
+    return path.empty() || out_.rows.is_pointed_at || ownership_.path_to_person(path.front());
+  }
+
+  Category category_at(std::size_t at) const {
+    if (!table_.columns[at].category.empty()) return {table_.columns[at].category, "as --category says"};
+    Category category = guessed_category(at);
+    // A patient's visits and notes are health data, although a customer's are not.
+    const Path& path = out_.rows.path;
+    const bool is_general = category.name == "user.behavior" || agreement::covers("user.content", category.name);
+    if (is_general && !path.empty() && lists_patients(source_.tables[path.back().target]))
+      return {std::string(kHealth), "part of a row about a patient"};
+    return category;
+  }
+
+  Category guessed_category(std::size_t at) const {
+    const SourceColumn& column = table_.columns[at];
+    Category category = category_of(table_, at, of_people_);
+    if (is_secret(category.name) || is_sensitive(category.name)) return category;
+    const auto link = std::ranges::find_if(
+        table_.foreign_keys, [at](const ForeignKey& key) { return std::ranges::count(key.columns, at) > 0; });
+    const bool is_own = table_.primary_key == Columns{at} || is_subject_column(at);
+    const bool leads_to_thing = link != table_.foreign_keys.end() &&
+                                person_noun(table_noun(source_.tables[link->target].name)) != PersonNoun::person &&
+                                person_noun(table_noun(source_.tables[link->target].name)) != PersonNoun::staff;
+    if (!is_own && !leads_to_thing && may_name_person(column.name)) {
+      return {std::string(kUnsureCategory), "it may be a person's id, which their erasure would not reach here"};
+    }
+    if (category.is_sure() || (link == table_.foreign_keys.end() && !is_own)) return category;
+    category = category_of_rows(table_, of_people_);
+    if (link != table_.foreign_keys.end()) category.reason = "refers to " + source_.tables[link->target].label;
+    return category;
+  }
+
+  bool choose_key() {
+    Columns columns = table_.primary_key;
+    // Several parent rows can belong to one person, so only a direct link can be dropped from the key.
+    if (out_.rows.path.size() == 1) std::erase_if(columns, [this](std::size_t at) { return is_subject_column(at); });
+    if (!source_.is_database() && columns.size() != 1) {
+      proposal_.left_out.push_back(
+          {table_.label,
+           "no column tells one person's rows apart. Add a column 'id' with a different value in each row"});
+      return false;
+    }
+    const bool names_person =
+        std::ranges::any_of(columns, [this](std::size_t at) { return person_in(at).has_value(); });
+    ProposedKey key{"", columns, category_of_rows(table_, of_people_),
+                    source_.is_database() && (columns.empty() || names_person)};
+    is_key_plain_ = columns.size() == 1 && !names_person && has_other_columns(columns.front());
+    const std::string of_rows = key.category.name;
+    for (const std::size_t at : key.is_hashed ? Columns() : columns) {
+      const Category own = category_at(at);
+      if (columns.size() > 1 && (own.name == of_rows || own.name == key.category.name || is_secret(key.category.name)))
+        continue;
+      const bool is_mixed = key.category.name != of_rows && !is_secret(own.name);
+      key.category = is_mixed ? Category{std::string(kUnsureCategory), "it combines different kinds of data"} : own;
+    }
+    const auto is_id = [](const SourceColumn& column) { return joined(split_words(column.name)) == "id"; };
+    key.name = names_.take(is_key_plain_                                ? table_.columns[columns.front()].name
+                           : std::ranges::any_of(table_.columns, is_id) ? "row_key"
+                                                                        : "id",
+                           "key");
+    if (columns.empty()) {
+      proposal_.doubts.push_back({table_.label,
+                                  "it has no primary key, so the key is a hash of the row. Equal rows are rejected, "
+                                  "and a changed row becomes a second record"});
+    } else if (names_person && !key.is_hashed) {
+      proposal_.doubts.push_back(
+          {table_.label,
+           "the key is another person's id, which stays in older backups after their erasure. Add a column 'id'"});
+    }
+    if (!key.category.is_sure() && is_key_plain_)
+      proposal_.unsure.push_back({table_.label_of(columns.front()), key.category.reason});
+    out_.key = std::move(key);
+    return true;
+  }
+
+  /// A collection needs a field. In a join table, the key's column must therefore be one too.
+  bool has_other_columns(std::size_t key) const {
+    for (std::size_t at = 0; at < table_.columns.size(); ++at) {
+      if (at != key && table_.columns[at].unusable.empty() && !(is_subject_column(at) && owner_columns_name_person()))
+        return true;
+    }
+    return false;
+  }
+
+  void add_column(std::size_t at) {
+    const SourceColumn& column = table_.columns[at];
+    const auto leave_out = [&](std::string why) {
+      proposal_.left_out.push_back({table_.label_of(at), std::move(why)});
+    };
+    if (!column.unusable.empty()) return leave_out(column.unusable);
+    if (is_key_plain_ && out_.key && out_.key->columns.front() == at) return;
+    // An id such as an e-mail address is data too.
+    const bool is_only_id = !out_.rows.path.empty() || !category_by_name(column.name, column.type, true);
+    if (is_subject_column(at) && owner_columns_name_person() && is_only_id) return;
+    if (out_.fields.size() == kFieldsMax) return leave_out("a collection has at most 200 fields");
+    std::optional<Path> person = person_in(at);
+    if (!person) return add_field(at);
+    if (std::ranges::count_if(out_.fields, &ProposedField::is_reference) == kReferencesMax) {
+      return leave_out("a collection can reference at most 8 people");
+    }
+    add_reference(at, *std::move(person));
+  }
+
+  void add_field(std::size_t at) {
+    const SourceColumn& column = table_.columns[at];
+    ProposedField field{names_.take(column.name, "column"), at, column.type, category_at(at)};
+    const std::string& category = field.category.name;
+    // Text would change line ends and refuse control characters.
+    const bool is_free = !field.category.is_sure() || agreement::covers("user.content", category) ||
+                         category == "user.contact.address" || is_secret(category) ||
+                         agreement::covers(kHealth, category);
+    if (column.sql_type == "text" && column.type == FieldType::text && is_free && !identified_by(column.name))
+      field.type = FieldType::raw_text;
+    if (!field.category.is_sure() && column.category.empty())
+      proposal_.unsure.push_back({table_.label_of(at), field.category.reason});
+    if (!column.type_doubt.empty()) proposal_.doubts.push_back({table_.label_of(at), column.type_doubt});
+    out_.fields.push_back(std::move(field));
+  }
+
+  void add_reference(std::size_t at, Path path) {
+    const ForeignKey& key = path.front();
+    const std::string& column = table_.columns[at].name;
+    const SourceTable& target = source_.tables[key.target];
+    const PersonTable* other = ownership_.person_table(path.back().target);
+    const PersonTable* owner =
+        ownership_.person_table(out_.rows.path.empty() ? out_.rows.table : out_.rows.path.back().target);
+    const Relation relation = relation_of(column);
+    const bool refers_to_staff = other->is_staff
+                                     ? other != owner
+                                     : ownership_.leads_to_staff(path) && !ownership_.leads_to_staff(out_.rows.path);
+    const bool is_clerk = refers_to_staff || relation == Relation::incidental || relation == Relation::creator;
+    const bool is_needed = table_.all_required(key.columns) || key.cascades;
+    // One party's erasure must not take a purchase or a payment from the other.
+    const bool stands_alone = out_.rows.is_one_per_person || of_people_ || is_commercial();
+    const bool removes = is_needed && !is_clerk && !stands_alone;
+    Category category{"user.social", fmt::format("a person of {}, whose erasure {}", target.label,
+                                                 removes ? "removes the record" : "leaves the rest")};
+    if (!table_.columns[at].category.empty()) category.name = table_.columns[at].category;
+    if (!key.declared) {
+      proposal_.doubts.push_back(
+          {table_.label_of(at), fmt::format("only its name suggests that it holds ids of {}", target.label)});
+    }
+    out_.fields.push_back({names_.take(column, "column"), at, FieldType::subject, std::move(category), std::move(path),
+                           removes ? OnErasure::remove : OnErasure::blank});
+  }
+
+  void add_only_field() {
+    const std::size_t at = out_.key && !out_.key->columns.empty() ? out_.key->columns.back() : subject_columns_.back();
+    out_.fields.push_back({names_.take(table_.columns[at].name, "column"), at, table_.columns[at].type,
+                           category_of_rows(table_, of_people_)});
+  }
+
+  void note_rows_without_owner() {
+    if (out_.rows.is_pointed_at) return;
+    std::size_t from = out_.rows.table;
+    for (const ForeignKey& key : out_.rows.path) {
+      const SourceTable& table = source_.tables[std::exchange(from, key.target)];
+      if (key.declared && !key.validated) {
+        proposal_.doubts.push_back(
+            {table_.label,
+             fmt::format("the database does not guarantee that {} exists in {}. Rows without a match are not imported",
+                         table.label_of(key.columns.back()), source_.tables[key.target].label)});
+      }
+      if (table.all_required(key.columns)) continue;
+      proposal_.doubts.push_back(
+          {table_.label,
+           fmt::format("rows without {} belong to nobody, and are {}",
+                       &table == &table_ ? column_names(table, key.columns) : table.label_of(key.columns.back()),
+                       source_.is_database() ? "not imported" : "rejected by the import")});
+      return;
+    }
+  }
+
+  void note_soft_deletion() {
+    for (const SourceColumn& column : table_.columns) {
+      if (!is_listed(joined(split_words(column.name)), "deleted deletedat deletedon isdeleted discardedat")) continue;
+      proposal_.doubts.push_back({table_.label, fmt::format("rows that {} marks as deleted are imported too. Remove or "
+                                                            "filter them first",
+                                                            column.name)});
+    }
+  }
+
+  std::string reason() const {
+    const Path& path = out_.rows.path;
+    if (path.empty())
+      return fmt::format("{} lists people: {}", table_.label, ownership_.person_table(out_.rows.table)->reason);
+    const SourceTable& people = source_.tables[path.back().target];
+    if (out_.rows.is_pointed_at)
+      return fmt::format("the row of {} that {} points to", table_.label,
+                         people.label_of(path.front().target_columns.back()));
+    std::string out =
+        fmt::format("each row of {} belongs to the person in {}", table_.label, column_names(table_, subject_columns_));
+    for (std::size_t i = 1; i < path.size(); ++i)
+      out += " -> " + source_.tables[path[i - 1].target].label_of(path[i].columns.back());
+    if (!people.is_implied) out += fmt::format(" ({}{})", people.label, path.back().declared ? "" : ", by its name");
+    return out_.key ? out : out + ", who has at most one";
+  }
+
+  const Source& source_;
+  const Ownership& ownership_;
+  const SourceTable& table_;
+  Proposal& proposal_;
+  ProposedCollection out_;
+  Names names_;
+  Columns subject_columns_;
+  bool of_people_ = false;
+  bool is_key_plain_ = false;  ///< the key is one column, which is no field
+};
+
+std::string wanted_name(const Source& source, const Owned& rows) {
+  const SourceTable& table = source.tables[rows.table];
+  if (rows.is_pointed_at) {
+    const SourceTable& people = source.tables[rows.path.front().target];
+    const std::string& column = people.columns[rows.path.front().target_columns.back()].name;
+    return fmt::format("{} {}", people.name, fmt::join(identified_by(column).value_or(split_words(column)), " "));
+  }
+  const bool is_repeated = std::ranges::count(source.tables, table.name, &SourceTable::name) > 1;
+  return is_repeated && source.is_database() ? table.label : table.name;
+}
+
+Category category_of_ids(const Source& source, const std::vector<PersonTable>& people) {
+  std::set<std::string> categories;
+  for (const PersonTable& each : people) {
+    const SourceTable& table = source.tables[each.table];
+    for (const std::size_t at : table.primary_key) {
+      const std::string& given = table.columns[at].category;
+      const Category category = given.empty() ? category_of(table, at, true) : Category{given, ""};
+      if (category.is_sure() && category.name != "user.account") categories.insert(category.name);
+    }
+  }
+  if (categories.empty()) return {"user.unique_id", ""};
+  return {categories.size() == 1 ? *categories.begin() : std::string(kUnsureCategory),
+          "the ids are personal data themselves"};
+}
+
+/// Different tables of people have different subjects, even where two rows describe one human being.
+void note_separate_people(const Source& source, Proposal& proposal) {
+  for (std::size_t i = 1; i < proposal.people.size(); ++i) {
+    const PersonTable& each = proposal.people[i];
+    proposal.doubts.push_back(
+        {source.tables[each.table].label,
+         fmt::format(
+             "its people are separate subjects from those of {}{}. Somebody who is in both must be erased twice",
+             source.tables[proposal.people.front().table].label,
+             each.id_prefix.empty() ? "" : fmt::format(", and their ids begin with '{}'", each.id_prefix))});
+  }
+}
+
+/// An option without effect would leave the user believing that the draft follows it.
+Result<void> require_followed(const Source& source, const Ownership& ownership) {
+  for (std::size_t at = 0; at < source.tables.size(); ++at) {
+    const SourceTable& table = source.tables[at];
+    if (table.is_of_people && !ownership.person_table(at)) {
+      const bool lacks_id = table.unusable.empty() && table.primary_key.empty();
+      return fail(Code::invalid, "cli.draft.people", "--people " + table.label,
+                  fmt::format("this table cannot list subjects: {}",
+                              lacks_id ? "it has no id. Name one as TABLE=COLUMN" : ownership.why_left_out(at)));
+    }
+    if (!table.owner_column) continue;
+    const std::size_t column = *table.owner_column;
+    const auto follows = [&](const Owned& rows) {
+      return rows.table == at && !rows.path.empty() && std::ranges::count(rows.path.front().columns, column) > 0;
+    };
+    if (std::ranges::any_of(ownership.owned(), follows)) continue;
+    return fail(Code::invalid, "cli.draft.people", "--owner " + table.label_of(column),
+                "this column does not lead to an id or a unique column of a table of people, or none of its values is "
+                "there; name that table with --people");
+  }
+  return {};
+}
+
+void note_patients(const Source& source, const Ownership& ownership, Proposal& proposal) {
+  for (const PersonTable& each : proposal.people) {
+    const SourceTable& table = source.tables[each.table];
+    const auto is_medical = [&](const Owned& rows) {
+      return !rows.path.empty() && rows.path.back().target == each.table &&
+             topic_of(source.tables[rows.table].name).category == kHealth;
+    };
+    if (!lists_patients(table) && std::ranges::none_of(ownership.owned(), is_medical)) continue;
+    proposal.doubts.push_back(
+        {table.label,
+         "its people seem to be patients, so any row about them may be health data, whatever its columns are called"});
+  }
+}
+
+}  // namespace
+
+Result<Proposal> propose(const Source& source) {
+  const Ownership ownership(source);
+  HF_CHECK(require_followed(source, ownership));
+  Proposal out{ownership.people(), category_of_ids(source, ownership.people()), {}, {}, {}, {}};
+  note_separate_people(source, out);
+  note_patients(source, ownership, out);
+  Names names;
+  std::set<std::size_t> placed;
+  for (const Owned& rows : ownership.owned()) {
+    placed.insert(rows.table);
+    if (out.collections.size() == kCollectionsMax) {
+      out.left_out.push_back({source.tables[rows.table].label, "an agreement has at most 200 collections"});
+    } else if (auto collection = CollectionBuilder(source, ownership, rows, out).build()) {
+      collection->name = names.take(wanted_name(source, rows), "table");
+      out.collections.push_back(*std::move(collection));
+    }
+  }
+  for (std::size_t at = 0; at < source.tables.size(); ++at) {
+    if (!placed.contains(at) && !source.tables[at].is_implied)
+      out.left_out.push_back({source.tables[at].label, ownership.why_left_out(at)});
+  }
+  if (!out.collections.empty()) return out;
+  const auto telling =
+      std::ranges::find_if(out.left_out, [](const Remark& each) { return each.what != kNoLinkToPerson; });
+  return fail(
+      Code::invalid, "cli.draft.people", source.name,
+      fmt::format(
+          "found no table of people; name it and its id with --people TABLE=COLUMN{}",
+          telling == out.left_out.end() ? "" : fmt::format(". {} was left out: {}", telling->where, telling->what)));
+}
+
+}  // namespace holdfast::importer::draft

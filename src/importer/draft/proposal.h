@@ -1,0 +1,56 @@
+// Turns tables into the collections of an agreement.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "importer/draft/categories.h"
+#include "importer/draft/ownership.h"
+#include "importer/draft/source.h"
+
+namespace holdfast::importer::draft {
+
+struct ProposedField {
+  std::string name;
+  std::size_t column = 0;
+  FieldType type = FieldType::text;
+  Category category;
+  Path person{};  ///< of a reference: how to reach the person
+  agreement::OnErasure on_erasure = agreement::OnErasure::blank;
+
+  bool is_reference() const { return type == FieldType::subject; }
+};
+
+struct ProposedKey {
+  std::string name;
+  Columns columns;  ///< empty: the whole row
+  Category category;
+  bool is_hashed = false;
+};
+
+struct ProposedCollection {
+  std::string name;
+  Owned rows;
+  std::string reason{};
+  std::optional<ProposedKey> key{};
+  std::vector<ProposedField> fields{};
+  /// People whom a record references get only the reference in their export.
+  bool hides_from_referenced = true;
+};
+
+struct Proposal {
+  std::vector<PersonTable> people;
+  Category id_category;
+  std::vector<ProposedCollection> collections;  ///< those of the tables of people come first
+  std::vector<Remark> unsure;                   ///< columns that have the category "user"
+  std::vector<Remark> doubts;                   ///< other guesses
+  std::vector<Remark> left_out;                 ///< tables and columns
+};
+
+/// `source` has its keys (keys.h). invalid "cli.draft.people" if no table leads to a person,
+/// or if --people or --owner cannot be followed.
+Result<Proposal> propose(const Source& source);
+
+}  // namespace holdfast::importer::draft

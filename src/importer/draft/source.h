@@ -1,0 +1,86 @@
+// The tables from which an agreement is drafted, whether they come from files or from a database.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "agreement/plan.h"
+
+namespace holdfast::importer::draft {
+
+using agreement::FieldType;
+/// Positions in SourceTable::columns.
+using Columns = std::vector<std::size_t>;
+
+struct SourceColumn {
+  std::string name;
+  FieldType type = FieldType::text;
+  std::string type_reason{};  ///< "varchar(40)", "the values are dates"
+  std::string type_doubt{};   ///< what the user should check about the type
+  std::string unusable{};     ///< why it cannot be imported; empty if it can
+  bool required = false;      ///< every row has a value
+  bool needs_zone = false;    ///< it holds times without a zone
+  bool is_inexact = false;    ///< values with different spellings can be equal, as in citext
+  std::string sql_type{};     ///< columns with the same one can be joined
+  std::string date_format{};  ///< for the import's --date-format
+  std::string yes_no{};       ///< for the import's --boolean
+  std::string category{};     ///< as the user gave it
+  /// The values of the first rows, empty where a row has none. They are personal data, and must reach no output.
+  std::vector<std::string> sample{};
+};
+
+struct ForeignKey {
+  Columns columns;
+  std::size_t target = 0;  ///< position in Source::tables
+  Columns target_columns;
+  bool cascades = false;   ///< deleting the target row deletes this one
+  bool declared = true;    ///< false if it was guessed from the column's name
+  bool validated = false;  ///< the database guarantees that the target row exists
+};
+
+struct SourceTable {
+  std::string name;
+  std::string schema{};
+  std::string label{};  ///< how messages name it: "orders", "sales.orders", "orders.csv"
+  std::vector<SourceColumn> columns{};
+  Columns primary_key{};
+  std::vector<Columns> unique_keys{};
+  std::vector<ForeignKey> foreign_keys{};
+  std::string unusable{};             ///< why it is left out whatever it holds; empty if it can be used
+  std::vector<std::string> doubts{};  ///< what the user should check if it is used
+
+  std::string path{};                         ///< of a file
+  std::vector<std::string> import_options{};  ///< what the import needs to read the file, such as --encoding
+  bool sample_is_whole = false;
+  /// It stands for people who are in none of the files, and whose ids other files hold.
+  bool is_implied = false;
+
+  bool is_of_people = false;                  ///< as the user said
+  std::optional<std::size_t> owner_column{};  ///< as the user said
+
+  std::string label_of(std::size_t column) const { return label + "." + columns[column].name; }
+  bool all_usable(const Columns& some) const;
+  bool all_required(const Columns& some) const;
+  /// True if a key says that no two rows have the same values in these columns.
+  bool is_unique(const Columns& some) const;
+  /// True if every sampled row has values in these columns, and no two rows have the same ones.
+  bool is_unique_in_sample(const Columns& some) const;
+};
+
+/// Something that the user should check, or that was left out.
+struct Remark {
+  std::string where;  ///< a table, or "table.column"
+  std::string what;
+};
+
+struct Source {
+  std::string name;  ///< of the database, or of the first file
+  std::string url;   ///< without a password; empty for files
+  std::vector<SourceTable> tables;
+
+  /// Only the import from a database can join tables and compute ids.
+  bool is_database() const { return !url.empty(); }
+};
+
+}  // namespace holdfast::importer::draft
