@@ -15,11 +15,11 @@ function(holdfast_pytest name path)
 endfunction()
 
 holdfast_pytest(schema schema)
-file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/e2e/test_*.py)
+file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} e2e/*/test_*.py)
 foreach(file ${files})
   get_filename_component(stem ${file} NAME_WE)
   string(REPLACE "test_" "" stem ${stem})
-  holdfast_pytest(e2e_${stem} e2e/test_${stem}.py)
+  holdfast_pytest(e2e_${stem} ${file})
 endforeach()
 set_property(TEST e2e_readme APPEND PROPERTY LABELS smoke)
 # tests/e2e/softhsm.py expects it in the folder tests of the build that it tests.

@@ -85,7 +85,7 @@ TEST(EvidenceCases, CoverEverySlug) {
   std::string cases;
   for (const auto& path : all_cases(kCases)) cases += slurp(path);
   // Of calls and of snapshots, and not of entries; what takes a thousand of them; and one that is told as another.
-  // A missing private part needs an auditor's mirror, which tests/e2e/test_private_log.py makes.
+  // A missing private part needs an auditor's mirror, which tests/e2e/oversight/test_private_log.py makes.
   const std::set<std::string> elsewhere{
       "certificate.revoked", "certificate.suspended",   "order.many", "ticket.many", "ledger.snapshot.corrupt",
       "rules.missing",       "evidence.private.missing"};

@@ -3,7 +3,9 @@ import pathlib
 
 import pytest
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent))
+HERE = pathlib.Path(__file__).parent
+# The harness is in this folder, and some tests import steps from a test of another subject.
+sys.path[:0] = [str(HERE), *sorted({str(test.parent) for test in HERE.glob("*/test_*.py")})]
 from holdfast import Holdfast  # noqa: E402
 from scenario import Scenario  # noqa: E402
 

@@ -14,7 +14,7 @@ FOLDER = pathlib.Path(os.environ.get("HOLDFAST_MUTANTS", drill.e2e.ROOT / "build
 NAMES = os.environ.get("HOLDFAST_MUTANT_NAMES", ",".join(sorted(p.stem for p in drill.HERE.glob("*.patch")))).split(",")
 #: The bugs that the search for leaks must find, each with the checks that must report it. The drill finds the others.
 LEAKS = {"record-keys-bypass-prohibitions": {"ask", "check", "report"}, "export-not-a-disclosure": {"report", "export"}}
-#: tests/e2e/test_leaks.py runs this seed on the true binary. Its agreement has record keys with a category and several depositors.
+#: tests/e2e/reads/test_leaks.py runs this seed on the true binary. Its agreement has record keys with a category and several depositors.
 LEAK_SEED = 0
 
 

@@ -9,7 +9,7 @@ import pytest
 
 from holdfast import Holdfast, bring_in, disclose, run
 
-RULES = pathlib.Path(__file__).parents[2] / "rules"
+RULES = pathlib.Path(__file__).parents[3] / "rules"
 
 LAW = """holdfast-rules: 1
 rules-of: small-law
