@@ -1,6 +1,7 @@
 #include "ledger/ledger.h"
 
 #include <algorithm>
+#include <type_traits>
 
 #include "ledger/state.h"
 
@@ -27,133 +28,170 @@ std::string document_path(DocumentKind kind, const Hash& hash) {
 
 namespace {
 
-bool is_about_module(const Event& event) {
-  return std::holds_alternative<ModuleSubmitted>(event) || std::holds_alternative<ModuleShown>(event) ||
-         std::holds_alternative<ModuleReleased>(event) || std::holds_alternative<ModuleWithdrawn>(event);
-}
+template <class Kind, class... Kinds>
+concept KindAmong = (std::is_same_v<Kind, Kinds> || ...);
 
-std::uint32_t stated_revision(const Event& event) {
-  if (const auto* started = std::get_if<ServerStarted>(&event)) return started->rules.value_or(1);
-  if (const auto* adopted = std::get_if<AgreementAdopted>(&event)) return adopted->rules.value_or(1);
-  return 1;
-}
-
-/// What an entry does to sets of subjects; the other kinds change nothing here.
-struct SubjectEffects {
-  PseudonymSet& restricted;
-  std::set<Pseudonym>& erasing;
-  Numbers& erased;
-  Choices& choices;
-
-  void operator()(const SubjectRestricted& event) const { restricted.insert(event.subject); }
-  void operator()(const HoldPlaced& event) const { restricted.insert(event.subject); }
-  void operator()(const SubjectUnrestricted& event) const { restricted.erase(event.subject); }
-  void operator()(const ErasureAsked& event) const {
-    if (!erased.contains(event.subject)) erasing.insert(event.subject);
-  }
-  void operator()(const ErasureDone& event) const {
-    erasing.erase(event.subject);
-    restricted.erase(event.subject);
-    choices.forget(event.subject);
-    erased.add(event.subject);
-  }
-  void operator()(const auto&) const {}
-};
+template <class Kind>
+concept WorkloadKind = KindAmong<Kind, WorkloadStarted, WorkloadStopped, WorkloadConnected, WorkloadReserved,
+                                 WorkloadTraffic, WorkloadBlocked, WorkloadLogRead>;
 
 }  // namespace
+
+/// What an entry changes in the state. Every kind is named and there is no catch-all, so a new kind does not compile
+/// until it is added here.
+class Effects {
+ public:
+  Effects(Ledger::State& state, std::uint64_t index, const Entry& entry)
+      : state_(state), index_(index), entry_(entry), at_(std::max(entry.at, state.newest_at)) {}
+
+  void operator()(const AgreementAdopted& adopted) const {
+    state_.take_revision(adopted.rules);
+    // Time is not looked at: an adoption with its quorum is one, even in a log whose times are wrong.
+    if (auto next = state_.judge(adopted); next && entry_.agreement == adopted.version) {
+      state_.adoptions.push_back({adopted.name, adopted.version, adopted.document, entry_.at, adopted.signed_by});
+      state_.put_in_force(*std::move(next), entry_.at);
+      // What it was declared for was a flow of the one before, which may give more now.
+      state_.emergencies.end_all(at_);
+      state_.tickets.end_all(at_);
+    }
+  }
+  void operator()(const ServerStarted& started) const { state_.take_revision(started.rules); }
+
+  void operator()(const Released& released) const {
+    const auto flow = state_.find_flow(released.flow);
+    if (flow) {
+      const agreement::Flow& by = state_.plan->flows[*flow];
+      state_.spend(by, released.subject, released.devices ? &*released.devices : nullptr, released.records, at_);
+      state_.emergencies.count(released.flow, at_);
+      if (released.ticket) state_.tickets.spend(*released.ticket, released.flow, released.subject);
+      if (by.erase_within) {
+        state_.notices.on_release(state_.plan->parties[by.to].name, *by.erase_within, released.subject);
+      }
+    }
+    state_.count(state_.tally_of(entry_, released.flow, released.to, released.gives, flow), released.records,
+                 released.size_bytes);
+  }
+  void operator()(const AggregateReleased& released) const {
+    state_.take_aggregate(entry_, released);
+    state_.emergencies.count(released.flow, at_);
+  }
+  void operator()(const LookupMissed& missed) const { state_.take_miss(missed.flow, at_); }
+  void operator()(const QueryAnswered& answered) const { state_.take_miss(answered.flow, at_); }
+
+  void operator()(const KindAmong<ModuleSubmitted, ModuleShown, ModuleReleased, ModuleWithdrawn> auto& event) const {
+    if (state_.judge(entry_)) state_.take_module(entry_, event);
+  }
+  void operator()(const RunFailed& failed) const { state_.take_failed_run(entry_, failed); }
+  void operator()(const JobStarted& started) const { state_.start_job(index_, entry_, started); }
+  void operator()(const JobFinished& finished) const {
+    // One that was not right brings nothing into force, so that what runs with it is found.
+    if (state_.judge(entry_)) state_.finish_job(finished, entry_.at);
+    state_.end_job(index_, entry_, finished.started);
+  }
+  void operator()(const JobFailed& failed) const { state_.end_job(index_, entry_, failed.started); }
+  void operator()(const JobCancelled& cancelled) const { state_.end_job(index_, entry_, cancelled.started); }
+  void operator()(const WorkloadKind auto&) const { state_.take_workload(index_, entry_); }
+
+  void operator()(const SubjectObjected& event) const {
+    state_.take_choice(event.subject, event.use, Choice::objected);
+  }
+  void operator()(const SubjectConsented& event) const {
+    state_.take_choice(event.subject, event.use, Choice::consented);
+  }
+  void operator()(const ChoiceWithdrawn& event) const { state_.take_choice(event.subject, event.use, Choice::none); }
+  void operator()(const SubjectRestricted& event) const {
+    if (state_.plan) state_.interruptions.take_restriction(*state_.plan, event.subject, index_, at_);
+    state_.restricted.insert(event.subject);
+  }
+  void operator()(const HoldPlaced& event) const { state_.restricted.insert(event.subject); }
+  void operator()(const SubjectUnrestricted& event) const { state_.restricted.erase(event.subject); }
+  void operator()(const ErasureAsked& event) const {
+    if (!state_.erased.contains(event.subject)) state_.erasing.insert(event.subject);
+  }
+  void operator()(const ErasureDone& event) const {
+    if (!state_.erased.contains(event.subject)) state_.notices.on_erasure(index_, event.subject, at_);
+    state_.erasing.erase(event.subject);
+    state_.restricted.erase(event.subject);
+    state_.choices.forget(event.subject);
+    state_.erased.add(event.subject);
+  }
+
+  void operator()(const OrderGiven& order) const {
+    // One that was not right stops nothing and lets nothing go on, so that what leaves by it is found.
+    if (state_.judge(entry_)) state_.take_order(index_, entry_, order);
+  }
+  void operator()(const EmergencyEnded& ended) const {
+    if (state_.judge(entry_)) state_.emergencies.end(ended.document, at_);
+  }
+  void operator()(const TicketAsked& asked) const {
+    if (state_.judge(entry_)) state_.take_ticket(index_, entry_, asked);
+  }
+  void operator()(const TicketEnded& ended) const {
+    if (state_.judge(entry_)) state_.tickets.end(ended.ticket, entry_.party, at_);
+  }
+  void operator()(const NoticesAcknowledged& acknowledged) const {
+    if (state_.judge(entry_)) state_.notices.acknowledge(entry_.party, acknowledged.through);
+  }
+
+  /// These kinds change nothing.
+  void operator()(
+      const KindAmong<Deposited, Refused, SubjectExported, RetentionSwept, RootKeyRotated, BackupTaken, ModuleLogRead,
+                      RecordCorrected, RecordRemoved, SubjectsListed, SessionOpened> auto&) const {}
+
+ private:
+  Ledger::State& state_;
+  std::uint64_t index_;
+  const Entry& entry_;
+  UnixMillis at_;  ///< the entry's time, but not before the newest entry's
+};
+
+/// The same for an entry whose private part is withheld. Only the members of its leaf can be used.
+class WithheldEffects {
+ public:
+  WithheldEffects(Ledger::State& state, std::uint64_t index, const Entry& entry)
+      : state_(state), index_(index), entry_(entry) {}
+
+  void operator()(const KindAmong<AgreementAdopted, ServerStarted> auto& event) const {
+    state_.take_revision(event.rules);
+  }
+  void operator()(const Released& released) const {
+    const auto flow = state_.find_flow(released.flow);
+    if (flow) state_.emergencies.count(released.flow, std::max(entry_.at, state_.newest_at));
+    state_.count(state_.tally_of(entry_, released.flow, released.to, released.gives, flow), 0, 0);
+  }
+  void operator()(const RunFailed& failed) const { state_.take_failed_run(entry_, failed); }
+  void operator()(const WorkloadKind auto&) const { state_.take_workload(index_, entry_); }
+
+  /// These kinds change nothing without their private part, or never have one.
+  void operator()(
+      const KindAmong<Deposited, Refused, SubjectExported, SubjectRestricted, SubjectUnrestricted, ErasureAsked,
+                      ErasureDone, RetentionSwept, RootKeyRotated, BackupTaken, ModuleSubmitted, ModuleShown,
+                      ModuleReleased, ModuleWithdrawn, ModuleLogRead, JobStarted, JobFinished, JobFailed, JobCancelled,
+                      AggregateReleased, RecordCorrected, RecordRemoved, SubjectsListed, LookupMissed, SubjectObjected,
+                      SubjectConsented, ChoiceWithdrawn, SessionOpened, OrderGiven, EmergencyEnded, TicketAsked,
+                      TicketEnded, NoticesAcknowledged, QueryAnswered, HoldPlaced> auto&) const {}
+
+ private:
+  Ledger::State& state_;
+  std::uint64_t index_;
+  const Entry& entry_;
+};
 
 void Ledger::apply(std::uint64_t index, const Entry& entry) {
   State& state = *state_;
   state.unread.reset();
-  state.revision = std::max(state.revision, stated_revision(entry.event));
-  if (is_about_workload(entry.event)) {
-    state.take_workload(index, entry);
-  } else if (entry.is_withheld()) {
-    state.take_withheld(entry);
-  } else if (const auto* adopted = std::get_if<AgreementAdopted>(&entry.event)) {
-    // Time is not looked at: an adoption with its quorum is one, even in a log whose times are wrong.
-    if (auto next = state.judge(*adopted); next && entry.agreement == adopted->version) {
-      state.adoptions.push_back({adopted->name, adopted->version, adopted->document, entry.at, adopted->signed_by});
-      state.put_in_force(*std::move(next), entry.at);
-      // What it was declared for was a flow of the one before, which may give more now.
-      state.emergencies.end_all(std::max(entry.at, state.newest_at));
-      state.tickets.end_all(std::max(entry.at, state.newest_at));
-    }
-  } else if (const auto* released = std::get_if<Released>(&entry.event)) {
-    const auto flow = state.find_flow(released->flow);
-    if (flow) {
-      const UnixMillis at = std::max(entry.at, state.newest_at);
-      const auto& devices = released->devices;
-      state.spend(state.plan->flows[*flow], released->subject, devices ? &*devices : nullptr, released->records, at);
-      state.emergencies.count(released->flow, at);
-      if (released->ticket) state.tickets.spend(*released->ticket, released->flow, released->subject);
-      if (const agreement::Flow& by = state.plan->flows[*flow]; by.erase_within) {
-        state.notices.on_release(state.plan->parties[by.to].name, *by.erase_within, released->subject);
-      }
-    }
-    state.count(state.tally_of(entry, released->flow, released->to, released->gives, flow), released->records,
-                released->size_bytes);
-  } else if (const auto* aggregate = std::get_if<AggregateReleased>(&entry.event)) {
-    state.take_aggregate(entry, *aggregate);
-    state.emergencies.count(aggregate->flow, std::max(entry.at, state.newest_at));
-  } else if (const auto* missed = std::get_if<LookupMissed>(&entry.event)) {
-    state.take_miss(missed->flow, std::max(entry.at, state.newest_at));
-  } else if (const auto* answered = std::get_if<QueryAnswered>(&entry.event)) {
-    state.take_miss(answered->flow, std::max(entry.at, state.newest_at));
-  } else if (is_about_module(entry.event)) {
-    if (state.judge(entry)) state.take_module(entry);
-  } else if (const auto* failed_run = std::get_if<RunFailed>(&entry.event)) {
-    state.take_failed_run(entry, *failed_run);
-  } else if (const auto* started = std::get_if<JobStarted>(&entry.event)) {
-    state.start_job(index, entry, *started);
-  } else if (const auto* finished = std::get_if<JobFinished>(&entry.event)) {
-    // One that was not right brings nothing into force, so that what runs with it is found.
-    if (state.judge(entry)) state.finish_job(*finished, entry.at);
-    state.end_job(index, entry, finished->started);
-  } else if (const auto* failed = std::get_if<JobFailed>(&entry.event)) {
-    state.end_job(index, entry, failed->started);
-  } else if (const auto* cancelled = std::get_if<JobCancelled>(&entry.event)) {
-    state.end_job(index, entry, cancelled->started);
-  } else if (const auto* objected = std::get_if<SubjectObjected>(&entry.event)) {
-    state.take_choice(objected->subject, objected->use, Choice::objected);
-  } else if (const auto* consented = std::get_if<SubjectConsented>(&entry.event)) {
-    state.take_choice(consented->subject, consented->use, Choice::consented);
-  } else if (const auto* withdrawn = std::get_if<ChoiceWithdrawn>(&entry.event)) {
-    state.take_choice(withdrawn->subject, withdrawn->use, Choice::none);
-  } else if (const auto* order = std::get_if<OrderGiven>(&entry.event)) {
-    // One that was not right stops nothing and lets nothing go on, so that what leaves by it is found.
-    if (state.judge(entry)) state.take_order(index, entry, *order);
-  } else if (const auto* ended = std::get_if<EmergencyEnded>(&entry.event)) {
-    if (state.judge(entry)) state.emergencies.end(ended->document, std::max(entry.at, state.newest_at));
-  } else if (const auto* asked = std::get_if<TicketAsked>(&entry.event)) {
-    if (state.judge(entry)) state.take_ticket(index, entry, *asked);
-  } else if (const auto* over = std::get_if<TicketEnded>(&entry.event)) {
-    if (state.judge(entry)) state.tickets.end(over->ticket, entry.party, std::max(entry.at, state.newest_at));
-  } else if (const auto* acknowledged = std::get_if<NoticesAcknowledged>(&entry.event)) {
-    if (state.judge(entry)) state.notices.acknowledge(entry.party, acknowledged->through);
+  if (entry.is_withheld()) {
+    state.partial = true;
+    std::visit(WithheldEffects(state, index, entry), entry.event);
   } else {
-    if (const auto* done = std::get_if<ErasureDone>(&entry.event); done && !state.erased.contains(done->subject)) {
-      state.notices.on_erasure(index, done->subject, std::max(entry.at, state.newest_at));
-    }
-    if (const auto* restricted = std::get_if<SubjectRestricted>(&entry.event); restricted && state.plan) {
-      state.interruptions.take_restriction(*state.plan, restricted->subject, index,
-                                           std::max(entry.at, state.newest_at));
-    }
-    std::visit(SubjectEffects{state.restricted, state.erasing, state.erased, state.choices}, entry.event);
+    std::visit(Effects(state, index, entry), entry.event);
   }
   state.newest_at = std::max(state.newest_at, entry.at);
   state.advance(state.newest_at);
 }
 
-void Ledger::State::take_withheld(const Entry& entry) {
-  partial = true;
-  if (const auto* released = std::get_if<Released>(&entry.event)) {
-    const auto flow = find_flow(released->flow);
-    if (flow) emergencies.count(released->flow, std::max(entry.at, newest_at));
-    count(tally_of(entry, released->flow, released->to, released->gives, flow), 0, 0);
-  } else if (const auto* failed = std::get_if<RunFailed>(&entry.event)) {
-    take_failed_run(entry, *failed);
-  }
+void Ledger::State::take_revision(std::optional<std::uint32_t> stated) {
+  revision = std::max(revision, stated.value_or(1));
 }
 
 bool Ledger::is_partial() const { return state_->partial; }

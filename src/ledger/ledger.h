@@ -277,7 +277,9 @@ class Ledger {
  private:
   struct State;
   static Result<Ledger> decode(SnapshotReader& in, DocumentReader documents, std::vector<VerifierKey> first_keys);
+  friend class Effects;
   friend class Rules;
+  friend class WithheldEffects;
   friend class WorkloadRules;
   std::unique_ptr<State> state_;
 };

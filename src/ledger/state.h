@@ -81,8 +81,8 @@ struct Ledger::State {
   /// Is `entry` right, its time aside?
   Result<void> judge(const evidence::Entry& entry);
 
-  /// Applies the public effects of an entry whose private part is not known.
-  void take_withheld(const evidence::Entry& entry);
+  /// Raises the revision of the rules to the one that an entry states.
+  void take_revision(std::optional<std::uint32_t> stated);
 
   // modules.cc: what `party` may do to a sealed module under the agreement in force.
   Result<void> unused(std::string_view module, std::uint32_t version) const;
@@ -91,7 +91,10 @@ struct Ledger::State {
   Result<void> may_release(std::string_view party, const evidence::ModuleReleased& released) const;
   Result<void> may_withdraw(std::string_view party, const evidence::ModuleWithdrawn& withdrawn) const;
   /// Takes in what is right and about a module; other kinds change nothing.
-  void take_module(const evidence::Entry& entry);
+  void take_module(const evidence::Entry& entry, const evidence::ModuleSubmitted& event);
+  void take_module(const evidence::Entry& entry, const evidence::ModuleShown& event);
+  void take_module(const evidence::Entry& entry, const evidence::ModuleReleased& event);
+  void take_module(const evidence::Entry& entry, const evidence::ModuleWithdrawn& event);
 
   /// The plan that `adopted` brings into force, or why it may not.
   Result<agreement::PlanPtr> judge(const evidence::AgreementAdopted& adopted);

@@ -174,27 +174,30 @@ Result<void> Ledger::State::may_withdraw(std::string_view party, const ModuleWit
   return in_force ? Result<void>() : unknown(event.module);
 }
 
-void Ledger::State::take_module(const Entry& entry) {
-  if (const auto* event = std::get_if<ModuleSubmitted>(&entry.event)) {
-    const auto statement = read_statement(documents, event->statement);
-    if (!statement) return;
-    submitted[event->hash] = {event->module,    event->version,  event->hash,
-                              event->statement, statement->said, event->size_bytes,
-                              entry.party,      entry.at,        {}};
-  } else if (const auto* seen = std::get_if<ModuleShown>(&entry.event)) {
-    auto& shown_to = submitted.at(seen->hash).shown_to;
-    const auto place = std::lower_bound(shown_to.begin(), shown_to.end(), entry.party);
-    if (place == shown_to.end() || *place != entry.party) shown_to.insert(place, entry.party);
-  } else if (const auto* released = std::get_if<ModuleReleased>(&entry.event)) {
-    module_releases[released->module] = {released->version, released->version,   released->hash, released->statement,
-                                         entry.at,          released->signed_by, false};
-  } else if (const auto* withdrawn = std::get_if<ModuleWithdrawn>(&entry.event)) {
-    ReleasedModule& release = module_releases.try_emplace(withdrawn->module).first->second;
-    if (release.version == 0 || release.hash == withdrawn->hash) release.withdrawn = true;
-    if (const auto known = submitted.find(withdrawn->hash); known != submitted.end()) {
-      release.used = std::max(release.used, known->second.version);
-      submitted.erase(known);
-    }
+void Ledger::State::take_module(const Entry& entry, const ModuleSubmitted& event) {
+  const auto statement = read_statement(documents, event.statement);
+  if (!statement) return;
+  submitted[event.hash] = {event.module,     event.version, event.hash, event.statement, statement->said,
+                           event.size_bytes, entry.party,   entry.at,   {}};
+}
+
+void Ledger::State::take_module(const Entry& entry, const ModuleShown& event) {
+  auto& shown_to = submitted.at(event.hash).shown_to;
+  const auto place = std::lower_bound(shown_to.begin(), shown_to.end(), entry.party);
+  if (place == shown_to.end() || *place != entry.party) shown_to.insert(place, entry.party);
+}
+
+void Ledger::State::take_module(const Entry& entry, const ModuleReleased& event) {
+  module_releases[event.module] = {event.version, event.version,   event.hash, event.statement,
+                                   entry.at,      event.signed_by, false};
+}
+
+void Ledger::State::take_module(const Entry&, const ModuleWithdrawn& event) {
+  ReleasedModule& release = module_releases.try_emplace(event.module).first->second;
+  if (release.version == 0 || release.hash == event.hash) release.withdrawn = true;
+  if (const auto known = submitted.find(event.hash); known != submitted.end()) {
+    release.used = std::max(release.used, known->second.version);
+    submitted.erase(known);
   }
 }
 
