@@ -38,6 +38,8 @@ holdfast_fuzz(snapshot_manifest evidence/snapshot_manifest_fuzz.cc USES evidence
 holdfast_fuzz(ledger ledger/snapshot_fuzz.cc USES ledger)
 holdfast_fuzz(client_hello workload/filter/client_hello_fuzz.cc USES workload_filter)
 holdfast_fuzz(dns workload/filter/dns_fuzz.cc USES workload_filter)
+holdfast_fuzz(image_archive workload/image/archive_fuzz.cc USES workload_image)
+holdfast_fuzz(id_token openid/id_token_fuzz.cc USES openid Boost::json OpenSSL::Crypto)
 holdfast_fuzz(order ledger/governance/order_fuzz.cc USES ledger)
 holdfast_fuzz(bundle verify/bundle_fuzz.cc USES verify)
 holdfast_fuzz(verify_memory verify/memory_fuzz.cc USES verify)
