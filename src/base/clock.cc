@@ -78,14 +78,15 @@ std::string to_rfc3339(UnixMillis at) {
 Result<std::int32_t> days_from_date(std::string_view text) {
   std::int32_t days = 0;
   if (!parse_date(text, days) || !text.empty()) {
-    return fail(Code::invalid, "date.malformed", "", "a date is written YYYY-MM-DD, and must exist");
+    return fail(Code::invalid, "date.malformed", "", "expected a valid date in the form YYYY-MM-DD");
   }
   return days;
 }
 
 Result<UnixMillis> from_rfc3339(std::string_view text) {
   const auto malformed = [] {
-    return fail(Code::invalid, "time.malformed", "", "a time is written as in RFC 3339, say 2026-11-23T22:00:00Z");
+    return fail(Code::invalid, "time.malformed", "",
+                "expected a time in RFC 3339 format, such as 2026-11-23T22:00:00Z");
   };
   std::int32_t days = 0;
   if (!parse_date(text, days) || !skip(text, 'T', 't')) return malformed();

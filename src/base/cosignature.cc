@@ -44,20 +44,20 @@ Result<WitnessKey> WitnessKey::parse(std::string_view text) {
     return fail(Code::invalid, "witness.key.malformed", "", std::move(what));
   };
   const auto typed = typed_key(text);
-  if (!typed || typed->empty()) return malformed("a witness's verifier key is written name+hhhhhhhh+base64");
+  if (!typed || typed->empty()) return malformed("a witness's verifier key must have the form name+hhhhhhhh+base64");
   if (typed->front() == kNoteType) {
     return malformed(
-        "this is the key of a log or a party; a witness's is of type 0x04, as 'holdfast witness' prints it");
+        "this is the key of a log or a party; a witness key has type 0x04, as 'holdfast witness' prints it");
   }
   if (typed->front() != kCosignatureType || typed->size() != 1 + kKeyBytes) {
-    return malformed("only witnesses' keys of type 0x04 (Ed25519, timestamped) are known here");
+    return malformed("only witness keys of type 0x04 (Ed25519, timestamped) are supported");
   }
   const std::string name(text.substr(0, text.find('+')));
   const ByteView key = ByteView(*typed).substr(1);
   const auto plain = VerifierKey::parse(key_text(name, kNoteType, key));
   if (!plain) return malformed(plain.error().what);
   WitnessKey out = of(*plain);
-  if (out.text() != text) return malformed("the key id does not belong to this name and key; copy it whole");
+  if (out.text() != text) return malformed("the key id does not match this name and key; copy the whole key");
   return out;
 }
 

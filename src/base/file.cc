@@ -22,7 +22,7 @@ tl::unexpected<Error> io_error(const std::string& path, const char* doing) {
   const int code = errno;
   std::string what = std::string("cannot ") + doing + ": " + std::strerror(code);
   if (code == ENOENT) return fail(Code::not_found, "file.missing", path, what);
-  if (code == EACCES || code == EPERM) what += "; let this user do that, or run this as one who may";
+  if (code == EACCES || code == EPERM) what += "; grant this user access, or run this as a user who has it";
   // Waiting makes no file of a folder or a socket.
   const bool wrong = code == EISDIR || code == ENOTDIR || code == ENAMETOOLONG || code == ELOOP || code == ENXIO;
   return fail(wrong ? Code::invalid : Code::unavailable, "file.io", path, what);
@@ -30,7 +30,7 @@ tl::unexpected<Error> io_error(const std::string& path, const char* doing) {
 
 Result<void> refuse_pipe(const struct stat& status, const std::string& path) {
   if (S_ISREG(status.st_mode) || S_ISDIR(status.st_mode)) return {};
-  return fail(Code::invalid, "file.pipe", path, "this is a pipe or a device, and may never end; a file is needed here");
+  return fail(Code::invalid, "file.pipe", path, "this is a pipe or a device; a regular file is required");
 }
 
 Result<std::string> read_all(const Descriptor& file, const std::string& path, std::size_t bytes_max) {
@@ -184,7 +184,7 @@ Result<void> require_private(const std::string& path) {
   struct stat status {};
   if (::stat(path.c_str(), &status) != 0) return io_error(path, "open");
   if ((status.st_mode & 0077) != 0) {
-    return fail(Code::invalid, "key.file.wide", path, "others may read or write this key; run: chmod 600 " + path);
+    return fail(Code::invalid, "key.file.wide", path, "other users can read or write this key; run: chmod 600 " + path);
   }
   return {};
 }

@@ -72,10 +72,11 @@ std::string_view trimmed(std::string_view text) {
 
 /// What a file is that holds no signing key.
 const char* describe_other_file(std::string_view text) {
-  if (VerifierKey::parse(text)) return "this is the public half of a key; give the file with the private one";
+  if (VerifierKey::parse(text)) return "this is a public key; give the file with the private key";
   if (text.starts_with(kTokenKeyHeading))
     return "this log key is in a PKCS#11 token, and only the server signs with it";
-  if (text.find("-----BEGIN ") == std::string_view::npos) return "not a private key; holdfast key new makes one";
+  if (text.find("-----BEGIN ") == std::string_view::npos)
+    return "not a private key; create one with 'holdfast key new'";
   if (text.find("PRIVATE KEY-----") != std::string_view::npos) {
     return "this is a TLS key, not a signing key; give the signing key, which 'holdfast key new' or enrolment made";
   }
@@ -103,16 +104,17 @@ Result<VerifierKey> VerifierKey::parse(std::string_view text) {
   text = trimmed(text);
   const auto parts = split_key(text);
   if (!parts || !is_key_name(parts->name)) {
-    return fail(Code::invalid, "note.key.malformed", "", "a verifier key is written name+hhhhhhhh+base64");
+    return fail(Code::invalid, "note.key.malformed", "", "a verifier key must have the form name+hhhhhhhh+base64");
   }
   if (parts->payload.size() != 33 || parts->payload[0] != kEd25519) {
-    return fail(Code::invalid, "note.key.algorithm", "", "only Ed25519 verifier keys (type 0x01, 32 bytes) are known");
+    return fail(Code::invalid, "note.key.algorithm", "",
+                "only Ed25519 verifier keys (type 0x01, 32 bytes) are supported");
   }
   VerifierKey out;
   out.name_ = parts->name;
   out.id_ = key_id(parts->name, parts->payload);
   if (parts->id != id_hex(out.id_)) {
-    return fail(Code::invalid, "note.key.id", "", "the key id does not belong to this name and key; copy it whole");
+    return fail(Code::invalid, "note.key.id", "", "the key id does not match this name and key; copy the whole key");
   }
   std::memcpy(out.key_.data(), parts->payload.data() + 1, out.key_.size());
   return out;
@@ -131,11 +133,11 @@ bool VerifierKey::verifies(ByteView message, ByteView signature) const {
 
 Result<VerifierKey> VerifierKey::from_public_key(std::string name, ByteView public_key) {
   if (!is_key_name(name)) {
-    return fail(Code::invalid, "note.key.name", name, "a key's name is not empty and has neither spaces nor '+'");
+    return fail(Code::invalid, "note.key.name", name, "a key's name must not be empty or contain spaces or '+'");
   }
   VerifierKey out;
   if (public_key.size() != out.key_.size()) {
-    return fail(Code::invalid, "note.key.malformed", "", "an Ed25519 public key is 32 bytes");
+    return fail(Code::invalid, "note.key.malformed", "", "an Ed25519 public key must be 32 bytes");
   }
   std::memcpy(out.key_.data(), public_key.data(), out.key_.size());
   out.id_ = key_id(name, Bytes(1, kEd25519).append(public_key));
@@ -144,7 +146,8 @@ Result<VerifierKey> VerifierKey::from_public_key(std::string name, ByteView publ
 }
 
 Result<SigningKey> SigningKey::from_seed(std::string name, ByteView seed32) {
-  if (seed32.size() != kSeedBytes) return fail(Code::invalid, "note.key.malformed", "", "an Ed25519 seed is 32 bytes");
+  if (seed32.size() != kSeedBytes)
+    return fail(Code::invalid, "note.key.malformed", "", "an Ed25519 seed must be 32 bytes");
   SigningKey out;
   std::memcpy(out.secret_->seed, seed32.data(), kSeedBytes);
   Bytes public_key(crypto_sign_PUBLICKEYBYTES, '\0');
@@ -206,7 +209,7 @@ Result<void> SigningKey::save(const std::string& path, std::string_view passphra
   if (fd < 0) {
     wipe(text);
     if (errno == EEXIST) {
-      return fail(Code::conflict, "key.file.exists", path, "there is a file already; a key is never overwritten");
+      return fail(Code::conflict, "key.file.exists", path, "the file already exists; a key is never overwritten");
     }
     return fail(Code::unavailable, "file.io", path, std::string("cannot write: ") + std::strerror(errno));
   }
@@ -217,7 +220,8 @@ Result<void> SigningKey::save(const std::string& path, std::string_view passphra
   if (whole) {
     kept = sync_folder_of(path);
   } else {
-    kept = fail(Code::unavailable, "file.io", path, "the key could not be written whole; is the disk full?");
+    kept = fail(Code::unavailable, "file.io", path,
+                "the key could not be written completely; check whether the disk is full");
   }
   if (!kept) ::unlink(path.c_str());  // a key of which nobody was told
   return kept;
@@ -259,7 +263,7 @@ Result<SigningKey> SigningKey::load(const std::string& path, std::string_view pa
     if (crypto_secretbox_open_easy(reinterpret_cast<unsigned char*>(opened.data()), raw_of(payload.substr(head)),
                                    payload.size() - head, raw_of(payload.substr(crypto_pwhash_SALTBYTES)),
                                    raw_of(key.view())) != 0) {
-      return fail(Code::invalid, "key.passphrase.wrong", path, "the passphrase does not open this key");
+      return fail(Code::invalid, "key.passphrase.wrong", path, "the passphrase is wrong for this key");
     }
     parts->payload = std::move(opened);
   }
@@ -272,7 +276,7 @@ Result<SigningKey> SigningKey::load(const std::string& path, std::string_view pa
   // No part of the file is repeated, whatever it says that it is.
   if (!out) return fail(Code::invalid, "key.file.malformed", path, "the key's name is empty or has spaces");
   if (id_hex(out->verifier().id()) != parts->id) {
-    return fail(Code::invalid, "key.file.malformed", path, "the key id does not belong to this name and key");
+    return fail(Code::invalid, "key.file.malformed", path, "the key id does not match this name and key");
   }
   return out;
 }

@@ -47,7 +47,7 @@ Key256 Key256::random() {
 }
 
 Result<Key256> Key256::from(ByteView raw) {
-  if (raw.size() != kSize) return fail(Code::invalid, "key.size", "", "a key is 32 bytes");
+  if (raw.size() != kSize) return fail(Code::invalid, "key.size", "", "a key must be 32 bytes");
   Key256 out;
   std::memcpy(out.bytes_, raw.data(), kSize);
   return out;
@@ -62,7 +62,7 @@ Key256 Key256::copy() const {
 Result<void> harden_process() {
   const rlimit none{0, 0};
   if (setrlimit(RLIMIT_CORE, &none) != 0 || prctl(PR_SET_DUMPABLE, 0) != 0) {
-    return fail(Code::unavailable, "process.core", "", "core files could not be switched off; start with ulimit -c 0");
+    return fail(Code::unavailable, "process.core", "", "core files could not be disabled; start with ulimit -c 0");
   }
   // Without swap there is nothing to lock against.
   struct sysinfo machine {};
