@@ -146,7 +146,8 @@ void Core::start(Socket socket, Door door) {
   shared_.metrics.accepted.fetch_add(1, std::memory_order_relaxed);
   const auto ended = [this](std::exception_ptr fault) {
     shared_.metrics.connections.fetch_sub(1);
-    if (fault) shared_.log.event(LogLevel::error, "connection.fault", "a connection ended by a fault of the server");
+    if (fault)
+      shared_.log.event(LogLevel::error, "connection.fault", "a connection was closed because of an internal error");
   };
   try {
     asio::co_spawn(io_, serve(std::move(socket), door), ended);

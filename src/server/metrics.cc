@@ -49,7 +49,7 @@ void add_servers(std::vector<MetricFamily>& out, const trustee::Trustee& trustee
   std::array families{
       family("holdfast_server", "1 for each server of this store, with its state.", MetricType::Gauge),
       family("holdfast_follower_entries_behind", "Entries that a linked follower has not seen yet.", MetricType::Gauge),
-      family("holdfast_follower_entries_total", "Entries that a follower has handed in.", MetricType::Counter)};
+      family("holdfast_follower_entries_total", "Entries that a follower has submitted.", MetricType::Counter)};
   for (const boost::json::value& server : trustee.servers()) {
     const auto text = [&server](std::string_view member) { return std::string(server.at(member).as_string()); };
     add(families[0], 1, {{"server", text("id")}, {"state", text("state")}, {"version", text("version")}});
@@ -76,16 +76,16 @@ void add_trustee(std::vector<MetricFamily>& out, trustee::Trustee& trustee) {
   if (!amount.metric.empty()) out.push_back(std::move(amount)), out.push_back(std::move(left));
   MetricFamily ends =
       family("holdfast_ends_timestamp_seconds",
-             "From when on nothing leaves, by the agreement's and its flows' last days.", MetricType::Gauge);
+             "When releases stop, according to the last days of the agreement and its flows.", MetricType::Gauge);
   for (const auto& ending : trustee.endings()) {
     add(ends, static_cast<double>(ending.at) / 1000, {{"what", std::string(ending.what)}, {"name", ending.name}});
   }
   if (!ends.metric.empty()) out.push_back(std::move(ends));
-  MetricFamily cosigned =
-      family("holdfast_witness_entries", "Entries that a witness has cosigned a checkpoint over.", MetricType::Gauge);
+  MetricFamily cosigned = family("holdfast_witness_entries",
+                                 "Entries in the newest checkpoint that a witness has cosigned.", MetricType::Gauge);
   MetricFamily behind =
-      family("holdfast_witness_behind_seconds",
-             "For how long there has been a checkpoint that a witness has not cosigned.", MetricType::Gauge);
+      family("holdfast_witness_behind_seconds", "How long a checkpoint has been waiting for a witness's cosignature.",
+             MetricType::Gauge);
   const UnixMillis now = SystemClock().now();
   for (const auto& witness : trustee.witnesses()) {
     add(cosigned, static_cast<double>(witness.size), {{"witness", witness.name}});
@@ -106,7 +106,7 @@ Metrics::Metrics(std::span<const Route> routes)
       registry_(std::make_unique<prometheus::Registry>()),
       flows_(&prometheus::BuildHistogram()
                   .Name("holdfast_flow_duration_seconds")
-                  .Help("Time from a request for a release to its answer, evidence durable, by flow.")
+                  .Help("Time from a release request to its response, including the log sync, by flow.")
                   .Register(*registry_)) {}
 
 Metrics::~Metrics() = default;
@@ -159,13 +159,15 @@ std::string Metrics::text(trustee::Trustee& trustee) const {
   total("holdfast_handshakes_failed_total", "TLS handshakes that failed.", handshakes_failed);
   total("holdfast_connections_timed_out_total", "Connections closed because the caller was too slow.", timed_out);
   total("holdfast_connections_evicted_total", "Waiting connections closed to make room for new ones.", evicted);
-  total("holdfast_connections_cut_off_total", "Connections ended while they sent what an order stopped.", cut_off);
-  total("holdfast_faults_total", "Requests answered 500 by damage or a fault of the server; no contained runs.",
+  total("holdfast_connections_cut_off_total",
+        "Connections closed because an order stopped the data that they were sending.", cut_off);
+  total("holdfast_faults_total",
+        "Requests that returned 500 because of damaged data or an internal error, excluding contained module runs.",
         faults);
-  out.push_back(single("holdfast_certificate_expires_timestamp_seconds", "When the server's own certificate ends.",
+  out.push_back(single("holdfast_certificate_expires_timestamp_seconds", "When the server's own certificate expires.",
                        MetricType::Gauge, static_cast<double>(certificate_end.load())));
   out.push_back(single("holdfast_client_authority_expires_timestamp_seconds",
-                       "When the last authority of callers' certificates ends.", MetricType::Gauge,
+                       "When the last client certificate authority expires.", MetricType::Gauge,
                        static_cast<double>(authority_end.load())));
   add_trustee(out, trustee);
   add_servers(out, trustee);

@@ -88,7 +88,7 @@ Async<bool> Server::Impl::accept_one(Tcp::acceptor& acceptor, Door door) {
     }
     wrong = error.message();
   } catch (const std::exception&) {
-    wrong = "there was no memory for it";
+    wrong = "out of memory";
   }
   if (!acceptor.is_open()) co_return false;
   // Out of files or memory, most likely: existing connections go on, and end.
@@ -108,13 +108,13 @@ void Server::Impl::subscribe(Signals& signals) {
       is_reload_queued = false;
       const auto reloaded = reload();
       shared.log.event(reloaded ? LogLevel::info : LogLevel::error, "tls.reload",
-                       reloaded ? "certificates are read again" : reloaded.error().text());
+                       reloaded ? "certificates were reloaded" : reloaded.error().text());
     });
   });
   on_stop.emplace(signals.stop_token(), [this, &first] {
     asio::post(first, [this] {
       stop();
-      shared.log.event(LogLevel::info, "server.stopping", "asked to stop; requests under way are finished");
+      shared.log.event(LogLevel::info, "server.stopping", "stopping; finishing the requests in progress");
     });
   });
 }
@@ -134,7 +134,7 @@ Async<bool> Server::Impl::tell_readiness() {
   std::string cause = why.empty() ? why : ready.error().where + ' ' + std::string(ready.error().slug);
   if (cause == not_ready) co_return true;
   if (why.empty()) {
-    shared.log.event(LogLevel::warn, "server.ready", "what was wrong is mended");
+    shared.log.event(LogLevel::warn, "server.ready", "the problem is resolved, and the server is ready again");
   } else {
     shared.log.event(LogLevel::error, "server.not-ready", why);
   }
@@ -152,12 +152,13 @@ void Server::Impl::tell_lost_keys() {
   std::string gone;
   if (is_gone(config.root_keys)) {
     gone = config.root_keys +
-           " is gone, and without it the next start can read nothing. This server still has the root keys: before you "
-           "stop it, put the copy back, or have it write new ones with 'holdfast key rotate-root --as TRUSTEE'";
+           " is missing, and without it the server cannot read any data after a restart. This server still has the "
+           "root keys: before you stop it, restore the file from your copy, or write new keys with 'holdfast key "
+           "rotate-root --as TRUSTEE'";
   } else if (is_gone(config.log_key)) {
     gone = config.log_key +
-           " is gone, and without it the next start cannot go on with the evidence. This server still signs with it: "
-           "put the copy back before you stop it";
+           " is missing, and without it the server cannot continue the log after a restart. This server still has the "
+           "key: restore the file from your copy before you stop it";
   }
   if (gone == lost_keys) return;
   if (!gone.empty()) shared.log.event(LogLevel::error, "key.file.gone", gone);

@@ -211,13 +211,12 @@ Async<bool> Session::fill(Transport::Likely likely) {
 
 Error Session::aborted_error() const {
   if (timed_out_)
-    return {Code::invalid, "request.timeout", "", "the request did not come in time; send it again, all of it at once"};
+    return {Code::invalid, "request.timeout", "", "the request did not arrive in time; send it again without pauses"};
   if (in_stream_ && ending_ && !broken_) {
-    return {
-        Code::unavailable, "server.stopping", "",
-        "the server is stopping, and took only a part of this; send all of it again, under the same Idempotency-Key, "
-        "when it is back: what is there already stays as it is",
-        kStartsWithinS};
+    return {Code::unavailable, "server.stopping", "",
+            "the server is stopping, and processed only part of this request; when it is back, send the whole request "
+            "again with the same Idempotency-Key. Data that is already stored stays unchanged",
+            kStartsWithinS};
   }
   return {Code::unavailable, "request.aborted", "", "the connection ended early"};
 }
@@ -292,7 +291,7 @@ Task<std::size_t> Session::read_body(char* out, std::size_t size, Wanted wanted)
   if (parser_->is_done() && parser_->chunked() &&
       std::distance(parser_->get().begin(), parser_->get().end()) != header_fields_) {
     ending_ = true;
-    co_return fail(Code::invalid, "request.malformed", "", "fields behind a body in chunks are not taken");
+    co_return fail(Code::invalid, "request.malformed", "", "trailer fields after a chunked body are not supported");
   }
   if (core_.shared().leader) kept_body_.append(out, size - target.size);
   co_return size - target.size;
@@ -357,10 +356,10 @@ Result<void> Session::admit(const Match& match) {
     case Match::Outcome::no_path:
       return no_path();
     case Match::Outcome::no_method:
-      return fail(Code::invalid, "request.method", "", "this path takes other methods: " + match.allow);
+      return fail(Code::invalid, "request.method", "", "this path allows only these methods: " + match.allow);
     case Match::Outcome::malformed:
       return fail(Code::invalid, "request.target", "",
-                  "expected a path, well escaped, in UTF-8; only pages and change feeds take a query");
+                  "expected a correctly percent-encoded path in UTF-8; only pages and change feeds accept a query");
   }
   const Audience audience = core_.shared().operations[match.route].audience;
   const bool is_open = audience == Audience::anyone_plain || audience == Audience::console ||
@@ -370,21 +369,19 @@ Result<void> Session::admit(const Match& match) {
   if (is_open || is_by_link || signed_in_) return core_.shared().service.trustee.check_confinement(caller());
   if (door_ == Door::console) {
     return fail(Code::unauthenticated, "session.none", "",
-                "nobody is signed in here, or no more: sign in again. A page sends 'Holdfast-Console: 1' with each "
-                "call");
+                "you are not signed in, or the session has ended; sign in again. A page must send 'Holdfast-Console: "
+                "1' with each request");
   }
   // A browser shows its user's certificate to any page that asks, and says whose page that is (W3C Fetch Metadata).
   const auto site = parser_->get()["Sec-Fetch-Site"];
   if (site == "cross-site" || site == "same-site") {
-    return fail(
-        Code::refused, "request.site", "",
-        "a page of another site asked for this in the name of whoever looks at it; only programs may, and pages "
-        "of this address");
+    return fail(Code::refused, "request.site", "",
+                "this is a cross-site request from a browser; only programs and pages of the same origin are allowed");
   }
   if (!peer_.caller) return tl::unexpected<Error>(peer_.caller.error());
   if (peer_.caller->kind == trustee::Caller::Kind::nobody) {
     return fail(Code::unauthenticated, "caller.certificate.missing", "",
-                "send a client certificate; it says who calls");
+                "send a client certificate to identify the caller");
   }
   if (std::time(nullptr) > peer_.not_after) {
     return fail(Code::unauthenticated, "caller.certificate.expired", "",
@@ -413,7 +410,8 @@ Async<Result<void>> Session::call(Exchange& exchange) {
   try {
     co_return co_await call_guarded(shared.service, operation, exchange);
   } catch (const std::exception&) {  // what() may hold what was being handled
-    co_return fail(Code::internal, "server.fault", "", "the server failed at this request; it is in its log");
+    co_return fail(Code::internal, "server.fault", "",
+                   "the request failed because of an internal error; see the server's log");
   }
 }
 

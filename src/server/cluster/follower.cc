@@ -99,8 +99,10 @@ class Follower::Impl {
     if (!trustee_) {
       HF_CO_TRY(trustee_, open_(uplink_));
     }
-    problem_ = fmt::format("the leader does not answer at {}, port {} ('rados: listen' there); is a firewall between?",
-                           address_.endpoint.address().to_string(), address_.endpoint.port());
+    problem_ = fmt::format(
+        "the leader does not respond at {}, port {} (its 'rados: listen'); check whether a firewall blocks the "
+        "connection",
+        address_.endpoint.address().to_string(), address_.endpoint.port());
     const std::function<void(bool)> on_current = [this](bool is_current) {
       if (is_current) return begin_serving();
       if (server_) server_->stop();
@@ -118,7 +120,7 @@ class Follower::Impl {
       problem_ = made.error().text();
       return uplink_.close();
     }
-    if (passes_) log_.event(LogLevel::warn, "cluster.linked", "this server does its share of the work again");
+    if (passes_) log_.event(LogLevel::warn, "cluster.linked", "this server is handling requests itself again");
     pass_callers(false);
     server_ = *std::move(made);
     is_serving_ = has_served_ = true;
@@ -141,7 +143,7 @@ class Follower::Impl {
         pass_callers(true);
         uplink_.close();
         log_.event(LogLevel::warn, "cluster.unlinked",
-                   "this server leaves all work to the leader" + (problem_.empty() ? "" : ": " + problem_));
+                   "this server forwards all requests to the leader" + (problem_.empty() ? "" : ": " + problem_));
       }
       co_await tick_.wait();
     }

@@ -49,8 +49,8 @@ Result<PeerTls> make_peer_tls(ByteView cluster_key) {
                        SSL_CTX_use_PrivateKey(tls, key.get()) == 1;
   if (!is_made) {
     return fail(Code::internal, "cluster.tls", "",
-                "OpenSSL made no Ed25519 certificate, by which the servers know each other; check that its "
-                "configuration allows that algorithm");
+                "OpenSSL could not create the Ed25519 certificate with which the servers authenticate each other; "
+                "check that its configuration allows that algorithm");
   }
   SSL_CTX_set_min_proto_version(tls, TLS1_3_VERSION);
   SSL_CTX_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);

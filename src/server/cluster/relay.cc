@@ -216,13 +216,13 @@ std::string Relay::addresses(const std::string& host) const {
 
 Result<Tcp::endpoint> peers_door_of(const storage::Leader& leader, const std::string& host) {
   if (!leader.addresses.empty() && !leader.addresses.ends_with(" " HOLDFAST_VERSION)) {
-    return fail(
-        Code::unavailable, "cluster.version", leader.name,
-        "the leader has another version of Holdfast, and only servers of one version share work; finish the upgrade");
+    return fail(Code::unavailable, "cluster.version", leader.name,
+                "the leader runs a different version of Holdfast, and only servers of the same version share work; "
+                "finish the upgrade");
   }
   if (const auto door = relay_targets(leader.addresses, host)[kPeersDoor]) return *door;
   return fail(Code::unavailable, "cluster.unreached", leader.name,
-              "the leader has no address for other machines; set 'rados: listen' there");
+              "the leader has no address for other machines; set 'rados: listen' on the leader");
 }
 
 void Relay::pass_main_door(bool passes) {

@@ -14,12 +14,12 @@ namespace {
 
 tl::unexpected<Error> not_taken() {
   return fail(Code::unavailable, "cluster.entry", "",
-              "the leader did not take this entry, and answers the request itself", 1);
+              "the leader did not accept this entry, and will handle the request itself", 1);
 }
 
 tl::unexpected<Error> link_lost() {
-  return fail(Code::unavailable, "cluster.link", "", "this server has lost its leader, and nothing has left; ask again",
-              1);
+  return fail(Code::unavailable, "cluster.link", "",
+              "this server lost its connection to the leader, and no data was released; try again", 1);
 }
 
 Result<evidence::Appended> read_answer(ByteReader& in) {

@@ -23,9 +23,9 @@ std::string_view line_of(std::string_view text, std::string_view name) {
 }
 
 tl::unexpected<Error> no_challenge() {
-  return fail(Code::unauthenticated, "session.challenge", "",
-              "this is no challenge of this server's, or it was answered before or has ended after two minutes; ask "
-              "for a new one");
+  return fail(
+      Code::unauthenticated, "session.challenge", "",
+      "the challenge is unknown to this server, was already used, or expired after two minutes; request a new one");
 }
 
 std::string owner_of(const trustee::Caller& caller) {

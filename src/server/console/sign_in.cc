@@ -54,8 +54,8 @@ std::string_view cookie_in(std::string_view cookies, std::string_view name) {
 Result<ConsoleAccess*> access_of(const Service& service) {
   if (service.console) return service.console;
   return fail(Code::unsupported, "session.off", "",
-              "nobody can sign in to this server's console: add the line 'console: {listen: \"127.0.0.1:8490\"}' to "
-              "holdfast.yaml, and start the server again");
+              "sign-in to this server's console is not enabled: add the line 'console: {listen: \"127.0.0.1:8490\"}' "
+              "to holdfast.yaml, and restart the server");
 }
 
 /// Nobody else's page may sign a browser in as somebody of its choice. The header cannot come from another site without
@@ -63,7 +63,7 @@ Result<ConsoleAccess*> access_of(const Service& service) {
 Result<void> require_own_page(const Exchange& exchange) {
   if (exchange.field(kHeader) == "1" || exchange.field("Sec-Fetch-Site") == "same-origin") return {};
   return fail(Code::refused, "session.header", std::string(kHeader),
-              "send the header 'Holdfast-Console: 1'; other sites' pages cannot");
+              "the header 'Holdfast-Console: 1' is required, to protect against cross-site requests");
 }
 
 /// The one text member of a small JSON object.
@@ -155,16 +155,17 @@ Task<void> show_session(Service& service, Exchange& exchange) {
 Result<VerifierKey> key_of(const Service& service, const std::string& party) {
   if (!service.trustee.has_agreement()) {
     return fail(Code::unavailable, "agreement.none", "",
-                "no agreement is in force yet, and it says whose key signs whom in; adopt one with 'holdfast agreement "
-                "adopt'",
+                "no agreement is in force yet, so no party has a key to sign in with; adopt one with 'holdfast "
+                "agreement adopt'",
                 kRetryNever);
   }
   const auto standing = service.trustee.console_sessions().standing(party);
   if (standing && standing->key) return *standing->key;
-  return fail(Code::refused, "session.party", standing ? party : "",
-              standing ? "the agreement in force names no key of this party; 'holdfast console' signs it in by its "
-                         "certificate"
-                       : "the agreement in force has no party of this name");
+  return fail(
+      Code::refused, "session.party", standing ? party : "",
+      standing
+          ? "the agreement in force names no key for this party; use 'holdfast console' to sign in with its certificate"
+          : "the agreement in force has no party of this name");
 }
 
 Task<void> challenge(Service& service, Exchange& exchange) {
@@ -187,8 +188,9 @@ Result<Grant> check_answer(const Service& service, std::string_view answer) {
   HF_TRY(const VerifierKey key, key_of(service, party));
   const auto signers = note.verify(std::span(&key, 1));
   if (!signers || signers->empty()) {
-    return fail(Code::refused, "session.key", party,
-                "this is not signed with the key that the agreement in force names for this party: " + key.text());
+    return fail(
+        Code::refused, "session.key", party,
+        "the challenge is not signed with the key that the agreement in force names for this party: " + key.text());
   }
   HF_CHECK(service.console->spend(note.text));
   return Grant{{Caller::Kind::party, std::move(party)}, {trustee::SignIn::How::key, key, {}}, {}};
@@ -214,7 +216,7 @@ Task<void> enter(Service& service, Exchange& exchange) {
   const bool is_valid = co_await read_store(service, stands);
   if (!way || !is_valid) {
     co_return fail(Code::not_found, "console.link", "",
-                   "this link was used before, has ended or was never made; ask for a new one where you got it");
+                   "this link was already used, has expired or is not valid; request a new one where you got it");
   }
   co_return co_await answer_opened(service, exchange, std::move(*way));
 }
@@ -299,12 +301,13 @@ Task<std::string> subject_from_issuer(OpenIdDesk& desk, std::string_view cookie,
   const AuthorizationResponse response = AuthorizationResponse::parse(query);
   const auto attempt = desk.attempt_of(cookie);
   if (!attempt || !equal_in_constant_time(attempt->state, response.state)) {
-    co_return fail(Code::unauthenticated, "openid.state", "",
-                   "this browser did not set out for the issuer, or more than ten minutes ago; sign in again");
+    co_return fail(
+        Code::unauthenticated, "openid.state", "",
+        "this sign-in was not started in this browser, or was started more than ten minutes ago; sign in again");
   }
   if (!response.error.empty() || response.code.empty()) {
     co_return fail(Code::unauthenticated, "openid.refused", std::string(openid::standard_error(response.error)),
-                   "the issuer did not sign anybody in");
+                   "the issuer did not complete the sign-in");
   }
   const auto deadline = std::chrono::steady_clock::now() + kTokenTimeout;
   const auto ask = [&] { return desk.client.subject(response.code, *attempt, deadline); };

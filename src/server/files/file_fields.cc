@@ -59,7 +59,7 @@ Result<std::optional<ByteRange>> parse_range(std::string_view field, std::uint64
   }
   if (out.begin < out.end) return std::optional(out);
   return fail(Code::invalid, "file.range", "Range",
-              fmt::format("the file has {} bytes, and this range has none of them", size_bytes));
+              fmt::format("the file has {} bytes, and this range is outside it", size_bytes));
 }
 
 bool matches_etag(std::string_view field, std::string_view etag, Comparison comparison) {

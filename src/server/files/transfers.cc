@@ -34,7 +34,7 @@ bool answer_failed_precondition(Exchange& exchange, std::string_view etag) {
   if (exchange.has_field(HttpField::if_match) &&
       !matches_etag(exchange.list(HttpField::if_match), etag, Comparison::strong)) {
     const Error error{Code::conflict, "file.changed", "If-Match",
-                      "this is not the file that If-Match names, so none of it was sent; download it from its start"};
+                      "the file does not match If-Match, so nothing was sent; download it again from the start"};
     exchange.answer(412, "application/problem+json", problem_json(error, 412));
     return true;
   }
@@ -50,8 +50,9 @@ Result<void> refuse_link_conditions(const Exchange& exchange) {
                                   ? exchange.list(HttpField::if_match) != "*"
                                   : exchange.has_field(HttpField::if_unmodified_since);
   if (!is_conditional && !exchange.has_field(HttpField::if_none_match)) return {};
-  return fail(Code::invalid, "request.precondition", "",
-              "no link was made: a link has no ETag, so the condition cannot be evaluated; send it with the download");
+  return fail(
+      Code::invalid, "request.precondition", "",
+      "no link was created: a link has no ETag, so the condition cannot be evaluated; send it with the download");
 }
 
 Task<std::span<const Bytes>> read_logged(Service& service, trustee::Download& download, std::uint64_t offset,

@@ -107,7 +107,7 @@ Task<void> put_file(Service& service, Exchange& exchange) {
 Result<void> require_tus(const Exchange& exchange) {
   if (exchange.field("Tus-Resumable") == "1.0.0") return {};
   return fail(Code::invalid, "file.upload.version", "Tus-Resumable",
-              "this route speaks tus 1.0.0: send 'Tus-Resumable: 1.0.0'. To upload a file in one request, use PUT");
+              "this route uses tus 1.0.0: send 'Tus-Resumable: 1.0.0'. To upload a file in one request, use PUT");
 }
 
 Result<std::uint64_t> byte_count_in(const Exchange& exchange, std::string_view field) {
@@ -131,7 +131,7 @@ Result<trustee::Precondition> upload_precondition(const Exchange& exchange) {
   if (!exchange.has_field(UploadField::if_unmodified_since) || exchange.has_field(UploadField::if_match))
     return precondition_of(exchange);
   return fail(Code::invalid, "request.precondition", "If-Unmodified-Since",
-              "nothing was changed: this server compares no dates; use If-Match with an ETag");
+              "nothing was changed: this server does not support date conditions; use If-Match with an ETag");
 }
 
 /// A tus client sends the same fields with every request, so the creation's condition may come again.
@@ -140,9 +140,9 @@ Result<void> refuse_new_precondition(const Exchange& exchange, const trustee::Up
   const vault::Expect& first = upload.precondition().expect;
   if (!exchange.is_conditional() || (given.expect.kind == first.kind && given.expect.version == first.version))
     return {};
-  return fail(
-      Code::invalid, "request.precondition", "If-Match",
-      "nothing was changed: an upload takes its condition when it is created, and this one has another or none");
+  return fail(Code::invalid, "request.precondition", "If-Match",
+              "nothing was changed: an upload's condition is set when it is created, and this upload has a different "
+              "condition or none");
 }
 
 Task<void> create_upload(Service& service, Exchange& exchange) {
@@ -192,9 +192,9 @@ Task<void> continue_upload(Service& service, Exchange& exchange) {
   HF_CO_TRY(const std::uint64_t offset, byte_count_in(exchange, "Upload-Offset"));
   HF_CO_TRY(const auto upload, co_await resume_upload(service, exchange));
   if (offset != upload->file().size_bytes) {
-    co_return fail(
-        Code::conflict, "file.upload.offset", "Upload-Offset",
-        fmt::format("the upload continues at byte {}; ask with HEAD before you resume", upload->file().size_bytes));
+    co_return fail(Code::conflict, "file.upload.offset", "Upload-Offset",
+                   fmt::format("the upload continues at byte {}; get the offset with HEAD before you resume",
+                               upload->file().size_bytes));
   }
   const std::uint64_t announced = parse_number(exchange.field(UploadField::content_length)).value_or(0);
   HF_CO_CHECK(trustee::check_file_size(offset + std::min(announced, kFileBytesMax + 1), upload->size_bytes()));
@@ -222,7 +222,7 @@ Task<void> override_method(Service& service, Exchange& exchange) {
   if (method == "DELETE") co_return co_await end_upload(service, exchange);
   exchange.set_standing_fields(linked_upload_fields());
   co_return fail(Code::invalid, "file.upload.created", "",
-                 "this upload exists already: give its URL to the tus client as 'uploadUrl', not as 'endpoint'");
+                 "this upload already exists: give its URL to the tus client as 'uploadUrl', not as 'endpoint'");
 }
 
 /// It also answers a browser's preflight.

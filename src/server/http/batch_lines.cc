@@ -49,7 +49,7 @@ std::optional<LineSplitter::Line> LineSplitter::next() {
 Result<std::string> parse_batch_line(std::string_view line) {
   const auto wrong = [] {
     return fail(Code::invalid, "batch.line", "",
-                "expected one JSON value a line: a subject's id in quotes, or {\"subject\": \"id\"}");
+                "expected one JSON value per line: a subject's id in quotes, or {\"subject\": \"id\"}");
   };
   unsigned char memory[2048];
   boost::json::monotonic_resource resource(memory, sizeof memory);

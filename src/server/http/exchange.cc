@@ -40,7 +40,7 @@ Result<void> Exchange::require_media(std::string_view type, std::string_view oth
   const std::string_view coding = field(http::field::content_encoding);
   if (!coding.empty() && coding != "identity") {
     return fail(Code::invalid, "request.media", "Content-Encoding",
-                "compressed bodies are not taken; send it as it is");
+                "compressed bodies are not supported; send the body uncompressed");
   }
   const std::string given = media_type(field(http::field::content_type));
   if (given == type || (!other.empty() && given == other)) return {};
@@ -51,7 +51,7 @@ Result<void> Exchange::require_media(std::string_view type, std::string_view oth
 
 Task<std::string> Exchange::body(std::size_t bytes_max) {
   const auto large = [bytes_max] {
-    return fail(Code::invalid, "request.body.large", "", fmt::format("at most {} bytes are taken here", bytes_max));
+    return fail(Code::invalid, "request.body.large", "", fmt::format("the body can have at most {} bytes", bytes_max));
   };
   const auto announced = parse_number(field(http::field::content_length));
   if (announced && *announced > bytes_max) co_return large();

@@ -28,7 +28,7 @@ Result<Tcp::acceptor> listen_on(asio::io_context& io, const Endpoint& endpoint) 
   const auto found = resolver.resolve(endpoint.host, std::to_string(endpoint.port), Tcp::resolver::passive, error);
   if (error || found.empty()) {
     return fail(Code::invalid, "config.address", where,
-                "this address cannot be found: " + error.message() + "; correct it in holdfast.yaml");
+                "this address cannot be resolved: " + error.message() + "; correct it in holdfast.yaml");
   }
   const Tcp::endpoint at = *found.begin();
   Tcp::acceptor acceptor(io);
@@ -37,9 +37,9 @@ Result<Tcp::acceptor> listen_on(asio::io_context& io, const Endpoint& endpoint) 
   if (!error) acceptor.bind(at, error);
   if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);
   if (!error) return acceptor;
-  return fail(
-      Code::unavailable, "server.listen", where,
-      "cannot listen here: " + error.message() + "; stop what has this port, or name another one in holdfast.yaml");
+  return fail(Code::unavailable, "server.listen", where,
+              "cannot listen here: " + error.message() +
+                  "; stop the process that uses this port, or set another port in holdfast.yaml");
 }
 
 Result<Tcp::acceptor> listen_with(asio::io_context& io, int socket) {
@@ -50,7 +50,7 @@ Result<Tcp::acceptor> listen_with(asio::io_context& io, int socket) {
   error_code error;
   acceptor.assign(family == AF_INET6 ? Tcp::v6() : Tcp::v4(), ::fcntl(socket, F_DUPFD_CLOEXEC, 0), error);
   if (!error) return acceptor;
-  return fail(Code::unavailable, "server.listen", "", "cannot take over the socket that listens: " + error.message());
+  return fail(Code::unavailable, "server.listen", "", "cannot take over the listening socket: " + error.message());
 }
 
 }  // namespace holdfast::server

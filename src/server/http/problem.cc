@@ -28,9 +28,9 @@ constexpr Special kSpecial[] = {
 }  // namespace
 
 tl::unexpected<Error> no_path() {
-  return fail(Code::not_found, "request.path", "",
-              "there is nothing at this path; /openapi.yaml has those that there are. A '/' within an id or a key is "
-              "written %2F");
+  return fail(
+      Code::not_found, "request.path", "",
+      "there is nothing at this path; /openapi.yaml lists the valid paths. Write a '/' within an id or a key as %2F");
 }
 
 unsigned status_of(const Error& error, bool conditional) {

@@ -40,11 +40,11 @@ Result<Query> Query::parse(std::string_view raw, std::span<const std::string_vie
     const std::size_t equals = std::min(part.find('='), part.size());
     auto name = decode_part(part.substr(0, equals));
     auto value = decode_part(part.substr(std::min(equals + 1, part.size())));
-    if (!name || !value) return wrong_query("", "expected name=value&…, well escaped, in UTF-8");
+    if (!name || !value) return wrong_query("", "expected name=value&…, correctly percent-encoded, in UTF-8");
     if (std::ranges::find(known, *name) == known.end()) {
-      return wrong_query(*name, "there is no such parameter here" + did_you_mean(*name, known));
+      return wrong_query(*name, "this route has no such parameter" + did_you_mean(*name, known));
     }
-    if (out.text(*name)) return wrong_query(*name, "this parameter may be there only once");
+    if (out.text(*name)) return wrong_query(*name, "this parameter may appear only once");
     out.values_.emplace_back(std::move(*name), std::move(*value));
   }
   return out;
@@ -70,7 +70,7 @@ Result<std::optional<UnixMillis>> Query::time(std::string_view name) const {
   if (!given) return std::optional<UnixMillis>();
   const auto at = from_rfc3339(*given);
   if (at) return std::optional(*at);
-  return wrong_query(name, "expected a time like 2026-11-23T22:00:00Z (RFC 3339); a + in it is written %2B");
+  return wrong_query(name, "expected a time like 2026-11-23T22:00:00Z (RFC 3339); write a + in it as %2B");
 }
 
 }  // namespace holdfast::server

@@ -24,7 +24,7 @@ tl::unexpected<Error> malformed(std::string where, std::string what) {
   return fail(Code::invalid, "request.malformed", std::move(where), std::move(what));
 }
 
-Error other_version() { return {Code::invalid, "request.version", "", "only HTTP/1.1 and HTTP/1.0 are spoken here"}; }
+Error other_version() { return {Code::invalid, "request.version", "", "only HTTP/1.1 and HTTP/1.0 are supported"}; }
 
 /// Is the request line sound but for its version? The parser says of the line's end too that its version is bad.
 bool names_other_version(std::string_view header) {
@@ -52,7 +52,7 @@ bool is_host(std::string_view value) {
 
 Result<void> check_lines(std::string_view taken) {
   const bool folded = taken.find("\n ") != std::string_view::npos || taken.find("\n\t") != std::string_view::npos;
-  if (folded) return malformed("", "a field must stand in one line; folded lines are not taken");
+  if (folded) return malformed("", "a header field must be on one line; folded lines are not supported");
   return {};
 }
 
@@ -64,20 +64,20 @@ Result<void> check_header(const http::request_header<>& header) {
   }
   const auto host = header[http::field::host];
   if (!is_host({host.data(), host.size()}))
-    return malformed("Host", "this is no name or address, and no port behind it");
+    return malformed("Host", "expected a host name or address, with an optional port");
   for (const http::field name : kOnce) {
-    if (header.count(name) > 1) return malformed(http::to_string(name), "this field may be there only once");
+    if (header.count(name) > 1) return malformed(http::to_string(name), "this field may appear only once");
   }
-  if (header.count("Idempotency-Key") > 1) return malformed("Idempotency-Key", "this field may be there only once");
+  if (header.count("Idempotency-Key") > 1) return malformed("Idempotency-Key", "this field may appear only once");
   const bool chunked = header.count(http::field::transfer_encoding) > 0;
   if (chunked && is_old(header)) {  // RFC 9112 §6.1: somebody on the way did not understand it
-    return malformed("Transfer-Encoding", "HTTP/1.0 has no chunks; send a Content-Length");
+    return malformed("Transfer-Encoding", "HTTP/1.0 does not support chunked bodies; send a Content-Length");
   }
   if (chunked && header.count(http::field::content_length) > 0) {
-    return malformed("Content-Length", "a body has a length or comes in chunks, not both");
+    return malformed("Content-Length", "a request cannot have both Content-Length and Transfer-Encoding");
   }
   if (chunked && !boost::beast::iequals(header[http::field::transfer_encoding], "chunked")) {
-    return malformed("Transfer-Encoding", "only chunked is taken");
+    return malformed("Transfer-Encoding", "only chunked is supported");
   }
   if (const auto length = header.find(http::field::content_length); length != header.end()) {
     if (!parse_number({length->value().data(), length->value().size()})) {
@@ -86,7 +86,7 @@ Result<void> check_header(const http::request_header<>& header) {
   }
   if (const auto expect = header.find(http::field::expect); expect != header.end() && !is_old(header)) {
     if (!boost::beast::iequals(expect->value(), "100-continue")) {
-      return fail(Code::invalid, "request.expect", "Expect", "only 100-continue can be expected");
+      return fail(Code::invalid, "request.expect", "Expect", "only 100-continue is supported");
     }
   }
   return {};
@@ -117,7 +117,7 @@ bool is_cut_last_chunk(std::string_view begin) {
 Error parse_error(const boost::system::error_code& error, std::string_view header) {
   if (error == http::error::header_limit || error == http::error::buffer_overflow) {
     return {Code::invalid, "request.header.large", "",
-            "the request's header is larger than this server takes; send fewer or shorter fields"};
+            "the request's header is larger than this server accepts; send fewer or shorter fields"};
   }
   if (error == http::error::bad_version && names_other_version(header)) return other_version();
   return {Code::invalid, "request.malformed", "", "this is not an HTTP/1.1 request (" + error.message() + ")"};

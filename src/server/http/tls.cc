@@ -90,8 +90,9 @@ Peer peer_of(X509* certificate, std::string_view trust_domain) {
   Peer out{trustee::Caller{}, end_of(certificate), serial_of(certificate),
            dated ? UnixMillis{timegm(&since)} * 1000 : 0};
   if (is_authority(certificate)) {
-    out.caller = fail(Code::unauthenticated, "caller.unknown", "",
-                      "this is an authority's certificate, which is no caller's; have one issued by it");
+    out.caller =
+        fail(Code::unauthenticated, "caller.unknown", "",
+             "this is a certificate authority's certificate, not a client certificate; use one that it has issued");
     return out;
   }
   auto uri = only_uri(certificate);
@@ -134,7 +135,7 @@ Result<void> ask_for_certificates(SSL_CTX* tls, const std::string& client_ca) {
   STACK_OF(X509_NAME)* const authorities = SSL_load_client_CA_file(client_ca.c_str());
   if (!authorities || SSL_CTX_load_verify_file(tls, client_ca.c_str()) != 1) {
     sk_X509_NAME_pop_free(authorities, X509_NAME_free);
-    return wrong("tls.client_ca", client_ca, "these client authorities cannot be used");
+    return wrong("tls.client_ca", client_ca, "these client certificate authorities cannot be used");
   }
   SSL_CTX_set_client_CA_list(tls, authorities);  // takes it
   SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, nullptr);
@@ -195,14 +196,14 @@ std::vector<std::string> ending_soon(std::time_t certificate, std::time_t author
   std::vector<std::string> out;
   const auto tell = [&](std::time_t end, std::string_view what, std::string_view mend) {
     if (end > now + kSoon) return;
-    out.push_back(fmt::format("{} {} on {}; {}", what, end > now ? "ends" : "ended",
+    out.push_back(fmt::format("{} {} on {}; {}", what, end > now ? "expires" : "expired",
                               to_rfc3339(UnixMillis{end} * 1000).substr(0, 10), mend));
   };
   tell(certificate, "the server's certificate",
-       "'holdfast key certificate --server' renews it, and SIGHUP has it taken");
-  tell(
-      authority, "the callers' authority",
-      "no certificate of it is taken then: 'holdfast key authority' makes the next one, and says what to hand to whom");
+       "renew it with 'holdfast key certificate --server', then send SIGHUP to load it");
+  tell(authority, "the client certificate authority",
+       "its certificates are rejected after that date. 'holdfast key authority' creates the next one and lists the "
+       "files to distribute");
   return out;
 }
 

@@ -37,7 +37,7 @@ Result<T> without_local_details(const Service& service, const EnrolmentConfig& f
   if (!is_local) return result;
   service.log.event(LogLevel::error, "enrolment.failed", error.text());
   return fail(Code::unavailable, "enrolment.unavailable", "",
-              "the server cannot use its files for enrolment; the trustee finds the reason in the server's log");
+              "the server cannot use its files for enrolment; the trustee can find the reason in the server's log");
 }
 
 Result<void> admit_invited(const trustee::Trustee& trustee, const trustee::Caller& caller, UnixMillis not_before) {

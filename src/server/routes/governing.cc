@@ -71,7 +71,7 @@ Task<void> confirm_clock(Service& service, Exchange& exchange) {
   const auto time = said && said->is_string() ? from_rfc3339(said->get_string()) : from_rfc3339("");
   if (!time) {
     co_return fail(Code::invalid, "request.json", "time",
-                   "expected {\"time\": \"…\"}: the time that clock.machine of /v1/status shows, as it stands there");
+                   "expected {\"time\": \"…\"}: the exact value of clock.machine in /v1/status");
   }
   HF_CO_TRY(const std::uint64_t index, co_await service.trustee.upkeep().confirm_clock(exchange.caller(), *time));
   exchange.set_field("Holdfast-Receipt", std::to_string(index));

@@ -15,7 +15,7 @@ using HttpField = boost::beast::http::field;
 Result<void> refuse_dates(const Exchange& exchange) {
   if (!exchange.has_field(HttpField::if_unmodified_since) || exchange.has_field(HttpField::if_match)) return {};
   return fail(Code::invalid, "request.precondition", "If-Unmodified-Since",
-              "nothing was changed: this server compares no dates; use If-Match with an ETag");
+              "nothing was changed: this server does not support date conditions; use If-Match with an ETag");
 }
 
 /// For a target without an ETag. "If-Match: *" holds, because each such route fails by itself if its target is missing.
@@ -63,7 +63,7 @@ Task<void> replay(Exchange& exchange, StoredResponse stored) {
     if (!body && !is_body_too_large(body.error())) co_return tl::unexpected<Error>(body.error());
     if (!body || sha256(*body) != stored.request->digest) {
       co_return fail(Code::conflict, "idempotency.reused", "Idempotency-Key",
-                     "this key came with another request before; use a new one");
+                     "this key was already used for a different request; use a new one");
     }
   }
   exchange.restore_fields(std::move(stored.fields));

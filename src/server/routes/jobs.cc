@@ -12,7 +12,7 @@ namespace {
 
 Result<std::uint64_t> id_of(const Exchange& exchange) {
   const auto id = parse_number(exchange.parameter(0));
-  if (!id) return fail(Code::invalid, "request.index", "job", "expected the name of a job, a whole number");
+  if (!id) return fail(Code::invalid, "request.index", "job", "expected the id of a job, a whole number");
   return *id;
 }
 

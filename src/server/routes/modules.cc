@@ -33,7 +33,7 @@ void answer_receipt(Exchange& exchange, unsigned status, std::uint64_t index) {
 Task<void> submit(Service& service, Exchange& exchange) {
   HF_CO_CHECK(exchange.require_media(kJson));
   if (exchange.caller().kind != trustee::Caller::Kind::party) {
-    co_return fail(Code::refused, "caller.party", "", "a module is submitted by a party, not by a subject");
+    co_return fail(Code::refused, "caller.party", "", "only a party can submit a module, not a subject");
   }
   HF_CO_TRY(std::string body, co_await exchange.body(trustee::kSubmissionBytesMax));
   HF_CO_TRY(const std::uint64_t index,

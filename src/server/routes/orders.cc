@@ -40,8 +40,10 @@ Task<void> give(Service& service, Exchange& exchange) {
   static Turns turns;
   const bool is_known = exchange.caller().kind != trustee::Caller::Kind::nobody;
   if (!is_known && !turns.take()) {
-    co_return fail(Code::unavailable, "order.busy", "",
-                   "too many orders come without a certificate just now; send it again, or with one", 1);
+    co_return fail(
+        Code::unavailable, "order.busy", "",
+        "too many orders are arriving without a client certificate; try again, or send the order with a certificate",
+        1);
   }
   HF_CO_CHECK(exchange.require_media("text/plain"));
   HF_CO_TRY(std::string text, co_await exchange.body(trustee::kOrderNoteBytesMax));

@@ -24,7 +24,7 @@ Result<trustee::Write> parse_write(const boost::json::value& value, std::string_
   };
   const boost::json::object* const object = value.if_object();
   const auto written = object ? json_member_values(text) : std::vector<std::string_view>();
-  if (!object || written.size() != object->size()) return malformed("expected an object that has each member once");
+  if (!object || written.size() != object->size()) return malformed("expected an object without duplicate members");
   trustee::Write out;
   std::map<std::string_view, std::string_view> texts;
   auto next = written.begin();
@@ -35,7 +35,8 @@ Result<trustee::Write> parse_write(const boost::json::value& value, std::string_
     } else if (member.is_string() && std::ranges::count(kWriteTexts, std::string_view(name)) > 0) {
       texts[name] = member.get_string();
     } else {
-      return malformed(fmt::format("a write has the object 'fields' and the texts {}", fmt::join(kWriteTexts, ", ")));
+      return malformed(
+          fmt::format("a write can have only the object 'fields' and the strings {}", fmt::join(kWriteTexts, ", ")));
     }
   }
   const auto find = [&texts](std::string_view name) {
@@ -60,14 +61,15 @@ Result<trustee::Precondition> parse_precondition(std::optional<std::string_view>
   if (if_match && if_none_match)
     return fail(Code::invalid, "request.precondition", "If-Match", "send If-Match or If-None-Match, not both");
   if (if_none_match && if_none_match != "*")
-    return fail(Code::invalid, "request.precondition", "If-None-Match", "only \"If-None-Match: *\" is taken");
+    return fail(Code::invalid, "request.precondition", "If-None-Match", "only \"If-None-Match: *\" is supported");
   if (if_none_match) return trustee::Precondition{vault::Expect::absent()};
   if (!if_match) return trustee::Precondition{vault::Expect::anything()};
   if (if_match == "*") return trustee::Precondition{vault::Expect::present()};  // RFC 9110 §13.1.1
   std::vector<EntityTag> tags = parse_etag_list(*if_match);
   if (tags.empty()) {
-    return fail(Code::invalid, "request.precondition", "If-Match",
-                "expected an ETag as it was answered, like \"12\", a list of them, or * for any record that is there");
+    return fail(
+        Code::invalid, "request.precondition", "If-Match",
+        "expected an ETag as the server returned it, such as \"12\", a list of them, or * for any existing record");
   }
   trustee::Precondition out{vault::Expect::at(tags.front().version), std::move(tags.front().view)};
   for (EntityTag& tag : std::span(tags).subspan(1)) out.alternatives.push_back({tag.version, std::move(tag.view)});
