@@ -26,13 +26,13 @@ Result<Checkpoints::Kept> Checkpoints::check(const storage::Store& store, const 
   HF_TRY(Checkpoint tree, open_checkpoint(*note, key));
   if (tree.size > tail.size()) {
     return fail(Code::corrupt, "evidence.rollback", name,
-                "The log has " + std::to_string(tail.size()) + " entries, but a checkpoint over " +
-                    std::to_string(tree.size) + " was handed out: restore the newest copy of the store.");
+                "The log has " + std::to_string(tail.size()) + " entries, but a checkpoint of size " +
+                    std::to_string(tree.size) + " was published: restore the newest copy of the store.");
   }
   HF_TRY(const Hash root, root_of(tree.size, tiles.hashes(tree.size)));
   if (root != tree.root) {
     return fail(Code::corrupt, "evidence.rollback", name,
-                "The log is not the one that the newest checkpoint handed out was signed over: restore that log.");
+                "The log does not match the newest published checkpoint: restore the log for which it was signed.");
   }
   names.pop_back();
   return Kept{Signed{std::move(tree), std::move(*note)}, std::move(names)};

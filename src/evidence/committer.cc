@@ -59,9 +59,9 @@ std::optional<Error> Committer::enqueue(Append* chain, Append* last, std::size_t
   {
     const std::lock_guard lock(mutex_);
     if (failed_) return failed_;
-    if (stopping_) return closed("evidence.log.closed", "The log takes no more entries: the server is stopping.");
+    if (stopping_) return closed("evidence.log.closed", "The log accepts no more entries: the server is stopping.");
     if (waiting_entries_ + count > options_.queue_entries_max) {
-      return closed("evidence.log.busy", "Too many entries wait for the disk: try again in a moment.");
+      return closed("evidence.log.busy", "Too many entries are waiting for the disk: try again in a moment.");
     }
     waiting_entries_ += count;
     queued_entries_ += count;
@@ -236,12 +236,11 @@ void Committer::run_behind() {
 void Committer::fail_for_good(const Error& cause) {
   const std::lock_guard lock(mutex_);
   if (failed_) return;
-  failed_ = {
-      Code::unavailable, "evidence.log.failed", "",
-      "The evidence log could not be written and is closed, so nothing may leave; see to the disk and restart the "
-      "server. The cause: " +
-          cause.text(),
-      kRetryNever};
+  failed_ = {Code::unavailable, "evidence.log.failed", "",
+             "The evidence log could not be written and is closed, so no data can be released; check the disk and "
+             "restart the server. The cause: " +
+                 cause.text(),
+             kRetryNever};
 }
 
 std::optional<Error> Committer::failure() const {

@@ -35,7 +35,7 @@ Result<Bytes> decompress_bundle(ByteView frame) {
   Bytes out(static_cast<std::size_t>(size), '\0');
   const std::size_t got = ZSTD_decompress(out.data(), out.size(), frame.data(), frame.size());
   if (ZSTD_isError(got) || got != out.size()) {
-    return fail(Code::corrupt, "evidence.bundle.compressed", "", "The stored entry bundle does not decompress.");
+    return fail(Code::corrupt, "evidence.bundle.compressed", "", "The stored entry bundle cannot be decompressed.");
   }
   return out;
 }

@@ -16,7 +16,7 @@ namespace holdfast::evidence {
 namespace {
 
 tl::unexpected<Error> beyond(std::string where) {
-  return fail(Code::not_found, "evidence.beyond", std::move(where), "The log does not reach that far.");
+  return fail(Code::not_found, "evidence.beyond", std::move(where), "This position is beyond the end of the log.");
 }
 
 /// The lease, given back when dropped.

@@ -14,7 +14,7 @@ Result<Bytes> read_full_tile(const storage::Store& store, TileId id) {
   }
   if (id.entries) return decompress_bundle(*raw);
   if (raw->size() != kTileWidth * Hash::kSize) {
-    return fail(Code::corrupt, "evidence.tile.length", name, "A stored hash tile does not have its 8192 bytes.");
+    return fail(Code::corrupt, "evidence.tile.length", name, "A stored hash tile is not 8192 bytes long.");
   }
   return std::move(*raw);
 }

@@ -28,7 +28,7 @@ Result<Checkpoint> Checkpoint::parse(std::string_view text) {
     if (lines.size() < 3) lines.push_back(text.substr(at, end - at));
     at = end + 1;
   }
-  if (lines.size() < 3) return malformed("The checkpoint has fewer than its three lines: origin, size, root.");
+  if (lines.size() < 3) return malformed("The checkpoint must have at least three lines: origin, size and root.");
   Checkpoint out;
   out.origin = lines[0];
   const char* last = lines[1].data() + lines[1].size();
@@ -48,12 +48,12 @@ Result<Checkpoint> open_checkpoint(std::string_view note, const VerifierKey& log
   HF_TRY(const auto holding, parsed.verify(std::span(&log, 1)));
   if (holding.empty()) {
     return fail(Code::corrupt, "evidence.checkpoint.unsigned", log.name(),
-                "The checkpoint bears no signature of the log's key.");
+                "The checkpoint is not signed with the log's key.");
   }
   HF_TRY(Checkpoint checkpoint, Checkpoint::parse(parsed.text));
   if (checkpoint.origin != log.name()) {
     return fail(Code::corrupt, "evidence.checkpoint.origin", log.name(),
-                "The checkpoint is of another log: its origin is not the name of the log's key.");
+                "The checkpoint belongs to another log: its origin is not the name of the log's key.");
   }
   return checkpoint;
 }

@@ -678,13 +678,14 @@ Result<void> Entry::encode_to(Bytes& out) const {
   if (!write(Leaf<CanonicalWriter, const Hash>(out, committed ? &*committed : nullptr)) || !is_written) {
     out.resize(start);
     return fail(Code::invalid, "evidence.entry.value", std::string(kind()),
-                "An entry's texts must be UTF-8, its numbers below 2^53, and what is given a canonical JSON object.");
+                "An entry's strings must be UTF-8, its numbers must be below 2^53, and 'gives' must be a canonical "
+                "JSON object.");
   }
   if (salt) out.append(1, kPrivateSeparator).append(part);
   if (out.size() - start > kEntryBytesMax) {
     out.resize(start);
     return fail(Code::invalid, "evidence.entry.large", std::string(kind()),
-                "An entry has at most 65535 bytes: log the digest of what does not fit.");
+                "An entry can have at most 65535 bytes: log the digest of what does not fit.");
   }
   return {};
 }

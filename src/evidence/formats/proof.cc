@@ -59,7 +59,7 @@ Result<TlogProof> TlogProof::parse(std::string_view text) {
   if (!line) return malformed_proof("The empty line before the checkpoint is missing.");
   out.checkpoint = rest;
   // One spelling only: leading zeros, an empty extra line and stray base64 bits show here.
-  if (out.encode() != text) return malformed_proof("The proof is not spelled in the one canonical way.");
+  if (out.encode() != text) return malformed_proof("The proof is not in canonical form.");
   return out;
 }
 

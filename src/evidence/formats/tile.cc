@@ -108,8 +108,7 @@ HashReader read_hashes(std::uint64_t size, std::function<Result<Bytes>(const Til
                       .width = static_cast<std::uint16_t>(std::min(kTileWidth, hashes - number * kTileWidth))};
       HF_TRY(const Bytes raw, fetch(id));
       if (raw.size() != id.width * Hash::kSize) {
-        return fail(Code::corrupt, "evidence.tile.length", id.path(),
-                    "The tile does not have the length of its width.");
+        return fail(Code::corrupt, "evidence.tile.length", id.path(), "The tile's length does not match its width.");
       }
       std::vector<Hash> content(id.width);
       for (std::size_t i = 0; i < content.size(); ++i) {

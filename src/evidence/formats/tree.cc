@@ -86,7 +86,7 @@ Result<Frontier> Frontier::decode(ByteView raw) {
   frontier.size_ = in.u64();
   const auto count = static_cast<std::size_t>(std::popcount(frontier.size_));
   if (!in.ok() || in.left() != count * Hash::kSize) {
-    return fail(Code::corrupt, "evidence.frontier.malformed", "", "The frontier's hashes do not fit its size.");
+    return fail(Code::corrupt, "evidence.frontier.malformed", "", "The frontier's hashes do not match its size.");
   }
   for (std::size_t i = 0; i < count; ++i) frontier.roots_.push_back(*Hash::from(in.take(Hash::kSize)));
   return frontier;
@@ -99,7 +99,8 @@ Result<Hash> root_of(std::uint64_t size, const HashReader& read) {
 
 Result<std::vector<Hash>> inclusion_proof(std::uint64_t index, std::uint64_t size, const HashReader& read) {
   if (index >= size) {
-    return fail(Code::invalid, "evidence.proof.index", "index", "The tree has no such leaf: ask below its size.");
+    return fail(Code::invalid, "evidence.proof.index", "index",
+                "The tree has no such leaf: the index must be below its size.");
   }
   std::vector<Hash> proof;
   std::uint64_t begin = 0, end = size;
@@ -116,7 +117,7 @@ Result<std::vector<Hash>> inclusion_proof(std::uint64_t index, std::uint64_t siz
 
 Result<std::vector<Hash>> consistency_proof(std::uint64_t old_size, std::uint64_t size, const HashReader& read) {
   if (old_size > size) {
-    return fail(Code::invalid, "evidence.proof.sizes", "", "The old size is above the new: name them in order.");
+    return fail(Code::invalid, "evidence.proof.sizes", "", "The old size must not be larger than the new size.");
   }
   std::vector<Hash> proof;
   if (old_size == 0 || old_size == size) return proof;
