@@ -310,8 +310,8 @@ TEST_F(LedgerTest, RulesThresholdIsCountedOverFlowsAndVersions) {
   EXPECT_EQ(refused.error().slug, "rule.threshold");
   EXPECT_EQ(refused.error().where, "law/mail/China");
   EXPECT_EQ(refused.error().what,
-            "rule 'mail' of law@1 (L 2) lets data of at most 3 subjects per 12 months reach China, and 3 are counted; "
-            "there is room for another from 2027-11-23T22:00:01.000Z");
+            "rule 'mail' of law@1 (L 2) allows data of at most 3 subjects per 12 months to reach China, and 3 are "
+            "counted; another is allowed from 2027-11-23T22:00:01.000Z");
   EXPECT_EQ(put(support(3, 2)), "");
   const auto spent = [&](const std::string& name) {
     for (const auto& budget : ledger.budgets(now)) {
@@ -369,8 +369,8 @@ TEST_F(LedgerTest, CountsDevices) {
   EXPECT_EQ(refused.error().slug, "rule.threshold");
   EXPECT_EQ(
       refused.error().what,
-      "rule 'mail' of law@1 (L 2) lets data of at most 3 devices per 12 months reach China, and 2 are counted, and "
-      "this release tells of 2; there is room for another from 2027-11-23T22:00:01.000Z");
+      "rule 'mail' of law@1 (L 2) allows data of at most 3 devices per 12 months to reach China, and 2 are counted, "
+      "and this release covers 2; another is allowed from 2027-11-23T22:00:01.000Z");
   Entry care{now, 1, "acme",
              Released{"care", "acme", subject(7), R"({"profile":{"ill":"token"}})", 1, sha256("p"), 64}};
   EXPECT_EQ(put(care), "");

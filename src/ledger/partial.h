@@ -13,10 +13,10 @@ struct PrivateCheck {
 
 inline constexpr std::array<PrivateCheck, 6> kPrivateChecks{{
     {"limits", "limits on subjects, devices, records and sizes"},
-    {"restrictions", "that nothing was released of a restricted or erased person"},
+    {"restrictions", "that no data was released about a restricted or erased person"},
     {"choices", "that each release respected its subject's objections and consents"},
-    {"tickets", "that each release by request had an open ticket with room"},
-    {"erasures", "that each erasure that was asked for was done"},
+    {"tickets", "that each release by request had an open ticket and was within its limit"},
+    {"erasures", "that each requested erasure was completed"},
     {"notices", "that recipients acknowledged their notices of erasures in time"},
 }};
 

@@ -12,7 +12,7 @@ using namespace evidence;
 
 tl::unexpected<Error> wrong_party(std::string_view party, std::string_view kind) {
   return fail(Code::refused, "party.wrong", shown(party),
-              "the agreement in force does not let this party have an entry of kind " + std::string(kind));
+              "the agreement in force does not allow this party to log an entry of kind " + std::string(kind));
 }
 
 std::string shown(std::string_view name) { return to_plain(name.substr(0, 64)); }
@@ -71,14 +71,14 @@ class Rules {
     if (!entry_.is_withheld() && flow.size_max_bytes && released.size_bytes > *flow.size_max_bytes) {
       return fail(Code::exhausted, "release.size", flow.name,
                   "the payload is larger than the " + std::to_string(*flow.size_max_bytes) +
-                      " bytes that the flow allows a release");
+                      " bytes that the flow allows per release");
     }
     if (!entry_.is_withheld()) HF_CHECK(devices_as_declared(flow, released));
     if (released.lookup) HF_CHECK(state_.may_look_up(flow, *released.lookup, entry_.at));
     if (released.query) HF_CHECK(may_query(flow, flow.queries, *released.query));
     if (released.reference && !find_reference(*state_.plan, flow, *released.reference)) {
       return fail(Code::refused, "release.reference", flow.name,
-                  "the flow gives no collection with this field of type subject");
+                  "the flow releases no collection with this field of type subject");
     }
     if (released.file || released.link) HF_CHECK(file_as_declared(flow, released));
     if (is_partial()) return {};
@@ -177,7 +177,7 @@ class Rules {
     if (finished.size_bytes > flow.size_max_bytes.value_or(0)) {
       return fail(Code::exhausted, "job.size", flow.name,
                   "the product is larger than the " + std::to_string(flow.size_max_bytes.value_or(0)) +
-                      " bytes that the flow lets its module put out");
+                      " bytes of output that the flow allows its module");
     }
     return {};
   }
@@ -233,13 +233,13 @@ class Rules {
   Result<void> operator()(const ErasureAsked& asked) const {
     HF_CHECK(state_.is_trustee(entry_.party) ? version_not_ahead() : for_subject());
     if (is_partial() || !state_.erased.contains(asked.subject)) return {};
-    return fail(Code::conflict, "subject.erased", "", "this subject has been erased already");
+    return fail(Code::conflict, "subject.erased", "", "this subject has already been erased");
   }
   Result<void> operator()(const ErasureDone& done) const {
     HF_CHECK(by_trustee());
     if (is_partial() || state_.erasing.contains(done.subject)) return {};
     return fail(Code::conflict, "erasure.unasked", "",
-                "an erasure is recorded as done that nobody asked for, or that was done before");
+                "the entry completes an erasure that was never requested or is already complete");
   }
 
   Result<void> operator()(const OrderGiven& given) const {
@@ -340,7 +340,7 @@ class Rules {
     HF_TRY(const agreement::Collection* const declared, by_depositor(collection));
     if (declared->append_only()) return {};
     return fail(Code::refused, "deposit.single", declared->name,
-                "this collection holds one record a subject, and the entry is about one of many");
+                "this collection holds one record per subject, but the entry is about a keyed record");
   }
   /// Records are given one by one of a collection that has many a subject, and that the flow gives.
   Result<void> gives_many_of(const agreement::Flow& flow, std::string_view collection) const {
@@ -349,19 +349,20 @@ class Rules {
       if (declared.name == collection && declared.append_only()) return {};
     }
     return fail(Code::refused, "release.collection", flow.name,
-                "the flow gives no collection of this name with many records a subject");
+                "the flow releases no collection of this name with many records per subject");
   }
   static Result<void> given_as_declared(const agreement::Flow& flow, std::string_view gives) {
     if (gives == flow.gives_json) return {};
-    return fail(Code::refused, "release.form", flow.name, "what was given, or its form, is not what the flow declares");
+    return fail(Code::refused, "release.form", flow.name,
+                "the released fields or their forms do not match the flow's declaration");
   }
   Result<void> file_as_declared(const agreement::Flow& flow, const Released& released) const {
     if (!find_given_file(*state_.plan, flow, released.file.value_or(""))) {
-      return fail(Code::refused, "release.file", flow.name, "the flow gives no file of this name in the clear");
+      return fail(Code::refused, "release.file", flow.name, "the flow releases no file of this name in the clear");
     }
     const std::chrono::seconds most = flow.links.value_or(std::chrono::minutes(0));
     if (!released.link || (flow.links && std::cmp_less_equal(*released.link, most.count()))) return {};
-    return fail(Code::refused, "release.link", flow.name, "the flow makes no links, or none that lasts this long");
+    return fail(Code::refused, "release.link", flow.name, "the flow allows no links, or none that lasts this long");
   }
   static Result<void> devices_as_declared(const agreement::Flow& flow, const Released& released) {
     const bool named = released.devices.has_value();
@@ -371,17 +372,18 @@ class Rules {
       return {};
     }
     return fail(Code::refused, "release.devices", flow.name,
-                named && !flow.devices.empty() ? "the devices that a release tells of must be ascending, none twice"
-                : named                        ? "this flow's devices are not counted, so its releases name none"
-                        : "this flow's devices are counted, and the release does not say which it tells of");
+                named && !flow.devices.empty()
+                    ? "a release must list its devices in ascending order, without duplicates"
+                : named ? "this flow's devices are not counted, so its releases must not list any"
+                        : "this flow's devices are counted, but the release does not list them");
   }
   /// Personal data comes and goes under the agreement in force, and under no other.
   Result<void> version_in_force() const {
     if (entry_.agreement == state_.plan->version) return {};
     return fail(Code::conflict, "agreement.version.stale", "",
                 "version " + std::to_string(state_.plan->version) +
-                    " of the agreement is in force, the entry carries " + std::to_string(entry_.agreement) +
-                    "; ask again under the one in force");
+                    " of the agreement is in force, but the entry carries version " + std::to_string(entry_.agreement) +
+                    "; try again under the version in force");
   }
   /// The server's own doings, begun under one version, may be recorded under the next.
   Result<void> version_not_ahead() const {
@@ -390,12 +392,13 @@ class Rules {
   Result<void> by_recipient(const agreement::Flow& flow, std::string_view to) const {
     if (flow.makes) {
       return fail(Code::refused, "release.product", flow.name,
-                  "what this flow makes stays in custody, so nothing can be released by it");
+                  "this flow's product stays in custody, so the flow cannot release anything");
     }
     const std::string& recipient = state_.plan->parties[flow.to].name;
     if (to == recipient && entry_.party == recipient) return state_.may_flow(flow, entry_.at);
-    return fail(Code::refused, "release.recipient", flow.name,
-                "the recipient of this flow is '" + recipient + "', and nobody else may ask or receive");
+    return fail(
+        Code::refused, "release.recipient", flow.name,
+        "the recipient of this flow is '" + recipient + "', and no other party may request or receive its data");
   }
   Result<void> by_trustee() const {
     HF_CHECK(version_not_ahead());
@@ -423,7 +426,7 @@ class Rules {
   }
   Result<void> not_erased(const Pseudonym& subject) const {
     if (is_partial() || (!state_.erasing.contains(subject) && !state_.erased.contains(subject))) return {};
-    return fail(Code::refused, "subject.erased", "", "the subject's erasure has been asked for");
+    return fail(Code::refused, "subject.erased", "", "the subject's erasure has been requested");
   }
 
   Ledger::State& state_;
@@ -440,19 +443,19 @@ Result<void> Ledger::admit(const Entry& entry) const {
 
 Result<void> Ledger::State::judge(const Entry& entry) {
   if (!plan && !std::holds_alternative<AgreementAdopted>(entry.event)) {
-    return fail(Code::refused, "agreement.none", "", "no agreement is in force yet, so nothing may be recorded");
+    return fail(Code::refused, "agreement.none", "", "no agreement is in force yet, so nothing can be recorded");
   }
   return std::visit(Rules(*this, entry), entry.event);
 }
 
 Result<void> Ledger::State::readable(const Pseudonym& subject) const {
   if (erasing.contains(subject) || erased.contains(subject)) {
-    return fail(Code::refused, "subject.erased", "", "the subject's erasure has been asked for");
+    return fail(Code::refused, "subject.erased", "", "the subject's erasure has been requested");
   }
   if (restricted.contains(subject)) {
     return fail(Code::refused, "subject.restricted", "",
-                "the processing of this subject's data is restricted; until that is lifted, only flows to the subject "
-                "that give fields go on");
+                "the processing of this subject's data is restricted; until the restriction is lifted, only flows that "
+                "release fields to the subject are allowed");
   }
   return {};
 }

@@ -30,7 +30,7 @@ void each_optional_part(State& state, Visit visit) {
 
 tl::unexpected<Error> corrupt() {
   return fail(Code::corrupt, "ledger.snapshot.corrupt", "",
-              "the snapshot cannot be read; without it the log is followed from its beginning");
+              "the snapshot cannot be read; without it, the log is replayed from the beginning");
 }
 
 void put_erasing(Bytes& out, const std::set<Pseudonym>& subjects) {

@@ -16,25 +16,26 @@ Result<void> check_listed(const std::vector<std::string>& signed_by, const agree
     auto key = VerifierKey::parse(text);
     if (!key || std::find(listed.begin(), listed.end(), *key) != listed.end()) {
       return fail(Code::refused, "agreement.signers.wrong", "",
-                  "the entry's list of signers holds something that is no verifier key, or one twice");
+                  "the entry's list of signers contains an invalid or duplicate verifier key");
     }
     listed.push_back(*std::move(key));
   }
   HF_TRY(const std::vector<std::size_t> standing, note.verify(listed));
   if (standing.size() != listed.size()) {
     return fail(Code::refused, "agreement.signers.wrong", "",
-                "the entry lists a signer whose signature does not stand under the document");
+                "the entry lists a signer whose signature is not on the document");
   }
   HF_TRY(const std::vector<agreement::PartyIndex> counted, agreement::signers(in_force, note));
   for (const agreement::PartyIndex party : counted) {
     if (std::find(listed.begin(), listed.end(), *in_force.parties[party].key) == listed.end()) {
       return fail(Code::refused, "agreement.signers.wrong", in_force.parties[party].name,
-                  "this party signed the document, and the entry does not list it");
+                  "this party signed the document, but the entry does not list it");
     }
   }
   if (listed.size() == counted.size()) return {};
-  return fail(Code::refused, "agreement.signers.wrong", "",
-              "the entry lists a signer who is no party of the agreement in force, whatever name the key bears");
+  return fail(
+      Code::refused, "agreement.signers.wrong", "",
+      "the entry lists a signer whose key belongs to no party of the agreement in force, regardless of the key's name");
 }
 
 /// Does the quorum of `first` stand with the signers among `trusted` alone?
@@ -49,7 +50,7 @@ Result<void> check_trusted(const std::vector<VerifierKey>& trusted, const agreem
   });
   if (agreement::meets(quorum, first, counted)) return {};
   return fail(Code::refused, "agreement.key.untrusted", missing == quorum.all.end() ? "" : first.parties[*missing].name,
-              "the first agreement is not signed with the parties' keys that were given to the checker; compare the "
+              "the first agreement is not signed with the parties' keys that were given to the verifier; compare the "
               "keys with the parties");
 }
 
@@ -60,18 +61,18 @@ Result<Document> read_document(const DocumentReader& documents, const Hash& hash
   auto bytes = documents(DocumentKind::agreement, hash);
   if (!bytes && bytes.error().code == Code::not_found) {
     return fail(Code::not_found, "agreement.document.missing", where,
-                "the log has no document for an agreement that it says was adopted");
+                "the log records the adoption of an agreement, but does not have its document");
   }
   HF_CHECK(bytes);
   HF_TRY(Note note, Note::parse(*bytes));
   if (sha256(note.text) != hash) {
     return fail(Code::corrupt, "agreement.document.forged", where,
-                "the document is not the one that was adopted: its hash is another");
+                "the document is not the one that was adopted: its hash differs");
   }
   // The packs that it adopts lie beside it, by the hash that it gives. One that cannot be had now is no finding.
   std::optional<Error> outage;
   const agreement::PackReader packs = [&](const agreement::PackReference& pack) -> Result<std::string> {
-    if (!pack.hash) return fail(Code::not_found, "rules.missing", "", "it is adopted without a hash");
+    if (!pack.hash) return fail(Code::not_found, "rules.missing", "", "the adoption gives no hash for it");
     auto found = documents(DocumentKind::agreement, *pack.hash);
     if (!found && found.error().code == Code::unavailable) outage = found.error();
     return found;
@@ -92,7 +93,7 @@ Result<agreement::PlanPtr> Ledger::State::judge(const evidence::AgreementAdopted
     const agreement::Plan& proposed = *document.plan;
     if (proposed.agreement != adopted.name || proposed.version != adopted.version) {
       return fail(Code::refused, "agreement.document.other", shown(adopted.name),
-                  "the entry's name and version are not those in the document");
+                  "the entry's name and version do not match the document");
     }
     if (plan && (proposed.agreement != plan->agreement || proposed.version != plan->version + 1)) {
       return fail(

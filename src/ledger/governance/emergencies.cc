@@ -118,19 +118,19 @@ Result<void> Ledger::State::may_open(const Order& order, const std::vector<agree
   const auto index = find_flow(order.name);
   if (!index || plan->flows[*index].by != agreement::Flow::By::emergency) {
     return fail(Code::refused, "order.flow", order.name,
-                "this flow needs no emergency: only one that is 'by: emergency' in the agreement is opened so");
+                "this flow needs no emergency: only a flow with 'by: emergency' in the agreement can be opened");
   }
   HF_CHECK(in_term(plan->flows[*index], at));
   if (!order.lasts || *order.lasts > plan->emergency_at_most) {
     return fail(Code::refused, "order.long", order.name,
                 "an emergency lasts at most " + std::to_string(plan->emergency_at_most.count() / 3600) +
-                    "h by the agreement; sign an order for less");
+                    "h under the agreement; sign an order for a shorter time");
   }
   // Orders that were signed together would last longer one after the other.
   for (const Emergency& each : emergencies.all()) {
     if (each.flow() != order.name || (!each.stands(at) && each.until <= order.signed_at)) continue;
     return fail(Code::conflict, "order.open", order.name,
-                each.stands(at) ? "this flow is open already, until " + to_rfc3339(each.until)
+                each.stands(at) ? "this flow is already open, until " + to_rfc3339(each.until)
                                 : "this order was signed before the last emergency of this flow had ended, at " +
                                       to_rfc3339(each.until) + "; if it is needed again, sign a new one");
   }
@@ -146,8 +146,8 @@ Result<void> Ledger::State::may_end_or_review(const Order& order, const std::vec
   const bool closes = order.does == Order::Does::close;
   if (!found || found->reviewed_at != 0 || (closes && !found->stands(at))) {
     return fail(Code::not_found, "order.unknown", order.name,
-                closes ? "no emergency stands that this order declared: it has ended, or was never declared"
-                       : "no emergency waits for its review that this order declared");
+                closes ? "this order has no open emergency: it has ended, or was never declared"
+                       : "this order has no emergency that is awaiting review");
   }
   if (!closes && found->stands(at)) {
     return fail(Code::conflict, "order.open", found->flow(),
@@ -165,7 +165,7 @@ Result<void> Ledger::State::may_end(const evidence::EmergencyEnded& ended) const
   const Emergency* const found = emergencies.find(ended.document);
   if (found && !found->ended && found->flow() == ended.flow) return {};
   return fail(Code::conflict, "order.unknown", shown(ended.flow),
-              "an emergency is recorded as ended that nobody declared, or that had ended before");
+              "the entry ends an emergency that was never declared or has already ended");
 }
 
 Result<void> Ledger::State::is_open(const agreement::Flow& flow, UnixMillis at) const {
@@ -178,7 +178,7 @@ Result<void> Ledger::State::is_open(const agreement::Flow& flow, UnixMillis at) 
     case agreement::Flow::By::request:
       if (tickets.any_open(flow.name, at)) return {};
       return fail(Code::refused, "flow.shut", flow.name,
-                  "this flow gives " + agreement::describe_by(*plan, flow) +
+                  "this flow releases data " + agreement::describe_by(*plan, flow) +
                       ", and no ticket is open (holdfast ticket ask " + flow.name + ")");
   }
   const Emergency* last = nullptr;
@@ -186,8 +186,8 @@ Result<void> Ledger::State::is_open(const agreement::Flow& flow, UnixMillis at) 
     if (each.flow() == flow.name) last = &each;
   }
   return fail(Code::refused, "flow.shut", flow.name,
-              "this flow gives " + agreement::describe_by(*plan, flow) + " (holdfast emergency open " + flow.name +
-                  ")" + (last ? "; the last one ended at " + ago(last->until) : "; none is declared"));
+              "this flow releases data " + agreement::describe_by(*plan, flow) + " (holdfast emergency open " +
+                  flow.name + ")" + (last ? "; the last one ended at " + ago(last->until) : "; none is declared"));
 }
 
 std::vector<Ledger::Emergency> Ledger::emergencies() const { return state_->emergencies.all(); }

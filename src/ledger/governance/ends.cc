@@ -8,15 +8,15 @@ Result<void> Ledger::State::in_term(UnixMillis at) const {
   if (!until || at < until->ends()) return {};
   return fail(Code::refused, "agreement.ended", plan->agreement,
               "the last day of the agreement was " + until->text() +
-                  ": until the parties adopt another, its flows are closed. People still see their own data, and "
-                  "deposits are taken");
+                  ": its flows are closed until the parties adopt a new one. People can still see their own data, and "
+                  "deposits are accepted");
 }
 
 Result<void> Ledger::State::in_term(const agreement::Flow& flow, UnixMillis at) const {
   if (flow.until && at >= flow.until->ends()) {
     return fail(Code::refused, "flow.ended", flow.name,
                 "the last day of this flow was " + flow.until->text() +
-                    "; it gives again once the parties adopt an agreement in which it ends later");
+                    "; it reopens when the parties adopt an agreement with a later end date for it");
   }
   return flow.shows_own_data() ? Result<void>() : in_term(at);
 }

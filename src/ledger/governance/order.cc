@@ -22,7 +22,8 @@ constexpr std::array<std::string_view, 7> kWhats = {"party",        "flow",   "m
                                                     "certificates", "ticket", "order"};
 
 tl::unexpected<Error> malformed(std::string what) {
-  return fail(Code::invalid, "order.malformed", "", std::move(what) + "; 'holdfast suspend --help' writes them");
+  return fail(Code::invalid, "order.malformed", "",
+              std::move(what) + "; see 'holdfast suspend --help' for how to create an order");
 }
 
 template <std::size_t N>
@@ -203,11 +204,11 @@ std::string Order::text() const {
 
 Result<Order> Order::parse(std::string_view text) {
   if (text.size() > kOrderBytesMax) {
-    return malformed("an order has at most " + std::to_string(kOrderBytesMax) + " bytes");
+    return malformed("an order can have at most " + std::to_string(kOrderBytesMax) + " bytes");
   }
   std::string_view rest = text;
   const auto title = take_line(rest, kTitle);
-  if (!title || !title->empty()) return malformed("this is no order: it does not begin with 'Holdfast order'");
+  if (!title || !title->empty()) return malformed("this is not an order: it does not begin with 'Holdfast order'");
   Order out;
   const auto agreement = take_line(rest, kAgreement);
   if (!agreement || !is_name(*agreement)) return malformed("expected 'agreement: NAME' on the second line");
@@ -220,19 +221,19 @@ Result<Order> Order::parse(std::string_view text) {
   if (!signed_at) return malformed("expected 'signed: TIME' on the fourth line");
   out.signed_at = *signed_at;
   if (const auto reason = take_line(rest, kReason)) out.reason = *reason;
-  if (!is_plain_line(out.reason)) return malformed("a reason is text on one line, as it is shown");
+  if (!is_plain_line(out.reason)) return malformed("the reason must be one line of printable text");
   if (out.until && (out.does != Does::suspend || *out.until <= out.signed_at)) {
-    return malformed("only a suspension has an end, and that comes after its signature");
+    return malformed("only a suspension can have an end time, which must be after the time of signing");
   }
   if ((out.does == Does::open || out.does == Does::approve) != out.lasts.has_value()) {
-    return malformed("an emergency and an approved ticket, and nothing else, say how long they last: 'for 4h'");
+    return malformed(
+        "an emergency or a ticket approval must state a duration, such as 'for 4h', and other orders must not");
   }
   if (out.reason.empty() && (out.does == Does::open || out.does == Does::review || out.does == Does::refuse)) {
     return malformed(
-        "an emergency has its purpose in writing, and so has its review, and why a ticket is refused: 'reason: …' on "
-        "the last line");
+        "an emergency, its review and a ticket refusal need a written reason: add 'reason: …' as the last line");
   }
-  if (out.text() != text) return malformed("each line has one spelling, and this is another");
+  if (out.text() != text) return malformed("the order is not in canonical form");
   return out;
 }
 

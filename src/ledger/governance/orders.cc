@@ -69,7 +69,7 @@ Result<Note> read_order(const DocumentReader& documents, const Hash& hash) {
   HF_CHECK(bytes);
   HF_TRY(Note note, Note::parse(*bytes));
   if (sha256(note.text) == hash) return note;
-  return fail(Code::corrupt, "order.forged", where, "the order is not the one that was recorded: its hash is another");
+  return fail(Code::corrupt, "order.forged", where, "the order is not the one that was recorded: its hash differs");
 }
 
 }  // namespace
@@ -188,11 +188,11 @@ Result<void> Ledger::State::check_signers(const Order& order, const std::vector<
     const Suspension* const lifted = orders.find(Hash::from(*from_hex(order.name)).value());
     if (!lifted) {
       return fail(Code::not_found, "order.unknown", order.name,
-                  "nothing stands that this order stopped: it was lifted, has ended, or was never given");
+                  "this order is not in force: it was lifted, has expired, or was never given");
     }
     if (lifted->says.does == Order::Does::revoke) {
       return fail(Code::refused, "order.final", order.name,
-                  "what is revoked stays so; have a new certificate issued instead");
+                  "a revocation is permanent; have a new certificate issued instead");
     }
     // Whoever stopped a certificate of their own lets it go on.
     const bool own = is_of_certificate(lifted->says.what) && std::ranges::all_of(lifted->signed_by, signed_it);
@@ -211,22 +211,23 @@ Result<evidence::OrderGiven> Ledger::State::judge_order(const Note& note, UnixMi
     return fail(Code::refused, slug, order.says(), std::move(what));
   };
   if (order.agreement != plan->agreement) {
-    return refused("order.agreement", "this order is for the agreement '" + order.agreement + "', and here '" +
-                                          plan->agreement + "' is in force");
+    return refused("order.agreement", "this order is for the agreement '" + order.agreement + "', but '" +
+                                          plan->agreement + "' is in force here");
   }
   if (order.signed_at > at + kOrderAheadMax.count()) {
-    return refused("order.future", "it was signed at " + to_rfc3339(order.signed_at) + ", and it is " + to_rfc3339(at) +
-                                       "; set the clock of the machine where it was signed, and sign anew");
+    return refused("order.future", "the order was signed at " + to_rfc3339(order.signed_at) + ", but the time is now " +
+                                       to_rfc3339(at) +
+                                       "; correct the clock of the machine where it was signed, and sign it again");
   }
   if (order.signed_at + kOrderLasts.count() < at) {
-    return refused("order.old", "it was signed at " + to_rfc3339(order.signed_at) +
-                                    ", and an order is given within 7 days; sign it anew");
+    return refused("order.old", "the order was signed at " + to_rfc3339(order.signed_at) +
+                                    " and had to be submitted within 7 days; sign it again");
   }
-  if (order.until && *order.until <= at) return refused("order.ended", "its end has passed");
+  if (order.until && *order.until <= at) return refused("order.ended", "the order's end time has passed");
   const Hash hash = sha256(note.text);
   if (orders.knows(hash)) {
     return fail(Code::conflict, "order.known", order.says(),
-                "this order was given before, and counts once; sign a new one");
+                "this order was already given and cannot be used twice; sign a new one");
   }
   if (order.what == Order::What::party || order.what == Order::What::certificates || !order.party.empty()) {
     const std::string& party = order.party.empty() ? order.name : order.party;
@@ -270,8 +271,8 @@ Result<evidence::OrderGiven> Ledger::State::judge_order(const Note& note, UnixMi
   if ((stops(order.does) || order.does == Order::Does::open) && orders.count_by(names) >= kOrdersMax) {
     return fail(Code::refused, "order.many", "",
                 std::to_string(kOrdersMax) +
-                    " orders by the same signers were given within 7 days; wait, or stop a "
-                    "party as a whole with another signer's help");
+                    " orders by the same signers were given within 7 days; wait, or suspend a whole party together "
+                    "with another signer");
   }
   return out;
 }
@@ -280,8 +281,7 @@ Result<void> Ledger::State::may_order(const evidence::Entry& entry, const eviden
   HF_TRY(const Note note, read_order(documents, given.document));
   HF_TRY(const evidence::OrderGiven right, judge_order(note, entry.at));
   if (right.order != given.order || right.signed_by != given.signed_by) {
-    return fail(Code::refused, "order.other", shown(given.order),
-                "the entry says something else than the order does, or names other signers");
+    return fail(Code::refused, "order.other", shown(given.order), "the entry's text or signers do not match the order");
   }
   HF_TRY(const std::vector<PartyIndex> signed_by, agreement::signers(*plan, note));
   return plan->parties[signed_by.front()].name == entry.party ? Result<void>() : wrong_party(entry.party, entry.kind());
@@ -322,11 +322,11 @@ Result<void> Ledger::State::may_flow(const agreement::Flow& flow, UnixMillis at)
   for (const Suspension& each : orders.stopped()) {
     if (!each.stands(at)) continue;
     if (each.says.what == Order::What::flow && each.says.name == flow.name) {
-      return fail(Code::refused, "flow.suspended", flow.name, "nothing leaves by this flow" + since(each));
+      return fail(Code::refused, "flow.suspended", flow.name, "this flow is suspended" + since(each));
     }
     if (each.says.what == Order::What::module && goes_through(*plan, flow, each.says.name)) {
       return fail(Code::refused, "module.suspended", each.says.name,
-                  "this module is not run, nor what it made used," + since(each));
+                  "this module and its products are suspended" + since(each));
     }
   }
   return {};

@@ -182,19 +182,19 @@ Result<void> Ledger::State::may_ask(const evidence::TicketAsked& asked, std::str
   }
   if (!flow->request) {
     return fail(Code::refused, "ticket.needless", flow->name,
-                "this flow takes no tickets: only one that is 'by: request' in the agreement does");
+                "this flow does not use tickets: only a flow with 'by: request' in the agreement does");
   }
   HF_CHECK(in_term(*flow, at));
   if (asked.purpose.empty() || asked.purpose.size() > kPurposeBytesMax || !is_plain_line(asked.purpose)) {
     return fail(Code::invalid, "ticket.purpose", flow->name,
-                "say what for, on one line of at most " + std::to_string(kPurposeBytesMax) +
-                    " bytes; everybody can read it in the evidence, so name nobody");
+                "state the purpose on one line of at most " + std::to_string(kPurposeBytesMax) +
+                    " bytes; it is public in the evidence, so do not name anybody");
   }
   const auto most = std::chrono::duration_cast<std::chrono::minutes>(flow->request->at_most).count();
   if (asked.minutes == 0 || asked.minutes > static_cast<std::uint64_t>(most) || asked.subjects == 0 ||
       asked.subjects > flow->request->subjects) {
     return fail(Code::refused, "ticket.large", flow->name,
-                "by the agreement a ticket of this flow is for 1 to " + std::to_string(most) + " minutes and 1 to " +
+                "the agreement limits a ticket for this flow to 1 to " + std::to_string(most) + " minutes and 1 to " +
                     std::to_string(flow->request->subjects) + " subjects");
   }
   if (asked.ticket && *asked.ticket < tickets.lowest_free_number()) {
@@ -202,8 +202,9 @@ Result<void> Ledger::State::may_ask(const evidence::TicketAsked& asked, std::str
                 "a ticket that states its number must have one above 2^40 and above those of all earlier tickets");
   }
   if (tickets.count(flow->name, at) < kTicketsMax) return {};
-  return fail(Code::refused, "ticket.many", flow->name,
-              std::to_string(kTicketsMax) + " tickets of this flow wait or are open; end what is not needed");
+  return fail(
+      Code::refused, "ticket.many", flow->name,
+      std::to_string(kTicketsMax) + " tickets for this flow are pending or open; end those that are not needed");
 }
 
 const agreement::Request* Ledger::State::request_of(std::string_view flow) const {
@@ -218,29 +219,30 @@ Result<void> Ledger::State::may_answer(const Order& order, const std::vector<agr
   const agreement::Request* const request = request_of(order.flow);
   if (!ticket || !request || ticket->flow != order.flow) {
     return fail(Code::not_found, "ticket.unknown", order.name,
-                "nobody asked for this ticket by this flow (holdfast ticket list)");
+                "this ticket was not requested for this flow (holdfast ticket list)");
   }
   const bool approves = order.does == Order::Does::approve;
   if (!ticket->waits(at) && (approves || !ticket->stands(at))) {
     return fail(Code::conflict, "ticket.answered", ticket->flow,
-                name_of(number) + " waits for no answer: it is " + std::string(ticket->state_at(at)));
+                name_of(number) + " is not awaiting approval: it is " + std::string(ticket->state_at(at)));
   }
   if (approves && (*order.lasts > ticket->lasts || order.subjects > ticket->subjects_most)) {
     return fail(Code::refused, "ticket.large", ticket->flow,
-                name_of(number) + " was asked for less: for " + std::to_string(ticket->lasts.count()) +
+                name_of(number) +
+                    " cannot be approved for more than was requested: " + std::to_string(ticket->lasts.count()) +
                     " minutes and " + std::to_string(ticket->subjects_most) + " subjects");
   }
   if (std::ranges::find(signed_by, request->approver) != signed_by.end()) return {};
   return fail(Code::refused, "ticket.approver", ticket->flow,
-              "the agreement has '" + plan->parties[request->approver].name +
-                  "' approve or refuse what is asked for by this flow, and this is signed by another");
+              "the agreement requires '" + plan->parties[request->approver].name +
+                  "' to approve or refuse tickets for this flow, but that party did not sign this order");
 }
 
 Result<void> Ledger::State::may_end(const evidence::TicketEnded& ended, std::string_view party, UnixMillis at) const {
   const Ticket* const ticket = tickets.find(ended.ticket);
   if (!ticket || (!ticket->stands(at) && !ticket->waits(at))) {
     return fail(Code::not_found, "ticket.unknown", std::to_string(ended.ticket),
-                "no ticket of this number waits or is open");
+                "no ticket with this number is pending or open");
   }
   const agreement::Request* const request = request_of(ticket->flow);
   const bool approver = request && plan->parties[request->approver].name == party;
@@ -251,22 +253,24 @@ Result<void> Ledger::State::by_ticket(const agreement::Flow& flow, const std::op
                                       UnixMillis at) const {
   if (!flow.request) {
     if (!number) return {};
-    return fail(Code::refused, "ticket.needless", flow.name, "this flow takes no tickets, and the entry names one");
+    return fail(Code::refused, "ticket.needless", flow.name, "this flow does not use tickets, but the entry names one");
   }
   if (!number) {
     return fail(Code::refused, "ticket.missing", flow.name,
-                "this flow gives " + agreement::describe_by(*plan, flow) + ". Ask for a ticket (holdfast ticket ask " +
-                    flow.name + " --purpose '…'), and name it: --ticket NUMBER, or the header Holdfast-Ticket");
+                "this flow releases data " + agreement::describe_by(*plan, flow) +
+                    ". Ask for a ticket (holdfast ticket ask " + flow.name +
+                    " --purpose '…'), and pass it with --ticket NUMBER or the header Holdfast-Ticket");
   }
   const Ticket* const ticket = tickets.find(*number);
   if (!ticket || ticket->flow != flow.name) {
     return fail(Code::refused, "ticket.unknown", flow.name,
-                "nobody asked for " + name_of(*number) + " by this flow, or it ended long ago (holdfast ticket list)");
+                "there is no " + name_of(*number) + " for this flow, or it ended long ago (holdfast ticket list)");
   }
   if (ticket->stands(at)) return {};
   if (ticket->waits(at)) {
-    return fail(Code::refused, "ticket.waits", flow.name,
-                name_of(*number) + " waits for '" + plan->parties[flow.request->approver].name + "' to approve it");
+    return fail(
+        Code::refused, "ticket.waits", flow.name,
+        name_of(*number) + " is waiting for '" + plan->parties[flow.request->approver].name + "' to approve it");
   }
   if (ticket->state == Ticket::State::refused) {
     return fail(Code::refused, "ticket.refused", flow.name,

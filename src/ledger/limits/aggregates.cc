@@ -16,7 +16,7 @@ const Ledger::Aggregated* Ledger::State::aggregated(std::string_view flow, UnixM
 Result<void> Ledger::State::may_aggregate(const agreement::Flow& flow, const AggregateReleased& released,
                                           UnixMillis at) const {
   if (!flow.aggregate) {
-    return fail(Code::refused, "release.aggregate", flow.name, "this flow releases no sums over all subjects");
+    return fail(Code::refused, "release.aggregate", flow.name, "this flow does not release aggregates");
   }
   const agreement::Aggregate& declared = *flow.aggregate;
   const Aggregated* const before = aggregated(flow.name, at);
@@ -25,12 +25,12 @@ Result<void> Ledger::State::may_aggregate(const agreement::Flow& flow, const Agg
       return {};
     }
     return fail(Code::refused, "aggregate.budget", flow.name,
-                "the first release within a window spends its privacy budget, and the entry does not say so");
+                "the first release within a window spends its privacy budget, but the entry does not record that");
   }
   if (!released.spent && released.digest == before->digest && before->what == declared.text()) return {};
   return fail(Code::exhausted, "aggregate.spent", flow.name,
               "the privacy budget of this flow is spent until " + to_rfc3339(before->until) +
-                  "; until then nothing but the same figures, of the same terms, may be released by it",
+                  "; until then it can release only the same figures under the same terms",
               seconds_until(before->until, at));
 }
 

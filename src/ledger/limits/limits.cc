@@ -27,14 +27,14 @@ tl::unexpected<Error> no_room(const agreement::Limit& limit, const Spending& spe
   const UnixMillis renews = spending.renews_at(limit, at);
   if (!limit.of_rule) {
     return fail(Code::exhausted, "limit.exceeded", limit.name,
-                "the limit '" + limit.text + "' is reached; there is room again from " + to_rfc3339(renews),
+                "the limit '" + limit.text + "' is reached; try again at " + to_rfc3339(renews),
                 seconds_until(renews, at));
   }
   std::string counted = std::to_string(spending.spent(at)) + " are counted";
-  if (devices > 1) counted += ", and this release tells of " + std::to_string(devices);
+  if (devices > 1) counted += ", and this release covers " + std::to_string(devices);
   return fail(Code::exhausted, "rule.threshold", limit.name,
-              limit.of_rule->rule + " lets data of at most " + limit.text + " reach " + limit.of_rule->scope +
-                  ", and " + counted + "; there is room for another from " + to_rfc3339(renews),
+              limit.of_rule->rule + " allows data of at most " + limit.text + " to reach " + limit.of_rule->scope +
+                  ", and " + counted + "; another is allowed from " + to_rfc3339(renews),
               seconds_until(renews, at));
 }
 
@@ -61,8 +61,8 @@ Result<void> Ledger::State::within_limits(const agreement::Flow& flow, const Pse
     if (spendings[index].has_room(limit, who, records, at)) continue;
     if (limit.counts == agreement::Limit::Counts::records && records > limit.amount) {
       return fail(Code::refused, "limit.size", limit.name,
-                  "this one release would take " + std::to_string(records) + " records, and the limit '" + limit.text +
-                      "' never has room for more than " + std::to_string(limit.amount));
+                  "this release alone has " + std::to_string(records) + " records, but the limit '" + limit.text +
+                      "' allows at most " + std::to_string(limit.amount));
     }
     return no_room(limit, spendings[index], by_device ? of_devices.size() : 0, at);
   }

@@ -35,14 +35,15 @@ Result<void> Ledger::State::runs_with(const agreement::Flow& flow, const std::op
   const auto in_force = flow.with ? products.find(*flow.with) : products.end();
   if (in_force != products.end() && product == in_force->second.job) return {};
   return fail(Code::conflict, "product.stale", flow.with.value_or(""),
-              in_force == products.end() ? "no product is in force that this flow could run with"
-                                         : "the product that this flow runs with is that of job " +
-                                               std::to_string(in_force->second.job) + "; ask again");
+              in_force == products.end() ? "this flow needs a product, but none is in force"
+                                         : "this flow now runs with the product of job " +
+                                               std::to_string(in_force->second.job) + "; try again");
 }
 
 Result<const Ledger::Job*> Ledger::State::open_job(std::uint64_t id) const {
   const auto found = std::find_if(jobs.begin(), jobs.end(), [id](const Job& job) { return job.id == id; });
-  if (found == jobs.end()) return fail(Code::conflict, "job.unknown", std::to_string(id), "no job of that name runs");
+  if (found == jobs.end())
+    return fail(Code::conflict, "job.unknown", std::to_string(id), "no job with this id is running");
   if (found->end) return fail(Code::conflict, "job.ended", std::to_string(id), "this job has ended");
   return &*found;
 }
@@ -54,10 +55,11 @@ Result<void> Ledger::State::may_start(const JobStarted& started) const {
   for (const Job& job : jobs) {
     if (job.end || job.product != flow.makes) continue;
     return fail(Code::conflict, "job.running", shown(started.flow),
-                "job " + std::to_string(job.id) + " makes this product already; wait for it, or cancel it");
+                "job " + std::to_string(job.id) + " is already making this product; wait for it, or cancel it");
   }
   if (started.gives != flow.gives_json) {
-    return fail(Code::refused, "release.form", flow.name, "what is read is not what the flow declares");
+    return fail(Code::refused, "release.form", flow.name,
+                "the data that the job reads does not match the flow's declaration");
   }
   return may_run(flow, &started.run);
 }
@@ -66,8 +68,9 @@ Result<agreement::FlowIndex> Ledger::State::may_finish(std::uint64_t id) const {
   HF_TRY(const Job* const job, open_job(id));
   // What it read was right by the agreement under which it began, and need not be by another.
   if (job->agreement != plan->version) {
-    return fail(Code::refused, "job.agreement", std::to_string(id),
-                "another agreement came into force while the job ran, so its product is not kept; start it again");
+    return fail(
+        Code::refused, "job.agreement", std::to_string(id),
+        "another agreement came into force while the job was running, so its product is discarded; start it again");
   }
   const auto index = find_flow(job->started.flow);
   if (!index) return undeclared(job->started.flow);  // it was not right from its beginning

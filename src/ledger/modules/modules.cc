@@ -26,7 +26,7 @@ std::string module_or_workload(const agreement::Plan& plan, std::string_view nam
 
 tl::unexpected<Error> unknown(std::string_view module) {
   return fail(Code::refused, "module.unknown", shown(module),
-              "no module of this name and hash is submitted, or it was withdrawn");
+              "no module with this name and hash has been submitted, or it was withdrawn");
 }
 
 /// Is `signed_statement` about what the entry says?
@@ -35,12 +35,12 @@ Result<void> says(const agreement::Plan& plan, const SignedStatement& signed_sta
   const sealed::ModuleStatement& statement = signed_statement.statement;
   if (statement.workload.has_value() != (plan.find_workload(event.module) != nullptr)) {
     return fail(Code::refused, "module.statement.other", shown(event.module),
-                statement.workload ? "the statement is about a workload, but this name is a sealed module's"
-                                   : "the statement is about a sealed module, but this name is a workload's");
+                statement.workload ? "the statement is about a workload, but this name belongs to a sealed module"
+                                   : "the statement is about a sealed module, but this name belongs to a workload");
   }
   if (statement.name == event.module && statement.module == event.hash && statement.version == event.version) return {};
   return fail(Code::refused, "module.statement.other", shown(event.module),
-              "the statement is about another module, hash or version than the entry");
+              "the statement's module, hash or version does not match the entry");
 }
 
 /// The parties whose signature stands on the envelope, by the keys of `plan`; sorted.
@@ -73,12 +73,12 @@ Result<SignedStatement> read_statement(const DocumentReader& documents, const Ha
   const std::string where = document_path(DocumentKind::statement, hash);
   auto bytes = documents(DocumentKind::statement, hash);
   if (!bytes && bytes.error().code == Code::not_found) {
-    return fail(Code::not_found, "module.statement.missing", where, "the log has no such statement of a module");
+    return fail(Code::not_found, "module.statement.missing", where, "the log has no such module statement");
   }
   HF_CHECK(bytes);
   if (sha256(*bytes) != hash) {
     return fail(Code::corrupt, "module.statement.forged", where,
-                "the statement is not the one that was recorded: its hash is another");
+                "the statement is not the one that was recorded: its hash differs");
   }
   SignedStatement out;
   HF_TRY(out.envelope, sealed::Envelope::parse(*bytes));
@@ -103,20 +103,20 @@ Result<void> Ledger::State::may_submit(std::string_view party, const ModuleSubmi
   const auto known = submitted.find(event.hash);
   if (known != submitted.end() && known->second.module != event.module) {
     return fail(Code::conflict, "module.name.other", shown(event.module),
-                "this file is submitted as '" + known->second.module + "'; withdraw it there first");
+                "this file is already submitted as '" + known->second.module + "'; withdraw that submission first");
   }
   HF_CHECK(unused(event.module, event.version));
   HF_TRY(const SignedStatement statement, read_statement(documents, event.statement));
   HF_CHECK(says(*plan, statement, event));
   if (known != submitted.end() && known->second.said == statement.said) {
     return fail(Code::conflict, "module.known", shown(event.module),
-                statement.statement.workload ? "this release of the workload is submitted already"
-                                             : "this module is submitted already");
+                statement.statement.workload ? "this release of the workload is already submitted"
+                                             : "this module is already submitted");
   }
   HF_TRY(const auto signed_by, signers(*plan, statement.envelope));
   if (std::find(signed_by.begin(), signed_by.end(), *who) != signed_by.end()) return {};
   return fail(Code::refused, "module.unsigned", shown(party),
-              "the statement does not bear the signature of the party that submits it");
+              "the statement is not signed by the party that submits it");
 }
 
 Result<void> Ledger::State::may_be_shown(std::string_view party, const ModuleShown& event) const {
@@ -144,7 +144,7 @@ Result<void> Ledger::State::may_release(std::string_view party, const ModuleRele
   for (const agreement::PartyIndex signer : signed_by) keys.push_back(plan->parties[signer].key->text());
   if (keys != event.signed_by) {
     return fail(Code::refused, "module.signers.wrong", shown(event.module),
-                "the entry's list of signers is not that of the signatures on the statement");
+                "the entry's list of signers does not match the signatures on the statement");
   }
   for (const agreement::PartyIndex seer : plan->module_seen_by) {
     const std::string& name = plan->parties[seer].name;
@@ -157,8 +157,7 @@ Result<void> Ledger::State::may_release(std::string_view party, const ModuleRele
               event.module + " --release " + std::to_string(event.version));
     }
     return fail(Code::refused, "module.unseen", name,
-                "the agreement wants this party to have been shown the module before it is released: "
-                "holdfast module show");
+                "the agreement requires this party to view the module before it is released: holdfast module show");
   }
   return {};
 }

@@ -14,15 +14,15 @@ Result<void> Ledger::State::may_run(const agreement::Flow& flow, const evidence:
   switch (flow.kind) {
     case agreement::Flow::Kind::gives:
       if (!run) return {};
-      return fail(Code::refused, "release.run", flow.name, "this flow runs no module, and one was run");
+      return fail(Code::refused, "release.run", flow.name, "this flow runs no module, but one was run");
     case agreement::Flow::Kind::run:
       if (run) return runs_in_force(flow, *run);
-      return fail(Code::refused, "release.run", flow.name, "this flow runs a module, and none was run");
+      return fail(Code::refused, "release.run", flow.name, "this flow runs a module, but none was run");
     case agreement::Flow::Kind::aggregate:
       break;
   }
   return fail(Code::refused, "release.aggregate", flow.name,
-              "this flow releases sums over all subjects, and nothing of a single one");
+              "this flow releases only aggregates, not the data of a single subject");
 }
 
 Result<void> Ledger::State::runs_in_force(const agreement::Flow& flow, const evidence::ModuleRun& run) const {
@@ -33,7 +33,7 @@ Result<void> Ledger::State::runs_in_force(const agreement::Flow& flow, const evi
   }
   if (run.module != in_force->hash) {
     return fail(Code::refused, "release.module", flow.name,
-                "what was run is not the module of this name that is in force; ask again");
+                "the module that was run is not the release in force; try again");
   }
   return runs_with(flow, run.product);
 }

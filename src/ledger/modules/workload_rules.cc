@@ -23,7 +23,7 @@ class WorkloadRules {
     }
     if (is_machine_name(started.machine)) return {};
     return fail(Code::invalid, "workload.machine", shown(started.machine),
-                "a machine's name has 1 to 253 letters, digits, '-', '_' and '.'");
+                "a machine's name must have 1 to 253 letters, digits, '-', '_' and '.'");
   }
 
   /// An instance can be stopped after its workload has left the agreement.

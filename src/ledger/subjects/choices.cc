@@ -93,8 +93,8 @@ Result<void> Ledger::State::as_chosen(const agreement::Flow& flow, const Pseudon
   if (flow.needs_consent()) {
     if (choice == Choice::consented) return {};
     return fail(Code::refused, "subject.unconsented", flow.name,
-                "this flow gives only what is held of those who consented to " + flow.use +
-                    ", and this subject has not, or not any more");
+                "this flow releases only the data of subjects who consented to " + flow.use +
+                    ", and this subject has not consented or has withdrawn consent");
   }
   if (choice != Choice::objected || !flow.yields_to_objection()) return {};
   return fail(Code::refused, "subject.objected", flow.name, "the subject objected to " + flow.use + " (GDPR 21)");
@@ -102,8 +102,9 @@ Result<void> Ledger::State::as_chosen(const agreement::Flow& flow, const Pseudon
 
 Result<void> Ledger::State::may_choose(std::string_view use) const {
   if (plan->knows_use(use)) return {};
-  return fail(Code::not_found, "choice.use.unknown", shown(use),
-              "neither Fideslang nor the agreement in force has such a use; a flow's is what stands behind its 'use'");
+  return fail(
+      Code::not_found, "choice.use.unknown", shown(use),
+      "neither Fideslang nor the agreement in force defines this use; a flow's use is the value of its 'use' key");
 }
 
 void Ledger::State::take_choice(const Pseudonym& subject, const std::string& use, Choice choice) {

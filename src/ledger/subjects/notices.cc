@@ -36,11 +36,11 @@ std::uint64_t Notices::count(std::string_view party, std::uint64_t through) cons
 Result<void> Notices::may_acknowledge(std::string_view party, const evidence::NoticesAcknowledged& said) const {
   if (!waiting(party).contains(said.through)) {
     return fail(Code::not_found, "notice.unknown", std::to_string(said.through),
-                "no notice of this number waits for this party; 'holdfast notices list' has those that do");
+                "no notice with this number is pending for this party; 'holdfast notices list' shows the pending ones");
   }
   if (count(party, said.through) == said.notices) return {};
   return fail(Code::conflict, "notice.count", std::to_string(said.through),
-              "another number of notices waits up to this one than the entry says");
+              "the entry's count does not match the number of pending notices up to this one");
 }
 
 void Notices::acknowledge(std::string_view party, std::uint64_t through) {
