@@ -66,14 +66,15 @@ Result<void> Auditor::extends(const evidence::Checkpoint& old, std::string_view 
       std::string(holder) + " has a checkpoint of size " + std::to_string(old.size) + ", signed by the log";
   if (old.size > now.size) {
     find("evidence.rollback", {},
-         sizes + "; the log now shows " + std::to_string(now.size) + " entries: the later ones were taken back" +
+         sizes + "; the log now shows " + std::to_string(now.size) + " entries: the later ones were removed" +
              (source_.is_remote() ? "" : ", or this copy is older: bring it up to date and verify it again"),
          Verdict::inconsistent);
     return {};
   }
   if (old.size == 0 || (old.size == now.size && old.root == now.root)) return {};
   if (old.size == now.size) {
-    find("evidence.split-view", {}, sizes + "; the log shows another root for the same size", Verdict::inconsistent);
+    find("evidence.split-view", {}, sizes + "; the log shows a different root for the same size",
+         Verdict::inconsistent);
     return {};
   }
   auto proof = evidence::consistency_proof(old.size, now.size, served_);
@@ -82,12 +83,12 @@ Result<void> Auditor::extends(const evidence::Checkpoint& old, std::string_view 
   // With tiles that lead to the signed root, it is the history that differs. With damaged ones nothing can be said yet.
   const auto served_root = evidence::root_of(now.size, served_);
   if (served_root && *served_root == now.root) {
-    find("evidence.split-view", {}, sizes + "; the log's present history is not a continuation of it",
+    find("evidence.split-view", {}, sizes + "; the log's current history is not a continuation of it",
          Verdict::inconsistent);
   } else {
     find("evidence.root.wrong", {},
          "the tiles served do not lead to the signed root, so the checkpoint that " + std::string(holder) +
-             " has cannot be joined to it",
+             " has cannot be checked against it",
          Verdict::inconsistent);
   }
   return {};
@@ -123,7 +124,7 @@ void Auditor::compare_tile(const TileId& id, std::span<const Hash> hashes) {
     find(served.error().code == Code::not_found ? "evidence.tile.missing" : "evidence.tile.forged", {},
          id.path() + ": " + served.error().what);
   } else if (!std::equal(hashes.begin(), hashes.end(), served->begin(), served->end())) {
-    find("evidence.tile.forged", {}, id.path() + " does not hold the hashes of the tiles beneath it");
+    find("evidence.tile.forged", {}, id.path() + " does not contain the hashes of the tiles below it");
   }
 }
 
@@ -160,9 +161,11 @@ void Auditor::name_missing(const Bundle& bundle, std::size_t from, std::size_t t
 }
 
 void Auditor::name_slots(const Bundle& bundle, Truth truth) {
-  if (bundle.tile.empty()) find("evidence.tile.missing", {}, bundle.id.path() + " is not served, or not with its size");
+  if (bundle.tile.empty())
+    find("evidence.tile.missing", {}, bundle.id.path() + " is not served, or has the wrong size");
   if (!bundle.tile.empty() && truth == Truth::entries) {
-    find("evidence.tile.forged", {}, bundle.id.path() + " does not hold the hashes of its entries; the tree does");
+    find("evidence.tile.forged", {},
+         bundle.id.path() + " does not contain the hashes of its entries, although the entries match the tree");
   }
   for (std::size_t i = 0; i < bundle.slots.size(); ++i) {
     const Bundle::State state = bundle.slots[i].state;
@@ -175,11 +178,11 @@ void Auditor::name_slots(const Bundle& bundle, Truth truth) {
     name_missing(bundle, from, i + 1);
   }
   if (bundle.trailing) {
-    find("evidence.entry.surplus", bundle.first(), "bytes stand behind this bundle's last entry that make none");
+    find("evidence.entry.surplus", bundle.first(), "this bundle has trailing bytes after its last entry");
   }
   if (bundle.surplus > 0) {
     find("evidence.entry.surplus", bundle.first(),
-         std::to_string(bundle.surplus) + " entries were put into this bundle that are not in the tree");
+         std::to_string(bundle.surplus) + " entries in this bundle are not in the tree");
   }
 }
 
@@ -211,7 +214,7 @@ Result<void> Auditor::judge(std::uint64_t index, const evidence::Entry& entry) {
     }
   }
   if (adopted && ledger_.plan() && ledger_.plan()->log && *ledger_.plan()->log != log_key_) {
-    find("agreement.log.other", index, "the agreement names another key for this log than the one that signs it");
+    find("agreement.log.other", index, "the log key that the agreement names is not the key that signs this log");
   }
   return {};
 }
@@ -243,15 +246,15 @@ Result<void> Auditor::take(const Bundle& bundle) {
 
 void Auditor::give_up(std::uint64_t index) {
   tree_whole_ = false;
-  find("evidence.entry.missing", index, "so much before it is not served that no more was asked for");
+  find("evidence.entry.missing", index, "too many earlier entries are missing, so the rest of the log was not fetched");
 }
 
 Result<void> Auditor::finish() {
   if (options_.listener) options_.listener->on_end(ledger_);
   if (unjudged_ > 0) {
     find("agreement.none", first_unjudged_,
-         (unjudged_ == 1 ? "this entry" : "from here on " + std::to_string(unjudged_) + " entries") +
-             " could not be judged: no agreement was in force");
+         (unjudged_ == 1 ? "this entry" : "starting here, " + std::to_string(unjudged_) + " entries") +
+             " could not be checked: no agreement was in force");
   }
   if (tree_whole_) {
     for (std::size_t level = 1; level < tree_.levels(); ++level) {
@@ -288,8 +291,8 @@ void Auditor::hold_to_witnesses(const Note& checkpoint) {
   if (policy.is_met(by)) return;
   find("witness.quorum", {},
        "the checkpoint must be cosigned by " + policy.text() + ", and lacks " + policy.missing(by) +
-           ". If they are only away it has their cosignatures again when they are back; if not, this may be a history "
-           "that they were never shown");
+           ". If the witnesses are only unreachable, they will cosign when they are back; otherwise this may be a "
+           "history that they were never shown");
 }
 
 Memory Auditor::memory(std::string checkpoint_note) const {

@@ -46,7 +46,7 @@ Split split_leniently(ByteView bundle, std::size_t most) {
 void fill(Bundle::Slot& slot, ByteView entry, Bundle::State state) {
   slot.state = state;
   if (evidence::leaf_of(entry).size() != entry.size()) {
-    slot.malformed = "The leaf holds a line feed, which canonical JSON cannot have.";
+    slot.malformed = "The leaf contains a line feed, which canonical JSON does not allow.";
     return;
   }
   auto decoded = evidence::Entry::decode(entry);
@@ -131,7 +131,7 @@ Result<std::vector<Hash>> fetch_tile(Source& source, const TileId& id) {
   HF_TRY(const Bytes bytes, fetch_wide(source, id, kTileWidth * Hash::kSize, wide));
   const std::size_t wanted = std::size_t{id.width} * Hash::kSize;
   if (bytes.size() != wanted && bytes.size() != kTileWidth * Hash::kSize) {
-    return fail(Code::corrupt, "evidence.tile.forged", id.path(), "the tile has not the size that it must have");
+    return fail(Code::corrupt, "evidence.tile.forged", id.path(), "the tile has the wrong size");
   }
   std::vector<Hash> out(id.width);
   for (std::size_t i = 0; i < out.size(); ++i)

@@ -31,8 +31,8 @@ Hash parties_digest(const std::vector<VerifierKey>& parties) {
 Result<std::optional<Memory>> Memory::load(const std::string& path) {
   const auto corrupt = [&] {
     return fail(Code::invalid, "verify.state.corrupt", path,
-                "this is no state file of an earlier run, or it is damaged; keep it for inquiry, and name another one "
-                "to check the log from its beginning");
+                "this is not a state file from an earlier run, or it is damaged; keep it for investigation, and use a "
+                "new state file to check the log from the beginning");
   };
   std::error_code ignored;
   if (std::filesystem::is_other(path, ignored)) return corrupt();  // a device may have no end

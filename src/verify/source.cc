@@ -57,10 +57,10 @@ class Remote final : public Source {
     }
     if (response->status != 200) {
       return fail(Code::unavailable, "verify.fetch.status", url,
-                  "the log answered with status " + std::to_string(response->status) + problem_of(response->body));
+                  "the log responded with status " + std::to_string(response->status) + problem_of(response->body));
     }
     if (response->body.size() > bytes_max) {
-      return fail(Code::corrupt, "verify.fetch.large", url, "the answer is larger than anything a log has there");
+      return fail(Code::corrupt, "verify.fetch.large", url, "the response is too large to be this file of a log");
     }
     return std::move(response->body);
   }

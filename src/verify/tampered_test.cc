@@ -315,7 +315,7 @@ TEST_F(VerifyAgain, TellsARestoredCopyThatWasServedFromALogThatWasRewritten) {
   write();
   EXPECT_THAT(found(remembering()), ElementsAre("evidence.split-view"));
   EXPECT_EQ(report.verdict, Verdict::inconsistent);
-  EXPECT_THAT(report.findings[0].text, testing::HasSubstr("though it does from all that it showed here before"));
+  EXPECT_THAT(report.findings[0].text, testing::HasSubstr("although it extends everything that was seen here before"));
   EXPECT_THAT(report.findings[0].text, testing::HasSubstr("--forget " + at_copy.log));
   Options without = remembering();
   without.forget = at_copy.log;

@@ -83,7 +83,7 @@ Result<TileTree> TileTree::decode(ByteView raw) {
       if (const auto hash = Hash::from(in.take(Hash::kSize))) out.levels_.back().push_back(*hash);
     }
   }
-  if (!in.done()) return fail(Code::corrupt, "verify.tree.corrupt", "", "the remembered tree cannot be read");
+  if (!in.done()) return fail(Code::corrupt, "verify.tree.corrupt", "", "the tree in the state file cannot be read");
   return out;
 }
 

@@ -23,7 +23,7 @@ Result<std::string> read_checkpoint(Source& source) {
   auto fetched = source.get("checkpoint", kCheckpointBytesMax);
   if (fetched || fetched.error().code != Code::not_found) return fetched;
   return fail(Code::unavailable, "verify.checkpoint.missing", fetched.error().where,
-              "there is no checkpoint, so this is no log; check that the URL or directory is the log's prefix");
+              "there is no checkpoint, so this is not a log; check that the URL or directory is the log's prefix");
 }
 
 /// A checkpoint file, or the checkpoint of a log elsewhere.
@@ -58,7 +58,7 @@ Result<VerifierKey> pinned_key(Source& source, std::uint64_t size, const Options
   };
   if (size == 0) return unknown("the log is empty, so no agreement names its key");
   HF_TRY(const auto first, first_entry(source, size));
-  if (!first) return unknown("the log's first entry, which should name its key, is not there");
+  if (!first) return unknown("the log's first entry, which should name its key, is missing");
   ledger::Ledger ledger(documents_of(source), options.parties);
   HF_CHECK(ledger.admit(*first));
   ledger.apply(0, *first);
@@ -179,7 +179,7 @@ Result<bool> Run::open() {
   }
   if (memory && memory->log_key != key) {
     return fail(Code::invalid, "verify.state.other", options.state_file,
-                "this state file is about a log with another key; name another file for this log");
+                "this state file belongs to a log with a different key; use a separate state file for this log");
   }
   auto checkpoint = evidence::open_checkpoint(note, key);
   if (!checkpoint) {
@@ -202,11 +202,13 @@ Result<void> Run::forget(const std::string& place) {
   for (const auto& seen : memory->elsewhere) places += ", " + seen.first;
   const bool is_last = memory->place == place;
   if (std::erase_if(memory->elsewhere, [&](const auto& seen) { return seen.first == place; }) == 0 && !is_last) {
-    return refused("it never saw the log at " + place + "; it did at " + places);
+    return refused("the state file has no record of the log at " + place + "; it has records for " + places);
   }
   if (!is_last) return {};
   if (memory->elsewhere.empty()) {
-    return refused("it saw the log nowhere else, so nothing would be left of it; take a copy of it from before");
+    return refused(
+        "the state file has no record of the log at any other location, so it would be left empty; use an earlier copy "
+        "of the state file");
   }
   remembered = memory->elsewhere;
   forgotten = true;
@@ -227,18 +229,17 @@ Result<void> Run::hold_to_state(Auditor& auditor) {
     bool is_steady = own != memory->elsewhere.end();
     if (is_steady) {
       HF_TRY(const Checkpoint shown, evidence::open_checkpoint(own->second, key));
-      HF_CHECK(auditor.extends(shown, "the state file, from this very place,"));
+      HF_CHECK(auditor.extends(shown, "the state file, for this same location,"));
       is_steady = report.findings.size() == told + 1;
     }
-    report.findings[told].text =
-        "the state file last saw this log at " + place + ", with " + std::to_string(old.size) +
-        " entries, and the log here does not go on from them" +
-        (is_steady ? ", though it does from all that it showed here before" : "") +
-        ". A copy that was restored to rehearse goes its own way once it is served: " +
-        (is_steady ? "if that was one, run this again with --forget " + place
-                   : "if the log here is one, check it with a state file of its own") +
-        ". If nobody restored one, the log's key has signed two histories: keep the state file and a mirror of "
-        "each as proof";
+    report.findings[told].text = "the state file last saw this log at " + place + ", with " + std::to_string(old.size) +
+                                 " entries, and the log here does not extend them" +
+                                 (is_steady ? ", although it extends everything that was seen here before" : "") +
+                                 ". A copy that was restored for a rehearsal diverges once it is served: " +
+                                 (is_steady ? "if that was such a copy, run this again with --forget " + place
+                                            : "if the log here is such a copy, check it with a separate state file") +
+                                 ". If no copy was restored, the log's key has signed two histories: keep the state "
+                                 "file and a mirror of each as proof";
     return {};
   }
   return {};
@@ -262,7 +263,7 @@ Result<void> Run::audit() {
     auto other = evidence::open_checkpoint(other_note, key);
     if (!other) {
       return fail(Code::invalid, "verify.also.unsigned", holder,
-                  "this checkpoint is not signed by the log's key, so it says nothing of this log; give another "
+                  "this checkpoint is not signed by the log's key, so it proves nothing about this log; give another "
                   "holder's checkpoint or copy of the same log");
     }
     HF_CHECK(auditor.extends(*other, "'" + holder + "'"));
@@ -288,7 +289,7 @@ Result<void> Run::audit() {
 Result<Report> verify(const Options& options) {
   if (options.parties.empty()) {
     return fail(Code::invalid, "verify.parties.none", "",
-                "no party's public key was given; without them nobody can tell who signed the agreement");
+                "no party's public key was given; without the keys, the agreement's signers cannot be identified");
   }
   const auto start = std::chrono::steady_clock::now();
   HF_TRY(const auto source, Source::open(options.log, options.http, options.auditor));

@@ -132,9 +132,9 @@ TEST_F(Verify, TellsWhatTheServerSaysOfItsFault) {
   with.log = server.url("/log");
   const auto told = [&] { return verify(with).error(); };
   EXPECT_EQ(told().slug, "verify.fetch.status");
-  EXPECT_EQ(told().what, "the log answered with status 500: a block is damaged [storage.corrupt]");
+  EXPECT_EQ(told().what, "the log responded with status 500: a block is damaged [storage.corrupt]");
   answer = "[";
-  EXPECT_EQ(told().what, "the log answered with status 500; check that the URL is the log's prefix");
+  EXPECT_EQ(told().what, "the log responded with status 500; check that the URL is the log's prefix");
 }
 
 /// What a log may leave out once the full tile is there (tlog-tiles): the checkpoint is older than the files.
