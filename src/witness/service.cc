@@ -36,13 +36,13 @@ Answer answer_to(Witness& witness, const http::request<http::string_body>& reque
   const bool reads = request.method() == http::verb::get || request.method() == http::verb::head;
   if (path == kAdd) {
     if (request.method() == http::verb::post) return witness.add_checkpoint(request.body());
-    return {405, "checkpoints come by POST\n"};
+    return {405, "send checkpoints with POST\n"};
   }
   if (path == kKey && reads) return {200, witness.key().text() + "\n"};
   if (path.starts_with('/') && path.size() > kCheckpoint.size() && path.ends_with(kCheckpoint) && reads) {
     return witness.checkpoint(path.substr(1, path.size() - 1 - kCheckpoint.size()));
   }
-  return {404, "a witness has POST /add-checkpoint, GET /witness.vkey and GET /ORIGIN-HASH/checkpoint\n"};
+  return {404, "a witness serves only POST /add-checkpoint, GET /witness.vkey and GET /ORIGIN-HASH/checkpoint\n"};
 }
 
 }  // namespace
@@ -79,7 +79,7 @@ struct Service::Impl {
       const auto [broken, read] = co_await http::async_read(*stream, buffer, parser, kNoThrow);
       if (broken && broken != http::error::body_limit) break;
       const auto& request = parser.get();
-      Answer answer = broken ? Answer{413, "a request is at most 256 KiB\n"} : answer_to(witness, request);
+      Answer answer = broken ? Answer{413, "a request can be at most 256 KiB\n"} : answer_to(witness, request);
       http::response<http::string_body> response(static_cast<http::status>(answer.status), request.version());
       response.set(http::field::content_type, beast::string_view(answer.type.data(), answer.type.size()));
       response.keep_alive(!broken && request.keep_alive());
@@ -117,8 +117,9 @@ Result<std::unique_ptr<Service>> Service::create(Witness& witness, const std::st
     if (!error) impl->acceptor.listen(asio::socket_base::max_listen_connections, error);
   }
   if (error) {
-    return fail(Code::unavailable, "server.listen", host + ":" + std::to_string(port),
-                "cannot listen here: " + error.message() + "; stop what has this port, or name another one");
+    return fail(
+        Code::unavailable, "server.listen", host + ":" + std::to_string(port),
+        "cannot listen here: " + error.message() + "; stop the process that uses this port, or choose another port");
   }
   return std::unique_ptr<Service>(new Service(std::move(impl)));
 }

@@ -53,7 +53,7 @@ Result<std::unique_ptr<Witness>> Witness::open(const std::string& folder, Signin
   // Two that did not know of each other would sign two histories.
   if (::flock(lock, LOCK_EX | LOCK_NB) != 0) {
     return fail(Code::conflict, "witness.running", folder,
-                "another witness runs in this folder; each has one of its own, and a key of its own");
+                "another witness is running in this folder; each witness needs its own folder and its own key");
   }
   for (const LogKey& log : logs) out->logs_[log.origin].keys.push_back(log.key);
   for (auto& [origin, log] : out->logs_) {
@@ -80,8 +80,8 @@ Result<void> Witness::load(const std::string& origin, Log& log) const {
   const auto tree = parsed ? Checkpoint::parse(parsed->text) : Result<Checkpoint>(tl::unexpected(parsed.error()));
   if (!tree || tree->origin != origin) {
     return fail(Code::corrupt, "witness.state", log.file,
-                "this is not the checkpoint that was signed last; restore the newest copy of it, for a witness that "
-                "forgets can be shown another history");
+                "this is not the checkpoint that was signed last; restore its newest copy, because a witness that "
+                "loses its state can be shown a different history");
   }
   // The last line is our cosignature. Files of earlier releases have none.
   const bool is_cosigned = parsed->signatures.size() > 1 && key().verifies(parsed->text, parsed->signatures.back());
@@ -100,13 +100,14 @@ Answer Witness::add_checkpoint(std::string_view body) {
   if (!tree) return refusal(400, tree.error().what);
 
   const auto known = logs_.find(tree->origin);
-  if (known == logs_.end()) return refusal(404, "this witness does not know a log of this origin");
+  if (known == logs_.end()) return refusal(404, "this witness does not know a log with this origin");
   Log& log = known->second;
   // Signatures of unknown keys are passed over; one of a known key that does not hold makes the note malformed.
   const auto signed_by = note->verify(log.keys);
-  if (!signed_by || signed_by->empty()) return refusal(403, "no key that this witness knows of the log signed this");
+  if (!signed_by || signed_by->empty())
+    return refusal(403, "the checkpoint is not signed with a key that this witness knows for the log");
 
-  if (request->old_size > tree->size) return refusal(400, "the old size is above the checkpoint's");
+  if (request->old_size > tree->size) return refusal(400, "the old size is larger than the checkpoint's size");
   if (request->old_size != log.last.size) return conflict(log.last.size);
   if (tree->size == log.last.size && tree->root != log.last.root) {
     keep_proof(log, request->checkpoint);
@@ -114,9 +115,8 @@ Answer Witness::add_checkpoint(std::string_view body) {
   }
   const auto joins = evidence::check_consistency(log.last.size, log.last.root, tree->size, tree->root, request->proof);
   if (!joins) {
-    notice_(tree->origin + ": a checkpoint over " + std::to_string(tree->size) +
-            " entries does not go on from the one over " + std::to_string(log.last.size) +
-            " that was signed last, by the proof that came with it: " + joins.error().what);
+    notice_(tree->origin + ": a checkpoint of " + std::to_string(tree->size) + " entries does not extend the one of " +
+            std::to_string(log.last.size) + " that was signed last, according to its proof: " + joins.error().what);
     return refusal(422, joins.error().what);
   }
 
@@ -124,8 +124,8 @@ Answer Witness::add_checkpoint(std::string_view body) {
   if (tree->size != log.last.size || log.last.note.empty()) {
     // On disk before the signature leaves: what a crash forgets would let the log go back.
     if (const auto kept = write_file(log.file, seen.note + seen.cosignature, 0644); !kept) {
-      notice_("nothing is signed: " + kept.error().text());
-      return refusal(500, "the witness cannot write down what it signs");
+      notice_("the checkpoint was not cosigned: " + kept.error().text());
+      return refusal(500, "the witness cannot store the checkpoint");
     }
   }
   log.last = std::move(seen);
@@ -138,10 +138,8 @@ void Witness::keep_proof(const Log& log, const std::string& other) const {
   const std::string path = log.file + ".two-histories";
   if (log.last.note.empty() || ::access(path.c_str(), F_OK) == 0) return;
   const auto kept = write_file(path, log.last.note + "\n" + other, 0644);
-  notice_(
-      "THIS LOG SHOWS TWO HISTORIES. Two checkpoints of one size that it signed, and that cannot both be true, are "
-      "kept in " +
-      path + (kept ? "" : ", or would be: " + kept.error().text()));
+  notice_("THIS LOG SHOWS TWO HISTORIES. It signed two conflicting checkpoints of the same size. They are kept in " +
+          path + (kept ? "" : "; however, the file could not be written: " + kept.error().text()));
 }
 
 Answer Witness::checkpoint(std::string_view origin_or_hash) const {

@@ -16,11 +16,10 @@ constexpr unsigned kConflictsMax = 4;
 
 /// The witness saw something that this log's own tree does not hold.
 tl::unexpected<Error> other_history(const std::string& name, std::string what) {
-  return fail(
-      Code::corrupt, "witness.history", name,
-      std::move(what) +
-          ". Either an older copy of the store was restored, or another server signs with this log's key; find out "
-          "which before anything else");
+  return fail(Code::corrupt, "witness.history", name,
+              std::move(what) +
+                  ". Either an older copy of the store was restored, or another server signs with this log's key; find "
+                  "out which before you do anything else");
 }
 
 bool is_other_history(const Error& error) { return error.slug == "witness.history"; }
@@ -58,7 +57,7 @@ Rounds::~Rounds() {
     const std::lock_guard lock(mutex_);
     stopping_ = true;
     const auto end = [](Sight& sight) {
-      sight.result = fail(Code::unavailable, "witness.away", "", "the server is stopping; ask again", 1);
+      sight.result = fail(Code::unavailable, "witness.away", "", "the server is stopping; try again", 1);
       return true;
     };
     give_back(now_, end);
@@ -117,13 +116,13 @@ Error Rounds::away_error(const WitnessPolicy* policy) const {
   };
   for (const WitnessPolicy::Witness& witness : policy ? policy->witnesses : std::vector<WitnessPolicy::Witness>()) {
     const Peer* const peer = find(witness.key);
-    if (!peer) add(witness.name, "holdfast.yaml has no address of it");
+    if (!peer) add(witness.name, "holdfast.yaml has no address for it");
     if (peer && peer->away) add(witness.name, std::string(peer->away->slug));
   }
   return {Code::unavailable, "witness.away", "",
-          "nothing leaves here before witnesses have seen its entry, and too many are away: waiting for " +
+          "data is released only after witnesses have cosigned its entry, and too many are unreachable: waiting for " +
               (who.empty() ? std::string("all of them") : who) +
-              (policy ? "; the agreement wants " + policy->text() : std::string()),
+              (policy ? "; the agreement requires " + policy->text() : std::string()),
           static_cast<int>(std::max<std::int64_t>(1, options_.retry.count() / 1000))};
 }
 
@@ -272,17 +271,17 @@ Rounds::Reply Rounds::exchange(Peer& peer, fetch::HttpClient& client, const Roun
       return signature;
     }
     return fail(Code::corrupt, "witness.answer", name,
-                "it answered without a cosignature that holds; is its key the one in holdfast.yaml?");
+                "it responded without a valid cosignature; check its key in holdfast.yaml");
   }
   if (answer.status == 422) {
-    return other_history(
-        name, "it has seen " + std::to_string(peer.known) + " entries of this log from which this one does not go on");
+    return other_history(name, "it has seen " + std::to_string(peer.known) +
+                                   " entries under this log's name, and this log does not extend them");
   }
   return fail(Code::unavailable, "witness.refused", name,
-              "it answered " + std::to_string(answer.status) +
+              "it returned " + std::to_string(answer.status) +
                   (answer.status == 404 || answer.status == 403
                        ? ": it does not know this log; give its operator " + log_.key().text()
-                       : "; its operator can see why"));
+                       : "; ask its operator for the reason"));
 }
 
 Rounds::Reply Rounds::on_throttled(Peer& peer, const fetch::Response& answer) const {
@@ -290,7 +289,7 @@ Rounds::Reply Rounds::on_throttled(Peer& peer, const fetch::Response& answer) co
   if (peer.pace.stalled() <= options_.patience) return std::nullopt;
   const auto stalled = std::chrono::duration_cast<std::chrono::seconds>(peer.pace.stalled());
   return fail(Code::unavailable, "witness.refused", peer.address.key.name(),
-              "it answered " + std::to_string(answer.status) + " and accepts no request for " +
+              "it returned " + std::to_string(answer.status) + " and accepts no request for " +
                   std::to_string(stalled.count()) + " s or more; ask its operator for a higher rate limit");
 }
 
@@ -303,8 +302,8 @@ Rounds::Reply Rounds::on_conflict(Peer& peer, std::string_view body) {
   const auto read = std::from_chars(body.data(), body.data() + body.size(), size);
   if (read.ec != std::errc{} || read.ptr != body.data() + body.size()) {
     return other_history(name,
-                         "possible fork: it answered 409 without a size, as witnesses do that have cosigned another "
-                         "root for this log");
+                         "possible fork: it returned 409 without a size, as a witness does when it has cosigned a "
+                         "different root for this log");
   }
   if (size == peer.known) {
     return other_history(name, "it has seen another log of " + std::to_string(size) + " entries under this name");
@@ -312,7 +311,8 @@ Rounds::Reply Rounds::on_conflict(Peer& peer, std::string_view body) {
   peer.known = size;
   if (++peer.conflicts < kConflictsMax) return std::nullopt;
   peer.conflicts = 0;
-  return fail(Code::unavailable, "witness.refused", name, "each time it names another size; is it one witness?");
+  return fail(Code::unavailable, "witness.refused", name,
+              "it reports a different size each time; check that its address leads to a single witness");
 }
 
 /// Once for each failure of another kind.
