@@ -14,13 +14,13 @@ constexpr milliseconds kIdleCpuMax{200};
 constexpr milliseconds kIdleLook{1000};
 
 Error stopped() {
-  return {Code::unavailable, "sealed.pool.stopped", "", "sealed modules are being stopped; ask again later", 1};
+  return {Code::unavailable, "sealed.pool.stopped", "", "sealed modules are being stopped; try again later", 1};
 }
 
 tl::unexpected<Error> weak(std::uint32_t missing) {
   return fail(Code::refused, "sealed.jail.weak", "",
-              "this machine does not give sealed modules: " + layer_names(missing) +
-                  "; 'holdfast doctor' says more, and the configuration says what is required");
+              "this machine lacks sandbox layers that sealed modules require: " + layer_names(missing) +
+                  "; run 'holdfast doctor' for details. The configuration sets which layers are required");
 }
 
 /// What a worker gets to start and compile, in time of its own: on a busy machine a good module is no slower a one. One
@@ -48,7 +48,8 @@ Result<WorkerProcess> start_jailed(const std::string& program, TrusteeRing& ring
   for (;;) {
     const WorkerState state = ring.state();
     if (state.stage == ring::Stage::failed) {
-      return fail(Code::unavailable, "sealed.worker.start", "", "a worker for sealed modules: " + state.problem);
+      return fail(Code::unavailable, "sealed.worker.start", "",
+                  "a worker for sealed modules failed to start: " + state.problem);
     }
     if (state.stage != ring::Stage::starting) {
       if (const std::uint32_t missing = required_layers & ~state.layers; missing != 0) return weak(missing);
@@ -58,7 +59,7 @@ Result<WorkerProcess> start_jailed(const std::string& program, TrusteeRing& ring
       return fail(Code::unavailable, "sealed.worker.start", "", "a worker for sealed modules " + process.end());
     }
     if (patience.ends_for(process)) {
-      return fail(Code::unavailable, "sealed.worker.start", "", "a worker for sealed modules does not come up");
+      return fail(Code::unavailable, "sealed.worker.start", "", "a worker for sealed modules did not start in time");
     }
     ring.wait_stage(state.stage, kTick);
   }
@@ -73,12 +74,11 @@ Result<WorkerProcess> start_ready(const std::string& program, TrusteeRing& ring,
     const WorkerState state = ring.state();
     if (state.stage == ring::Stage::ready) return process;
     if (state.stage == ring::Stage::failed) {
-      return fail(Code::invalid, "sealed.module.rejected", "",
-                  "the engine does not take this module: " + state.problem);
+      return fail(Code::invalid, "sealed.module.rejected", "", "the engine rejected this module: " + state.problem);
     }
     if (!process.alive()) {
       return fail(Code::invalid, "sealed.module.rejected", "",
-                  "the engine broke while it compiled this module: worker " + process.end());
+                  "the engine crashed while compiling this module: worker " + process.end());
     }
     if (patience.ends_for(process)) {
       return fail(Code::invalid, "sealed.module.rejected", "", "this module takes too long to compile");
@@ -123,12 +123,12 @@ void Crew::submit(std::vector<Pool::Job> jobs) {
           job.request.run_max.count() <= 0 || job.request.run_max > std::chrono::hours(1)) {
         refused.emplace_back(std::move(job.done),
                              Error{Code::invalid, "sealed.request.too_large", "",
-                                   "its input, output or time is more than workers are set up for"});
+                                   "the run's input, output or time exceeds the workers' configured limits"});
       } else if (stopping_) {
         refused.emplace_back(std::move(job.done), stopped());
       } else if (waiting_.size() >= options_.queue_max) {
         refused.emplace_back(std::move(job.done), Error{Code::exhausted, "sealed.queue.full", "",
-                                                        "too many requests wait for this module", 1});
+                                                        "too many requests are waiting for this module", 1});
       } else {
         waiting_.push_back(std::move(job));
         if (Post* post = idlest(); post != nullptr) fill(*post);
@@ -230,7 +230,8 @@ Result<void> Crew::serve(Post& post, const WorkerProcess& process) {
     } else if (!idle || Clock::now() - idle->first > kIdleLook) {
       const auto cpu = process.cpu_time();
       if (idle && cpu - idle->second > kIdleCpuMax) {
-        return fail(Code::internal, "sealed.worker.lied", "", "a worker computed with nothing to do; it is replaced");
+        return fail(Code::internal, "sealed.worker.lied", "",
+                    "a worker used processor time while idle, and is being replaced");
       }
       idle.emplace(Clock::now(), cpu);
     }
@@ -267,14 +268,15 @@ Result<bool> Crew::take_answers(Post& post) {
 
 Result<void> Crew::judge(Post& post, const WorkerProcess& process) {
   if (!process.alive()) {
-    return fail(Code::internal, "sealed.worker.died", "", "the worker died while it ran this module; it is replaced");
+    return fail(Code::internal, "sealed.worker.died", "",
+                "the worker died while running this module, and is being replaced");
   }
   const std::scoped_lock lock(mutex_);
   if (post.in_flight.empty()) return {};
   const auto limit = post.in_flight.front().request.run_max + options_.grace;
   if (Clock::now() - post.first_since <= limit) return {};
   return fail(Code::internal, "sealed.worker.overstayed", "",
-              "the worker did not answer in time, and was killed; it is replaced");
+              "the worker did not respond in time and was killed; it is being replaced");
 }
 
 /// The worker is gone. What it was at fails; what only waited behind that waits again, before all others.

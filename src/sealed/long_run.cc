@@ -21,8 +21,8 @@ Result<LongRun> LongRun::start(const LongRunOptions& options, ByteView module, B
 Result<void> LongRun::append(ByteView piece) {
   if (piece.size() > input_bytes_max_ - input_bytes_) {
     return fail(Code::exhausted, "sealed.input.large", "",
-                "what this module reads is more than " + std::to_string(input_bytes_max_) +
-                    " bytes together; let it read less, or raise the bound in the configuration");
+                "this module's input exceeds " + std::to_string(input_bytes_max_) +
+                    " bytes in total; reduce what it reads, or raise the limit in the configuration");
   }
   ring_.put(input_bytes_, piece);
   input_bytes_ += piece.size();
@@ -41,7 +41,7 @@ Result<Answer> LongRun::run(const Request& request, const std::function<bool()>&
       return fail(Code::internal, "sealed.worker.died", "", "the worker died while it ran this module");
     }
     if (Clock::now() > until) {
-      return fail(Code::internal, "sealed.worker.overstayed", "", "the worker did not answer in time, and was killed");
+      return fail(Code::internal, "sealed.worker.overstayed", "", "the worker did not respond in time and was killed");
     }
     if (!go_on()) return fail(Code::conflict, "sealed.run.stopped", "", "the run was stopped");
     ring_.wait(kPollEvery);

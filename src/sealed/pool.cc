@@ -37,7 +37,7 @@ Result<void> Pool::add(const Hash& name, Bytes module, Bytes context) {
   {
     const std::unique_lock lock(mutex_);
     if (crews_.contains(name)) {
-      return fail(Code::conflict, "sealed.module.known", to_hex(name.view()), "this module is loaded already");
+      return fail(Code::conflict, "sealed.module.known", to_hex(name.view()), "this module is already loaded");
     }
     const auto first_core = static_cast<unsigned>(crews_.size() * options_.workers_per_module);
     crew = std::make_shared<Crew>(options_, std::move(module), std::move(context), first_core);

@@ -30,7 +30,7 @@ T read_once(const std::uint8_t* at) {
 
 tl::unexpected<Error> lied(const char* about) {
   return fail(Code::internal, "sealed.worker.lied", "",
-              std::string("a worker wrote ") + about + " that cannot be; it is replaced");
+              std::string("a worker returned an invalid ") + about + ", and is being replaced");
 }
 
 }  // namespace
@@ -47,7 +47,7 @@ Result<TrusteeRing> TrusteeRing::create(const ring::Shape& shape, const WorkerSe
   }
   if (base == MAP_FAILED) {
     return fail(Code::unavailable, "sealed.ring.memory", "",
-                std::string("no shared memory for a worker's ring: ") + std::strerror(errno));
+                std::string("cannot allocate shared memory for a worker: ") + std::strerror(errno));
   }
   ::madvise(base, bytes, MADV_DONTDUMP);
   out.shape_ = shape;
@@ -136,7 +136,7 @@ Result<std::optional<Answer>> TrusteeRing::collect() {
   const std::uint32_t sequence = collected_.load();
   const std::uint32_t answered = header_->completed.load(std::memory_order_acquire) - sequence;
   if (answered == 0) return std::optional<Answer>();
-  if (answered > in_flight()) return lied("a count of answers");
+  if (answered > in_flight()) return lied("response count");
   HF_TRY(auto answer, read_answer(sequence));
   collected_.store(sequence + 1);
   return std::optional(std::move(answer));
@@ -146,17 +146,17 @@ Result<Answer> TrusteeRing::read_answer(std::uint32_t sequence) {
   const Promise promise = promises_[sequence & (shape_.slots - 1)];
   std::uint8_t* at = slot(sequence);
   const auto head = read_once<ring::ResponseHead>(at + ring::kResponseOffset);
-  if (head.sequence != sequence) return lied("an answer to another request");
-  if (head.ending >= ring::kEndings || head.trap >= ring::kTraps || head.log_cut > 1) return lied("an ending");
-  if (head.output_bytes > promise.output_bytes_max) return lied("an output");
-  if (head.log_bytes > shape_.log_bytes_max) return lied("a log");
+  if (head.sequence != sequence) return lied("sequence number");
+  if (head.ending >= ring::kEndings || head.trap >= ring::kTraps || head.log_cut > 1) return lied("run status");
+  if (head.output_bytes > promise.output_bytes_max) return lied("output size");
+  if (head.log_bytes > shape_.log_bytes_max) return lied("log size");
   Answer out;
   out.ending = static_cast<Ending>(head.ending);
   out.trap = static_cast<Trap>(head.trap);
   out.exit_code = head.exit_code;
   out.log_cut = head.log_cut == 1;
   out.took = std::chrono::microseconds(head.run_us);
-  if ((out.ending == Ending::trapped) != (out.trap != Trap::none)) return lied("a trap");
+  if ((out.ending == Ending::trapped) != (out.trap != Trap::none)) return lied("trap code");
   std::uint8_t* output = at + ring::output_offset(shape_);
   std::uint8_t* log = at + ring::log_offset();
   if (out.good()) out.output.assign(reinterpret_cast<const char*>(output), head.output_bytes);

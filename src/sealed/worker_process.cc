@@ -26,7 +26,7 @@ constexpr timeval kSendTimeout{10, 0};
 constexpr int kAboveWorkersFds = 10;
 
 tl::unexpected<Error> not_started(const std::string& why) {
-  return fail(Code::unavailable, "sealed.worker.start", "", "a worker for sealed modules does not start: " + why);
+  return fail(Code::unavailable, "sealed.worker.start", "", "a worker for sealed modules failed to start: " + why);
 }
 
 std::string errno_text() { return std::strerror(errno); }
@@ -100,7 +100,7 @@ Result<WorkerProcess> WorkerProcess::start(const std::string& program, int ring_
   int status = 0;
   while (::waitpid(first, &status, 0) < 0 && errno == EINTR) {
   }
-  if (!named) return not_started(program + " ended before it had begun");
+  if (!named) return not_started(program + " exited during startup");
   out.pid_ = pid;
   out.pidfd_ = static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
   if (out.pidfd_ < 0) return not_started(errno_text());
@@ -125,7 +125,7 @@ Result<void> WorkerProcess::send_module(ByteView module, ByteView context) {
     while (!part.empty()) {
       const ssize_t sent = ::send(control_, part.data(), part.size(), MSG_NOSIGNAL);
       if (sent < 0 && errno == EINTR) continue;
-      if (sent <= 0) return not_started("it does not take its module: " + errno_text());
+      if (sent <= 0) return not_started("the module could not be sent to it: " + errno_text());
       part.remove_prefix(static_cast<std::size_t>(sent));
     }
   }
@@ -152,7 +152,7 @@ std::string WorkerProcess::end() {
   }
   ::close(std::exchange(pidfd_, -1));
   pid_ = -1;
-  return (how.si_code == CLD_EXITED ? "exited with " : "killed by signal ") + std::to_string(how.si_status);
+  return (how.si_code == CLD_EXITED ? "exited with " : "was killed by signal ") + std::to_string(how.si_status);
 }
 
 }  // namespace holdfast::sealed

@@ -219,10 +219,10 @@ class FrameReader {
   }
 
   static const char* why_not(FieldType type, bool there) {
-    if (!there) return " is marked as without a value, and has one";
+    if (!there) return " is marked as having no value, but has one";
     const bool texts = type == FieldType::text || type == FieldType::text_list;
-    return texts ? " has a text that is not UTF-8, or has a control character other than tab and line feed; a carriage "
-                   "return, as in \\r\\n, is one"
+    return texts ? " has text that is not UTF-8, or has a control character other than tab and line feed, such as the "
+                   "carriage return in \\r\\n"
                  : " has a value that is out of bounds for its type";
   }
 
@@ -268,7 +268,7 @@ Result<FrameView> read_frame(ByteView frame) {
   if (auto out = reader.read()) return std::move(*out);
   if (!reader.why().empty()) return fail(Code::invalid, "sealed.frame.malformed", reader.where(), reader.why());
   return fail(Code::invalid, "sealed.frame.malformed", reader.where(),
-              "the bytes are no frame of records as docs/sealed-modules.md describes it");
+              "the bytes are not a frame of records as described in docs/sealed-modules.md");
 }
 
 }  // namespace holdfast::sealed

@@ -32,7 +32,7 @@ bool is_sized(FieldType type) {
 }
 
 tl::unexpected<Error> too_large() {
-  return fail(Code::exhausted, "sealed.frame.large", "", "the records of one frame come to more than 1 GiB");
+  return fail(Code::exhausted, "sealed.frame.large", "", "the records of one frame exceed 1 GiB");
 }
 
 /// Appends arrays at aligned offsets.
@@ -60,7 +60,7 @@ class Placer {
 Result<FrameWriter> FrameWriter::create(std::vector<TableShape> tables) {
   const auto bad = [] {
     return fail(Code::invalid, "sealed.frame.shape", "",
-                "a frame has 1 to 64 tables of 1 to 1024 columns, with different names of 1 to 64 bytes");
+                "a frame must have 1 to 64 tables of 1 to 1024 columns, with distinct names of 1 to 64 bytes");
   };
   if (tables.empty() || tables.size() > kFrameTablesMax) return bad();
   FrameWriter out;

@@ -47,12 +47,13 @@ class Admission {
 
   Result<ModuleReport> read() {
     if (file_.size() > bounds_.file_bytes_max) {
-      return large(fmt::format("the file has {} bytes, and {} are allowed", file_.size(), bounds_.file_bytes_max));
+      return large(
+          fmt::format("the file has {} bytes, but at most {} are allowed", file_.size(), bounds_.file_bytes_max));
     }
     using namespace std::string_view_literals;
     if (file_.substr(0, 8) != "\0asm\1\0\0\0"sv) {
       return holdfast::fail(Code::invalid, "sealed.module.format", "",
-                            "not a WebAssembly module of version 1; components and text are none");
+                            "not a WebAssembly module of version 1; components and the text format are not supported");
     }
     out_.hash = sha256(file_);
     out_.size_bytes = file_.size();
@@ -62,10 +63,10 @@ class Admission {
       const std::uint32_t size = in.u32();
       const std::size_t at = in.position();
       const ByteView body = in.take(size);
-      if (!in.ok()) return malformed("file", at, "a section is cut off");
+      if (!in.ok()) return malformed("file", at, "a section is truncated");
       HF_CHECK(section(id, body, at));
     }
-    if (!in.ok()) return malformed("file", in.position(), "a section is cut off");
+    if (!in.ok()) return malformed("file", in.position(), "a section is truncated");
     HF_CHECK(whole());
     return std::move(out_);
   }
@@ -84,16 +85,17 @@ class Admission {
 
   Result<void> section(std::uint8_t id, ByteView body, std::size_t at) {
     if (id >= kSectionNames.size()) {
-      return feature(fmt::format("a section of kind {} at byte {}: exceptions and proposals are not run here", id, at));
+      return feature(fmt::format(
+          "a section of kind {} at byte {}: exceptions and other WebAssembly proposals are not supported", id, at));
     }
     if (id != custom) {
-      if (kOrder[id] <= last_) return malformed(kSectionNames[id], at, "the section is out of order or there twice");
+      if (kOrder[id] <= last_) return malformed(kSectionNames[id], at, "the section is out of order or duplicated");
       last_ = kOrder[id];
     }
     WasmReader in(body, at);
     HF_CHECK(read_section(static_cast<Section>(id), in));
     if (!in.done()) {
-      return malformed(kSectionNames[id], in.position(), "the section is cut off, too long, or holds what none may");
+      return malformed(kSectionNames[id], in.position(), "the section is truncated, too long, or has invalid content");
     }
     return {};
   }
@@ -119,9 +121,9 @@ class Admission {
       case exports:
         return read_exports(in);
       case start:
-        return holdfast::fail(Code::invalid, "sealed.module.start",
-                              fmt::format("section start, byte {}", in.position()),
-                              "a function would run before _start; a command has none");
+        return holdfast::fail(
+            Code::invalid, "sealed.module.start", fmt::format("section start, byte {}", in.position()),
+            "the module has a start function, which would run before _start; a WASI command must not have one");
       case element:
         return read_elements(in), Result<void>();
       case code:
@@ -211,13 +213,13 @@ class Admission {
         default:
           in.fail();
       }
-      if (flags > 1) return feature("an imported memory that is shared or of 64 bits is not run here");
+      if (flags > 1) return feature("shared and 64-bit imported memories are not supported");
       if (!in.ok()) break;
       const auto call = std::ranges::find(kWasiCalls, next.name, &WasiCall::name);
       if (next.module != kWasiModule || call == kWasiCalls.end()) {
         wrong += fmt::format("{}{}.{}", wrong.empty() ? "" : ", ", printable(next.module), printable(next.name));
       } else if (call->signature != next.signature) {
-        wrong += fmt::format("{}{} as {} (it is {})", wrong.empty() ? "" : ", ", call->name, next.signature,
+        wrong += fmt::format("{}{} as {} (expected {})", wrong.empty() ? "" : ", ", call->name, next.signature,
                              call->signature);
       }
       out_.imports.push_back(std::move(next));
@@ -243,7 +245,7 @@ class Admission {
   Result<void> read_functions(WasmReader& in) {
     const std::uint32_t count = in.count();
     if (count > bounds_.functions_max) {
-      return large(fmt::format("{} functions, and {} are allowed", count, bounds_.functions_max));
+      return large(fmt::format("{} functions, but at most {} are allowed", count, bounds_.functions_max));
     }
     for (std::uint32_t left = count; left > 0 && in.ok(); --left) add_function(in, in.u32());
     out_.functions = count;
@@ -256,10 +258,10 @@ class Admission {
       if (const std::uint8_t element = in.byte(); element != 0x70 && element != 0x6f) in.fail();
       std::uint8_t flags = 0;
       out_.table_elements += limits(in, flags).min;
-      if (flags > 1) return feature("a shared table or one of 64 bits is not run here");
+      if (flags > 1) return feature("shared and 64-bit tables are not supported");
       if (out_.table_elements > bounds_.table_elements_max) {
-        return large(
-            fmt::format("tables of {} elements, and {} are allowed", out_.table_elements, bounds_.table_elements_max));
+        return large(fmt::format("tables of {} elements, but at most {} are allowed", out_.table_elements,
+                                 bounds_.table_elements_max));
       }
     }
     return {};
@@ -272,12 +274,14 @@ class Admission {
       const Limits pages = limits(in, flags);
       if (flags > 1) {
         return holdfast::fail(Code::invalid, "sealed.module.memory", "section memory",
-                              flags > 3 ? "a memory of 64 bits is not run here"
-                                        : "a shared memory is for threads, and a sealed module has one");
+                              flags > 3
+                                  ? "64-bit memories are not supported"
+                                  : "shared memories are not supported, because a sealed module has only one thread");
       }
-      if (!in.ok() || pages.min > 65'536) return malformed("memory", in.position(), "the limits of the memory");
+      if (!in.ok() || pages.min > 65'536)
+        return malformed("memory", in.position(), "the memory's limits are not valid");
       if (pages.min > bounds_.memory_pages_max) {
-        return large(fmt::format("the module begins with {} pages of 64 KiB, and {} are allowed", pages.min,
+        return large(fmt::format("the module begins with {} pages of 64 KiB, but at most {} are allowed", pages.min,
                                  bounds_.memory_pages_max));
       }
       out_.memory_pages = pages.min;
@@ -304,10 +308,11 @@ class Admission {
       if (!in.ok() || kind >= kKinds.size()) return in.fail(), Result<void>();
       const std::array<std::size_t, 4> there{function_types_.size(), tables_, memories_, globals_};
       if (index >= there[kind]) {
-        return malformed("export", in.position(), fmt::format("'{}' leads nowhere", printable(name)));
+        return malformed("export", in.position(),
+                         fmt::format("'{}' refers to an item that does not exist", printable(name)));
       }
       if (!names.insert(name).second) {
-        return malformed("export", in.position(), fmt::format("'{}' is there twice", printable(name)));
+        return malformed("export", in.position(), fmt::format("'{}' is exported twice", printable(name)));
       }
       if (name == "_start") start_ = kind == 0 && types_[function_types_[index]] == ":";
       if (name == "memory" && kind == 2) memory_exported_ = true;
@@ -337,7 +342,8 @@ class Admission {
   Result<void> read_code(WasmReader& in) {
     out_.code_bytes = in.left();
     if (out_.code_bytes > bounds_.code_bytes_max) {
-      return large(fmt::format("{} bytes of code, and {} are allowed", out_.code_bytes, bounds_.code_bytes_max));
+      return large(
+          fmt::format("{} bytes of code, but at most {} are allowed", out_.code_bytes, bounds_.code_bytes_max));
     }
     bodies_ = in.count(2);
     for (std::uint32_t left = bodies_; left > 0 && in.ok(); --left) {
@@ -346,7 +352,8 @@ class Admission {
       if (!in.ok() || size < 2 || body.back() != 0x0b) return in.fail(), Result<void>();
       out_.largest_function_bytes = std::max(out_.largest_function_bytes, size);
       if (size > bounds_.function_bytes_max) {
-        return large(fmt::format("a function of {} bytes, and {} are allowed", size, bounds_.function_bytes_max));
+        return large(
+            fmt::format("a function of {} bytes, but at most {} are allowed", size, bounds_.function_bytes_max));
       }
     }
     return {};
@@ -367,19 +374,20 @@ class Admission {
 
   /// What only the sections together show.
   Result<void> whole() {
-    if (bodies_ != out_.functions) return malformed("code", file_.size(), "not as many bodies as functions");
-    if (data_count_ && *data_count_ != segments_) return malformed("data", file_.size(), "not as many as announced");
+    if (bodies_ != out_.functions)
+      return malformed("code", file_.size(), "the number of function bodies does not match the number of functions");
+    if (data_count_ && *data_count_ != segments_)
+      return malformed("data", file_.size(), "the number of data segments does not match the data count section");
     const bool imports_memory =
         std::ranges::any_of(out_.imports, [](const ModuleImport& i) { return i.signature == "memory"; });
     if (memories_ != 1 || !memory_exported_ || imports_memory) {
       return holdfast::fail(Code::invalid, "sealed.module.memory", "",
-                            "a sealed module has exactly one memory, its own, and exports it as 'memory'");
+                            "a sealed module must define exactly one memory and export it as 'memory'");
     }
     if (!start_) {
-      return holdfast::fail(
-          Code::invalid, "sealed.module.start", "",
-          "a sealed module is a WASI command: it exports the function '_start' without parameters and "
-          "results; with clang, link it as a program, not with -mexec-model=reactor");
+      return holdfast::fail(Code::invalid, "sealed.module.start", "",
+                            "a sealed module must be a WASI command that exports the function '_start' without "
+                            "parameters or results; with clang, link it as a program, not with -mexec-model=reactor");
     }
     return {};
   }

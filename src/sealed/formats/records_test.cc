@@ -133,7 +133,7 @@ TEST(Records, AValueThatCannotBeIsToldWithItsRow) {
   ASSERT_FALSE(text);
   EXPECT_EQ(text.error().slug, "sealed.frame.malformed");
   EXPECT_EQ(text.error().where, "views, column 'c0'");
-  EXPECT_THAT(text.error().what, testing::StartsWith("row 0 has a text that is not UTF-8, or has a control character"));
+  EXPECT_THAT(text.error().what, testing::StartsWith("row 0 has text that is not UTF-8, or has a control character"));
 }
 
 /// A byte that is changed is refused or changes what is read: nothing hides beside the values.

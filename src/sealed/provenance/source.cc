@@ -46,17 +46,17 @@ Result<Hash> subtree(const std::vector<Hash>& leaves, unsigned level, std::uint6
 
 Result<SourceTree> SourceTree::create(std::vector<SourceFile> files, const Key256& secret) {
   if (files.empty() || files.size() > kSourceFilesMax) {
-    return fail(Code::invalid, "sealed.source.large", "",
-                fmt::format("a source tree has 1 to {} files, and this one {}", kSourceFilesMax, files.size()));
+    return fail(
+        Code::invalid, "sealed.source.large", "",
+        fmt::format("a source tree must have 1 to {} files, but this one has {}", kSourceFilesMax, files.size()));
   }
   std::ranges::sort(files, {}, &SourceFile::path);
   SourceTree out;
   for (const SourceFile& file : files) {
     const bool twice = !out.salts_.empty() && files[out.salts_.size() - 1].path == file.path;
     if (!is_path(file.path) || twice) {
-      return fail(
-          Code::invalid, "sealed.source.path", is_utf8(file.path) ? file.path : "",
-          twice ? "the path is there twice" : "not a relative path in UTF-8 of at most 4096 bytes without '..'");
+      return fail(Code::invalid, "sealed.source.path", is_utf8(file.path) ? file.path : "",
+                  twice ? "the path appears twice" : "not a relative path in UTF-8 of at most 4096 bytes without '..'");
     }
     out.salts_.push_back(salt_of(secret, file.path));
     out.leaves_.push_back(leaf_of(file, out.salts_.back()));
@@ -86,8 +86,8 @@ Result<SourceOpening> SourceTree::open(std::string_view path) const {
 Result<void> check_opening(const SourceOpening& opening, const SourceCommitment& commitment) {
   const auto wrong = [](std::string what) { return fail(Code::invalid, "sealed.opening.wrong", "", std::move(what)); };
   if (opening.files != commitment.files) {
-    return wrong(
-        fmt::format("the opening is of a tree of {} files, and {} were committed to", opening.files, commitment.files));
+    return wrong(fmt::format("the opening is for a tree of {} files, but the commitment covers {}", opening.files,
+                             commitment.files));
   }
   if (!is_path(opening.file.path) || !evidence::check_inclusion(leaf_of(opening.file, opening.salt), opening.index,
                                                                 opening.files, commitment.root, opening.proof)) {

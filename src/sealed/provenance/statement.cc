@@ -32,21 +32,25 @@ tl::unexpected<Error> bad_envelope(std::string what) {
 
 Result<void> check(const ModuleStatement& statement) {
   if (!is_release_name(statement.name)) {
-    return bad_statement("subject.name", "a module's name has a-z, 0-9 and '-', begins with a letter, has at most 64");
+    return bad_statement(
+        "subject.name",
+        "a module's name must begin with a letter and have at most 64 characters from a-z, 0-9 and '-'");
   }
-  if (statement.version == 0) return bad_statement("predicate.version", "expected a number from 1");
+  if (statement.version == 0) return bad_statement("predicate.version", "expected a number of at least 1");
   if (statement.workload) {
     HF_CHECK(check_spec(*statement.workload));
     if (statement.workload->hash(statement.name) == statement.module) return {};
-    return bad_statement("subject.digest", "the digest is not that of the containers in the predicate");
+    return bad_statement("subject.digest", "the digest does not match the containers in the predicate");
   }
   if (statement.source.files == 0 || statement.source.files > kSourceFilesMax) {
     return bad_statement("predicate.source.files", "expected 1 to 1000000 files");
   }
-  if (!is_plain(statement.builder)) return bad_statement("predicate.builder", "expected a line of text, 4096 bytes");
-  if (!is_plain(statement.compiler)) return bad_statement("predicate.compiler", "expected a line of text, 4096 bytes");
+  if (!is_plain(statement.builder))
+    return bad_statement("predicate.builder", "expected one line of text of at most 4096 bytes");
+  if (!is_plain(statement.compiler))
+    return bad_statement("predicate.compiler", "expected one line of text of at most 4096 bytes");
   if (statement.flags.size() > kFlagsMax || !std::ranges::all_of(statement.flags, is_plain)) {
-    return bad_statement("predicate.flags", "expected at most 256 lines of text, 4096 bytes each");
+    return bad_statement("predicate.flags", "expected at most 256 lines of text of at most 4096 bytes each");
   }
   return {};
 }
@@ -95,7 +99,7 @@ ModuleStatement workload_statement(std::string name, std::uint32_t version, Work
 
 Result<ModuleStatement> parse_statement(std::string_view text) {
   const auto document = text.size() <= kEnvelopeBytesMax ? parse_json(text) : std::nullopt;
-  if (!document) return bad_statement("", "the statement is no JSON, or too long");
+  if (!document) return bad_statement("", "the statement is not JSON, or is too long");
   ModuleStatement out;
   Members top(&*document);
   const std::string predicate_type = top.text("predicateType");
@@ -133,7 +137,7 @@ Result<ModuleStatement> parse_statement(std::string_view text) {
   const json::array* flags = predicate.list("flags");
   if (!predicate.done()) return bad_statement("predicate", "expected {version, source, builder, compiler, flags}");
   for (const json::value& flag : *flags) {
-    if (!flag.is_string()) return bad_statement("predicate.flags", "expected texts");
+    if (!flag.is_string()) return bad_statement("predicate.flags", "expected strings");
     out.flags.emplace_back(flag.get_string().data(), flag.get_string().size());
   }
   HF_CHECK(check(out));
@@ -143,7 +147,7 @@ Result<ModuleStatement> parse_statement(std::string_view text) {
 Result<Envelope> Envelope::parse(std::string_view text) {
   if (text.size() > kEnvelopeBytesMax) return bad_envelope("the envelope has more than 256 KiB");
   const auto document = parse_json(text);
-  if (!document) return bad_envelope("the envelope is no JSON");
+  if (!document) return bad_envelope("the envelope is not JSON");
   Members top(&*document);
   const std::string type = top.text("payloadType"), payload = top.text("payload");
   const json::array* signatures = top.list("signatures");
@@ -151,7 +155,7 @@ Result<Envelope> Envelope::parse(std::string_view text) {
   if (type != kStatementMediaType)
     return bad_envelope(fmt::format("expected the payload type {}", kStatementMediaType));
   auto raw = from_any_base64(payload);
-  if (!raw) return bad_envelope("the payload is no base64 (RFC 4648)");
+  if (!raw) return bad_envelope("the payload is not base64 (RFC 4648)");
   if (signatures->size() > kEnvelopeSignaturesMax) return bad_envelope("more than 64 signatures");
   Envelope out{std::move(*raw), {}};
   for (const json::value& each : *signatures) {
@@ -165,7 +169,7 @@ Result<Envelope> Envelope::parse(std::string_view text) {
       continue;  // none of Ed25519: other tools sign beside the parties, and none counts here
     if (!key_id.empty() &&
         std::ranges::find(out.signatures, key_id, &EnvelopeSignature::key_id) != out.signatures.end()) {
-      return bad_envelope("two signatures by one key");
+      return bad_envelope("two signatures by the same key");
     }
     out.signatures.push_back({std::move(key_id), std::move(*signature)});
   }
@@ -207,7 +211,7 @@ Result<std::vector<std::size_t>> Envelope::verify(std::span<const VerifierKey> k
     if (found == signatures.end()) continue;
     if (!keys[i].verifies(message, found->signature)) {
       return fail(Code::invalid, "sealed.signature.wrong", keys[i].name(),
-                  "the signature does not hold: the statement is not what was signed");
+                  "the signature is not valid: the statement is not what was signed");
     }
     out.push_back(i);
   }

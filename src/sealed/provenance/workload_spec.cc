@@ -59,7 +59,7 @@ Result<void> check_mounts(const ContainerSpec& container) {
   }
   for (const std::string& path : container.tmpfs) {
     if (!is_mount_point(path)) return bad_spec(container.name, "tmpfs", kPath);
-    if (container.volumes.contains(path)) return bad_spec(container.name, "tmpfs", path + " is a volume too");
+    if (container.volumes.contains(path)) return bad_spec(container.name, "tmpfs", path + " is also a volume");
   }
   for (const std::string& secret : container.secrets) {
     if (!is_word(secret, "-_.") || secret.starts_with('.')) {
@@ -71,7 +71,8 @@ Result<void> check_mounts(const ContainerSpec& container) {
 
 Result<void> check_container(const ContainerSpec& container) {
   const std::string& name = container.name;
-  if (!is_release_name(name)) return bad_spec(name, "", "a name begins with a letter and has a-z, 0-9 and '-'");
+  if (!is_release_name(name))
+    return bad_spec(name, "", "a name must begin with a letter and contain only a-z, 0-9 and '-'");
   if (std::max({container.command.size(), container.environment.size(), container.volumes.size(),
                 container.tmpfs.size(), container.secrets.size()}) > kSettingsMax) {
     return bad_spec(name, "", "a list or mapping has more than 256 items");
@@ -171,7 +172,7 @@ Hash WorkloadSpec::hash(std::string_view workload) const {
 
 Result<void> check_spec(const WorkloadSpec& spec) {
   if (spec.containers.empty() || spec.containers.size() > kContainersMax) {
-    return bad_spec("", "", "a workload has 1 to 16 containers");
+    return bad_spec("", "", "a workload must have 1 to 16 containers");
   }
   std::set<std::string_view> names;
   for (const ContainerSpec& container : spec.containers) {
@@ -223,7 +224,7 @@ Result<WorkloadSpec> spec_from_json(const boost::json::array& containers) {
                            read_map(members.at("environment"), container.environment) &&
                            read_map(members.at("volumes"), container.volumes);
     if (!image || !has_lists || !members.done()) {
-      return bad_spec(container.name, "", "a member is missing, unknown or of another type");
+      return bad_spec(container.name, "", "a member is missing, unknown or of the wrong type");
     }
     container.image = *image;
   }

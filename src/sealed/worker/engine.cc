@@ -155,7 +155,7 @@ Engine::Engine(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Engine::~Engine() { ::_exit(0); }
 
 std::unique_ptr<Engine> Engine::start(std::uint64_t stack_bytes_max, Watch& watch, std::string& problem) {
-  if (!JS_Init()) return problem = "SpiderMonkey does not start", nullptr;
+  if (!JS_Init()) return problem = "SpiderMonkey failed to start", nullptr;
   start_helper_thread();
   auto impl = std::make_unique<Impl>();
   impl->cx = JS_NewContext(kHeapBytesMax);
@@ -177,7 +177,7 @@ bool Engine::Impl::make_realm(std::string& problem) {
                                            &memory_holder, &module, &run.memory, &run.buffer})
     root->init(cx);
   global = JS_NewGlobalObject(cx, &kGlobalClass, nullptr, JS::FireOnNewGlobalHook, options);
-  if (!global) return problem = "SpiderMonkey makes no global object", false;
+  if (!global) return problem = "SpiderMonkey could not create a global object", false;
   JS::EnterRealm(cx, global);  // for good: there is one realm
   if (!JS::InitRealmStandardClasses(cx) || !make_imports()) {
     problem = "the realm is incomplete: " + take_exception();
@@ -229,7 +229,7 @@ bool Engine::compile(std::span<const std::uint8_t> module, std::uint64_t memory_
   JS::RootedObject bytes(cx, lend(cx, changed));
   JS::RootedValue wasm(cx), value(cx);
   if (!bytes || !JS_GetProperty(cx, impl_->global, "WebAssembly", &wasm) || !wasm.isObject()) {
-    problem = "this SpiderMonkey has no WebAssembly";
+    problem = "this build of SpiderMonkey does not support WebAssembly";
     return false;
   }
   JS::RootedObject space(cx, &wasm.toObject()), compiled(cx);

@@ -108,7 +108,7 @@ bool import_memory(std::span<const std::uint8_t> module, std::uint64_t memory_by
   if (std::count_if(sections->begin(), sections->end(), is(kMemorySection)) != 1) return true;
   const auto pages_max = static_cast<std::uint32_t>(std::min<std::uint64_t>(memory_bytes_max / kWasmPageBytes, 65536));
   if (declared.initial > pages_max) {
-    problem = "its memory starts with " + std::to_string(declared.initial) + " pages of 64 KiB and may have " +
+    problem = "its memory starts with " + std::to_string(declared.initial) + " pages of 64 KiB, but the limit is " +
               std::to_string(pages_max);
     return false;
   }
