@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::size_t kHeaderBytesMax = 64u << 10;
 constexpr const char* kNoAuthority =
-    "holds no certificate of an authority that can be read; it is to be PEM, as tls/ca.crt of the server's directory";
+    "contains no readable CA certificate; expected a PEM file such as tls/ca.crt in the server's directory";
 
 /// The certificate for whose dates a connection failed; curl tells neither which nor when.
 struct OutOfDate {
@@ -108,7 +108,7 @@ std::size_t on_body(char* data, std::size_t, std::size_t size, void* user) {
   if (size > exchange.body_bytes_max - exchange.response.body.size()) {
     exchange.error = Error{
         Code::exhausted, "http.body.large", "",
-        "the answer is larger than the " + std::to_string(exchange.body_bytes_max) + " bytes that are accepted here",
+        "the response is larger than the " + std::to_string(exchange.body_bytes_max) + " bytes that are accepted here",
         0};
     return 0;
   }
@@ -143,13 +143,13 @@ struct Alert {
   const char *text, *meaning;
 };
 constexpr Alert kAlerts[] = {
-    {"alert certificate expired", "it has expired, by the server's clock"},
+    {"alert certificate expired", "it has expired according to the server's clock"},
     {"alert certificate revoked", "it was revoked"},
-    {"alert unknown ca", "its authority is none that the server knows"},
-    {"alert bad certificate", "it is not whole, or not valid yet by the server's clock"},
-    {"alert unsupported certificate", "it is for something else than a client, a server perhaps"},
+    {"alert unknown ca", "the server does not know its authority"},
+    {"alert bad certificate", "it is damaged, or not yet valid according to the server's clock"},
+    {"alert unsupported certificate", "it is not for client authentication, and may be a server certificate"},
     {"alert certificate unknown", "it is not accepted"},
-    {"alert certificate required", "there is none, and one is needed"},
+    {"alert certificate required", "none was sent, but one is required"},
 };
 
 /// Of a server whose certificate, or whose authority's, does not hold now.
@@ -159,13 +159,14 @@ Error explain(const OutOfDate& certificate, const std::string& url) {
       certificate.authority ? "the authority of the server's certificate" : "the server's certificate";
   if (certificate.not_before > SystemClock().now()) {
     return {Code::unauthenticated, "http.tls.early", url,
-            whose + " holds from " + day(certificate.not_before) + " on; is this machine's clock right?"};
+            whose + " is not valid until " + day(certificate.not_before) + "; check this machine's clock"};
   }
   return {Code::unauthenticated, "http.tls.expired", url,
-          whose + " ended on " + day(certificate.not_after) +
+          whose + " expired on " + day(certificate.not_after) +
               (certificate.authority
-                   ? "; whoever runs it makes another with 'holdfast key authority', and gives you its tls/ca.crt"
-                   : "; whoever runs it renews it with 'holdfast key certificate --server'")};
+                   ? "; the server's administrator must create a new one with 'holdfast key authority', and give you "
+                     "its tls/ca.crt"
+                   : "; the server's administrator must renew it with 'holdfast key certificate --server'")};
 }
 
 /// What went wrong, and what to do about it. `detail` is curl's own sentence.
@@ -177,23 +178,24 @@ Error explain(CURLcode code, const std::string& url, const std::string& ca_file,
   for (const Alert& alert : kAlerts) {
     if (detail.find(alert.text) == std::string::npos) continue;
     return error(Code::unauthenticated, "http.tls.refused",
-                 std::string("the server does not take the client certificate: ") + alert.meaning + " (" + detail +
-                     "); " + (std::string_view(alert.meaning).ends_with("clock") ? "if that clock is right, " : "") +
+                 std::string("the server rejected the client certificate: ") + alert.meaning + " (" + detail + "); " +
+                     (std::string_view(alert.meaning).ends_with("clock") ? "if that clock is right, " : "") +
                      "have one issued by the authority that the server names, or ask the trustee for an invitation");
   }
   switch (code) {
     case CURLE_UNSUPPORTED_PROTOCOL:
     case CURLE_URL_MALFORMAT:
       return error(Code::invalid, "http.url.malformed",
-                   "this is no http or https URL; write it as https://host:port/path");
+                   "this is not an http or https URL; write it as https://host:port/path");
     case CURLE_COULDNT_RESOLVE_HOST:
       return error(Code::unavailable, "http.host.unknown",
                    "the host's name cannot be resolved; check the URL and the network");
     case CURLE_COULDNT_CONNECT:
       return error(Code::unavailable, "http.connect.refused",
-                   "nothing accepts connections there; check host and port, and that the server runs");
+                   "the connection failed; check the host and port, and that the server is running");
     case CURLE_OPERATION_TIMEDOUT:
-      return error(Code::unavailable, "http.timeout", "the peer did not answer in time; try again, or give it longer");
+      return error(Code::unavailable, "http.timeout",
+                   "the peer did not respond in time; try again, or allow more time");
     case CURLE_SSL_CACERT_BADFILE:
       return Error{Code::invalid, "http.tls.authority", ca_file.empty() ? url : ca_file, kNoAuthority, 0};
     case CURLE_PEER_FAILED_VERIFICATION:
@@ -203,9 +205,9 @@ Error explain(CURLcode code, const std::string& url, const std::string& ca_file,
       return error(Code::invalid, "http.tls.certificate",
                    "the client certificate or its key cannot be used (" + detail + "); check both files");
     case CURLE_SSL_CONNECT_ERROR:
-      return error(
-          Code::unavailable, "http.tls.handshake",
-          "no TLS connection came about (" + detail + "); is this an https port, and is a client certificate needed?");
+      return error(Code::unavailable, "http.tls.handshake",
+                   "the TLS handshake failed (" + detail +
+                       "); check that this is an https port, and whether it requires a client certificate");
     case CURLE_RECV_ERROR:
     case CURLE_SEND_ERROR:
     case CURLE_SEND_FAIL_REWIND:
@@ -213,7 +215,7 @@ Error explain(CURLcode code, const std::string& url, const std::string& ca_file,
     case CURLE_PARTIAL_FILE:
       return error(Code::unavailable, "http.connection.lost",
                    "the peer closed the connection (" + detail +
-                       "); try again, and check whether it wants a client certificate, and yours is valid");
+                       "); try again, and check whether it requires a client certificate and whether yours is valid");
     default:
       return error(Code::unavailable, "http.failed", detail);
   }
@@ -388,7 +390,7 @@ Result<Response> HttpClient::Handle::perform(const Request& request, const BodyS
   }
   for (const auto& [name, value] : request.headers) {
     if ((name + value).find_first_of("\r\n") != std::string::npos) {
-      return fail(Code::invalid, "http.header.malformed", name, "a header cannot hold a line break");
+      return fail(Code::invalid, "http.header.malformed", name, "a header cannot contain a line break");
     }
     listed = listed && append(headers, value.empty() ? name + ";" : name + ": " + value);
   }
