@@ -24,7 +24,7 @@ constexpr std::chrono::hours kFreshFor{1}, kUsableFor{24};
 constexpr std::chrono::seconds kRefreshTimeout{2}, kRefreshRetry{60};
 
 tl::unexpected<Error> no_issuer(const std::string& where, std::string what) {
-  return fail(Code::unavailable, "openid.issuer", where, "signing in at the issuer cannot go on: " + std::move(what));
+  return fail(Code::unavailable, "openid.issuer", where, "sign-in at the issuer failed: " + std::move(what));
 }
 
 Result<fetch::Response> send_to_issuer(const fetch::Request& request, Client::Deadline deadline) {
@@ -56,10 +56,10 @@ std::string text_at(const json::object& from, std::string_view name) {
 }
 
 Result<json::object> object_of(const fetch::Response& response, const std::string& url) {
-  if (!response.ok()) return no_issuer(url, "it answers " + std::to_string(response.status));
+  if (!response.ok()) return no_issuer(url, "it returned status " + std::to_string(response.status));
   boost::system::error_code wrong;
   json::value parsed = json::parse({response.body.data(), response.body.size()}, wrong);
-  if (wrong || !parsed.is_object()) return no_issuer(url, "this is no JSON object");
+  if (wrong || !parsed.is_object()) return no_issuer(url, "the response is not a JSON object");
   return std::move(parsed.get_object());
 }
 
@@ -135,7 +135,7 @@ Result<std::shared_ptr<const Client::Issuer>> Client::discover(Deadline deadline
   HF_TRY(const json::object document, get(url, deadline));
   if (text_at(document, "issuer") != settings_.issuer) {
     return no_issuer(url,
-                     "it calls itself '" + text_at(document, "issuer").substr(0, 200) +
+                     "it identifies itself as '" + text_at(document, "issuer").substr(0, 200) +
                          "', and 'issuer' in holdfast.yaml must be the same; for Entra, name one tenant by its id");
   }
   auto out = std::make_shared<Issuer>();

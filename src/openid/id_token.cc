@@ -33,7 +33,7 @@ template <class T>
 using Owned = std::unique_ptr<T, Free>;
 
 tl::unexpected<Error> wrong(std::string what) {
-  return fail(Code::unauthenticated, "openid.token", "", "the issuer's ID token is not good: " + std::move(what));
+  return fail(Code::unauthenticated, "openid.token", "", "the issuer's ID token is not valid: " + std::move(what));
 }
 
 const unsigned char* raw(ByteView bytes) { return reinterpret_cast<const unsigned char*>(bytes.data()); }
@@ -118,7 +118,7 @@ Result<void> check_signature(const json::object& header, ByteView signed_text, B
   const std::string_view algorithm = text_of(header, "alg"), name = text_of(header, "kid");
   const bool is_rsa = algorithm == "RS256";
   if (!is_rsa && algorithm != "ES256") return wrong("it is signed with neither RS256 nor ES256");
-  if (header.contains("crit")) return wrong("its header asks for extensions");
+  if (header.contains("crit")) return wrong("its header requires unsupported extensions");
   const json::value* const list = keys.if_contains("keys");
   const std::string der = is_rsa ? std::string() : der_of(signature);
   bool found = false;
@@ -131,9 +131,8 @@ Result<void> check_signature(const json::object& header, ByteView signed_text, B
     found = true;
     if (verifies(key.get(), signed_text, is_rsa ? signature : ByteView(der))) return {};
   }
-  if (found) return wrong("its signature does not hold");
-  return fail(Code::unauthenticated, "openid.key", "",
-              "the issuer publishes no key that its ID token could be signed with");
+  if (found) return wrong("its signature is wrong");
+  return fail(Code::unauthenticated, "openid.key", "", "the issuer publishes no key that matches its ID token");
 }
 
 bool is_for(const json::object& claims, std::string_view client_id) {
@@ -163,12 +162,12 @@ Result<json::object> check_id_token(std::string_view token, const json::object& 
   const std::size_t first = token.find('.'), second = token.rfind('.');
   if (token.size() > kTokenBytesMax || first == std::string_view::npos || first == second ||
       token.substr(first + 1, second - first - 1).find('.') != std::string_view::npos) {
-    return wrong("it is no signed token");
+    return wrong("it is not a signed token");
   }
   const auto header = parse_part(token.substr(0, first));
   auto claims = parse_part(token.substr(first + 1, second - first - 1));
   const auto signature = from_base64url(token.substr(second + 1));
-  if (!header || !claims || !signature) return wrong("it is no signed token");
+  if (!header || !claims || !signature) return wrong("it is not a signed token");
   HF_CHECK(check_signature(*header, token.substr(0, second), *signature, keys));
   const std::string_view issuer = text_of(*claims, "iss");
   // Google documents both spellings (Core §15.6.2).
@@ -178,9 +177,10 @@ Result<json::object> check_id_token(std::string_view token, const json::object& 
   if (!is_for(*claims, expected.client_id)) return wrong("it is for another client");
   const auto end = seconds_at(*claims, "exp");
   if (!end || *end * 1000 + kSkewMillis <= static_cast<double>(expected.now)) {
-    return wrong("it has ended; is one of the two clocks wrong?");
+    return wrong("it has expired; check the clocks of this server and the issuer");
   }
-  if (expected.nonce.empty() || text_of(*claims, "nonce") != expected.nonce) return wrong("it answers another sign-in");
+  if (expected.nonce.empty() || text_of(*claims, "nonce") != expected.nonce)
+    return wrong("it belongs to another sign-in");
   return std::move(*claims);
 }
 

@@ -62,8 +62,8 @@ Result<std::string> subject_in(const boost::json::object& claims, const std::str
   const boost::json::value* const id = claims.if_contains(claim);
   if (!id || !id->is_string() || id->get_string().empty()) {
     return fail(Code::unauthenticated, "openid.claim", claim,
-                "the issuer's ID token does not have this claim as a text; have the issuer put it there, request it "
-                "with 'scope', or name another under 'subject'");
+                "the issuer's ID token does not have this claim as a string; configure the issuer to include it, "
+                "request it with 'scope', or name another under 'subject'");
   }
   const boost::json::value* verified = claims.if_contains(claim + "_verified");
   // Entra sends no email_verified. Its optional claim xms_edov says that the domain's owner vouches for the address.
