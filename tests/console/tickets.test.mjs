@@ -73,7 +73,7 @@ test("who answers too late is told so in French, above the server's own words", 
   await callAs("bytedance", `/v1/tickets/${late}`, "DELETE");
   await sign(page, "Signer et approuver");
   await dialog(page).getByText("Ce ticket a reçu une réponse ou a pris fin entre-temps.").waitFor();
-  assert.match(await dialog(page).locator("[lang=en]").textContent(), /waits for no answer/);
+  assert.match(await dialog(page).locator("[lang=en]").textContent(), /is not awaiting approval/);
 }, { locale: "fr-FR" }));
 
 test("everybody sees what became of them, also in the report, and has no button", () => visit(async (page) => {

@@ -48,7 +48,7 @@ Result<std::unique_ptr<ServerLink>> ServerLink::create(const VaultAccess& access
   std::unique_ptr<ServerLink> out(new ServerLink(access, loop, resolver));
   out->addresses_ = resolve_host(access.host);
   if (out->addresses_.empty()) {
-    return fail(Code::unavailable, "workload.system", access.host, "the server's name has no address");
+    return fail(Code::unavailable, "workload.system", access.host, "the server's host name cannot be resolved");
   }
   try {
     out->context_.use_certificate_chain_file(access.certificate_file);

@@ -250,8 +250,8 @@ Result<void> ImageArchive::load(const std::string& scratch) {
   std::error_code failed;
   if (!fs::exists(path_, failed)) {
     return fail(Code::not_found, "file.missing", "",
-                "there is no such file or folder. Holdfast pulls from no registry; write the image to a file with "
-                "'docker save -o FILE IMAGE'");
+                "there is no such file or folder. Holdfast does not pull from registries; write the image to a file "
+                "with 'docker save -o FILE IMAGE'");
   }
   std::string root = path_;
   if (!fs::is_directory(path_, failed)) {

@@ -38,7 +38,7 @@ Result<int> parse_stop_signal(const std::string& text, const std::string& contai
   if (const auto found = signals.find(name); found != signals.end()) return found->second;
   return fail(Code::invalid, "workload.image.signal", container,
               "the image's stop signal '" + to_plain(text.substr(0, 40)) +
-                  "' is not a signal of Linux; build the image with a STOPSIGNAL such as SIGTERM, SIGRTMIN+3 or 15");
+                  "' is not a Linux signal; build the image with a STOPSIGNAL such as SIGTERM, SIGRTMIN+3 or 15");
 }
 
 }  // namespace holdfast::workload

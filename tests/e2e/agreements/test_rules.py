@@ -250,7 +250,7 @@ def test_a_record_that_names_no_device_counts_as_one(located):
     path.write_text("".join(json.dumps({"subject": "a", "event": f"{i}", "spot": "37.77,-122.42"}) + "\n" for i in range(4)))
     located.cli("import", "places", path)
     answer = disclose(located.client("bytedance"), "nearby", "a")
-    assert answer.code == "rule.threshold" and "this release tells of 4" in answer.json()["detail"]
+    assert answer.code == "rule.threshold" and "this release covers 4" in answer.json()["detail"]
 
 
 def test_the_difference_tells_of_a_law_that_is_gone_or_another(tmp_path):

@@ -93,17 +93,17 @@ def test_a_server_certificate_that_ended_is_said_to_have_ended(talking):
     run("key", "certificate", "--server", "--days", "20", "--dir", talking.dir)
     reload(talking)
     (warning,) = json.loads(talking.cli("status", "--json", profile="oracle").stdout)["warnings"]
-    assert warning.startswith("the server's certificate ends on 20") and "holdfast key certificate --server" in warning
+    assert warning.startswith("the server's certificate expires on 20") and "holdfast key certificate --server" in warning
     assert warning in talking.cli("status", profile="oracle").stdout
 
     tls = talking.dir / "tls"
     end_server_certificate(tls, talking.folder)
     talking.stop()
     talking.start(adopt=False)
-    talking.wait_for(lambda: "the server's certificate ended on 20" in (talking.folder / "server.log").read_text())
+    talking.wait_for(lambda: "the server's certificate expired on 20" in (talking.folder / "server.log").read_text())
     told = talking.cli("status", profile="oracle", check=False)
     assert told.returncode == 4 and "[http.tls.expired]" in told.stderr, told.stderr
-    assert "the server's certificate ended on 20" in told.stderr and "holdfast key certificate --server" in told.stderr
+    assert "the server's certificate expired on 20" in told.stderr and "holdfast key certificate --server" in told.stderr
     doctor = run("doctor", "--dir", talking.dir, check=False).stdout
     assert "holdfast key certificate --server" in doctor and "give the server a certificate" not in doctor
 
@@ -185,7 +185,7 @@ def test_an_authority_that_ended_is_followed_by_another(talking, tmp_path):
     talking.stop()
     end_authority(talking.dir / "tls")
     talking.start(adopt=False)
-    talking.wait_for(lambda: "the callers' authority ended on 20" in (talking.folder / "server.log").read_text())
+    talking.wait_for(lambda: "the client certificate authority expired on 20" in (talking.folder / "server.log").read_text())
     told = talking.cli("status", profile="oracle", check=False)
     assert "[http.tls.expired]" in told.stderr and "holdfast key authority" in told.stderr, told.stderr
     doctor = run("doctor", "--dir", talking.dir, check=False)

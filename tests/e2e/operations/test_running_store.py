@@ -167,6 +167,6 @@ def test_a_rehearsed_restore_is_told_from_a_log_that_was_rewritten(holdfast):
     for subject in ("vic", "wes"):
         holdfast.deposit(holdfast.client("app-us"), subject)
     told = holdfast.verify("--state", state)
-    assert told.returncode == 3 and other.evidence_url in told.stdout and "restored to rehearse" in told.stdout, told
+    assert told.returncode == 3 and other.evidence_url in told.stdout and "restored for a rehearsal" in told.stdout, told
     assert holdfast.verify("--state", state, "--forget", other.evidence_url).returncode == 0
     assert holdfast.verify("--state", state).returncode == 0

@@ -288,7 +288,7 @@ def test_a_caller_is_told_what_is_wrong_with_its_files(holdfast):
     assert told.returncode == 2 and "http.tls.authority" in told.stderr and told.stderr.startswith(f"holdfast: {junk}: ")
     told = run("status", "--dir", holdfast.dir, "--cert", holdfast.dir / "tls/server.crt",
                "--key", holdfast.dir / "tls/server.key", check=False)
-    assert told.returncode == 4 and "http.tls.refused" in told.stderr and "something else than a client" in told.stderr
+    assert told.returncode == 4 and "http.tls.refused" in told.stderr and "not for client authentication" in told.stderr
 
 
 def test_a_stopped_server_whose_port_nobody_knows_is_not_called(holdfast):

@@ -328,7 +328,7 @@ def test_refusals_name_the_workload_and_the_next_step(site, tmp_path):
     assert "'holdfast workload submit'" in refusal("release", release.file)
     assert "did you mean 'site'" in Release(site, workload="stie").submit().json()["detail"]
     assert release.submit().status == 201
-    assert "this release of the workload is submitted already" in release.submit().json()["detail"]
+    assert "this release of the workload is already submitted" in release.submit().json()["detail"]
     assert "holdfast workload show site --release 1" in refusal("release", release.file)
     assert release.show().status == 200 and release.release().status < 300
     assert "version 1 of this workload was released" in refusal("release", release.file)
