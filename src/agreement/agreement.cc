@@ -20,7 +20,7 @@ void read_head(const Terms& terms, Draft& draft) {
   if (const Node* language = terms.required("holdfast", "1, the version of this language")) {
     const std::string* text = text_of(*language, "1", findings);
     if (text && (*text != "1" || language->in_quotes)) {
-      add_expected("agreement.language.unknown", *language, "1, the one version of this language", findings);
+      add_expected("agreement.language.unknown", *language, "1, the only version of this language", findings);
     }
   }
   if (const Node* name = terms.required("agreement", "the agreement's name")) {
@@ -30,7 +30,7 @@ void read_head(const Terms& terms, Draft& draft) {
     }
     if (text) draft.plan.agreement = *text;
   }
-  if (const Node* version = terms.required("version", "a whole number, one more with each change")) {
+  if (const Node* version = terms.required("version", "a whole number that increases by one with each change")) {
     const auto number = number_of(*version, "a whole number above 0", 1'000'000'000, findings);
     if (number) draft.plan.version = static_cast<std::uint32_t>(*number);
   }
@@ -64,8 +64,8 @@ void read_document(const Node& root, Draft& draft) {
   if (!terms.is_map()) return;
   read_head(terms, draft);
   read_taxonomies(root, draft);
-  if (const Node* node = terms.required("parties", "who takes part")) read_parties(*node, draft);
-  if (const Node* node = terms.required("subjects", "whose data this is about: {country: US}"))
+  if (const Node* node = terms.required("parties", "the parties to the agreement")) read_parties(*node, draft);
+  if (const Node* node = terms.required("subjects", "the subjects' country, such as {country: US}"))
     read_subjects(*node, draft);
   if (const Node* node = terms.optional("log")) read_log(*node, draft);
   if (const Node* node = terms.optional("auditors")) read_auditors(*node, draft);
@@ -78,14 +78,14 @@ void read_document(const Node& root, Draft& draft) {
     return terms.optional("workloads") ? terms.optional(term) : terms.required(term, expected);
   };
   draft.collections.readable = terms.optional("workloads") != nullptr;
-  if (const Node* node = vault_section("collections", "what is kept")) read_collections(*node, draft);
+  if (const Node* node = vault_section("collections", "the data that is stored")) read_collections(*node, draft);
   const Node* const changes = terms.optional("changes");
   draft.has_emergency = changes && changes->find("emergency");
-  if (const Node* node = vault_section("flows", "what may leave")) read_flows(*node, draft);
+  if (const Node* node = vault_section("flows", "the data that may be released")) read_flows(*node, draft);
   read_workloads(root, draft);
   if (const Node* node = terms.optional("under")) read_under(*node, draft);
   if (const Node* node = terms.optional("prohibitions")) read_prohibitions(*node, draft);
-  if (const Node* node = terms.required("changes", "who signs a change: {agreement: {signed-by: …}}")) {
+  if (const Node* node = terms.required("changes", "the required signers, such as {agreement: {signed-by: …}}")) {
     read_changes(*node, draft);
   }
   // A document with findings may have gaps where its names did not resolve.

@@ -27,7 +27,7 @@ std::vector<std::string> describe_data_access(const Plan& plan, const Flow& flow
   std::vector<std::string> out;
   if (!flow.queries.empty()) out.push_back(fmt::format("queries {}", fmt::join(names_of(flow.queries), ", ")));
   if (!flow.counts.empty()) out.push_back(fmt::format("exact counts of {}", fmt::join(names_of(flow.counts), ", ")));
-  if (flow.legal_hold) out.emplace_back("also of restricted people, and of erased ones under a legal hold");
+  if (flow.legal_hold) out.emplace_back("includes restricted people, and erased people under a legal hold");
   if (flow.links) out.push_back(describe_links(plan, flow) + ", for anybody who holds one");
   return out;
 }

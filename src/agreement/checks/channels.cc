@@ -437,7 +437,7 @@ std::string describe(const Plan& plan, const Channel& channel) {
     case ChannelKind::listing:
       return fmt::format("lists the ids of the subjects in '{}'", collection);
     case ChannelKind::change_feed:
-      return fmt::format("follows who changes in '{}', and when", collection);
+      return fmt::format("sees whose records change in '{}', and when", collection);
     case ChannelKind::deposit_results:
       return fmt::format("sees from its deposits into '{}' whether an id, a key or a unique value exists", collection);
     case ChannelKind::exports:
@@ -449,7 +449,7 @@ std::string describe(const Plan& plan, const Channel& channel) {
     case ChannelKind::request_results:
       return "sees from restrictions, objections and erasures whether an id is known";
     case ChannelKind::notices:
-      return fmt::format("is told when a person whom it received by flow '{}' is erased", flow);
+      return fmt::format("is notified when a person whose data it received by flow '{}' is erased", flow);
     case ChannelKind::custody:
       return "holds the vault and its keys";
     case ChannelKind::receipts:

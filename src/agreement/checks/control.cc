@@ -82,7 +82,7 @@ std::string own_reason(std::span<const Party> parties, const Concern& concern, c
       for (std::size_t i = 0; at && i <= parties.size() && !any_of(parties[*at].viewed_from, concern); ++i)
         at = parties[*at].operated_by;
       const Party& viewer = at ? parties[*at] : party;
-      return fmt::format("people of '{}' look at it from {} (line {})", viewer.name,
+      return fmt::format("people at '{}' view the data from {} (line {})", viewer.name,
                          first_in(viewer.viewed_from, concern), viewer.line);
     }
     case Control::Why::owned:
@@ -96,13 +96,13 @@ std::string own_reason(std::span<const Party> parties, const Concern& concern, c
                           share_text(one.share), one.line);
   }
   if (shares.empty()) {
-    return fmt::format("nobody of {} is known to own a share of '{}'", names_of(parties, concern), party.name);
+    return fmt::format("nobody from {} is known to own a share of '{}'", names_of(parties, concern), party.name);
   }
   if (control.owners.size() > 1) shares += fmt::format(", together {}", share_text(control.share));
   const bool whole = control.why == Control::Why::owned;
   const SharePpm margin = whole ? control.share - concern.control_at : concern.control_at - control.share;
   const std::string measure =
-      margin == 0 ? "just" : fmt::format("{} {}", share_text(margin), whole ? "above" : "below");
+      margin == 0 ? "exactly at" : fmt::format("{} {}", share_text(margin), whole ? "above" : "below");
   return fmt::format("'{}' is owned by {}, {} the threshold of {}", party.name, shares, measure,
                      share_text(concern.control_at));
 }

@@ -11,12 +11,12 @@ namespace {
 constexpr std::size_t kProhibitionsMax = 200;
 
 bool read_target(const Node& node, Prohibition& prohibition, Draft& draft) {
-  const Terms terms(node, "whom a prohibition is about", {"country", "party", "owned-from"}, draft.findings);
+  const Terms terms(node, "a prohibition's target", {"country", "party", "owned-from"}, draft.findings);
   const Node* country = terms.optional("country");
   const Node* party = terms.optional("party");
   if (terms.is_map() && (country != nullptr) == (party != nullptr)) {
     draft.findings.add("agreement.prohibition.target", node.at,
-                       "a prohibition is about countries or one party: {country: CN}, {country: [CN, RU]} or "
+                       "a prohibition targets either countries or one party: {country: CN}, {country: [CN, RU]} or "
                        "{party: name}");
     return false;
   }
@@ -70,24 +70,24 @@ void read_prohibition(const Node& node, std::size_t& bulk_count, Draft& draft) {
   const Node* bulk = terms.optional("bulk");
   if ((never != nullptr) == (bulk != nullptr)) {
     findings.add("agreement.prohibition.kind", node.at,
-                 "a prohibition has either 'never' or 'bulk': the category it is about");
+                 "a prohibition needs either 'never' or 'bulk', with the category that it covers");
     return;
   }
   const std::string* category = category_of(never ? *never : *bulk, draft);
   bool good = category != nullptr;
-  const Node* to = terms.required("to", "whom it is about: {country: CN} or {party: name}");
+  const Node* to = terms.required("to", "its target, such as {country: CN} or {party: name}");
   good = to && read_target(*to, prohibition, draft) && good;
   const std::string_view other = never ? "at-most" : "unless";
   if (const Node* misplaced = terms.optional(other)) {
     findings.add("agreement.prohibition.kind", misplaced->at,
-                 fmt::format("'{}' belongs to a '{}' prohibition", other, never ? "bulk" : "never"));
+                 fmt::format("'{}' is only valid in a '{}' prohibition", other, never ? "bulk" : "never"));
     good = false;
   }
   if (never) {
     if (const Node* unless = terms.optional("unless")) good = read_unless(*unless, prohibition, draft) && good;
   } else {
     prohibition.kind = Prohibition::Kind::bulk;
-    const Node* at_most = terms.required("at-most", "how many, such as '100000 subjects per 12 months'");
+    const Node* at_most = terms.required("at-most", "a threshold such as '100000 subjects per 12 months'");
     good = at_most && read_at_most(*at_most, prohibition, ++bulk_count, draft) && good;
   }
   if (!good) return;

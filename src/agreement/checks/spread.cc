@@ -47,7 +47,7 @@ std::string describe(std::span<const Party> parties, const Step& step) {
     case Step::How::operates:
       return fmt::format("'{}' operates '{}'", to, from);
     case Step::How::owns:
-      return fmt::format("'{}' controls '{}' by its shares", to, from);
+      return fmt::format("'{}' controls '{}' through its shares", to, from);
     case Step::How::shares:
       break;
   }

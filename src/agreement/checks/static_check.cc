@@ -73,8 +73,8 @@ void add_broken(const Prohibition& prohibition, const Target& target, PartyIndex
                   field.category, target.name(plan), flow.name, flow.line, outlet.how, to_string(outlet.level),
                   place_of(plan.parties[flow.to]), prohibition.category, prohibition.line,
                   most_allowed(prohibition.allowed), target.way(flow.to, nearest, plan, spread),
-                  broader ? fmt::format("; the field's category is the broader '{}', so give it a narrower one if "
-                                        "'{}' is not in it",
+                  broader ? fmt::format("; the field's category is the broader '{}', so give it a narrower one if it "
+                                        "does not contain '{}'",
                                         field.category, prohibition.category)
                           : ""));
 }
@@ -86,8 +86,8 @@ void add_uncounted(const Prohibition& prohibition, const Target& target, PartyIn
   draft.findings.add(
       "agreement.prohibition.broken", outlet.at,
       fmt::format(
-          "{} of any number of subjects can reach {}: flow '{}' (line {}) {}, to {}; the prohibition of '{}' on "
-          "line {} allows {}, and what comes by a product cannot be counted{}",
+          "{} of any number of subjects can reach {}: flow '{}' (line {}) {}, to {}; the prohibition of '{}' on line "
+          "{} allows {}, and data released through a product cannot be counted{}",
           plan.collections[outlet.collection].fields[outlet.field].category, target.name(plan), flow.name, flow.line,
           outlet.how, place_of(plan.parties[flow.to]), prohibition.category, prohibition.line, prohibition.limit->text,
           target.way(flow.to, nearest, plan, spread)));

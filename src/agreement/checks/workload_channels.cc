@@ -125,8 +125,9 @@ std::string describe_workload_channel(const Plan& plan, const Channel& channel) 
   if (channel.kind == Channel::Kind::workload_host) {
     return fmt::format("hosts workload '{}' and reads its output", workload.name);
   }
-  return fmt::format("reads the byte counts and blocked attempts of workload '{}', in which it could spell data",
-                     workload.name);
+  return fmt::format(
+      "reads the byte counts and blocked attempts of workload '{}', in which the workload could encode data",
+      workload.name);
 }
 
 }  // namespace holdfast::agreement

@@ -31,8 +31,8 @@ class Reader {
     if (const Node* node = terms.optional("categories")) read_categories(*node);
     pack_.covers_unlisted = has_word(terms.optional("unlisted"), "covered");
     pack_.covers_all_channels = has_word(terms.optional("channels"), "all");
-    if (const Node* node = terms.required("covered", "whom the rules protect the data from")) read_covered(*node);
-    if (const Node* node = terms.required("rules", "the rules, each under its name")) {
+    if (const Node* node = terms.required("covered", "the recipients that the rules restrict")) read_covered(*node);
+    if (const Node* node = terms.required("rules", "the rules, by name")) {
       each_named(*node, "rule", kRulesMax, findings_, [&](const Node::Member& member) { read_rule(member); });
     }
     find_contradictions();
@@ -43,7 +43,7 @@ class Reader {
     if (const Node* language = terms.required("holdfast-rules", "1, the version of this language")) {
       const std::string* text = text_of(*language, "1", findings_);
       if (text && (*text != "1" || language->in_quotes)) {
-        add_expected("rules.language.unknown", *language, "1, the one version of this language", findings_);
+        add_expected("rules.language.unknown", *language, "1, the only version of this language", findings_);
       }
     }
     if (const Node* name = terms.required("rules-of", "the pack's name")) {
@@ -53,7 +53,7 @@ class Reader {
       }
       if (text) pack_.name = *text;
     }
-    if (const Node* version = terms.required("version", "a whole number, one more with each change")) {
+    if (const Node* version = terms.required("version", "a whole number that increases by one with each change")) {
       const auto number = number_of(*version, "a whole number above 0", kVersionMax, findings_);
       if (number) pack_.version = static_cast<std::uint32_t>(*number);
     }
@@ -83,7 +83,7 @@ class Reader {
   }
 
   void read_covered(const Node& node) {
-    const Terms terms(node, "who is covered", {"countries", "outside", "named", "owned-from", "by", "unless", "cite"},
+    const Terms terms(node, "the 'covered' section", {"countries", "outside", "named", "owned-from", "by", "unless", "cite"},
                       findings_);
     if (!terms.is_map()) return;
     const Node* countries = terms.optional("countries");
@@ -91,18 +91,18 @@ class Reader {
     const Node* named = terms.optional("named");
     if ((countries != nullptr) + (outside != nullptr) + (named != nullptr) != 1) {
       findings_.add("rules.covered", node.at,
-                    "who is covered is one of: 'countries', those of these; 'outside', those of any other; "
-                    "'named: by the agreement', the parties that an agreement names as it adopts the pack");
+                    "'covered' needs exactly one of 'countries' (parties in these countries), 'outside' (parties in "
+                    "any other country) and 'named: by the agreement' (parties that the adopting agreement names)");
       return;
     }
-    if (const Node* cite = terms.required("cite", "the paragraph")) pack_.covered_cite = saying_of(*cite);
+    if (const Node* cite = terms.required("cite", "the provision of the law")) pack_.covered_cite = saying_of(*cite);
     if (const Node* share = terms.optional("owned-from")) {
       if (const auto parsed = share_of(*share, findings_)) pack_.control_at = *parsed;
     }
     if (const Node* by = terms.optional("by")) read_by(*by, named || terms.optional("owned-from"));
     pack_.accepts_safeguards = has_word(terms.optional("unless"), "safeguard");
     if (pack_.accepts_safeguards && !pack_.by_place) {
-      findings_.add("rules.covered", node.at, "'unless: safeguard' goes with 'by: place'");
+      findings_.add("rules.covered", node.at, "'unless: safeguard' requires 'by: place'");
     }
     if (named) {
       const std::string* text = text_of(*named, "'by the agreement'", findings_);
@@ -119,13 +119,13 @@ class Reader {
     if (otherwise) {
       findings_.add(
           "rules.covered", node.at,
-          "'by: place' goes with 'countries' or 'outside', and without 'owned-from': owners do not count then");
+          "'by: place' requires 'countries' or 'outside'; it ignores ownership, so it cannot be used with 'owned-from'");
       return;
     }
     const std::string* text = text_of(node, "place", findings_);
     pack_.by_place = text && *text == "place";
     if (text && !pack_.by_place) {
-      add_expected("rules.covered", node, "place, where it counts who is there and not who owns them", findings_);
+      add_expected("rules.covered", node, "place (parties are covered by location, not by ownership)", findings_);
     }
   }
 
@@ -137,7 +137,7 @@ class Reader {
         if (!code) return;
         for (const RulePack::Country& other : pack_.countries) {
           if (!std::ranges::binary_search(other.codes, *code)) continue;
-          findings_.add("rules.contradiction", item.at, fmt::format("{} stands under '{}' already", *code, other.name));
+          findings_.add("rules.contradiction", item.at, fmt::format("{} is already listed under '{}'", *code, other.name));
         }
         country.codes.push_back(*code);
       });
@@ -155,7 +155,7 @@ class Reader {
                        "identifiers", "not-alone", "at-most", "told-apart-by", "or-given-as"},
                       findings_);
     if (!terms.is_map()) return;
-    if (const Node* cite = terms.required("cite", "the paragraph, so that a lawyer can check")) {
+    if (const Node* cite = terms.required("cite", "the provision of the law, so that a lawyer can check the rule")) {
       rule.cite = saying_of(*cite);
     }
     if (const Node* says = terms.required("says", "the rule in a sentence")) rule.says = saying_of(*says);
@@ -163,7 +163,7 @@ class Reader {
       const std::string* text = text_of(*basis, "memory", findings_);
       rule.from_memory = text && *text == "memory";
       if (text && !rule.from_memory) {
-        add_expected("rules.basis", *basis, "memory, for what was not held against the law's text", findings_);
+        add_expected("rules.basis", *basis, "memory (the rule was not checked against the text of the law)", findings_);
       }
     }
     if (const Node* forms = terms.optional("or-given-as")) rule.revealed_by = forms_of(*forms);
@@ -200,12 +200,12 @@ class Reader {
       const bool fits = term == shape->may || term == shape->must || (term == "told-apart-by" && shape->threshold) ||
                         (term == "of-type" && !shape->threshold);
       if (node && !fits) {
-        findings_.add("rules.kind", node->at, fmt::format("'{}' does not go with '{}'", term, shape->kind));
+        findings_.add("rules.kind", node->at, fmt::format("'{}' cannot be used with '{}'", term, shape->kind));
         ++wrong_;
       } else if (node) {
         read_detail(term, *node, rule);
       } else if (term == shape->must) {
-        terms.required(term, term == "as" ? "the forms in which it may leave" : "how many");
+        terms.required(term, term == "as" ? "the forms in which the data may be released" : "a threshold");
         ++wrong_;
       }
     }
@@ -219,18 +219,18 @@ class Reader {
     const bool devices = rule.limit->counts == Limit::Counts::devices;
     const Node* node = terms.optional("told-apart-by");
     if (devices && !node) {
-      terms.required("told-apart-by", "the categories of what tells devices apart, such as user.device.device_id");
+      terms.required("told-apart-by", "the categories that identify a device, such as user.device.device_id");
       ++wrong_;
     } else if (!devices && node) {
-      findings_.add("rules.kind", node->at, "'told-apart-by' goes with 'at-most: N devices per …' only");
+      findings_.add("rules.kind", node->at, "'told-apart-by' is only valid with 'at-most: N devices per …'");
       ++wrong_;
     }
   }
 
   bool wrong_kind(Position at) {
     findings_.add("rules.kind", at,
-                  "a rule is of one kind: never (and unless), only (and as), bulk (and at-most) or identifiers (and "
-                  "at-most)");
+                  "a rule must have exactly one kind: never (and unless), only (and as), bulk (and at-most) or "
+                  "identifiers (and at-most)");
     return false;
   }
 
@@ -244,10 +244,10 @@ class Reader {
       return;
     }
     if (term == "of-type") {
-      each_text(node, "types of fields", true, findings_, [&](const Node& item) {
+      each_text(node, "field types", true, findings_, [&](const Node& item) {
         const auto type = parse_field_type(item.text);
         if (type) rule.types.push_back(*type);
-        if (!type) wrong("agreement.type.unknown", item, "a type of field such as date, time, text");
+        if (!type) wrong("agreement.type.unknown", item, "a field type such as date, time or text");
       });
       return;
     }
@@ -281,7 +281,7 @@ class Reader {
         for (const std::string& category : rule.categories) {
           if (std::ranges::none_of(never.categories, [&](const auto& c) { return covers(c, category); })) continue;
           findings_.add("rules.contradiction", rule.at,
-                        fmt::format("rule '{}' says in what way {} may reach those whom rule '{}' lets have none of it",
+                        fmt::format("rule '{}' sets conditions for releasing {}, but rule '{}' forbids releasing it at all",
                                     rule.id, category, never.id));
         }
       }
@@ -293,7 +293,7 @@ class Reader {
     each_text(node, "forms", true, findings_, [&](const Node& item) {
       const auto form = parse_form(item.text);
       if (form) out.push_back(*form);
-      if (!form) wrong("agreement.form.unknown", item, "a form such as token, year, first 3");
+      if (!form) wrong("agreement.form.unknown", item, "a form such as token, year or first 3");
     });
     return out;
   }
@@ -307,7 +307,7 @@ class Reader {
       }
       const auto known = taxonomy_.keys();
       findings_.add_unknown("agreement.category.unknown", item.at, item.text,
-                            "is neither a category of Fideslang nor in the pack's 'categories'", known);
+                            "is neither a Fideslang category nor in the pack's 'categories'", known);
       ++wrong_;
     });
     return out;
@@ -325,7 +325,7 @@ class Reader {
     const std::string* text = text_of(node, "a sentence", findings_);
     if (!text) return "";
     if (text->empty() || text->size() > kSayingBytesMax) {
-      findings_.add("rules.text.size", node.at, fmt::format("a text of 1 to {} bytes was expected", kSayingBytesMax));
+      findings_.add("rules.text.size", node.at, fmt::format("expected 1 to {} bytes of text", kSayingBytesMax));
     }
     return *text;
   }

@@ -224,7 +224,7 @@ class Holder {
       }
       std::string reason = explain_control(plan_.parties, concern, controls, index);
       if (controls[i].why != Control::Why::located) {
-        reason += fmt::format("; and people look at what '{}' gets from {} (line {})", party.name, *from, party.line);
+        reason += fmt::format("; and the data that '{}' receives is viewed from {} (line {})", party.name, *from, party.line);
       }
       reasons_.emplace(index, std::move(reason));
       covered_[i] = true;
@@ -368,7 +368,7 @@ class Holder {
                  RuleStanding& standing) {
     if (plan_.limits.size() >= kLimitsMax) {
       draft_.findings.add("agreement.term.many", at_,
-                          fmt::format("the rules come to more than {} limits for these parties", kLimitsMax));
+                          fmt::format("the rules produce more than {} limits for these parties", kLimitsMax));
       return;
     }
     Limit limit = *rule.limit;
@@ -439,8 +439,8 @@ class Holder {
       }
       draft_.findings.add(
           "agreement.rules.devices", outlet.at,
-          fmt::format("flow '{}' (line {}) {}, and {} counts devices, which are counted in what a flow gives, not in "
-                      "what a module makes; so none of it may go to those covered by such a flow",
+          fmt::format("flow '{}' (line {}) {}, and {} counts devices; devices cannot be counted in a module's output, "
+                      "so such a flow must not release this data to covered parties",
                       flow.name, flow.line, outlet.how, name_of(rule)));
     }
   }
@@ -471,8 +471,8 @@ class Holder {
       if (!outlet.of_all || !carrying[outlet.flow] || !counts(rule, outlet)) continue;
       draft_.findings.add(
           "agreement.rules.broken", outlet.at,
-          fmt::format("{} of any number of subjects can reach {}: flow '{}' (line {}) {}, and what comes by a product "
-                      "cannot be counted; {} says: {}",
+          fmt::format("{} of any number of subjects can reach {}: flow '{}' (line {}) {}, and data released through a "
+                      "product cannot be counted; {} says: {}",
                       outlet.item.text(), place_of(*nearest(to_of(outlet))), plan_.flows[outlet.flow].name,
                       plan_.flows[outlet.flow].line, outlet.how, name_of(rule), rule.says));
     }

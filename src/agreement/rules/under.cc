@@ -24,24 +24,24 @@ std::optional<std::string> fetch(const PackReference& reference, Position at, Dr
   const std::string shown = fmt::format("{}@{}", reference.name, reference.version);
   auto bytes = draft.read_pack
                    ? draft.read_pack(reference)
-                   : Result<std::string>(fail(Code::not_found, "rules.missing", "", "no packs are at hand"));
+                   : Result<std::string>(fail(Code::not_found, "rules.missing", "", "no rule packs are available"));
   if (!bytes) {
     draft.findings.add("agreement.under.unavailable", at,
-                       fmt::format("the rule pack {} cannot be had: {}", shown, bytes.error().what));
+                       fmt::format("the rule pack {} cannot be loaded: {}", shown, bytes.error().what));
     return std::nullopt;
   }
   const Hash found = sha256(*bytes);
   if (!reference.hash) {
     draft.findings.add("agreement.under.unpinned", at,
-                       fmt::format("the rule pack {} must be adopted by its hash too, so that who signs the agreement "
+                       fmt::format("the rule pack {} must be pinned by its hash, so that signing the agreement also "
                                    "signs the rules: {{rules: {}, sha256: {}}}",
                                    shown, shown, to_hex(found.view())));
     return std::nullopt;
   }
   if (found != *reference.hash) {
     draft.findings.add("agreement.under.hash", at,
-                       fmt::format("the rule pack {} that is at hand has the SHA-256 {}, and the agreement adopts {}; "
-                                   "it is another text",
+                       fmt::format("the available copy of the rule pack {} has the SHA-256 {}, but the agreement pins "
+                                   "{}; the texts differ",
                                    shown, to_hex(found.view()), to_hex(reference.hash->view())));
     return std::nullopt;
   }
@@ -52,7 +52,7 @@ void adopt(const PackReference& reference, std::vector<PartyIndex> named, const 
   const auto repeated = [&](const AdoptedRules& other) { return other.pack.name == reference.name; };
   if (std::ranges::any_of(draft.adopted, repeated)) {
     draft.findings.add("agreement.under.repeated", node.at,
-                       fmt::format("the rule pack {} is adopted already; one version of it can hold", reference.name));
+                       fmt::format("the rule pack {} is already adopted; only one version of it can apply", reference.name));
     return;
   }
   const auto bytes = fetch(reference, node.at, draft);
@@ -71,12 +71,12 @@ void adopt(const PackReference& reference, std::vector<PartyIndex> named, const 
   if (pack.name != reference.name || pack.version != reference.version) {
     draft.findings.add(
         "agreement.under.pack", node.at,
-        fmt::format("the rule pack calls itself {}, not {}@{}", pack.reference(), reference.name, reference.version));
+        fmt::format("the rule pack identifies itself as {}, not {}@{}", pack.reference(), reference.name, reference.version));
     return;
   }
   if (!pack.subjects_country.empty() && pack.subjects_country != draft.plan.subjects_country) {
     draft.findings.add("agreement.under.subjects", node.at,
-                       fmt::format("{} is about subjects in {}, and this agreement is about subjects in {}",
+                       fmt::format("{} applies to subjects in {}, but this agreement's subjects are in {}",
                                    pack.reference(), pack.subjects_country, draft.plan.subjects_country));
     return;
   }
@@ -84,9 +84,9 @@ void adopt(const PackReference& reference, std::vector<PartyIndex> named, const 
     draft.findings.add(
         "agreement.under.named", node.at,
         pack.names_parties()
-            ? fmt::format("{} protects the data from parties that the agreement names: for: [party, …]",
+            ? fmt::format("{} restricts parties that the agreement must name; add for: [party, …]",
                           pack.reference())
-            : fmt::format("{} says itself from whom it protects the data; leave 'for' out", pack.reference()));
+            : fmt::format("{} defines the covered parties itself; remove 'for'", pack.reference()));
     return;
   }
   draft.plan.packs.push_back({pack.name, pack.version, *reference.hash, pack.title, named, node.at.line});

@@ -68,25 +68,25 @@ std::optional<Measure> read_measure(const Node& node, std::string_view name, Rea
   const FieldType type = draft.plan.collections[reads.collection].fields[*field].type;
   if (type != FieldType::integer && type != FieldType::decimal && type != FieldType::duration) {
     draft.findings.add("agreement.measure.type", node.at,
-                       fmt::format("a sum is made of integers, decimals or durations, and '{}' is {}",
+                       fmt::format("a sum needs integers, decimals or durations, but '{}' is {}",
                                    rest.substr(7, within - 7), to_string(type)));
     return std::nullopt;
   }
   if (!read_range(rest.substr(within + 8), type, measure)) {
     add_expected("agreement.measure.malformed", node,
                  type == FieldType::duration
-                     ? "bounds in seconds such as 'within 0s..600s', none below 0, the lower first, at most "
-                       "three digits behind the point"
+                     ? "bounds in seconds such as 'within 0s..600s', not negative, the lower first, with at most "
+                       "three decimal places"
                  : type == FieldType::decimal
-                     ? "bounds such as 'within 0..100', none below 0, the lower first, at most three digits "
-                       "behind the point"
-                     : "bounds such as 'within 0..100', none below 0, the lower first, without a point",
+                     ? "bounds such as 'within 0..100', not negative, the lower first, with at most three decimal "
+                       "places"
+                     : "bounds such as 'within 0..100', not negative, the lower first, with no decimal places",
                  draft.findings);
     return std::nullopt;
   }
   if (static_cast<double>(measure.high) > kBoundMax) {
     draft.findings.add("agreement.measure.wide", node.at,
-                       fmt::format("the largest bound for a sum of this field is {:.0f}{}; lower the bound, or hold "
+                       fmt::format("the largest bound for a sum of this field is {:.0f}{}; lower the bound, or store "
                                    "the values in a larger unit",
                                    kBoundMax / std::pow(10.0, measure.scale), type == FieldType::duration ? "s" : ""));
     return std::nullopt;
@@ -121,7 +121,7 @@ void read_privacy(const Node& node, Aggregate& out, Draft& draft) {
     if (window) out.per = *window;
     if (text && !window) add_expected("agreement.window.unknown", *per, "hour, day, week, month or year", findings);
   }
-  if (const Node* contributions = terms.required("contributions", "how many records of one subject count at most")) {
+  if (const Node* contributions = terms.required("contributions", "the maximum number of records counted per subject")) {
     const auto most = number_of(*contributions, "a whole number above 0, at most 1000000", 1'000'000, findings);
     if (most) out.contributions = static_cast<std::uint32_t>(*most);
   }
@@ -144,7 +144,7 @@ void read_measures(const Node& node, Aggregate& out, Reads& reads, Draft& draft)
         out.by, member.key, [&](FieldIndex field) -> const std::string& { return collection.fields[field].name; });
     if (grouped != out.by.end()) {
       draft.findings.add("agreement.measure.repeated", member.at,
-                         fmt::format("'{}' is a field that is grouped by; a measure needs another name", member.key));
+                         fmt::format("'{}' is already a grouping field; give the measure a different name", member.key));
     }
     auto measure = read_measure(member.value, member.key, reads, draft);
     if (measure) out.measures.push_back(std::move(*measure));

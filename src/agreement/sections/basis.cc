@@ -42,10 +42,10 @@ bool Flow::yields_to_objection() const {
 }
 
 std::string describe_basis(const Flow& flow) {
-  const std::string_view whom = flow.needs_consent()         ? "only those who consented"
-                                : flow.yields_to_objection() ? "all but those who objected"
-                                                             : "also those who objected";
-  return fmt::format("takes {} ({})", whom,
+  const std::string_view whom = flow.needs_consent()         ? "only people who consented"
+                                : flow.yields_to_objection() ? "everyone except people who objected"
+                                                             : "even people who objected";
+  return fmt::format("covers {} ({})", whom,
                      flow.basis == Basis::unsaid ? "no basis" : fmt::format("basis '{}'", to_string(flow.basis)));
 }
 
@@ -55,13 +55,13 @@ bool Plan::knows_use(std::string_view use) const {
 }
 
 void read_basis(const Node& node, Flow& flow, Draft& draft) {
-  const std::string expected = "what makes the flow lawful: " + one_of(kBases);
+  const std::string expected = "the flow's lawful basis: " + one_of(kBases);
   const std::string* text = text_of(node, expected, draft.findings);
   if (!text) return;
   const auto found = std::ranges::find(kBases, *text);
   if (found == kBases.end()) {
     draft.findings.add_unknown("agreement.basis.unknown", node.at, *text,
-                               "is no basis of GDPR 6(1); expected " + one_of(kBases), kBases);
+                               "is not a lawful basis under GDPR 6(1); expected " + one_of(kBases), kBases);
     return;
   }
   flow.basis = static_cast<Basis>(found - kBases.begin() + 1);

@@ -29,8 +29,8 @@ std::optional<std::uint32_t> read_any(const Node& node, Draft& draft) {
   }
   if (*count > able) {
     draft.findings.add("agreement.quorum.unreachable", node.at,
-                       fmt::format("only {} parties can sign (operator, trustee and overseer, with keys), so {} is "
-                                   "out of reach",
+                       fmt::format("only {} parties can sign (operator, trustee and overseer, with keys), so {} can "
+                                   "never be met",
                                    able, quoted(node.text)));
     return std::nullopt;
   }
@@ -76,7 +76,7 @@ void read_agreement_change(const Node& node, Draft& draft) {
   draft.plan.change_agreement = *quorum;
   if (quorum->all.size() + quorum->any < 2) {
     draft.findings.add("agreement.quorum.alone", terms.optional("signed-by")->at,
-                       "one party alone could rewrite the agreement; expected at least two signers");
+                       "a single party could rewrite the agreement; expected at least two signers");
   }
 }
 
@@ -85,14 +85,14 @@ void read_lost_key(const Node& node, Draft& draft) {
   const auto& quorum = draft.plan.change_lost_key = required_quorum(terms, draft);
   if (quorum && quorum->all.size() + quorum->any < 2) {
     draft.findings.add("agreement.quorum.alone", terms.optional("signed-by")->at,
-                       "one party alone could take the place of all others; expected at least two signers");
+                       "a single party could replace the keys of all the others; expected at least two signers");
   }
 }
 
 void read_emergency(const Node& node, Draft& draft) {
   const Terms terms(node, "an emergency", {"signed-by", "for-at-most"}, draft.findings);
   draft.plan.change_emergency = required_quorum(terms, draft);
-  const Node* longest = terms.required("for-at-most", "how long, such as 4h");
+  const Node* longest = terms.required("for-at-most", "a maximum duration such as 4h");
   const std::string* text = longest ? text_of(*longest, "a duration such as 4h", draft.findings) : nullptr;
   const auto at_most = text ? parse_duration(*text) : std::nullopt;
   if (at_most) draft.plan.emergency_at_most = *at_most;
@@ -102,7 +102,7 @@ void read_emergency(const Node& node, Draft& draft) {
 }
 
 void read_module_change(const Node& node, Draft& draft) {
-  const Terms terms(node, "a change of module", {"signed-by", "seen-by"}, draft.findings);
+  const Terms terms(node, "a module change", {"signed-by", "seen-by"}, draft.findings);
   draft.plan.change_module = required_quorum(terms, draft);
   if (const Node* seen_by = terms.optional("seen-by")) {
     each_text(*seen_by, "roles and parties", true, draft.findings, [&](const Node& item) {
@@ -122,7 +122,7 @@ std::vector<PartyIndex> parties_meant(const Node& node, Draft& draft) {
     }
     if (out.empty() && draft.parties.readable) {
       draft.findings.add("agreement.quorum.unreachable", node.at,
-                         fmt::format("no party has the role {}, so nobody could meet this", node.text));
+                         fmt::format("no party has the role {}, so this can never be met", node.text));
     }
     return out;
   }

@@ -19,7 +19,7 @@ std::uint32_t unique_tag(const Node::Member& member, std::set<std::uint32_t>& ta
   const std::uint32_t tag = tag_of(member.key);
   if (!tags.insert(tag).second) {
     findings.add("agreement.name.collision", member.at,
-                 fmt::format("'{}' would be stored under the same number as another name here; rename it", member.key));
+                 fmt::format("'{}' has the same storage id as another name here; rename it", member.key));
   }
   return tag;
 }
@@ -41,7 +41,7 @@ Field read_field(const Node::Member& member, Draft& draft) {
       }
     }
   }
-  if (const Node* node = terms.required("category", "what kind of data it is, such as user.contact.email")) {
+  if (const Node* node = terms.required("category", "a data category such as user.contact.email")) {
     if (const std::string* category = category_of(*node, draft)) field.category = *category;
   }
   read_on_erasure(terms, field, findings);
@@ -57,7 +57,7 @@ void read_fields(const Node& node, Collection& collection, Draft& draft) {
     if (member.key == "subject" || member.key == collection.key) {
       draft.findings.add(
           "agreement.name.reserved", member.at,
-          fmt::format("'{}' is how a record itself is named when it is deposited; name the field otherwise",
+          fmt::format("'{}' is reserved, because it identifies the record in a deposit; rename the field",
                       member.key));
     }
     names.add(member.key);
@@ -68,12 +68,12 @@ void read_fields(const Node& node, Collection& collection, Draft& draft) {
 }
 
 void read_key_name(const Node& node, Collection& collection, Findings& findings) {
-  const std::string* key = text_of(node, "the name of what tells records apart", findings);
+  const std::string* key = text_of(node, "the name of the record key", findings);
   if (!key) return;
   if (is_name(*key) && *key != "subject") {
     collection.key = *key;
   } else {
-    add_expected("agreement.name.malformed", node, "a name such as 'event', and not 'subject'", findings);
+    add_expected("agreement.name.malformed", node, "a name such as 'event' ('subject' is reserved)", findings);
   }
 }
 
@@ -81,10 +81,10 @@ void read_key_name(const Node& node, Collection& collection, Findings& findings)
 void read_record_key(const Node& node, Collection& collection, Draft& draft) {
   if (node.kind != Node::Kind::map) return read_key_name(node, collection, draft.findings);
   const Terms terms(node, "a key", {"name", "category"}, draft.findings);
-  if (const Node* name = terms.required("name", "the name of what tells records apart")) {
+  if (const Node* name = terms.required("name", "the name of the record key")) {
     read_key_name(*name, collection, draft.findings);
   }
-  if (const Node* given = terms.required("category", "what kind of data the keys are, such as user.contact.email")) {
+  if (const Node* given = terms.required("category", "the keys' data category, such as user.contact.email")) {
     if (const std::string* category = category_of(*given, draft)) collection.key_category = *category;
   }
 }
@@ -135,19 +135,19 @@ void read_additions(const Node& node, std::string_view what, std::string_view ex
     const auto parent = std::string_view(member.key).substr(0, dot);
     if (!is_term(member.key) || dot == std::string::npos) {
       findings.add("agreement.taxonomy.malformed", member.at,
-                   fmt::format("{} cannot name a {}: expected lower-case words joined by dots, such as {}",
+                   fmt::format("{} is not a valid {} name: expected lower-case words joined by dots, such as {}",
                                quoted(member.key), what, example));
     } else if (!taxonomy.has(parent)) {
       findings.add_unknown("agreement.taxonomy.parent", member.at, parent,
-                           fmt::format("is no {}; an addition stands beneath a known one (declare that first)", what),
+                           fmt::format("is not a known {}; a new term needs a known parent, so declare the parent first", what),
                            taxonomy.keys());
     } else if (!taxonomy.add(member.key, member.value.text)) {
-      findings.add("agreement.taxonomy.repeated", member.at, fmt::format("{} is there already", quoted(member.key)));
+      findings.add("agreement.taxonomy.repeated", member.at, fmt::format("{} is already defined", quoted(member.key)));
     }
     const std::string* description = text_of(member.value, "a description", findings);
     if (description && (description->find_first_not_of("0123456789.eE+- ") == std::string::npos ||
                         (!member.value.in_quotes && (*description == "true" || *description == "false")))) {
-      add_expected("agreement.taxonomy.malformed", member.value, "a description in words", findings);
+      add_expected("agreement.taxonomy.malformed", member.value, "a description in plain text", findings);
     }
   }
 }

@@ -52,7 +52,7 @@ std::string_view example_of(FieldType type) {
     case FieldType::text:
     case FieldType::text_list:
     case FieldType::raw_text:
-      return "a text";
+      return "a string";
     case FieldType::integer:
       return "a whole number such as 3";
     case FieldType::decimal:
@@ -110,45 +110,45 @@ std::optional<std::string> new_value(const Node& node, FieldType type, Findings&
 void read_conversion(const Node& node, Field& field, Draft& draft) {
   Findings& findings = draft.findings;
   Conversion out;
-  const Terms terms(node, "what becomes of values of another type", {"dates", "decimals", "timezone", "values", "else"},
+  const Terms terms(node, "a conversion", {"dates", "decimals", "timezone", "values", "else"},
                     findings);
   if (const Node* dates = terms.optional("dates")) {
     if (field.type != FieldType::date) {
       findings.add(
           "agreement.convert.dates", dates->at,
-          fmt::format("'{}' is {}; how dates were written is said of a date", field.name, to_string(field.type)));
+          fmt::format("'{}' is {}; 'dates' is only valid for a date field", field.name, to_string(field.type)));
     }
-    each_text(*dates, "how dates were written, such as DD.MM.YYYY", true, findings, [&](const Node& item) {
+    each_text(*dates, "date formats such as DD.MM.YYYY", true, findings, [&](const Node& item) {
       if (is_date_pattern(item.text) && out.dates.size() < kDatesMax) {
         out.dates.push_back(item.text);
       } else {
         add_expected("agreement.convert.dates", item,
-                     "how a date was written, of YYYY, MM and DD, such as DD.MM.YYYY; at most 10 of them", findings);
+                     "a date format made of YYYY, MM and DD, such as DD.MM.YYYY (at most 10 formats)", findings);
       }
     });
   }
   if (const Node* decimals = terms.optional("decimals")) {
-    const std::string expected = "what stood before the decimals of a number, \".\" or \",\"";
+    const std::string expected = "the decimal separator of the old values, \".\" or \",\"";
     const std::string* const sign = text_of(*decimals, expected, findings);
     const bool is_number =
         field.type == FieldType::decimal || field.type == FieldType::integer || field.type == FieldType::float_;
     if (sign && (!is_number || (*sign != "." && *sign != ","))) {
-      add_expected("agreement.convert.decimals", *decimals, expected + ", of an integer or a decimal", findings);
+      add_expected("agreement.convert.decimals", *decimals, expected + ", on an integer or decimal field", findings);
     }
     if (sign) out.dates.push_back(*sign);
   }
   if (const Node* zone = terms.optional("timezone")) {
-    const std::string expected = "the zone of times that were written without one, UTC or an offset such as +02:00";
+    const std::string expected = "the time zone of old values that have none (UTC or an offset such as +02:00)";
     const std::string* const text = text_of(*zone, expected, findings);
     if (text && (field.type != FieldType::time || !is_zone(*text))) {
-      add_expected("agreement.convert.timezone", *zone, expected + ", of a time", findings);
+      add_expected("agreement.convert.timezone", *zone, expected + ", on a time field", findings);
     }
     if (text) out.dates.push_back(*text);
   }
   if (const Node* values = terms.optional("values")) {
     if (values->kind != Node::Kind::map || values->members.empty() || values->members.size() > kValuesMax) {
       findings.add("agreement.term.type", values->at,
-                   "expected a mapping from values as they were to values as they are now, 1000 at most");
+                   "expected a mapping from old values to new values, with at most 1000 entries");
     }
     for (const Node::Member& member : values->members) {
       if (auto now = new_value(member.value, field.type, findings)) out.values.push_back({member.key, *std::move(now)});

@@ -26,7 +26,7 @@ void check_emergency(const Node& node, const Flow& flow, Draft& draft) {
   }
   if (flow.makes) {
     draft.findings.add("agreement.product.stays", node.at,
-                       "nothing leaves by this flow, so an emergency would open nothing");
+                       "this flow releases nothing, so an emergency would have no effect");
   }
 }
 
@@ -37,14 +37,14 @@ std::string describe_by(const Plan& plan, const Flow& flow) {
     case Flow::By::itself:
       return "";
     case Flow::By::request:
-      return fmt::format("by request alone, each approved by {}, for at most {} {} and {}",
+      return fmt::format("only by request, each approved by {}, for at most {} {} and {}",
                          plan.parties[flow.request->approver].name, flow.request->subjects,
                          flow.request->subjects == 1 ? "subject" : "subjects", span_text(flow.request->at_most));
     case Flow::By::emergency:
       break;
   }
-  return fmt::format("in an emergency alone, which {} declare, for at most {}",
-                     plan.change_emergency ? describe(plan, *plan.change_emergency) : "nobody may",
+  return fmt::format("only in an emergency, declared by {}, for at most {}",
+                     plan.change_emergency ? describe(plan, *plan.change_emergency) : "nobody",
                      span_text(plan.emergency_at_most));
 }
 
@@ -53,11 +53,11 @@ std::string_view describe_by_briefly(const Flow& flow) {
     case Flow::By::itself:
       return "";
     case Flow::By::request:
-      return "by request alone";
+      return "only by request";
     case Flow::By::emergency:
       break;
   }
-  return "in an emergency alone";
+  return "only in an emergency";
 }
 
 void read_by(const Terms& terms, Flow& flow, Draft& draft) {
@@ -67,7 +67,7 @@ void read_by(const Terms& terms, Flow& flow, Draft& draft) {
   if (text && !known) {
     draft.findings.add_unknown(
         "agreement.by.unknown", node->at, *text,
-        "opens no flow; expected 'emergency' or 'request', or leave 'by' out for one that is always open", kBys);
+        "is not a way to open a flow; expected 'emergency' or 'request', or omit 'by' for a flow that is always open", kBys);
   }
   if (known && *text == "request") {
     flow.by = Flow::By::request;
@@ -81,7 +81,7 @@ void read_by(const Terms& terms, Flow& flow, Draft& draft) {
   for (const std::string_view term : kOfRequest) {
     if (const Node* misplaced = terms.optional(term)) {
       draft.findings.add("agreement.request.term", misplaced->at,
-                         fmt::format("'{}' belongs to a flow that gives by request: 'by: request'", term));
+                         fmt::format("'{}' is only valid in a flow with 'by: request'", term));
     }
   }
 }

@@ -17,11 +17,11 @@ std::optional<Until> Plan::until_of(const Flow& flow) const {
 }
 
 std::optional<Until> read_until(const Node& node, Draft& draft) {
-  const std::string* text = text_of(node, "a day such as 2027-12-31", draft.findings);
+  const std::string* text = text_of(node, "a date such as 2027-12-31", draft.findings);
   if (!text) return std::nullopt;
   const auto day = days_from_date(*text);
   if (day && *day >= 0) return Until{*day};
-  add_expected("agreement.until.malformed", node, "the last day on which something leaves, in UTC, such as 2027-12-31",
+  add_expected("agreement.until.malformed", node, "the last day on which data may be released, in UTC, such as 2027-12-31",
                draft.findings);
   return std::nullopt;
 }

@@ -12,7 +12,7 @@
 namespace holdfast::agreement {
 namespace {
 
-constexpr std::string_view kLinksExpected = "how long a link lasts at most, from 1m to 24h, such as 15m";
+constexpr std::string_view kLinksExpected = "the maximum lifetime of a link, from 1m to 24h, such as 15m";
 
 std::optional<std::chrono::minutes> parse_link_lifetime(std::string_view text) {
   if (!text.ends_with('m') && !text.ends_with('h')) return std::nullopt;
@@ -49,7 +49,7 @@ void read_file_access(const Terms& terms, Flow& flow, Draft& draft) {
     add_expected("agreement.duration.malformed", *node, kLinksExpected, draft.findings);
   } else if (given_files(draft.plan, flow).empty()) {
     draft.findings.add("agreement.links.needless", node->at,
-                       "'links' belongs to a flow that gives a field of type file in the clear");
+                       "'links' is only valid in a flow that gives a field of type file in the clear");
   }
 }
 

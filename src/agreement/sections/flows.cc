@@ -54,7 +54,7 @@ void read_limit(const Node& node, Flow& flow, std::set<std::string>& seen, Draft
     kind = "misses";
     if (flow.finds.empty() && flow.queries.empty() && flow.counts.empty()) {
       draft.findings.add("agreement.limit.misses", node.at,
-                         "misses are of lookups, and nobody is looked up by this flow; it has no 'finds'");
+                         "a limit on misses applies to lookups, but this flow has no 'finds'");
     } else if (!flow.misses) {
       add_misses(*std::move(limit), flow, draft);
     }
@@ -74,7 +74,7 @@ void read_limit(const Node& node, Flow& flow, std::set<std::string>& seen, Draft
   }
   if (!seen.insert(kind).second) {
     draft.findings.add("agreement.limit.repeated", node.at,
-                       fmt::format("this flow has a limit of {} already; keep the lower one",
+                       fmt::format("this flow already has a limit of {}; keep the lower one",
                                    kind == "release" ? "bytes per release" : kind));
   }
 }
@@ -95,7 +95,7 @@ void read_given(const Node::Member& member, CollectionIndex collection, GivenCol
   const FieldType type = is_key ? FieldType::text : declared.fields[*field].type;
   if (!fits(*form, type)) {
     draft.findings.add("agreement.form.type", member.value.at,
-                       fmt::format("'{}' is {}, which cannot leave as '{}'; expected {}", member.key, to_string(type),
+                       fmt::format("'{}' is {}, which cannot be released as '{}'; expected {}", member.key, to_string(type),
                                    *text, forms_of(type)));
     return;
   }
@@ -214,7 +214,7 @@ void note_outlets(const Node& at, const Flow& flow, FlowIndex index, Draft& draf
       return note_given_outlets(at, flow, index, draft);
     case Flow::Kind::run:
       return note_read_outlets(at, flow, index, Level::clear, fmt::format("runs '{}', which reads ", flow.module),
-                               " and so may put it out in the clear", draft);
+                               " and so may output it in the clear", draft);
     case Flow::Kind::aggregate:
       return note_read_outlets(at, flow, index, Level::aggregate, "releases aggregates of ", "", draft);
   }
@@ -232,16 +232,16 @@ const Node* read_kind(const Node::Member& member, const Terms& terms, Flow& flow
   }
   if (const auto* limit = aggregate ? member.value.find("limit") : nullptr) {
     draft.findings.add("agreement.flow.kind", limit->at,
-                       "what a flow that aggregates may give is bounded by its privacy budget; it takes no 'limit'");
+                       "an aggregate flow is limited by its privacy budget; remove 'limit'");
   }
   for (const std::string_view term : {"reads", "output", "makes", "with"}) {
     const auto* misplaced = member.value.find(term);
     if (run || !misplaced) continue;
     draft.findings.add("agreement.flow.kind", misplaced->at,
-                       fmt::format("'{}' belongs to a flow that runs a sealed module", term));
+                       fmt::format("'{}' is only valid in a flow that runs a sealed module", term));
   }
   if (const auto* find = gives ? nullptr : member.value.find("finds")) {
-    draft.findings.add("agreement.flow.kind", find->at, "'finds' belongs to a flow that gives fields of one person");
+    draft.findings.add("agreement.flow.kind", find->at, "'finds' is only valid in a flow that gives fields of one person");
   }
   if (gives) {
     read_gives(*gives, flow, draft);
@@ -268,7 +268,7 @@ std::optional<PartyIndex> read_makes(const Node& node, const Terms& terms, Flow&
   } else if (product && draft.plan.find_maker(*product)) {
     const Flow& other = draft.plan.flows[*draft.plan.find_maker(*product)];
     draft.findings.add("agreement.product.repeated", node.at,
-                       fmt::format("'{}' is made by flow '{}' (line {}) already; a product has one maker", *product,
+                       fmt::format("'{}' is already made by flow '{}' (line {}); only one flow can make a product", *product,
                                    other.name, other.line));
   } else if (product) {
     flow.makes = *product;
@@ -277,8 +277,8 @@ std::optional<PartyIndex> read_makes(const Node& node, const Terms& terms, Flow&
     const Node* misplaced = terms.optional(term);
     if (!misplaced) continue;
     draft.findings.add("agreement.product.stays", misplaced->at,
-                       fmt::format("flow '{}' makes a product, which stays in custody, so there is no '{}'; another "
-                                   "flow may run its module 'with' the product",
+                       fmt::format("flow '{}' makes a product, which stays in custody, so '{}' is not allowed; "
+                                   "another flow may run its module 'with' the product",
                                    flow.name, term));
   }
   const auto& parties = draft.plan.parties;
@@ -296,7 +296,7 @@ void read_erase_within(const Node& node, Flow& flow, Draft& draft) {
     add_expected("agreement.duration.malformed", node, "a duration such as 48h or 14d", draft.findings);
   } else if (flow.makes || flow.kind == Flow::Kind::aggregate) {
     draft.findings.add("agreement.erase.needless", node.at,
-                       "this flow gives nothing of single people, so nobody has a copy to erase; leave the term out");
+                       "this flow releases no data about individuals, so there is no copy to erase; remove the term");
   }
 }
 
@@ -335,7 +335,7 @@ void read_flow(const Node::Member& member, Draft& draft) {
   const Node* makes = terms.optional("run") ? terms.optional("makes") : nullptr;
   if (makes) {
     to = read_makes(*makes, terms, flow, draft);
-  } else if (const Node* node = terms.required("to", "who receives: a party, or 'subject via' a party")) {
+  } else if (const Node* node = terms.required("to", "the recipient: a party, or 'subject via' a party")) {
     to = read_recipient(*node, flow, draft);
   }
   flow.use = read_use(terms, draft);
@@ -374,11 +374,11 @@ void read_flow(const Node::Member& member, Draft& draft) {
 }  // namespace
 
 std::string read_use(const Terms& terms, Draft& draft) {
-  const Node* node = terms.required("use", "what for, such as essential.service");
+  const Node* node = terms.required("use", "a use such as essential.service");
   const std::string* use = node ? text_of(*node, "a use such as essential.service", draft.findings) : nullptr;
   if (use && !draft.uses.has(*use)) {
     draft.findings.add_unknown("agreement.use.unknown", node->at, *use,
-                               "is not a use of Fideslang, nor of this agreement's own", draft.uses.keys());
+                               "is neither a Fideslang use nor a use that this agreement defines", draft.uses.keys());
   }
   return use ? *use : "";
 }

@@ -36,7 +36,7 @@ void read_index_terms(const Node& node, const Collection& collection, Index& ind
         term->kind == Index::Term::Kind::field ? collection.fields[term->field].type : FieldType::text;
     if (type == FieldType::json || type == FieldType::float_ || type == FieldType::file) {
       findings.add("agreement.index.type", item.at,
-                   fmt::format("'{}' is {}, whose values are not compared; index a field of another type", item.text,
+                   fmt::format("'{}' is {}, whose values cannot be compared; index a field of another type", item.text,
                                to_string(type)));
     } else if (type == FieldType::text_list && ++lists > 1) {
       findings.add("agreement.index.type", item.at, "an index can include only one list");
@@ -44,7 +44,8 @@ void read_index_terms(const Node& node, const Collection& collection, Index& ind
     index.by.push_back(*std::move(term));
   });
   if (index.by.size() > kIndexTermsMax) {
-    findings.add("agreement.index.malformed", node.at, fmt::format("an index is by at most {} fields", kIndexTermsMax));
+    findings.add("agreement.index.malformed", node.at,
+                 fmt::format("an index can have at most {} fields", kIndexTermsMax));
   }
 }
 
@@ -113,7 +114,8 @@ std::vector<IndexGrant> read_grants(const Node* node, const Flow& flow, Draft& d
   std::vector<IndexGrant> out;
   if (!node) return out;
   if (flow.kind != Flow::Kind::gives) {
-    draft.findings.add("agreement.flow.kind", node->at, "'queries' and 'counts' belong to a flow that gives fields");
+    draft.findings.add("agreement.flow.kind", node->at,
+                       "'queries' and 'counts' are only valid in a flow that gives fields");
   } else if (flow.to_subject) {
     draft.findings.add("agreement.index.flow", node->at,
                        "an index finds the records of many people, and this flow shows people only their own data; "

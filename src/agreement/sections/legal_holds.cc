@@ -26,7 +26,7 @@ void read_legal_hold(const Node& node, Collection& collection, Findings& finding
   const Terms terms(node, "a legal hold", {"basis", "for", "reason"}, findings);
   LegalHold& hold = collection.legal_hold.emplace();
   hold.line = node.at.line;
-  const std::string bases = "an exception of GDPR 17(3): " + one_of(kHoldBases);
+  const std::string bases = "an exception under GDPR 17(3): " + one_of(kHoldBases);
   const Node* basis = terms.required("basis", bases);
   if (const std::string* text = basis ? text_of(*basis, bases, findings) : nullptr) {
     hold.basis = *text;
@@ -49,7 +49,7 @@ void read_hold_access(const Terms& terms, const Plan& plan, Flow& flow, Findings
   if (!node || !flow.legal_hold) return;
   const auto refuse = [&](const std::string& why) { findings.add("agreement.hold.flow", node->at, why); };
   if (flow.kind != Flow::Kind::gives || flow.to_subject || !flow.finds.empty()) {
-    return refuse("'legal-hold' belongs to a flow that gives fields to a party, and has no 'finds'");
+    return refuse("'legal-hold' is only valid in a flow that gives fields to a party and has no 'finds'");
   }
   if (flow.needs_consent() || flow.yields_to_objection()) {
     refuse(

@@ -20,7 +20,7 @@ std::optional<FindBy::As> as_of(const Node& node, Findings& findings) {
   if (!text) return std::nullopt;
   const auto found = std::ranges::find(kAs, *text);
   if (found != kAs.end()) return static_cast<FindBy::As>(found - kAs.begin());
-  findings.add_unknown("agreement.find.as", node.at, *text, "is no way to compare values; known: " + one_of(kAs), kAs);
+  findings.add_unknown("agreement.find.as", node.at, *text, "is not a comparison method; known: " + one_of(kAs), kAs);
   return std::nullopt;
 }
 
@@ -33,7 +33,7 @@ std::optional<FindBy> read_how(const Node& node, Draft& draft) {
     if (!as) return std::nullopt;
     out.as = *as;
   } else {
-    const Terms terms(node, "a field to find people by", {"as", "unique", "country"}, draft.findings);
+    const Terms terms(node, "a lookup field", {"as", "unique", "country"}, draft.findings);
     const Node* written = terms.required("as", kComparisons);
     const auto as = written ? as_of(*written, draft.findings) : std::nullopt;
     if (!as) return std::nullopt;
@@ -65,7 +65,7 @@ std::optional<Finds> read_found_by(const Node& node, Draft& draft) {
   if (!field) return std::nullopt;
   if (!draft.plan.collections[*collection].fields[*field].find_by) {
     draft.findings.add("agreement.find.field", node.at,
-                       fmt::format("people are not found by {}: it is not in the 'find-by' of '{}' (line {})", text,
+                       fmt::format("people cannot be found by {}: it is not in the 'find-by' of '{}' (line {})", text,
                                    draft.plan.collections[*collection].name, draft.plan.collections[*collection].line));
     return std::nullopt;
   }
@@ -99,7 +99,7 @@ std::string describe_finds(const Plan& plan, const Flow& flow) {
 void read_find_by(const Node& node, Collection& collection, Draft& draft) {
   if (collection.append_only()) {
     draft.findings.add("agreement.find.rows", node.at,
-                       fmt::format("people are found by what is held of them once, and '{}' holds many records a "
+                       fmt::format("'find-by' needs a collection with one record per subject, but '{}' holds many per "
                                    "subject",
                                    collection.name));
     return;
@@ -115,7 +115,7 @@ void read_find_by(const Node& node, Collection& collection, Draft& draft) {
     }
     if (field->type != FieldType::text) {
       draft.findings.add("agreement.find.type", member.at,
-                         fmt::format("'{}' is {}; people are found by text", member.key, to_string(field->type)));
+                         fmt::format("'{}' is {}; 'find-by' needs a text field", member.key, to_string(field->type)));
       return;
     }
     field->find_by = read_how(member.value, draft);

@@ -33,7 +33,7 @@ void read_key(const Node* node, const Terms& terms, Party& party, Draft& draft) 
   }
   if (!node) {
     if (party.role != Role::recipient) {
-      terms.required("key", fmt::format("the verifier key with which this {} signs, as holdfast key new makes it",
+      terms.required("key", fmt::format("the verifier key with which this {} signs, as printed by 'holdfast key new'",
                                         to_string(party.role)));
     }
     return;
@@ -48,7 +48,7 @@ void read_key(const Node* node, const Terms& terms, Party& party, Draft& draft) 
   for (const Party& other : draft.plan.parties) {
     if (!other.key || key_material(*other.key) != key_material(*key)) continue;
     draft.findings.add("agreement.key.repeated", node->at,
-                       fmt::format("party '{}' has this key already; each party signs with its own", other.name));
+                       fmt::format("party '{}' already has this key; each party needs its own", other.name));
   }
   party.key = *std::move(key);
 }
@@ -67,7 +67,7 @@ void read_party(const Node::Member& member, Draft& draft) {
   party.line = member.at.line;
   if (std::find(kReserved.begin(), kReserved.end(), party.name) != kReserved.end()) {
     findings.add("agreement.name.reserved", member.at,
-                 fmt::format("'{}' has a meaning of its own in this language; name the party otherwise", party.name));
+                 fmt::format("'{}' is a reserved word; rename the party", party.name));
   }
   const Terms terms(member.value, "a party",
                     {"role", "country", "key", "operated-by", "controlled-by", "viewed-from", "owners", "shares-with",
@@ -86,7 +86,7 @@ void read_party(const Node::Member& member, Draft& draft) {
       }
     }
   }
-  if (const Node* node = terms.required("country", "where the party is: a code such as US")) {
+  if (const Node* node = terms.required("country", "the party's country code, such as US")) {
     if (const std::string* country = country_of(*node, draft)) party.country = *country;
   }
   read_countries(terms.optional("controlled-by"), party.controlled_by, draft);
@@ -120,7 +120,7 @@ void read_operated_by(const Node& node, Draft& draft) {
   for (const auto& [party, at] : given) {
     if (!loops(draft.plan.parties, party)) continue;
     draft.findings.add("agreement.party.loop", at->at,
-                       fmt::format("'{}' would be operated by itself in the end", draft.plan.parties[party].name));
+                       fmt::format("'{}' would be operated by itself, directly or indirectly", draft.plan.parties[party].name));
     for (Party& each : draft.plan.parties) each.operated_by.reset();
     return;
   }
@@ -142,13 +142,13 @@ void read_parties(const Node& node, Draft& draft) {
                                       [](const Party& p) { return p.role == Role::trustee; });
   if (trustees != 1) {
     draft.findings.add("agreement.party.trustee", node.at,
-                       fmt::format("{} parties have the role trustee; expected one, who keeps the vault", trustees));
+                       fmt::format("{} parties have the role trustee; expected exactly one, which holds the vault", trustees));
   }
 }
 
 void read_subjects(const Node& node, Draft& draft) {
   const Terms terms(node, "subjects", {"country", "region", "served-by", "id-category"}, draft.findings);
-  if (const Node* country = terms.required("country", "where the subjects live: a code such as US")) {
+  if (const Node* country = terms.required("country", "the subjects' country code, such as US")) {
     if (const std::string* text = country_of(*country, draft)) draft.plan.subjects_country = *text;
   }
   read_home(terms.optional("region"), draft);

@@ -36,13 +36,13 @@ bool check_chain(const Flow& flow, const Node& with, Draft& draft) {
     way += fmt::format(", which flow '{}' (line {}) makes", maker.name, maker.line);
     if (maker.name == flow.name) {
       draft.findings.add("agreement.product.circle", with.at,
-                         fmt::format("a product would be made of itself: {}", way));
+                         fmt::format("a product would depend on itself: {}", way));
       return false;
     }
     if (maker.with) way += fmt::format(" with '{}'", *maker.with);
     if (seen.size() <= kChainMax) continue;
     draft.findings.add("agreement.term.many", with.at,
-                       fmt::format("products are made of products, at most {} times; {}", kChainMax, way));
+                       fmt::format("products can depend on other products at most {} levels deep; {}", kChainMax, way));
     return false;
   }
   return true;
@@ -59,8 +59,8 @@ void note_carried(FlowIndex index, const Node& with, Draft& draft) {
     draft.outlets.push_back(
         {index, carried.collection, carried.field, Level::clear,
          fmt::format(
-             "runs '{}' with '{}', for which flow '{}' (line {}) reads {}.{} of all subjects, and so may put it "
-             "out in the clear",
+             "runs '{}' with '{}', for which flow '{}' (line {}) reads {}.{} of all subjects, and so may output it in "
+             "the clear",
              flow.module, *flow.with, reader.name, reader.line, collection.name, collection.fields[carried.field].name),
          with.at, true});
   }
@@ -83,8 +83,7 @@ void resolve_products(const Node& node, Draft& draft) {
     note_carried(index, *at, draft);
     if (draft.outlets.size() <= kOutletsMax) continue;
     draft.findings.add("agreement.term.many", at->at,
-                       fmt::format("the flows and what their products carry come to more than {} fields; at most so "
-                                   "many may be let out",
+                       fmt::format("the flows and their products release more than the maximum of {} fields",
                                    kOutletsMax));
     return;
   }

@@ -47,7 +47,8 @@ Form given_form(const Plan& plan, const Flow& flow, const Field& field) {
 void read_on_erasure(const Terms& terms, Field& field, Findings& findings) {
   if (!field.is_reference()) {
     if (const Node* misplaced = terms.optional("on-erasure")) {
-      findings.add("agreement.reference.erasure", misplaced->at, "'on-erasure' belongs to a field of type subject");
+      findings.add("agreement.reference.erasure", misplaced->at,
+                   "'on-erasure' is only valid in a field of type subject");
     }
     return;
   }

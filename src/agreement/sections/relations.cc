@@ -23,8 +23,8 @@ void read_owner(const Node& node, Party& party, Draft& draft) {
   bool good = true;
   if ((country != nullptr) == (by != nullptr)) {
     findings.add("agreement.owner.who", node.at,
-                 "an owner is either a country (those who are there) or a party: {country: CN, share: 19.9 %} or "
-                 "{party: name, share: 15 %}");
+                 "an owner is either a country (for all owners located there) or a party: {country: CN, share: 19.9 "
+                 "%} or {party: name, share: 15 %}");
     return;
   }
   if (country) {
@@ -34,14 +34,14 @@ void read_owner(const Node& node, Party& party, Draft& draft) {
   }
   if (by) owner.party = resolve_party(*by, draft);
   if (by) good = owner.party.has_value();
-  const Node* share = terms.required("share", "how much, such as 19.9 %");
+  const Node* share = terms.required("share", "a share such as 19.9 %");
   const auto ppm = share ? share_of(*share, findings) : std::nullopt;
   const bool repeated = good && std::ranges::any_of(party.owners, [&](const Owner& other) {
                           return other.party == owner.party && other.country == owner.country;
                         });
   if (repeated) {
     findings.add("agreement.owner.repeated", node.at,
-                 fmt::format("{} is among the owners of '{}' already; write one share, the sum",
+                 fmt::format("{} is already an owner of '{}'; combine the shares in one entry",
                              quoted(country ? country->text : by->text), party.name));
   }
   if (!good || !ppm || repeated) return;
@@ -66,7 +66,7 @@ void read_owners(const Node& node, Party& party, Draft& draft) {
   if (sum > kShareWhole) {
     draft.findings.add(
         "agreement.owner.sum", node.at,
-        fmt::format("the owners of '{}' hold {} together, which is more than the whole", party.name, share_text(sum)));
+        fmt::format("the owners of '{}' hold {} together, which is more than 100 %", party.name, share_text(sum)));
   }
 }
 
@@ -76,7 +76,7 @@ void read_shares_with(const Node& node, PartyIndex index, Draft& draft) {
     if (!to) return;
     if (*to == index) {
       draft.findings.add("agreement.party.shares-with-itself", item.at,
-                         fmt::format("'{}' needs no leave to share with itself", draft.plan.parties[index].name));
+                         fmt::format("'{}' does not need permission to share with itself", draft.plan.parties[index].name));
       return;
     }
     draft.plan.parties[index].shares_with.push_back(*to);
@@ -92,8 +92,8 @@ void refuse_circle(const Node& parties, Draft& draft) {
   way += fmt::format("'{}'", draft.plan.parties[circle.front()].name);
   const auto* member = parties.find(draft.plan.parties[circle.front()].name);
   draft.findings.add("agreement.owner.circle", member->at,
-                     fmt::format("ownership goes round in a circle: {}; leave out the shares in the circle and write "
-                                 "the shares that their owners outside hold through it",
+                     fmt::format("ownership is circular: {}; replace the shares in the cycle with the shares that "
+                                 "outside owners hold through it",
                                  way));
 }
 

@@ -34,7 +34,7 @@ std::optional<PartyIndex> read_approver(const Node& node, const Flow& flow, Draf
   if (head_of(draft.plan, meant.front()) == head_of(draft.plan, flow.to)) {
     draft.findings.add("agreement.request.approver", node.at,
                        fmt::format("'{}' would approve its own requests, or those of a party that it operates; name "
-                                   "another",
+                                   "another approver",
                                    who.name));
   }
   return meant.front();
@@ -45,13 +45,13 @@ std::optional<PartyIndex> read_approver(const Node& node, const Flow& flow, Draf
 void read_request(const Terms& terms, Position at, Flow& flow, Draft& draft) {
   if (flow.kind != Flow::Kind::gives) {
     draft.findings.add("agreement.request.kind", at,
-                       "a ticket is for fields of some people, and this flow gives no fields; leave 'by' out");
+                       "a ticket grants access to fields, but this flow gives no fields; remove 'by'");
   }
   Request request;
   if (const Node* node = terms.required("approved-by", "who approves each request, such as trustee")) {
     if (const auto approver = read_approver(*node, flow, draft)) request.approver = *approver;
   }
-  if (const Node* node = terms.required("for-at-most", "how long a ticket lasts at most, such as 4h")) {
+  if (const Node* node = terms.required("for-at-most", "the maximum lifetime of a ticket, such as 4h")) {
     const std::string* text = text_of(*node, "a duration such as 4h", draft.findings);
     const auto at_most = text ? parse_duration(*text) : std::nullopt;
     if (text && !at_most) {
@@ -59,7 +59,7 @@ void read_request(const Terms& terms, Position at, Flow& flow, Draft& draft) {
     }
     request.at_most = at_most.value_or(request.at_most);
   }
-  if (const Node* node = terms.required("subjects-at-most", "of how many people a ticket is at most, such as 20")) {
+  if (const Node* node = terms.required("subjects-at-most", "the maximum number of people per ticket, such as 20")) {
     const auto most = number_of(*node, "a number of people from 1 to 1000", kSubjectsMax, draft.findings);
     if (most && *most == 0) {
       add_expected("agreement.number.malformed", *node, "a number of people from 1 to 1000", draft.findings);

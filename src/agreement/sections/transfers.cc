@@ -77,7 +77,7 @@ void read_safeguard(const Node& node, Party& party, Findings& findings) {
   std::array<std::string_view, kSafeguards.size()> known;
   std::ranges::transform(kSafeguards, known.begin(), &Safeguard::name);
   findings.add_unknown("agreement.safeguard.unknown", node.at, *text,
-                       "is not a safeguard of GDPR Art. 46; expected " + one_of(known), known);
+                       "is not a safeguard under GDPR Art. 46; expected " + one_of(known), known);
 }
 
 std::string_view article_of_safeguard(std::string_view safeguard) {

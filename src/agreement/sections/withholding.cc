@@ -28,10 +28,10 @@ Withholding read_withholding(const Node& node, const Collection& collection, Fin
     names.emplace_back(field.name);
     if (field.is_reference()) roles.emplace_back(field.name);
   }
-  const Terms terms(node, "what is withheld", {"fields", "from", "reason"}, findings);
+  const Terms terms(node, "a 'withhold' entry", {"fields", "from", "reason"}, findings);
   Withholding out;
   out.line = node.at.line;
-  if (const Node* fields = terms.required("fields", "what exports leave out, such as [password]")) {
+  if (const Node* fields = terms.required("fields", "the fields that exports omit, such as [password]")) {
     out.names = read_known_names(*fields, names, fmt::format("is not a field of '{}'", collection.name), findings);
   }
   if (const Node* from = terms.optional("from")) {

@@ -11,7 +11,7 @@ namespace {
 
 /// "It is strongly recommended that an implementation supports at least up to 32 logs, 32 witnesses, and 32 groups."
 constexpr std::size_t kWitnessesMax = 32, kGroupsMax = 32;
-constexpr std::string_view kNeed = "all, any, or how many of them";
+constexpr std::string_view kNeed = "all, any or a number of members";
 
 /// The key that a trial takes in place of the document's: its own, or an empty one where a draft names none yet.
 std::optional<WitnessKey> witness_on_trial(const Node::Member& member, const TrialKeys& trial) {
@@ -35,7 +35,7 @@ void read_witness(const Node::Member& member, Names& names, Draft& draft) {
     for (const auto& other : draft.plan.witnesses.witnesses) {
       if (other.key.material() != key->material()) continue;
       draft.findings.add("agreement.key.repeated", member.value.at,
-                         fmt::format("witness '{}' has this key already; each signs with its own", other.name));
+                         fmt::format("witness '{}' already has this key; each witness needs its own", other.name));
     }
     witness.key = *std::move(key);
   }
@@ -47,7 +47,7 @@ void check_single_membership(const Node& item, std::uint16_t member, Draft& draf
   for (const WitnessPolicy::Group& other : draft.plan.witnesses.groups) {
     if (std::ranges::count(other.members, member) == 0) continue;
     draft.corrected().add("agreement.witness.repeated", item.at,
-                          fmt::format("{} is a member of group '{}' already; list each witness or group once, so that "
+                          fmt::format("{} is already a member of group '{}'; list each witness or group once, so that "
                                       "one cosignature cannot count twice",
                                       quoted(item.text), other.name));
     return;
@@ -59,10 +59,10 @@ void read_group(const Node& node, std::string name, const Names& names, Draft& d
   Findings& findings = draft.findings;
   const Terms terms(node, "a group of witnesses", {"need", "of"}, findings);
   WitnessPolicy::Group group{std::move(name), 1, {}};
-  if (const Node* of = terms.required("of", "the witnesses or groups that it is made of")) {
+  if (const Node* of = terms.required("of", "its members, which are witnesses or groups")) {
     each_text(*of, "names of witnesses", false, findings, [&](const Node& item) {
       const auto member = resolve(item.text, item.at, names, "agreement.witness.unknown",
-                                  "is neither a witness nor a group that stands before this one", findings);
+                                  "is neither a witness nor a group defined before this one", findings);
       if (!member) return;
       check_single_membership(item, *member, draft);
       group.members.push_back(*member);
@@ -88,7 +88,7 @@ void read_witnesses(const Node& node, Draft& draft) {
   Names names;
   names.readable = true;
   const Terms terms(node, "witnesses", {"keys", "groups", "quorum"}, draft.findings);
-  if (const Node* keys = terms.required("keys", "a name and a verifier key for each")) {
+  if (const Node* keys = terms.required("keys", "a name and a verifier key for each witness")) {
     each_named(*keys, "witness", kWitnessesMax, draft.findings,
                [&](const Node::Member& member) { read_witness(member, names, draft); });
   }
@@ -96,7 +96,7 @@ void read_witnesses(const Node& node, Draft& draft) {
     each_named(*groups, "group", kGroupsMax, draft.findings, [&](const Node::Member& member) {
       if (names.find(member.key)) {
         draft.findings.add("agreement.witness.repeated", member.at,
-                           fmt::format("'{}' is a witness's name already; name the group otherwise", member.key));
+                           fmt::format("'{}' is already the name of a witness; rename the group", member.key));
         return;
       }
       read_group(member.value, member.key, names, draft);
@@ -114,10 +114,10 @@ void read_witnessed(const Node& node, Flow& flow, Draft& draft) {
     add_expected("agreement.witness.flow", node, "true or false", draft.findings);
   } else if (flow.witnessed && !draft.has_witnesses) {
     draft.findings.add("agreement.witness.none", node.at,
-                       "nobody is there to see it: the agreement has no 'witnesses', with their keys and quorum");
+                       "the flow cannot be witnessed: the agreement has no 'witnesses'; add them, with their keys and quorum");
   } else if (flow.witnessed && flow.makes) {
     draft.findings.add("agreement.product.stays", node.at,
-                       "nothing leaves by this flow, so there is nothing to wait for");
+                       "this flow releases nothing, so it has no need to wait for witnesses");
   }
 }
 

@@ -152,7 +152,7 @@ std::string unfit_for_workload(const Plan& plan, PartyIndex party) {
   }
   if (plan.is_auditor(party)) return "it is an auditor";
   if (const Workload* other = plan.workload_of(party)) {
-    return fmt::format("workload '{}' (line {}) runs as it already", other->name, other->line);
+    return fmt::format("workload '{}' (line {}) already runs as that party", other->name, other->line);
   }
   for (const Flow& flow : plan.flows) {
     if (flow.to != party || flow.by != Flow::By::request) continue;
@@ -177,7 +177,7 @@ void read_workload(const Node::Member& member, Draft& draft) {
   out.name = member.key;
   out.line = member.at.line;
   if (!is_workload_name(out.name)) {
-    draft.findings.add("agreement.name.malformed", member.at, "a workload's name has only a-z, 0-9 and '-'");
+    draft.findings.add("agreement.name.malformed", member.at, "a workload's name may contain only a-z, 0-9 and '-'");
   }
   if (std::ranges::any_of(draft.plan.flows, [&](const Flow& flow) { return flow.runs(out.name); })) {
     draft.findings.add("agreement.workload.name", member.at, "a sealed module has this name; rename one of the two");
@@ -207,7 +207,7 @@ void read_workloads(const Node& root, Draft& draft) {
              [&](const Node::Member& member) { read_workload(member, draft); });
   if (draft.plan.auditors.empty()) {
     draft.findings.add("agreement.workload.auditors", section->at,
-                       "an agreement with workloads must name 'auditors': a workload could spell data in host names "
+                       "an agreement with workloads must name 'auditors': a workload could encode data in host names "
                        "and byte counts, so these stay out of the public log");
   }
   const Node::Member* changes = root.find("changes");

@@ -33,13 +33,14 @@ Result<std::string> with_new_key(const Plan& plan, std::string_view text, PartyI
     return fail(Code::invalid, "agreement.key.replace", whose.name, std::move(why));
   };
   if (!whose.key) return refused("this party has no key in the agreement");
-  if (text.find(key.text()) != text.npos) return refused("the agreement has this key already; give the new one");
+  if (text.find(key.text()) != text.npos) return refused("the agreement already contains this key; give the new one");
   if (whose.key->name() != key.name()) {
-    return refused("the new key bears another name than the old; make one by: holdfast key new " + whose.key->name());
+    return refused("the new key must have the same name as the old one; create it with: holdfast key new " + whose.key->name());
   }
   auto next = renumbered(std::string(text), plan.version, plan.version + 1);
   if (!next || text.find(whose.key->text()) == text.npos) {
-    return refused("key or version are written with escapes; change them by hand, for the usual quorum to sign");
+    return refused("the key or the version is written with escapes; edit the agreement by hand and have the usual "
+                   "quorum sign it");
   }
   boost::replace_all(*next, whose.key->text(), key.text());
   return *std::move(next);

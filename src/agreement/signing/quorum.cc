@@ -51,7 +51,7 @@ Result<void> check_next(const Plan& in_force, const Plan& proposed) {
   if (in_force.hash == proposed.hash) return {};
   if (in_force.agreement != proposed.agreement) {
     return fail(Code::conflict, "agreement.name.other", "",
-                fmt::format("the agreement in force is '{}', the proposed one '{}'; a change keeps the name",
+                fmt::format("the agreement in force is '{}', but the proposed one is '{}'; a new version must keep the name",
                             in_force.agreement, proposed.agreement));
   }
   if (proposed.version != in_force.version + 1) {
@@ -64,7 +64,7 @@ Result<void> check_next(const Plan& in_force, const Plan& proposed) {
 
 Result<void> check_quorum(const Plan& in_force, const Plan& proposed, const Note& note) {
   if (sha256(note.text) != proposed.hash) {
-    return fail(Code::invalid, "agreement.document.other", "", "the signed text is not the agreement that is proposed");
+    return fail(Code::invalid, "agreement.document.other", "", "the signed text is not the proposed agreement");
   }
   HF_CHECK(check_next(in_force, proposed));
   HF_TRY(const auto signed_by, signers(in_force, note));
@@ -76,7 +76,7 @@ Result<void> check_quorum(const Plan& in_force, const Plan& proposed, const Note
     if (meets(lost->quorum, in_force, others)) return {};
     return fail(
         Code::refused, "agreement.quorum", "",
-        fmt::format("a new key for '{}' needs {}, itself not counted; signed by {}", in_force.parties[lost->party].name,
+        fmt::format("a new key for '{}' needs {}, not counting that party; signed by {}", in_force.parties[lost->party].name,
                     describe(in_force, lost->quorum), names(in_force, signed_by)));
   }
   return fail(Code::refused, "agreement.quorum", "",
@@ -98,7 +98,7 @@ Result<void> check_module_quorum(const Plan& in_force, const std::vector<PartyIn
 Result<void> check_suspend_quorum(const Plan& in_force, const std::vector<PartyIndex>& signed_by) {
   if (!in_force.change_suspend) {
     return fail(Code::unsupported, "agreement.suspend.undeclared", "",
-                "the agreement does not say who suspends: changes.suspend is missing");
+                "the agreement does not say who may order a suspension: changes.suspend is missing");
   }
   if (meets(*in_force.change_suspend, in_force, signed_by)) return {};
   return fail(Code::refused, "agreement.suspend.quorum", "",
@@ -110,7 +110,7 @@ Result<void> check_resume_quorum(const Plan& in_force, const std::vector<PartyIn
   const Quorum& lifts = in_force.change_suspend ? *in_force.change_suspend : in_force.change_agreement;
   if (meets(lifts, in_force, signed_by) || meets(in_force.change_agreement, in_force, signed_by)) return {};
   return fail(Code::refused, "agreement.resume.quorum", "",
-              fmt::format("to lift a suspension needs {}; signed by {}", describe(in_force, lifts),
+              fmt::format("lifting a suspension needs {}; signed by {}", describe(in_force, lifts),
                           names(in_force, signed_by)));
 }
 
@@ -131,8 +131,8 @@ Result<void> check_review_quorum(const Plan& in_force, const std::vector<std::st
   });
   if (by_another || meets(in_force.change_agreement, in_force, signed_by)) return {};
   return fail(Code::refused, "agreement.review.quorum", "",
-              fmt::format("an emergency is reviewed by operator, trustee or overseer who did not declare it, or by {}; "
-                          "signed by {}",
+              fmt::format("an emergency must be reviewed by an operator, trustee or overseer that did not declare it, "
+                          "or by {}; signed by {}",
                           describe(in_force, in_force.change_agreement), names(in_force, signed_by)));
 }
 
@@ -156,7 +156,7 @@ std::vector<ChangeRule> change_rules(const Plan& plan) {
   }
   if (plan.change_lost_key) {
     out.push_back(
-        {"lost-key", "a new key", describe(plan, *plan.change_lost_key), "without the party that lost its own"});
+        {"lost-key", "a new key", describe(plan, *plan.change_lost_key), "without the party that lost its key"});
   }
   return out;
 }

@@ -86,7 +86,7 @@ std::vector<Finding> Findings::take(std::string_view document) {
   if (dropped_ > 0) {
     const Position last{list_.back().line, list_.back().column};
     list_.push_back({"agreement.findings.many", last.line, last.column,
-                     fmt::format("there are {} more findings; mend these first and check again", dropped_)});
+                     fmt::format("there are {} more findings; fix these first and check again", dropped_)});
   }
   dropped_ = 0;
   return std::move(list_);

@@ -90,13 +90,13 @@ std::optional<std::uint64_t> number_of(const Node& node, std::string_view expect
 
 void each_named(const Node& node, std::string_view what, std::size_t max, Findings& findings,
                 const std::function<void(const Node::Member&)>& each) {
-  if (node.kind != Node::Kind::map) return add_type(node, fmt::format("a mapping from {} names", what), findings);
+  if (node.kind != Node::Kind::map) return add_type(node, fmt::format("a mapping keyed by {} name", what), findings);
   if (node.members.empty()) {
     findings.add("agreement.term.empty", node.at, fmt::format("expected at least one {}", what));
   }
   if (node.members.size() > max) {
     findings.add("agreement.term.many", node.at,
-                 fmt::format("{} of them; at most {} may be declared", node.members.size(), max));
+                 fmt::format("{} entries; at most {} may be declared", node.members.size(), max));
     return;
   }
   for (const auto& member : node.members) {
@@ -105,8 +105,8 @@ void each_named(const Node& node, std::string_view what, std::size_t max, Findin
       continue;
     }
     findings.add("agreement.name.malformed", member.at,
-                 fmt::format("{} cannot name a {}: a name is a letter, then letters, digits, '-' or '_', at most 64 "
-                             "in all, and not a word like 'true' or 'no'",
+                 fmt::format("{} is not a valid {} name: a name is a letter, then letters, digits, '-' or '_', at "
+                             "most 64 characters, and not a word like 'true' or 'no'",
                              quoted(member.key), what));
   }
 }
@@ -116,14 +116,14 @@ void each_text(const Node& node, std::string_view what, bool or_one, Findings& f
   if (or_one && node.kind == Node::Kind::scalar) return each(node);
   if (node.kind != Node::Kind::list) return add_type(node, fmt::format("a list of {}", what), findings);
   if (node.items.empty())
-    findings.add("agreement.term.empty", node.at, fmt::format("expected at least one of {}", what));
+    findings.add("agreement.term.empty", node.at, fmt::format("the list is empty; expected {}", what));
   std::set<std::string_view> seen;
   for (const Node& item : node.items) {
     if (!text_of(item, what, findings)) continue;
     if (seen.insert(item.text).second) {
       each(item);
     } else {
-      findings.add("agreement.term.repeated", item.at, fmt::format("{} is in this list already", quoted(item.text)));
+      findings.add("agreement.term.repeated", item.at, fmt::format("{} is already in this list", quoted(item.text)));
     }
   }
 }
@@ -156,7 +156,7 @@ const std::string* category_of(const Node& node, Draft& draft) {
   const std::string* category = text_of(node, "a category such as user.contact.email", draft.findings);
   if (!category || draft.categories.has(*category)) return category;
   draft.findings.add_unknown("agreement.category.unknown", node.at, *category,
-                             "is not a category of Fideslang, nor of this agreement's own", draft.categories.keys());
+                             "is neither a Fideslang category nor a category that this agreement defines", draft.categories.keys());
   return nullptr;
 }
 

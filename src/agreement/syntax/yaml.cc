@@ -79,7 +79,7 @@ class TreeBuilder final : public YAML::EventHandler {
   void refuse_tag(const YAML::Mark& mark, const std::string& tag) {
     if (tag.empty() || tag == "?" || tag == "!") return;  // what yaml-cpp says of untagged and of quoted values
     findings_.add("agreement.yaml.tag", position(mark),
-                  fmt::format("the tag {} is not allowed; leave it out", quoted(tag)));
+                  fmt::format("the tag {} is not allowed; remove it", quoted(tag)));
     throw Stop{};
   }
 
@@ -98,7 +98,7 @@ class TreeBuilder final : public YAML::EventHandler {
     if (repeated) {
       const auto first = map.node->find(key)->at.line;
       findings_.add("agreement.yaml.repeated", at,
-                    fmt::format("{} is here twice, first on line {}; keep one", quoted(key), first));
+                    fmt::format("{} appears twice, first on line {}; keep one", quoted(key), first));
     }
     map.node->members.push_back({key, at, {}});
     map.has_key = true;
@@ -164,10 +164,10 @@ std::pair<char32_t, std::size_t> decode(std::string_view text, std::size_t i) {
 /// order or place than its bytes have.
 const char* refused(char32_t c) {
   if (c == '\t') return "a tab; indent with spaces";
-  if (c == '\r') return "a carriage return; save the file with plain line ends (LF)";
+  if (c == '\r') return "a carriage return; save the file with LF line endings";
   if (c == 0xFEFF) return "a byte order mark; save the file as UTF-8 without one";
   if (c < 0x20 || (c >= 0x7F && c < 0xA0)) return "a control character; remove it";
-  if (c == 0x2028 || c == 0x2029) return "a Unicode line separator; break the line with a plain line end";
+  if (c == 0x2028 || c == 0x2029) return "a Unicode line separator; replace it with a line feed (LF)";
   if (turns_writing(c)) return "a character that changes the direction of writing; remove it";
   return nullptr;
 }
@@ -176,7 +176,7 @@ const char* refused(char32_t c) {
 bool check_text(std::string_view document, Findings& findings) {
   if (document.size() > kDocumentBytesMax) {
     findings.add("agreement.text.large", {},
-                 fmt::format("the document has {} bytes; at most {} are read", document.size(), kDocumentBytesMax));
+                 fmt::format("the document has {} bytes; at most {} are allowed", document.size(), kDocumentBytesMax));
     return false;
   }
   if (!is_utf8(document)) {
@@ -193,7 +193,7 @@ bool check_text(std::string_view document, Findings& findings) {
       findings.add("agreement.text.control", at, why);
       good = false;
     } else if (c == '%' && at.column == 1) {
-      findings.add("agreement.yaml.tag", at, "YAML directives (%) are not allowed; leave the line out");
+      findings.add("agreement.yaml.tag", at, "YAML directives (%) are not allowed; remove the line");
       good = false;
     }
     at.column += static_cast<std::uint32_t>(size);
@@ -201,7 +201,7 @@ bool check_text(std::string_view document, Findings& findings) {
   }
   if (document.empty() || document.back() != '\n') {
     findings.add("agreement.text.unended", at,
-                 "the last line has no end: end it with a line feed (LF), as every line");
+                 "the last line is not terminated; end it with a line feed (LF)");
   }
   return good;
 }
@@ -225,9 +225,9 @@ std::optional<Position> find_odd_space(std::string_view document) {
 void add_syntax_error(std::string_view document, const YAML::Exception& error, Findings& findings) {
   if (const auto space = find_odd_space(document)) {
     return findings.add("agreement.yaml.syntax", *space,
-                        "a no-break space, or another that only looks like a space; type a plain one here");
+                        "a no-break space or a similar character; replace it with a plain space");
   }
-  findings.add("agreement.yaml.syntax", position(error.mark), fmt::format("this is not YAML: {}", error.msg));
+  findings.add("agreement.yaml.syntax", position(error.mark), fmt::format("invalid YAML: {}", error.msg));
 }
 
 }  // namespace
@@ -249,12 +249,12 @@ std::optional<Node> read_yaml(std::string_view document, Findings& findings) {
     Findings of_second;
     TreeBuilder other(second, of_second);
     if (parser && parser.HandleNextDocument(other)) {
-      findings.add("agreement.yaml.documents", second.at, "a second document begins; a file holds one only");
+      findings.add("agreement.yaml.documents", second.at, "a second YAML document begins; the file must contain only one");
       return std::nullopt;
     }
   } catch (const Stop&) {
     if (findings.empty()) {  // what stopped the reading was noted for the second document
-      findings.add("agreement.yaml.documents", {}, "a second document begins; a file holds one only");
+      findings.add("agreement.yaml.documents", {}, "a second YAML document begins; the file must contain only one");
     }
     return std::nullopt;
   } catch (const YAML::Exception& e) {
