@@ -96,8 +96,8 @@ void add_notes(const Asked& asked, const Reach& reach, std::vector<std::string>&
     if (!asked.counts[i].counts()) continue;
     if (plan.parties[i].role == Role::trustee) {
       out.push_back(
-          fmt::format("'{}' is the trustee and keeps the vault: what it may do with it is governed by its "
-                      "keys and the evidence, not by flows",
+          fmt::format("'{}' is the trustee and holds the vault: what it may do with the data is governed by its keys "
+                      "and the evidence, not by flows",
                       plan.parties[i].name));
     }
     for (const Collection& collection : plan.collections) {
@@ -107,7 +107,7 @@ void add_notes(const Asked& asked, const Reach& reach, std::vector<std::string>&
                covers(field.category, asked.question->category);
       });
       if (held == collection.fields.end()) continue;
-      out.push_back(fmt::format("'{}' deposits {}.{} itself, so it has what it deposits before the border",
+      out.push_back(fmt::format("'{}' deposits {}.{} itself, so it already has the data that it deposits",
                                 plan.parties[i].name, collection.name, held->name));
     }
   }
@@ -124,11 +124,11 @@ Answer answer_can(const Asked& asked, const Reach& reach) {
     out.sentence = fmt::format(
         "Yes: {} can learn {} {}, by {}{}{}.", asked.who, found, as_form(source), way_name(reach, source),
         asked.concern.party == best->party ? "" : fmt::format(", through '{}'", reach.plan->parties[best->party].name),
-        broader ? fmt::format("; that is broader than {} and may hold it", category) : "");
+        broader ? fmt::format("; that is broader than {} and may contain it", category) : "");
     add_path(asked, reach, *best, out.path);
   } else if (const auto less = best_arrival(asked, reach, true)) {
     const Source& source = reach.sources[less->source];
-    out.sentence = fmt::format("No: {} cannot learn {}{}{}; the most that arrives is {} {}, by {}.", asked.who,
+    out.sentence = fmt::format("No: {} cannot learn {}{}{}; the most revealing data that arrives is {} {}, by {}.", asked.who,
                                category, asked_form(asked), asked_flow(asked), category_name(reach, source),
                                as_form(source), way_name(reach, source));
     out.sentence += caveats_of(asked, reach);
@@ -269,16 +269,16 @@ std::string ended_before(const Plan& plan, const Until& day) {
   std::vector<std::string> ended;
   if (plan.until && *plan.until < day) {
     ended.push_back(fmt::format(
-        "the agreement ({}), so that its flows to parties are closed. People still see their own data, and "
-        "channels outside flows stay open{}",
+        "the agreement ({}), so its flows to parties are closed. People still see their own data, and channels "
+        "outside flows stay open{}",
         plan.until->text(), plan.workloads.empty() ? "" : ", except the destinations and ports of workloads"));
   }
   for (const Flow& flow : plan.flows) {
     if (flow.until && *flow.until < day) ended.push_back(fmt::format("flow '{}' ({})", flow.name, flow.until->text()));
   }
   return fmt::format("on {}, when {}", day.text(),
-                     ended.empty() ? "nothing of the agreement has ended"
-                                   : fmt::format("these have ended: {}", fmt::join(ended, "; ")));
+                     ended.empty() ? "no part of the agreement has expired"
+                                   : fmt::format("the following have expired: {}", fmt::join(ended, "; ")));
 }
 
 }  // namespace

@@ -49,7 +49,7 @@ TEST(Ask, OfADayAfterAnEnd) {
   const Answer before = asked(reach, "can maker learn user.contact as token by support on 2027-06-30?");
   EXPECT_TRUE(before.yes);
   EXPECT_THAT(path_of(before), HasSubstr("flow 'support' (line 32), until 2027-06-30, gives"));
-  EXPECT_THAT(before.notes.front(), HasSubstr("nothing of the agreement has ended"));
+  EXPECT_THAT(before.notes.front(), HasSubstr("no part of the agreement has expired"));
   const Answer after = asked(reach, "can maker learn user.contact on 2027-07-01");
   EXPECT_FALSE(after.yes);
   EXPECT_THAT(after.notes.front(), HasSubstr("flow 'support' (2027-06-30)"));
@@ -65,8 +65,8 @@ TEST(Ask, AnEmergencyCountsAsOpenAndIsNamed) {
        {"trustee, overseer]}\n", "trustee, overseer]}\n  emergency: {signed-by: any 2, for-at-most: 4h}\n"}}));
   const Answer answer = asked(reach, "can maker learn user.contact?");
   EXPECT_EQ(answer.sentence, "Yes: 'maker' can learn user.contact.email as token, by flow 'support' in an emergency.");
-  EXPECT_THAT(path_of(answer), HasSubstr("flow 'support' (line 31), in an emergency alone, which any 2 of operator, "
-                                         "trustee and overseer declare, for at most 4 hours, gives"));
+  EXPECT_THAT(path_of(answer), HasSubstr("flow 'support' (line 31), only in an emergency, declared by any 2 of "
+                                         "operator, trustee and overseer, for at most 4 hours, gives"));
 }
 
 TEST(Ask, WhatIsGrantedCaseByCaseCountsAndIsNamed) {
@@ -75,7 +75,7 @@ TEST(Ask, WhatIsGrantedCaseByCaseCountsAndIsNamed) {
                       "    by: request\n    approved-by: trustee\n    for-at-most: 4h\n    subjects-at-most: 20\n"}}));
   const Answer answer = asked(reach, "can maker learn user.contact?");
   EXPECT_EQ(answer.sentence, "Yes: 'maker' can learn user.contact.email as token, by flow 'support' by request.");
-  EXPECT_THAT(path_of(answer), HasSubstr("flow 'support' (line 31), by request alone, each approved by keeper, for at "
+  EXPECT_THAT(path_of(answer), HasSubstr("flow 'support' (line 31), only by request, each approved by keeper, for at "
                                          "most 20 subjects and 4 hours, gives"));
 }
 
@@ -112,8 +112,8 @@ TEST(Ask, WhoAndWhat) {
   EXPECT_EQ(asked(reach, "what can watcher learn").sentence,
             "'watcher' can learn user.behavior.browsing_history in the clear.");
   EXPECT_THAT(path_of(asked(reach, "can watcher learn user.behavior")),
-              HasSubstr("flow 'feed' (line 36) runs 'ranker', which may write visits.page (line 40) to its log in the "
-                        "clear, and that is read by 'watcher'"));
+              HasSubstr("flow 'feed' (line 36) runs 'ranker', which may write visits.page (line 40) in the clear to "
+                        "its log, which is read by 'watcher'"));
   EXPECT_FALSE(asked(reach, "who can learn user.name").yes);
 }
 
@@ -128,8 +128,8 @@ TEST(Ask, AProductCarriesAllThatItWasMadeOf) {
   EXPECT_EQ(answer.sentence,
             "Yes: CN can learn user.demographic.date_of_birth in the clear, by flow 'feed', through 'maker'.");
   EXPECT_THAT(path_of(answer),
-              HasSubstr("flow 'feed' (line 36) runs 'ranker' with 'model', for which flow 'train' (line "
-                        "43) reads profile.birthdate of all subjects (line 46), and so may put it out"));
+              HasSubstr("flow 'feed' (line 36) runs 'ranker' with 'model', for which flow 'train' (line 43) reads "
+                        "profile.birthdate of all subjects (line 46), and so may output it"));
   // The job itself gives nobody anything but its log.
   EXPECT_THAT(asked(reach, "who can learn user by train").sentence, HasSubstr("One party can learn user by"));
   EXPECT_THAT(asked(reach, "who can learn user by train").sentence, HasSubstr("'watcher' (US) in the clear"));
@@ -149,7 +149,7 @@ TEST(Ask, OnwardSharingWithItsSteps) {
 TEST(Ask, WhatIfAFlowWereRemoved) {
   const Reach reach = reach_of(base_document());
   EXPECT_EQ(asked(reach, "what if support were removed").sentence,
-            "Without flow 'support' (line 31) 2 ways would close or narrow.");
+            "Without flow 'support' (line 31) 2 paths would close or narrow.");
   // What the desk gets by 'account' its subjects' exports bring it too, but for another use.
   EXPECT_TRUE(asked(reach, "what if account were removed").yes);
 }
@@ -170,7 +170,7 @@ TEST(Ask, SaysWhereAQuestionStopsMakingSense) {
   EXPECT_THAT(error("can maker learn user as tokn"), HasSubstr("did you mean 'token'"));
   EXPECT_THAT(error("can maker learn user by suport"), HasSubstr("did you mean 'support'"));
   EXPECT_THAT(error("can maker learn user now"), HasSubstr("word 5: expected 'as', 'by', 'on' or the end"));
-  EXPECT_THAT(error("can m\xd0\xb0ker learn user"), HasSubstr("plain letters"));
+  EXPECT_THAT(error("can m\xd0\xb0ker learn user"), HasSubstr("only ASCII letters"));
   EXPECT_THAT(error(""), HasSubstr("the question ends"));
 }
 

@@ -67,7 +67,8 @@ Result<void> look_up_category(const Plan& plan, const std::string& category) {
   known.insert(plan.id_category);
   known.erase("");
   if (known.contains(category)) return {};
-  return unknown("analysis.category.unknown", category, "is not a category of Fideslang, nor of a field here",
+  return unknown("analysis.category.unknown", category, "is neither a Fideslang category nor the category of a field "
+                                                        "in this agreement",
                  {known.begin(), known.end()});
 }
 
@@ -83,7 +84,7 @@ Result<void> look_up_form(const std::string& text, Asked& out) {
   std::vector<std::string_view> known = form_examples(Level::token);
   known.insert(known.end(), {to_string(Level::generalised), to_string(Level::aggregate)});
   return unknown("analysis.form.unknown", text,
-                 "is not a form that reveals something; expected generalised, aggregate, " + forms_from(Level::token),
+                 "is not a form that reveals data; expected generalised, aggregate, " + forms_from(Level::token),
                  known);
 }
 

@@ -55,10 +55,11 @@ std::string describe_budgets(const Reach& reach, const Budgets& budgets) {
   std::string parts;
   for (const FlowIndex index : budgets.flows) {
     const Flow& flow = plan.flows[index];
-    parts += fmt::format("{}epsilon {} a {} by flow '{}' (line {})", parts.empty() ? "" : ", ", flow.aggregate->epsilon,
+    parts += fmt::format("{}epsilon {} per {} by flow '{}' (line {})", parts.empty() ? "" : ", ", flow.aggregate->epsilon,
                          to_string(flow.aggregate->per), flow.name, flow.line);
   }
-  return fmt::format("over a year, sums tell '{}' of any one subject at most epsilon {:.6g} and delta {:.3g}: {}",
+  return fmt::format("over a year, the aggregates released to '{}' cost any one subject a privacy loss of at most "
+                     "epsilon {:.6g} and delta {:.3g}: {}",
                      plan.parties[budgets.party].name, budgets.epsilon, budgets.delta, parts);
 }
 

@@ -122,7 +122,7 @@ void compare_countries(const Reach& before, const Reach& after, std::vector<Chan
         const auto controls = find_control(to.plan->parties, concern);
         const auto index = static_cast<PartyIndex>(i);
         Change change{kind, danger_of(kind, most_at(to, index), *to.plan, index),
-                      fmt::format("'{}' {} of {}, with all that reaches it", party.name, how, country),
+                      fmt::format("'{}' {} a party in {}, with all the data that reaches it", party.name, how, country),
                       explain_control(to.plan->parties, concern, controls, index)};
         (old ? change.old_line : change.line) = party.line;
         changes.push_back(std::move(change));
@@ -154,7 +154,7 @@ std::vector<Change> compare(const Reach& before, const Reach& after) {
 std::vector<std::string> obstacles(const Plan& before, const Plan& after) {
   const auto next = check_next(before, after);
   if (next) return {};
-  return {fmt::format("to adopt this will be refused: {} [{}]", next.error().what, next.error().slug)};
+  return {fmt::format("adoption of this version will be refused: {} [{}]", next.error().what, next.error().slug)};
 }
 
 std::vector<std::string> dropped(const Plan& before, const Plan& after) {
@@ -164,17 +164,17 @@ std::vector<std::string> dropped(const Plan& before, const Plan& after) {
       for (const agreement::Field& field : collection.fields) {
         if (std::ranges::count(after.collections[*next].fields, field.name, &agreement::Field::name) > 0) continue;
         out.push_back(
-            fmt::format("'{}.{}' is dropped: no flow gives it. What is held of it stays in custody, for its subjects' "
-                        "exports, for as long as the rest of its record; a record that is deposited whole (PUT, "
-                        "'holdfast import --replace') has it no more",
+            fmt::format("'{}.{}' is dropped: no flow gives it. Its stored values stay in custody, for subjects' "
+                        "exports, as long as the rest of their record; replacing a whole record (PUT, 'holdfast "
+                        "import --replace') removes the value",
                         collection.name, field.name));
       }
       continue;
     }
     out.push_back(
-        fmt::format("'{}' is dropped: no flow gives it and nobody deposits in it. What is held stays in custody, for "
-                    "its subjects' exports, until it is {} old, as was agreed, and is then removed. For it to end "
-                    "sooner, adopt first a version that still has '{}', with the 'keep' that is to be its last",
+        fmt::format("'{}' is dropped: no flow gives it and nobody can deposit into it. Its records stay in custody, "
+                    "for subjects' exports, until they are {} old, as agreed, and are then removed. To remove them "
+                    "sooner, first adopt a version that still has '{}', with a shorter 'keep'",
                     collection.name, agreement::span_text(collection.keep), collection.name));
   }
   return out;
@@ -209,11 +209,11 @@ Answer answer_what_if(const Asked& asked, const Reach& reach) {
   out.yes = !changes.empty();
   out.sentence = changes.empty()
                      ? fmt::format(
-                           "Without flow '{}' (line {}) every field that can be learnt can still be learnt, by "
-                           "other ways.",
+                           "Without flow '{}' (line {}) every field that can be learnt can still be learnt through "
+                           "other paths.",
                            flow.name, flow.line)
                      : fmt::format("Without flow '{}' (line {}) {} would close or narrow.", flow.name, flow.line,
-                                   changes.size() == 1 ? "one way" : fmt::format("{} ways", changes.size()));
+                                   changes.size() == 1 ? "one path" : fmt::format("{} paths", changes.size()));
   return out;
 }
 

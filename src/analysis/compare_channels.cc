@@ -36,7 +36,7 @@ void compare_selected(const Plan& before, const Plan& after, bool (*wanted)(cons
   }
   for (const auto& [text, channel] : was) {
     if (now.contains(text)) continue;
-    out.push_back({Kind::closes, danger_of(Kind::closes, level, before, *channel->to), "this ends: " + text, "", 0,
+    out.push_back({Kind::closes, danger_of(Kind::closes, level, before, *channel->to), "no longer applies: " + text, "", 0,
                    channel->line});
   }
 }
@@ -53,8 +53,8 @@ void compare_auditors(const Plan& before, const Plan& after, std::vector<Change>
   } else if (after.auditors.empty()) {
     // Anybody in any country can read the public log.
     out.push_back({Kind::opens, kDangerOpens + kDangerOpensAbroad + kDangerLevel * std::uint32_t{3},
-                   fmt::format("the log has no auditors any more: the members {} return to receipts and public "
-                               "entries, so anybody can link each person's new entries",
+                   fmt::format("the log no longer has auditors: the members {} return to receipts and public entries, "
+                               "so anybody can link each person's new entries",
                                kPrivateMembers),
                    "", 0, before.auditors_line});
   } else {
@@ -71,7 +71,7 @@ void compare_auditors(const Plan& before, const Plan& after, std::vector<Change>
 void compare_category(const std::string& what, const std::string& was, const std::string& now, std::uint32_t line,
                       std::uint32_t old_line, std::vector<Change>& out) {
   if (was == now) return;
-  std::string text = fmt::format("{} are {}; before: {}", what, now.empty() ? "uncategorised" : "of " + now,
+  std::string text = fmt::format("{} are {}; before: {}", what, now.empty() ? "uncategorised" : "in category " + now,
                                  was.empty() ? "uncategorised" : was);
   out.push_back(was.empty() ? term(Kind::tightens, std::move(text), line, old_line)
                             : unbound(now.empty() ? Kind::loosens : Kind::alters, std::move(text), line, old_line));

@@ -24,7 +24,7 @@ void compare_statements(const Statements& was, const Statements& now, Change::Ki
     if (!was.contains(text)) out.push_back(term(added, text, line, 0));
   }
   for (const auto& [text, line] : was) {
-    if (!now.contains(text)) out.push_back(term(removed, "this ends: " + text, 0, line));
+    if (!now.contains(text)) out.push_back(term(removed, "no longer applies: " + text, 0, line));
   }
 }
 
@@ -50,7 +50,8 @@ void compare_holds(const agreement::Collection& old, const agreement::Collection
   const auto &was = old.legal_hold, &now = collection.legal_hold;
   if (was && !now) {
     out.push_back(term(Change::Kind::tightens,
-                       fmt::format("this ends: records of '{}' are {}", old.name, describe(*was)), 0, was->line));
+                       fmt::format("no longer applies: records of '{}' are {}", old.name, describe(*was)), 0,
+                       was->line));
   }
   if (!now || (was && describe(*was) == describe(*now))) return;
   const bool is_only_shorter = was && was->basis == now->basis && now->duration < was->duration;
@@ -69,7 +70,7 @@ Statements access_statements(const agreement::Plan& plan, const agreement::Flow&
     }
   }
   if (flow.legal_hold) {
-    out.emplace(fmt::format("flow '{}' reads the records of restricted people, and of erased ones under a legal hold",
+    out.emplace(fmt::format("flow '{}' reads the records of restricted people, and of erased people under a legal hold",
                             flow.name),
                 flow.line);
   }

@@ -28,13 +28,13 @@ std::string what_leaves(const Plan& plan, const Source& source) {
   const std::string field = name_of(plan, source);
   switch (source.kind) {
     case Source::Kind::run:
-      return fmt::format("what '{}' makes of {}", plan.flows[source.flow].module, field);
+      return fmt::format("what '{}' computes from {}", plan.flows[source.flow].module, field);
     case Source::Kind::aggregate:
-      return "sums of " + field;
+      return "aggregates of " + field;
     case Source::Kind::finds:
       if (source.channel->kind == Channel::Kind::count) return "exact counts by " + field;
       if (source.channel->kind == Channel::Kind::query) return field + " in the clear, by queries that confirm it";
-      return "whose " + field + " it is, of a value that it has";
+      return "the person whose " + field + " matches a value that the recipient already has";
     case Source::Kind::gives:
     case Source::Kind::logs:
     case Source::Kind::exports:
@@ -110,8 +110,8 @@ void compare_outlet(const Reach& before, const Source* was, const Reach& after, 
   const Flow& flow = reach.plan->flows[source.flow];
   out.push_back({*kind, danger_of(*kind, source.level, *reach.plan, source.to),
                  fmt::format("flow '{}' gives {} {}; before: {}", flow.name, recipient(*reach.plan, flow),
-                             now ? what_leaves(*after.plan, *now) : "nothing of " + name_of(*before.plan, *was),
-                             was ? what_leaves(*before.plan, *was) : "nothing of it"),
+                             now ? what_leaves(*after.plan, *now) : "no data from " + name_of(*before.plan, *was),
+                             was ? what_leaves(*before.plan, *was) : "no data from it"),
                  "", now ? now->line : 0, was ? was->line : 0});
 }
 
@@ -276,20 +276,20 @@ void compare_aggregates(const Plan& after, const Flow& old, const Flow& flow, st
   const Kind kind = only_closes(*old.aggregate, *flow.aggregate) ? Kind::tightens : Kind::alters;
   out.push_back(
       {kind, kind == Kind::alters ? danger_of(kind, Level::aggregate, after, flow.to) : danger_of(kind),
-       fmt::format("flow '{}' adds up {}; before: {}", flow.name, flow.aggregate->text(), old.aggregate->text()), "",
+       fmt::format("flow '{}' aggregates {}; before: {}", flow.name, flow.aggregate->text(), old.aggregate->text()), "",
        flow.line, old.line});
 }
 
 /// A flow is a way of its own, with its own limits, also where all that it gives arrives already.
 Change new_flow(const Plan& plan, const Flow& flow, const Outlets& outlets) {
   std::vector<std::string> leaves, limits;
-  if (flow.aggregate) leaves.push_back("sums of " + flow.aggregate->text());
+  if (flow.aggregate) leaves.push_back("aggregates of " + flow.aggregate->text());
   for (const auto& [field, source] : outlets) {
     if (!flow.aggregate) leaves.push_back(what_leaves(plan, *source));
   }
   for (const auto& [what, amount] : limits_of(plan, flow)) limits.push_back(fmt::format("at most {} {}", amount, what));
   if (flow.by != Flow::By::itself) limits.push_back(describe_by(plan, flow));
-  if (flow.legal_hold) limits.emplace_back("also of restricted people, and under a legal hold of erased ones");
+  if (flow.legal_hold) limits.emplace_back("includes restricted people, and erased people under a legal hold");
   if (flow.links) limits.push_back(describe_links(plan, flow) + ", for anybody who holds one");
   if (flow.until) limits.push_back("until " + flow.until->text());
   return {Kind::opens,
@@ -310,25 +310,25 @@ void compare_products(const Plan& before, const Plan& after, std::vector<Change>
     const std::string now = reads_text(after, flow);
     if (!index) {
       out.push_back(term(Kind::alters,
-                         fmt::format("a new product, '{}', is made of {} of all subjects", *flow.makes, now), flow.line,
+                         fmt::format("a new product, '{}', is made from {} of all subjects", *flow.makes, now), flow.line,
                          0));
     } else if (reads_text(before, before.flows[*index]) != now) {
       out.push_back(term(
           Kind::alters,
-          fmt::format("'{}' is made of {}; before: {}", *flow.makes, now, reads_text(before, before.flows[*index])),
+          fmt::format("'{}' is made from {}; before: {}", *flow.makes, now, reads_text(before, before.flows[*index])),
           flow.line, before.flows[*index].line));
     }
   }
   for (const Flow& flow : before.flows) {
     if (!flow.makes || after.find_maker(*flow.makes)) continue;
-    out.push_back(term(Kind::tightens, fmt::format("'{}' is made no more", *flow.makes), 0, flow.line));
+    out.push_back(term(Kind::tightens, fmt::format("'{}' is no longer made", *flow.makes), 0, flow.line));
   }
 }
 
 void compare_erase_within(const Flow& old, const Flow& flow, std::vector<Change>& out) {
   if (old.erase_within == flow.erase_within) return;
   const auto text = [](const Flow& of) {
-    return of.erase_within ? "erases its copies within " + span_text(*of.erase_within) : "is told of no erasure";
+    return of.erase_within ? "erases its copies within " + span_text(*of.erase_within) : "is not notified of erasures";
   };
   const bool later = old.erase_within && (!flow.erase_within || *old.erase_within < *flow.erase_within);
   out.push_back(term(later ? Kind::loosens : Kind::tightens,
@@ -364,7 +364,7 @@ void compare_flows(const Reach& before, const Reach& after, std::vector<Change>&
     compare_index_access(was, old, now, flow, out);
     if (old.witnessed != flow.witnessed) {
       out.push_back(term(flow.witnessed ? Kind::tightens : Kind::loosens,
-                         fmt::format("flow '{}' {} witnesses have seen its entry", flow.name,
+                         fmt::format("flow '{}' {} witnesses have cosigned its entry", flow.name,
                                      flow.witnessed ? "now waits until" : "no longer waits until"),
                          flow.line, old.line));
     }
@@ -375,7 +375,7 @@ void compare_flows(const Reach& before, const Reach& after, std::vector<Change>&
   }
   for (const Flow& flow : was.flows) {
     if (flow.makes || now.find_flow(flow.name)) continue;
-    out.push_back(term(Kind::closes, fmt::format("flow '{}' is there no more", flow.name), 0, flow.line));
+    out.push_back(term(Kind::closes, fmt::format("flow '{}' is removed", flow.name), 0, flow.line));
   }
   compare_products(was, now, out);
 }

@@ -34,7 +34,7 @@ void compare_prohibitions(const Plan& before, const Plan& after, std::vector<Cha
   for (const Prohibition& rule : before.prohibitions) was.emplace(text_of(before, rule), rule.line);
   for (const Prohibition& rule : after.prohibitions) now.emplace(text_of(after, rule), rule.line);
   for (const auto& [text, line] : was) {
-    if (!now.contains(text)) out.push_back(term(Kind::loosens, "this prohibition is gone: " + text, 0, line));
+    if (!now.contains(text)) out.push_back(term(Kind::loosens, "this prohibition is removed: " + text, 0, line));
   }
   for (const auto& [text, line] : now) {
     if (!was.contains(text)) out.push_back(term(Kind::tightens, "a new prohibition: " + text, line, 0));
@@ -55,19 +55,19 @@ void compare_packs(const Plan& before, const Plan& after, std::vector<Change>& o
   for (const AdoptedPack& pack : after.packs) {
     const auto old = std::ranges::find(before.packs, pack.name, &AdoptedPack::name);
     if (old == before.packs.end()) {
-      out.push_back(term(Kind::tightens, fmt::format("a new rule pack binds: {}, {}", text_of(after, pack), pack.title),
+      out.push_back(term(Kind::tightens, fmt::format("a new rule pack applies: {}, {}", text_of(after, pack), pack.title),
                          pack.line, 0));
     } else if (old->hash != pack.hash || text_of(before, *old) != text_of(after, pack)) {
       out.push_back(
           unbound(Kind::alters,
-                  fmt::format("another rule pack binds: {}; before: {}", text_of(after, pack), text_of(before, *old)),
+                  fmt::format("a different rule pack applies: {}; before: {}", text_of(after, pack), text_of(before, *old)),
                   pack.line, old->line));
     }
   }
   for (const AdoptedPack& pack : before.packs) {
     if (std::ranges::find(after.packs, pack.name, &AdoptedPack::name) != after.packs.end()) continue;
     out.push_back(unbound(
-        Kind::loosens, fmt::format("this rule pack is gone: {}, {}", text_of(before, pack), pack.title), 0, pack.line));
+        Kind::loosens, fmt::format("this rule pack is removed: {}, {}", text_of(before, pack), pack.title), 0, pack.line));
   }
 }
 
@@ -79,7 +79,7 @@ std::set<std::string> depositors_of(const Plan& plan, const Collection& collecti
 
 std::string conversion_of(const Field& field) {
   const std::string agreed = field.convert ? field.convert->text() : "";
-  return "where it says one" + (agreed.empty() ? "" : " (" + agreed + ")");
+  return "where it can be converted" + (agreed.empty() ? "" : " (" + agreed + ")");
 }
 
 bool can_lose_values(const Field& field) {
@@ -107,35 +107,35 @@ void compare_fields(const Collection& old, const Collection& collection, std::ve
     if (was == old.fields.end()) continue;
     const std::string name = collection.name + "." + field.name;
     if (was->category != field.category) {
-      out.push_back(unbound(Kind::alters, fmt::format("{} is of {}; before: {}", name, field.category, was->category),
+      out.push_back(unbound(Kind::alters, fmt::format("{} has the category {}; before: {}", name, field.category, was->category),
                             field.line, was->line));
     }
     const std::string agreed = conversion_of(field), earlier = conversion_of(*was);
     if (was->type != field.type) {
       const std::string_view else_refused =
-          field.convert && field.convert->rest ? "" : "; adoption is refused while any of it does not";
+          field.convert && field.convert->rest ? "" : "; adoption is refused while any value cannot be converted";
       out.push_back(
           term(Kind::alters,
-               fmt::format("{} is {}; before: {}. What is held of it is read as {} {}{}", name, to_string(field.type),
+               fmt::format("{} is {}; before: {}. Stored data is read as {} {}{}", name, to_string(field.type),
                            to_string(was->type), to_string(field.type), agreed, else_refused),
                field.line, was->line));
     } else if (agreed != earlier) {
       out.push_back(term(
           Kind::alters,
-          fmt::format("what is held of {} from when it had another type is read {}; before: {}", name, agreed, earlier),
+          fmt::format("data stored in {} under an earlier type is read {}; before: {}", name, agreed, earlier),
           field.line, was->line));
     }
     if ((was->type != field.type || agreed != earlier) && can_lose_values(field)) {
       out.push_back(term(Kind::destroys,
-                         fmt::format("the conversion of {} can remove or overwrite values for good", name), field.line,
+                         fmt::format("the conversion of {} can permanently remove or overwrite values", name), field.line,
                          was->line));
     }
   }
 }
 
 std::string shape_text(const Collection& collection) {
-  return collection.key ? fmt::format("many records a subject, told apart by '{}'", *collection.key)
-                        : "one record a subject";
+  return collection.key ? fmt::format("many records per subject, keyed by '{}'", *collection.key)
+                        : "one record per subject";
 }
 
 void compare_collections(const Plan& before, const Plan& after, std::vector<Change>& out) {
@@ -155,8 +155,8 @@ void compare_collections(const Plan& before, const Plan& after, std::vector<Chan
       const bool longer = collection.keep > old.keep;
       out.push_back(
           term(longer ? Kind::loosens : Kind::destroys,
-               fmt::format("'{}' is kept {}; before: {}{}", collection.name, agreement::span_text(collection.keep),
-                           agreement::span_text(old.keep), longer ? "" : ". Adoption removes older records for good"),
+               fmt::format("'{}' is kept for {}; before: {}{}", collection.name, agreement::span_text(collection.keep),
+                           agreement::span_text(old.keep), longer ? "" : ". Adoption permanently removes older records"),
                collection.line, old.line));
     }
     const auto was = depositors_of(before, old), now = depositors_of(after, collection);
@@ -183,7 +183,7 @@ void compare_change_rules(const Plan& before, const Plan& after, std::vector<Cha
     if (std::ranges::find(now, rule.name, &ChangeRule::name) != now.end()) continue;
     out.push_back(term(
         Kind::signs,
-        fmt::format("nobody can bring about {} any more; before: it must be signed by {}", rule.what, rule.needs()), 0,
+        fmt::format("nobody can bring about {} any more; before: it had to be signed by {}", rule.what, rule.needs()), 0,
         0));
   }
 }
@@ -208,27 +208,27 @@ void compare_signers(const Plan& before, const Plan& after, std::vector<Change>&
     }
     if (old.key.has_value() != party.key.has_value() || (party.key && !(*old.key == *party.key))) {
       out.push_back(term(Kind::signs,
-                         party.key ? fmt::format("'{}' signs with another key: {}", party.name, party.key->text())
-                                   : fmt::format("'{}' has no key any more", party.name),
+                         party.key ? fmt::format("'{}' signs with a different key: {}", party.name, party.key->text())
+                                   : fmt::format("'{}' no longer has a key", party.name),
                          party.line, old.line));
     }
   }
   for (const Party& party : before.parties) {
     if (party.role != Role::recipient && party.key && !after.find_party(party.name)) {
       out.push_back(term(Kind::signs,
-                         fmt::format("'{}', the {}, takes no part any more", party.name, to_string(party.role)), 0,
+                         fmt::format("'{}', the {}, is no longer a party", party.name, to_string(party.role)), 0,
                          party.line));
     }
   }
   const bool log = before.log.has_value() != after.log.has_value() || (after.log && !(*after.log == *before.log));
   if (log) {
     out.push_back(term(Kind::signs,
-                       after.log ? "the evidence log's key is another" : "no key of the log is pinned any more", 0, 0));
+                       after.log ? "the evidence log's key has changed" : "no key of the log is pinned any more", 0, 0));
   }
   if (!(before.witnesses == after.witnesses)) {
     const std::string now = after.witnesses.text(), was = before.witnesses.text();
     out.push_back(term(Kind::signs,
-                       now == was ? "a witness of the evidence signs with another key"
+                       now == was ? "a witness of the evidence signs with a different key"
                                   : fmt::format("the evidence must be cosigned by {}; before: {}", now, was),
                        0, 0));
   }

@@ -34,7 +34,7 @@ TEST(Compare, WhatOpensComesFirst) {
 
 TEST(Compare, AShorterKeepDestroys) {
   EXPECT_THAT(changes_of(base_document(), base_document({{"keep: 36h", "keep: 12h"}})),
-              testing::AllOf(testing::StartsWith("destroys "), HasSubstr("removes older records for good")));
+              testing::AllOf(testing::StartsWith("destroys "), HasSubstr("permanently removes older records")));
 }
 
 TEST(Compare, SaysWhenTokensChange) {
@@ -51,10 +51,10 @@ TEST(Compare, WhoMustHaveConsentedAndWhoMayObject) {
     return base_document({{use, use + "    basis: " + basis + "\n"}});
   };
   EXPECT_EQ(changes_of(with("consent"), base_document()),
-            "loosens flow 'account' takes all but those who objected (no basis); before: it takes only those who "
-            "consented (basis 'consent')\n");
-  EXPECT_THAT(changes_of(base_document(), with("consent")), HasSubstr("tightens flow 'account' takes only those who"));
-  EXPECT_THAT(changes_of(base_document(), with("contract")), HasSubstr("loosens flow 'account' takes also those who"));
+            "loosens flow 'account' covers everyone except people who objected (no basis); before: it covers only "
+            "people who consented (basis 'consent')\n");
+  EXPECT_THAT(changes_of(base_document(), with("consent")), HasSubstr("tightens flow 'account' covers only people who"));
+  EXPECT_THAT(changes_of(base_document(), with("contract")), HasSubstr("loosens flow 'account' covers even people who"));
   EXPECT_THAT(changes_of(with("contract"), with("legal obligation")), HasSubstr("alters flow 'account'"));
 }
 
@@ -81,9 +81,9 @@ TEST(Compare, AFlowThatNeedsNoEmergencyAnyMoreOpens) {
   };
   const std::string shut = with("    by: emergency\n");
   EXPECT_EQ(changes_of(shut, with("")),
-            "opens flow 'support' gives always; before: in an emergency alone, which any 2 of operator, trustee and "
-            "overseer declare, for at most 4 hours\n");
-  EXPECT_THAT(changes_of(with(""), shut), HasSubstr("closes flow 'support' gives in an emergency alone"));
+            "opens flow 'support' gives always; before: only in an emergency, declared by any 2 of operator, trustee "
+            "and overseer, for at most 4 hours\n");
+  EXPECT_THAT(changes_of(with(""), shut), HasSubstr("closes flow 'support' gives only in an emergency"));
 }
 
 TEST(Compare, AFlowThatGivesByRequest) {
@@ -94,10 +94,10 @@ TEST(Compare, AFlowThatGivesByRequest) {
                                        "    subjects-at-most: " +
                                        subjects + "\n"}});
   };
-  const std::string text = "by request alone, each approved by keeper, for at most ";
+  const std::string text = "only by request, each approved by keeper, for at most ";
   EXPECT_EQ(changes_of(with("20"), base_document()),
             "opens flow 'support' gives always; before: " + text + "20 subjects and 4 hours\n");
-  EXPECT_THAT(changes_of(base_document(), with("20")), HasSubstr("closes flow 'support' gives by request alone"));
+  EXPECT_THAT(changes_of(base_document(), with("20")), HasSubstr("closes flow 'support' gives only by request"));
   EXPECT_EQ(changes_of(with("20"), with("30")), "loosens flow 'support' gives " + text +
                                                     "30 subjects and 4 hours; before: " + text +
                                                     "20 subjects and 4 hours\n");
@@ -122,9 +122,9 @@ TEST(Compare, OwnersAndSigners) {
                      {"[operator, trustee, overseer]", "any 2"},
                      {"at-most: 1000 subjects", "at-most: 2000 subjects"}});
   const std::string changes = changes_of(base_document(), draft);
-  EXPECT_THAT(changes, HasSubstr("counts 'desk' now counts as of GB"));
+  EXPECT_THAT(changes, HasSubstr("counts 'desk' now counts as a party in GB"));
   EXPECT_THAT(changes, HasSubstr("signs a change must be signed by any 2"));
-  EXPECT_THAT(changes, HasSubstr("loosens this prohibition is gone: at most 1000 subjects"));
+  EXPECT_THAT(changes, HasSubstr("loosens this prohibition is removed: at most 1000 subjects"));
   EXPECT_THAT(changes, HasSubstr("tightens a new prohibition: at most 2000 subjects"));
 }
 
@@ -135,7 +135,7 @@ TEST(Compare, AFieldThatIsCalledOtherwiseComesBeforeAllAtHome) {
        {"email: token, birthdate: year", "email: clear, points: clear"}});
   EXPECT_EQ(changes_of(before, after),
             "widens flow 'support' gives 'maker' (CN) profile.email in the clear; before: profile.email as token\n"
-            "alters profile.email is of user.account; before: user.contact.email\n"
+            "alters profile.email has the category user.account; before: user.contact.email\n"
             "opens user.account reaches 'desk' (US) in the clear, for essential.service\n"
             "opens user.account reaches 'keeper' (US) in the clear, for essential.service\n"
             "closes user.contact.email no longer reaches 'desk' (US) in the clear, by subjects' own exports\n"
@@ -152,13 +152,13 @@ TEST(Compare, AFieldBehindAnotherOfItsCategory) {
                     both = base_document({{"birthdate: year", "points: clear, member: token"}}),
                     open = base_document({{"birthdate: year", "points: clear, member: clear"}});
   EXPECT_EQ(changes_of(one, both),
-            "opens flow 'support' gives 'maker' (CN) profile.member as token; before: nothing of it\n");
+            "opens flow 'support' gives 'maker' (CN) profile.member as token; before: no data from it\n");
   EXPECT_EQ(changes_of(both, open),
             "widens flow 'support' gives 'maker' (CN) profile.member in the clear; before: profile.member as token\n");
   EXPECT_EQ(changes_of(open, both),
             "narrows flow 'support' gives 'maker' (CN) profile.member as token; before: profile.member in the clear\n");
   EXPECT_EQ(changes_of(both, one),
-            "closes flow 'support' gives 'maker' (CN) nothing of profile.member; before: profile.member as token\n");
+            "closes flow 'support' gives 'maker' (CN) no data from profile.member; before: profile.member as token\n");
 }
 
 TEST(Compare, EachFieldThatWidensIsTold) {
@@ -177,7 +177,7 @@ TEST(Compare, AnotherWayToWhatArrivesAlready) {
   EXPECT_EQ(changes_of(base_document(), again),
             "opens a new flow, 'again', gives 'desk' (US) profile.email in the clear, for essential.service; no limit "
             "of its own\n");
-  EXPECT_EQ(changes_of(again, base_document()), "closes flow 'again' is there no more\n");
+  EXPECT_EQ(changes_of(again, base_document()), "closes flow 'again' is removed\n");
 }
 
 TEST(Compare, WhomAFlowGoesToAndWhetherAModuleStandsBetween) {
@@ -190,7 +190,7 @@ TEST(Compare, WhomAFlowGoesToAndWhetherAModuleStandsBetween) {
                                             "    gives: {visits: {page: clear}}\n    limit: 16KiB per release\n"}});
   EXPECT_EQ(changes_of(base_document(), plain),
             "widens flow 'feed' gives each subject, via 'desk' (US) visits.page in the clear; before: what 'ranker' "
-            "makes of visits.page\n"
+            "computes from visits.page\n"
             "closes user.behavior.browsing_history no longer reaches 'watcher' (US) in the clear, for "
             "personalize.content\n");
 }
@@ -202,13 +202,13 @@ std::string report_changes(std::string_view from, std::string_view to) {
 
 TEST(Compare, TheTermsOfAnAggregate) {
   const std::string was =
-      "visits, by page: visits (count), time (sum of spent within 0s..600s); epsilon 1 and delta 1e-9 per week, of at "
-      "most 20 records of a subject\n";
-  const std::string head = "alters flow 'report' adds up visits, ";
+      "visits, by page: visits (count), time (sum of spent within 0s..600s); epsilon 1 and delta 1e-9 per week, of "
+      "at most 20 records of a subject\n";
+  const std::string head = "alters flow 'report' aggregates visits, ";
   EXPECT_EQ(report_changes("epsilon: 1,", "epsilon: 2,"),
             head +
-                "by page: visits (count), time (sum of spent within 0s..600s); epsilon 2 and delta 1e-9 per week, of "
-                "at most 20 records of a subject; before: " +
+                "by page: visits (count), time (sum of spent within 0s..600s); epsilon 2 and delta 1e-9 per week, "
+                "of at most 20 records of a subject; before: " +
                 was);
   for (const auto& [from, to] : std::initializer_list<std::pair<std::string_view, std::string_view>>{
            {"delta: 1e-9", "delta: 1e-6"},
@@ -223,11 +223,11 @@ TEST(Compare, TheTermsOfAnAggregate) {
   }
   for (const auto& [from, to] : std::initializer_list<std::pair<std::string_view, std::string_view>>{
            {"epsilon: 1,", "epsilon: 0.5,"}, {"delta: 1e-9", "delta: 1e-12"}, {"per: week", "per: month"}}) {
-    EXPECT_THAT(report_changes(from, to), testing::StartsWith("tightens flow 'report' adds up"))
+    EXPECT_THAT(report_changes(from, to), testing::StartsWith("tightens flow 'report' aggregates"))
         << from << " to " << to;
   }
   EXPECT_THAT(report_changes("  report:\n", "  weekly:\n"),
-              HasSubstr("opens a new flow, 'weekly', gives 'maker' (CN) sums of visits, by page"));
+              HasSubstr("opens a new flow, 'weekly', gives 'maker' (CN) aggregates of visits, by page"));
 }
 
 /// A law for 'maker' or whom the agreement names; version 2 is another text.
@@ -251,13 +251,13 @@ TEST(Compare, ALawThatStandsNoMore) {
   const std::string second = "small-law@2 (SHA-256 " + to_hex(sha256(law(2)).view()).substr(0, 8) + "…)";
   EXPECT_EQ(changes_of(one, one, packs), "");
   EXPECT_EQ(changes_of(one, base_document(), packs),
-            "loosens this rule pack is gone: " + first + ", for 'maker', A law of years\n");
+            "loosens this rule pack is removed: " + first + ", for 'maker', A law of years\n");
   EXPECT_EQ(changes_of(base_document(), one, packs),
-            "tightens a new rule pack binds: " + first + ", for 'maker', A law of years\n");
+            "tightens a new rule pack applies: " + first + ", for 'maker', A law of years\n");
   EXPECT_EQ(changes_of(one, under_law(2, "maker"), packs),
-            "alters another rule pack binds: " + second + ", for 'maker'; before: " + first + ", for 'maker'\n");
+            "alters a different rule pack applies: " + second + ", for 'maker'; before: " + first + ", for 'maker'\n");
   EXPECT_EQ(changes_of(one, under_law(1, "watcher"), packs),
-            "alters another rule pack binds: " + first + ", for 'watcher'; before: " + first + ", for 'maker'\n");
+            "alters a different rule pack applies: " + first + ", for 'watcher'; before: " + first + ", for 'maker'\n");
   const auto changes =
       compare(reach_of(one, packs), reach_of(base_document({{"email: clear", "email: clear, points: clear"}})));
   EXPECT_EQ(changes.front().kind, Change::Kind::loosens) << "before what opens at home";
@@ -265,24 +265,24 @@ TEST(Compare, ALawThatStandsNoMore) {
 
 TEST(Compare, WhatFieldsAndCollectionsAre) {
   EXPECT_EQ(changes_of(base_document(), base_document({{"points: {type: integer", "points: {type: text"}})),
-            "alters profile.points is text; before: integer. What is held of it is read as text where it says "
-            "one; adoption is refused while any of it does not\n");
+            "alters profile.points is text; before: integer. Stored data is read as text where it can be converted; "
+            "adoption is refused while any value cannot be converted\n");
   const std::string said = "points: {convert: {values: {gold: '3'}, else: removed}, type: integer";
   EXPECT_EQ(changes_of(base_document({{"points: {type: integer", "points: {type: text"}}),
                        base_document({{"points: {type: integer", said}})),
-            "destroys the conversion of profile.points can remove or overwrite values for good\n"
-            "alters profile.points is integer; before: text. What is held of it is read as integer where it says one "
+            "destroys the conversion of profile.points can permanently remove or overwrite values\n"
+            "alters profile.points is integer; before: text. Stored data is read as integer where it can be converted "
             "('gold' becomes '3', what cannot be converted is removed)\n");
   EXPECT_EQ(changes_of(base_document({{"points: {type: integer", said}}), base_document()),
-            "alters what is held of profile.points from when it had another type is read where it says one; before: "
-            "where it says one ('gold' becomes '3', what cannot be converted is removed)\n");
+            "alters data stored in profile.points under an earlier type is read where it can be converted; before: "
+            "where it can be converted ('gold' becomes '3', what cannot be converted is removed)\n");
   EXPECT_EQ(changes_of(base_document(), base_document({{"key: visit", "key: click"}})),
-            "alters 'visits' holds many records a subject, told apart by 'click'; before: many records a subject, told "
-            "apart by 'visit'\n");
+            "alters 'visits' holds many records per subject, keyed by 'click'; before: many records per subject, "
+            "keyed by 'visit'\n");
   EXPECT_EQ(changes_of(base_document({{"    key: visit\n", ""}}), base_document()),
-            "alters 'visits' holds many records a subject, told apart by 'visit'; before: one record a subject\n");
+            "alters 'visits' holds many records per subject, keyed by 'visit'; before: one record per subject\n");
   const std::string longer = base_document({{"keep: 36h", "keep: 48h"}});
-  EXPECT_EQ(changes_of(base_document(), longer), "loosens 'visits' is kept 2 days; before: 36 hours\n");
+  EXPECT_EQ(changes_of(base_document(), longer), "loosens 'visits' is kept for 2 days; before: 36 hours\n");
   EXPECT_NE(compare(reach_of(base_document()), reach_of(longer)).front().line, 0u);
   EXPECT_THAT(changes_of(base_document(), base_document({{"subjects: {country: US", "subjects: {country: CN"}})),
               HasSubstr("alters the subjects are in CN; before: US\n"));
@@ -298,10 +298,10 @@ TEST(Compare, WhatCannotBeAdopted) {
   EXPECT_EQ(obstacles_of(base_document({{"version: 1", "version: 2"}})), "");
   EXPECT_EQ(
       obstacles_of(base_document({{"version: 1", "version: 3"}})),
-      "to adopt this will be refused: version 1 is in force, so the next is 2, not 3 [agreement.version.stale]\n");
+      "adoption of this version will be refused: version 1 is in force, so the next is 2, not 3 [agreement.version.stale]\n");
   EXPECT_THAT(obstacles_of(base_document({{"keep: 36h", "keep: 48h"}})), HasSubstr("the next is 2, not 1"));
   EXPECT_THAT(obstacles_of(base_document({{"agreement: shop", "agreement: shoe"}, {"version: 1", "version: 2"}})),
-              HasSubstr("the agreement in force is 'shop', the proposed one 'shoe'; a change keeps the name "
+              HasSubstr("the agreement in force is 'shop', but the proposed one is 'shoe'; a new version must keep the name "
                         "[agreement.name.other]"));
 }
 
@@ -312,7 +312,7 @@ TEST(Compare, WhatBecomesOfADroppedCollection) {
   for (std::size_t at = 0; (at = other.find("visits")) != std::string::npos;) other.replace(at, 6, "calls");
   const auto notes = dropped(*before, *reach_of(other).plan);
   ASSERT_EQ(notes.size(), 1u);
-  EXPECT_THAT(notes.front(), HasSubstr("until it is 36 hours old"));
+  EXPECT_THAT(notes.front(), HasSubstr("until they are 36 hours old"));
 }
 
 TEST(Compare, WhatBecomesOfADroppedField) {
@@ -371,12 +371,12 @@ TEST(Compare, AProductOpensWhatItWasMadeOf) {
             "opens user.account reaches 'watcher' (US) in the clear, for personalize.content\n"
             "opens user.demographic.date_of_birth reaches 'watcher' (US) in the clear, for personalize.content\n"
             "alters flow 'feed' makes nothing, and runs with 'model'; before: it makes nothing\n"
-            "alters a new product, 'model', is made of profile.birthdate, profile.member of all subjects\n");
-  EXPECT_THAT(changes_of(product_document(), without), HasSubstr("tightens 'model' is made no more"));
+            "alters a new product, 'model', is made from profile.birthdate, profile.member of all subjects\n");
+  EXPECT_THAT(changes_of(product_document(), without), HasSubstr("tightens 'model' is no longer made"));
   std::string more = product_document();
   more.replace(more.find("[birthdate, member]"), 19, "[birthdate, points]");
   EXPECT_THAT(changes_of(product_document(), more),
-              HasSubstr("alters 'model' is made of profile.birthdate, profile.points; before: profile.birthdate, "
+              HasSubstr("alters 'model' is made from profile.birthdate, profile.points; before: profile.birthdate, "
                         "profile.member"));
 }
 

@@ -107,7 +107,7 @@ void compare_endpoint(const Plan& before, const Destination& was, const Destinat
 void compare_endpoint(const Plan& before, const PublishedPort& was, const PublishedPort& now,
                       const WorkloadChanges& changes) {
   const auto use = [](const PublishedPort& port) { return port.use.empty() ? "no stated use" : port.use; };
-  changes.add_if_other(Kind::opens, "is number", std::to_string(now.port), std::to_string(was.port));
+  changes.add_if_other(Kind::opens, "has the port number", std::to_string(now.port), std::to_string(was.port));
   changes.add_if_other(Kind::opens, "is published to", audience_text(changes.plan, now.party),
                        audience_text(before, was.party));
   changes.add_if_other(Kind::opens, "is for", use(now), use(was));

@@ -32,9 +32,9 @@ constexpr std::array<KnownSet, 5> kSets{{
        {"user.contact.address.postal_code", "user.contact.address"},
        {"user.demographic.gender", ""}}}},
     {"name and birth date",
-     "the two that most registers are searched by",
+     "most registers are searched by these two",
      {{{"user.name", ""}, {"user.demographic.date_of_birth", ""}, {}}}},
-    {"name and address", "a directory's entry", {{{"user.name", ""}, {"user.contact.address", ""}, {}}}},
+    {"name and address", "together they form a directory entry", {{{"user.name", ""}, {"user.contact.address", ""}, {}}}},
     {"precise location and behaviour",
      "four points in place and time single out 95 % of people (de Montjoye et al., 2013)",
      {{{"user.location.precise", ""}, {"user.behavior", ""}, {}}}},
@@ -131,7 +131,7 @@ struct Group {
 /// A release may be in several. Sorted by basis.
 std::vector<Group> groups_of(const Reach& reach, const Releases& releases, PartyIndex party) {
   std::vector<Group> by_asker(reach.plan->parties.size()), by_key(releases.keys.size());
-  Group all{"the subject's id, which each who asks knows", {}, 0};
+  Group all{"the subject's id, which every requester knows", {}, 0};
   const auto add = [](Group& group, const Release& release) {
     group.releases.push_back(&release);
     group.parts |= release.parts;
@@ -213,7 +213,7 @@ std::string describe_joint(const Reach& reach, const Joint& joint) {
     members += fmt::format("{}{} {} by {} (line {})", members.empty() ? "" : ", ", name_of(*reach.plan, source),
                            as_form(source), way_name(reach, source), source.line);
   }
-  return fmt::format("at '{}' {} come together, joined by {}: {}; {}", reach.plan->parties[joint.party].name, joint.set,
+  return fmt::format("at '{}', {} can be combined, joined by {}: {}; {}", reach.plan->parties[joint.party].name, joint.set,
                      joint.basis, members, joint.why);
 }
 

@@ -28,7 +28,7 @@ std::vector<Finding> find_uncategorised_keys(const Plan& plan) {
     const Collection& collection = plan.collections[*channel.collection];
     if (!collection.key_category.empty()) continue;
     out.push_back({"analysis.key.uncategorised", channel.line, 1,
-                   fmt::format("'{}' {}, also those that others deposited, and no prohibition covers them; write "
+                   fmt::format("'{}' {}, including those that others deposited, and no prohibition covers them; write "
                                "key: {{name: {}, category: …}}",
                                plan.parties[*channel.to].name, describe(plan, channel), collection.key.value_or(""))});
   }
@@ -140,7 +140,7 @@ class Lint {
           });
       if (empty) {
         add("analysis.flow.empty", flow.line,
-            fmt::format("flow '{}' gives no field's value: every field is redacted", flow.name));
+            fmt::format("flow '{}' releases no values: every field is redacted", flow.name));
         continue;
       }
       if (others.size() < kAlikeMax) others.push_back(static_cast<FlowIndex>(i));
@@ -153,7 +153,7 @@ class Lint {
         });
         if (wide == flows.end()) continue;
         add("analysis.flow.repeated", plan_.flows[each].line,
-            fmt::format("flow '{}' is never needed: '{}' (line {}) gives the same party all of it for the same use",
+            fmt::format("flow '{}' is redundant: '{}' (line {}) gives the same party all of its data for the same use",
                         plan_.flows[each].name, plan_.flows[*wide].name, plan_.flows[*wide].line));
       }
     }
@@ -180,7 +180,7 @@ class Lint {
         });
         if (binding == flow.limits.end()) continue;
         add("analysis.limit.idle", flow.line,
-            fmt::format("flow '{}': '{}' never binds, because '{}' is reached before", flow.name, narrow.text,
+            fmt::format("flow '{}': '{}' has no effect, because '{}' is reached first", flow.name, narrow.text,
                         plan_.limits[*binding].text));
       }
     }
@@ -195,8 +195,8 @@ class Lint {
       for (const CountedDevices& counted : flow.devices) {
         if (!counted.fields.empty()) continue;
         add("analysis.devices.untold", flow.line,
-            fmt::format("flow '{}' is under a rule that counts devices, and nothing in '{}' tells them apart, so that "
-                        "each record counts as one; keep what does in a field there, which need not be given",
+            fmt::format("flow '{}' is under a rule that counts devices, but no field of '{}' identifies the device, "
+                        "so each record counts as one device; add such a field, which the flow need not give",
                         flow.name, plan_.collections[counted.collection].name));
       }
     }
@@ -223,7 +223,7 @@ class Lint {
     }
     if (most <= bulk.amount) {
       add("analysis.limit.idle", line_of(bulk.name),
-          fmt::format("'{}' ({}) never binds: the limits of its flows let out {} at most", bulk.text, bulk.name, most));
+          fmt::format("'{}' ({}) has no effect: the limits of its flows allow at most {}", bulk.text, bulk.name, most));
     }
   }
 
@@ -243,10 +243,10 @@ class Lint {
       const bool anyone = std::ranges::any_of(reached, [&](PartyIndex party) { return counts[party].counts(); });
       if (!is_held(reach_, rule.category)) {
         add("analysis.prohibition.idle", rule.line,
-            fmt::format("this prohibition never binds: no collection has a field of {}", rule.category));
+            fmt::format("this prohibition has no effect: no collection has a field of {}", rule.category));
       } else if (!anyone) {
         add("analysis.prohibition.idle", rule.line,
-            "this prohibition never binds: no data that it could cover reaches whom it is about");
+            "this prohibition has no effect: no data that it could cover reaches its target");
       }
     }
   }
@@ -271,7 +271,7 @@ class Lint {
         const Field& field = plan_.collections[c].fields[f];
         if (used.contains({static_cast<CollectionIndex>(c), static_cast<FieldIndex>(f)})) continue;
         add("analysis.field.unused", field.line,
-            fmt::format("{}.{} ({}) is kept and no flow uses it: data that is not needed should not be collected",
+            fmt::format("{}.{} ({}) is stored, but no flow uses it: data that is not needed should not be collected",
                         plan_.collections[c].name, field.name, field.category));
       }
     }
@@ -282,7 +282,7 @@ class Lint {
       if (!flow.makes || std::ranges::any_of(plan_.flows, [&](const Flow& each) { return each.with == flow.makes; }))
         continue;
       add("analysis.product.unread", flow.line,
-          fmt::format("flow '{}' makes '{}' of all subjects, and no flow runs with it", flow.name, *flow.makes));
+          fmt::format("flow '{}' makes '{}' from all subjects' data, but no flow runs with it", flow.name, *flow.makes));
     }
   }
 
@@ -307,13 +307,13 @@ class Lint {
       const Party& party = plan_.parties[i];
       if (party.role == Role::recipient && !active.contains(index)) {
         add("analysis.party.idle", party.line,
-            fmt::format("'{}' takes no part: no flow, deposit or share reaches it", party.name));
+            fmt::format("'{}' is unused: no flow, deposit or share reaches it", party.name));
       }
       for (const PartyIndex to : party.shares_with) {
         // A circle is told once, at the first of its parties.
         if (to < index || !reach_.spread.distance(to, index)) continue;
         add("analysis.party.circle", party.line,
-            fmt::format("what '{}' passes on to '{}' comes back to it: whoever is in the circle gets all of it",
+            fmt::format("what '{}' passes on to '{}' comes back to it: every party in the cycle receives all of it",
                         party.name, plan_.parties[to].name));
       }
     }

@@ -19,16 +19,16 @@ std::string lint_of(const std::string& document) {
 
 TEST(Lint, SaysWhatIsIdle) {
   const std::string base = lint_of(base_document());
-  EXPECT_THAT(base, HasSubstr("18:1: profile.member (user.account) is kept and no flow uses it"));
+  EXPECT_THAT(base, HasSubstr("18:1: profile.member (user.account) is stored, but no flow uses it"));
   EXPECT_THAT(lint_of(base_document({{"birthdate: year", "birthdate: redacted"}, {"email: token", "email: redacted"}})),
               HasSubstr("analysis.flow.empty"));
   EXPECT_THAT(lint_of(base_document({{"200 subjects per day", "[200 subjects per day, 300 subjects per hour]"}})),
-              HasSubstr("'300 subjects per hour' never binds, because '200 subjects per day' is reached before"));
+              HasSubstr("'300 subjects per hour' has no effect, because '200 subjects per day' is reached first"));
   EXPECT_THAT(
       lint_of(base_document({{"at-most: 1000 subjects per 12 months", "at-most: 90000 subjects per 12 months"}})),
-      HasSubstr("never binds: the limits of its flows let out"));
+      HasSubstr("has no effect: the limits of its flows allow"));
   EXPECT_THAT(lint_of(base_document({{"{country: CN}, unless", "{country: FR}, unless"}})),
-              HasSubstr("no data that it could cover reaches whom it is about"));
+              HasSubstr("no data that it could cover reaches its target"));
 }
 
 TEST(Lint, AProductIsAUseIfSomethingRunsWithIt) {
@@ -36,7 +36,7 @@ TEST(Lint, AProductIsAUseIfSomethingRunsWithIt) {
   EXPECT_THAT(lint_of(product_document()), Not(HasSubstr("analysis.product.unread")));
   std::string unread = product_document();
   unread.replace(unread.find("    with: model\n"), 16, "");
-  EXPECT_THAT(lint_of(unread), HasSubstr("flow 'train' makes 'model' of all subjects, and no flow runs with it"));
+  EXPECT_THAT(lint_of(unread), HasSubstr("flow 'train' makes 'model' from all subjects' data, but no flow runs with it"));
 }
 
 TEST(Lint, NamesWhatIdentifiesWhenPutTogether) {
@@ -50,7 +50,7 @@ TEST(Lint, NamesWhatIdentifiesWhenPutTogether) {
         "sex: clear}}\n  feed:\n"},
        {"{never: user.contact, to: {country: CN}, unless: token}",
         "{never: user.contact, to: {country: CN}, unless: generalised}"}});
-  EXPECT_THAT(lint_of(document), HasSubstr("at 'maker' birth date, postal code and sex come together"));
+  EXPECT_THAT(lint_of(document), HasSubstr("at 'maker', birth date, postal code and sex can be combined"));
 }
 
 /// The base document with sums for a laboratory too.
@@ -72,26 +72,27 @@ TEST(Budgets, AddUpAtWhomTheyReach) {
   };
   EXPECT_EQ(
       told(base_document()),
-      "over a year, sums tell 'maker' of any one subject at most epsilon 54 and delta 5.4e-08: epsilon 1 a week by "
-      "flow 'report' (line 42)\n");
+      "over a year, the aggregates released to 'maker' cost any one subject a privacy loss of at most epsilon 54 and "
+      "delta 5.4e-08: epsilon 1 per week by flow 'report' (line 42)\n");
   const std::string lab =
-      "over a year, sums tell 'lab' of any one subject at most epsilon 3 and delta 1.2e-08: epsilon 0.25 a month by "
-      "flow 'ages' (line 37)\n";
+      "over a year, the aggregates released to 'lab' cost any one subject a privacy loss of at most epsilon 3 and "
+      "delta 1.2e-08: epsilon 0.25 per month by flow 'ages' (line 37)\n";
   EXPECT_EQ(
       told(with_laboratory("")),
-      "over a year, sums tell 'maker' of any one subject at most epsilon 54 and delta 5.4e-08: epsilon 1 a week by "
-      "flow 'report' (line 51)\n" +
+      "over a year, the aggregates released to 'maker' cost any one subject a privacy loss of at most epsilon 54 and "
+      "delta 5.4e-08: epsilon 1 per week by flow 'report' (line 51)\n" +
           lab);
   EXPECT_EQ(
       told(with_laboratory(", shares-with: maker")),
-      "over a year, sums tell 'maker' of any one subject at most epsilon 57 and delta 6.6e-08: epsilon 0.25 a month "
-      "by flow 'ages' (line 37), epsilon 1 a week by flow 'report' (line 51)\n" +
+      "over a year, the aggregates released to 'maker' cost any one subject a privacy loss of at most epsilon 57 and "
+      "delta 6.6e-08: epsilon 0.25 per month by flow 'ages' (line 37), epsilon 1 per week by flow 'report' (line "
+      "51)\n" +
           lab);
 }
 
 TEST(Lint, NamesBudgetsThatComeTogether) {
   EXPECT_THAT(lint_of(with_laboratory(", shares-with: maker")),
-              HasSubstr("51:1: over a year, sums tell 'maker' of any one subject at most epsilon 57"));
+              HasSubstr("51:1: over a year, the aggregates released to 'maker' cost any one subject a privacy loss of at most epsilon 57"));
   EXPECT_THAT(lint_of(with_laboratory("")), Not(HasSubstr("over a year")));
 }
 

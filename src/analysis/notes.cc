@@ -80,7 +80,7 @@ std::optional<std::string> log_note(const Plan& plan) {
   if (plan.auditors.empty()) {
     return "the agreement names no auditors, so the public log links each person's entries by a pseudonym: anybody "
            "with one receipt about a person sees when that person's data was deposited, read or changed "
-           "(user.behavior) and what they chose, also after an erasure. Name 'auditors' to keep new entries private";
+           "(user.behavior) and what they chose, even after an erasure. Name 'auditors' to keep new entries private";
   }
   if (plan.version == 1) return std::nullopt;
   return "if an earlier version named no auditors, its entries stay linkable by each person's pseudonym in the public "
@@ -90,7 +90,7 @@ std::optional<std::string> log_note(const Plan& plan) {
 std::vector<std::string> objection_notes(const Plan& plan) {
   std::vector<std::string> out;
   for (const Objection& objection : plan.objections) {
-    out.push_back("this agreement keeps serving if it is in force, but a corrected check refuses to adopt it: " +
+    out.push_back("this agreement continues to apply if it is already in force, but a corrected check refuses to adopt it: " +
                   objection.finding.text());
   }
   return out;
@@ -151,7 +151,7 @@ std::string caveats_of(const Asked& asked, const Reach& reach) {
   }
   std::string out(log_caveat(asked, plan));
   out += collection_caveat(asked, plan);
-  if (uncategorised) out += " Uncategorised record keys or subject ids do arrive, and may hold anything.";
+  if (uncategorised) out += " Uncategorised record keys or subject ids do arrive, and may contain anything.";
   if (own) out += " A sole depositor can get back ids, keys, times and unique values of its own deposits.";
   if (status) out += " Results and errors show whether a person is known, restricted or erased.";
   return out;

@@ -121,7 +121,7 @@ TEST(Channels, DiffNamesAuditorsAndCategories) {
   const std::string audited = base_document({kAuditors});
   EXPECT_THAT(diff_of(base_document(), audited),
               AllOf(StartsWith("tightens"), HasSubstr("subject, through"), HasSubstr("Earlier entries stay linkable")));
-  EXPECT_THAT(diff_of(audited, base_document()), StartsWith("opens the log has no auditors"));
+  EXPECT_THAT(diff_of(audited, base_document()), StartsWith("opens the log no longer has auditors"));
   EXPECT_THAT(diff_of(audited, base_document({{"parties:\n", "auditors: [watcher, maker]\nparties:\n"}})),
               StartsWith("opens 'maker' reads the private parts"));
   EXPECT_THAT(diff_of(base_document({kEmailKeys}), base_document()),

@@ -36,7 +36,7 @@ class QuestionWords {
 
 tl::unexpected<Error> malformed(std::string what) {
   return fail(Code::invalid, "analysis.question.malformed", "",
-              fmt::format("{}; the questions are:\n{}", what, kQuestionGrammar));
+              fmt::format("{}; the supported questions are:\n{}", what, kQuestionGrammar));
 }
 
 tl::unexpected<Error> expected(const QuestionWords& words, std::string_view what,
@@ -59,7 +59,7 @@ Result<void> take_name(QuestionWords& words, std::string_view what, std::string&
 
 Result<void> take_day(QuestionWords& words, Question& out) {
   const auto day = days_from_date(words.peek());
-  if (!day) return expected(words, "a day such as 2027-12-31");
+  if (!day) return expected(words, "a date such as 2027-12-31");
   words.take();
   out.on = agreement::Until{*day};
   return {};
@@ -133,7 +133,7 @@ Result<Question> parse_question(std::string_view text) {
   while (text.ends_with(' ')) text.remove_suffix(1);
   if (text.ends_with('?')) text.remove_suffix(1);
   if (!std::ranges::all_of(text, [](char c) { return c == ' ' || is_plain(c); })) {
-    return malformed("a question is made of plain letters, digits and signs");
+    return malformed("a question may contain only ASCII letters, digits, punctuation and spaces");
   }
   QuestionWords words(text);
   Question out;

@@ -276,14 +276,14 @@ std::string describe_source(const Plan& plan, const Source& source) {
       if (*source.reader != source.flow) {
         const Flow& maker = plan.flows[*source.reader];
         return fmt::format(
-            "{} runs '{}' with '{}', for which flow '{}' (line {}) reads {} of all subjects (line {}), and "
-            "so may put it out in the clear, to {}",
+            "{} runs '{}' with '{}', for which flow '{}' (line {}) reads {} of all subjects (line {}), and so may "
+            "output it in the clear, to {}",
             name, flow.module, *flow.with, maker.name, maker.line, field, source.line, whom);
       }
-      return fmt::format("{} runs '{}', which reads {} (line {}) and so may put it out in the clear, to {}", name,
+      return fmt::format("{} runs '{}', which reads {} (line {}) and so may output it in the clear, to {}", name,
                          flow.module, field, source.line, whom);
     case Source::Kind::logs:
-      return fmt::format("{} runs '{}', which may write {} (line {}) to its log in the clear, and that is read by {}",
+      return fmt::format("{} runs '{}', which may write {} (line {}) in the clear to its log, which is read by {}",
                          name, flow.module, field, source.line, to);
     case Source::Kind::aggregate:
       return fmt::format("{} releases aggregates of {} (line {}) to {}", name, field, source.line, whom);
@@ -296,7 +296,7 @@ std::string describe_source(const Plan& plan, const Source& source) {
         return fmt::format("{} answers queries of {} (line {}), and so confirms {} in the clear, to {}", name,
                            flow.queries[source.channel->endpoint].name, source.line, field, whom);
       }
-      return fmt::format("{} finds people by {} (line {}), and so confirms in the clear whose a value is, to {}", name,
+      return fmt::format("{} finds people by {} (line {}), and so confirms in the clear whom a value belongs to, for {}", name,
                          field, source.line, whom);
     case Source::Kind::gives:
     case Source::Kind::exports:  // told above

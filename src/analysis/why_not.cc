@@ -79,8 +79,7 @@ Answer answer_why_not(const Asked& asked, const Reach& reach, Answer out) {
         signers);
   } else if (!allowed) {
     out.sentence += fmt::format(
-        " No rule forbids it: no flow gives it, and what is not declared does not happen; a flow that gives it needs "
-        "{}.",
+        " No rule forbids it: no flow gives it, and only declared flows release data; a flow that gives it needs {}.",
         signers);
   } else if (*allowed == Level::nothing) {
     out.sentence += fmt::format(

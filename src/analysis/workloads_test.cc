@@ -142,7 +142,7 @@ TEST(Workloads, LintCountsThePartiesOfWorkloadsAsActive) {
                          {"[user.name]", "[user.name, user.contact.address]"},
                          {"prohibitions:\n", "prohibitions:\n  - {never: user.name, to: {country: CN}}\n"}});
   for (const auto& finding : lint(reach_of(document))) found += finding.text() + "\n";
-  EXPECT_THAT(found, AllOf(Not(HasSubstr("takes no part")), Not(HasSubstr("no collection has a field")),
+  EXPECT_THAT(found, AllOf(Not(HasSubstr("is unused")), Not(HasSubstr("no collection has a field")),
                            HasSubstr("joined by the workload that sends them to 'mailer'")));
 }
 
@@ -170,7 +170,7 @@ TEST(Workloads, DiffReportsEveryTermInBothDirections) {
        "tightens"},
       {"10MiB per day", "10MiB per week", "tightens destination 'mail'", "loosens"},
       {"10MiB per day", "1MiB per hour", "loosens destination 'mail'", "loosens"},
-      {"port: 8000", "port: 8080", "opens port 'web' of workload 'site' is number 8080", "opens"},
+      {"port: 8000", "port: 8080", "opens port 'web' of workload 'site' has the port number 8080", "opens"},
       {"to: partner", "to: subjects", "opens port 'api' of workload 'site' is published to subjects", "opens"},
       {"192.0.2.0/24", "192.0.2.128/25", "tightens port 'api' of workload 'site' accepts connections from", "loosens"},
       {" from: [192.0.2.0/24],", "", "loosens port 'api' of workload 'site' accepts connections from any", "tightens"},
