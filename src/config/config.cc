@@ -35,7 +35,7 @@ class Reader {
 
   void map(const Node& node, std::string_view name, const std::vector<Key>& keys) {
     if (error_) return;
-    if (node.kind != Node::Kind::map) return wrong(node.at, fmt::format("{} must be keys with values", name));
+    if (node.kind != Node::Kind::map) return wrong(node.at, fmt::format("{} must be a mapping of keys to values", name));
     for (const Node::Member& member : node.members) {
       const auto* key = find(keys, member.key);
       if (!key) return unknown(member, keys);
@@ -43,13 +43,13 @@ class Reader {
     }
     for (const Key& key : keys) {
       if (key.required && !node.find(key.name)) {
-        return note("config.key.missing", node.at, fmt::format("{} lacks the key '{}'", name, key.name));
+        return note("config.key.missing", node.at, fmt::format("{} is missing the key '{}'", name, key.name));
       }
     }
   }
 
   void text(const Node& node, std::string& out) {
-    if (node.kind != Node::Kind::scalar || node.text.empty()) return wrong(node.at, "expected a text");
+    if (node.kind != Node::Kind::scalar || node.text.empty()) return wrong(node.at, "expected a non-empty string");
     out = node.text;
   }
   void path(const Node& node, std::string& out) {
@@ -113,7 +113,7 @@ class Reader {
       return std::chrono::microseconds(value * unit_us);
     }
     wrong(node.at,
-          fmt::format("expected a time from {} to {} ms, such as 20ms or 500us", low_us / 1000, high_us / 1000));
+          fmt::format("expected a duration from {} to {} ms, such as 20ms or 500us", low_us / 1000, high_us / 1000));
     return std::chrono::microseconds(low_us);
   }
   void numbers(const Node& node, std::uint32_t high, std::vector<int>& out) {
@@ -123,12 +123,12 @@ class Reader {
   /// "all", or a list of layers.
   void layers(const Node& node, std::uint32_t& out) {
     if (node.kind == Node::Kind::scalar && node.text == "all") return;
-    if (node.kind != Node::Kind::list) return wrong(node.at, "expected all, or a list of layers of the jail");
+    if (node.kind != Node::Kind::list) return wrong(node.at, "expected all, or a list of sandbox layers");
     out = 0;
     for (const Node& item : node.items) {
       const std::uint32_t layer = item.kind == Node::Kind::scalar ? sealed::layer_named(item.text) : 0;
       if (layer == 0) {
-        return wrong(item.at, "expected layers of the jail, such as seccomp or network-namespace; there are " +
+        return wrong(item.at, "expected sandbox layers such as seccomp or network-namespace; known: " +
                                   sealed::layer_names(sealed::ring::kAllLayers));
       }
       out |= layer;
@@ -160,7 +160,7 @@ class Reader {
     std::vector<std::string_view> known;
     for (const Key& key : keys) known.push_back(key.name);
     note("config.key.unknown", member.at,
-         fmt::format("{} is not a key of the configuration{}", agreement::quoted(member.key),
+         fmt::format("{} is not a configuration key{}", agreement::quoted(member.key),
                      did_you_mean(member.key, known)));
   }
 
@@ -244,8 +244,8 @@ void read_url(Reader& reader, const Node& node, std::string& out) {
                      !url->host().empty();
   if (whole && (url->scheme() == "https" || (url->scheme() == "http" && is_own(url->host_address())))) return;
   reader.note("config.value", node.at,
-              "expected https:// and a host, as in https://console.example; what people sign in with goes over no "
-              "network in clear");
+              "expected https:// and a host, as in https://console.example; sign-in credentials must not cross a "
+              "network unencrypted");
 }
 
 void read_issuer(Reader& reader, const Node& node, std::string& out) {
@@ -254,8 +254,8 @@ void read_issuer(Reader& reader, const Node& node, std::string& out) {
   const bool whole = url && !url->has_userinfo() && !url->has_query() && !url->has_fragment() && !url->host().empty();
   if (whole && (url->scheme() == "https" || (url->scheme() == "http" && is_own(url->host_address())))) return;
   reader.note("config.value", node.at,
-              "expected the issuer's address just as it spells it, as in https://login.example; https, but for one on "
-              "this machine");
+              "expected the issuer's URL exactly as the issuer states it, as in https://login.example; https is "
+              "required unless the issuer is on this machine");
 }
 
 void read_witness(Reader& reader, const Node& node, Config& config) {
@@ -274,7 +274,7 @@ void read_witness(Reader& reader, const Node& node, Config& config) {
     const auto parsed = boost::urls::parse_uri({witness.url.data(), witness.url.size()});
     const bool whole = parsed && !parsed->has_userinfo() && !parsed->has_query() && !parsed->has_fragment() &&
                        !parsed->host().empty() && (parsed->scheme() == "https" || parsed->scheme() == "http");
-    if (!whole) reader.note("config.value", n.at, "expected its address, as in https://witness.example");
+    if (!whole) reader.note("config.value", n.at, "expected the witness's URL, as in https://witness.example");
   };
   reader.map(node, "witnesses", {{"key", true, key}, {"url", true, url}, {"interval", false, [&](const Node& n) {
                                                                             interval = reader.time(n, 0, 5'000'000);
@@ -282,7 +282,7 @@ void read_witness(Reader& reader, const Node& node, Config& config) {
   if (!reader.error()) config.witness_intervals[witness.key.text()] = interval;
   const auto same = [&](const WitnessAddress& other) { return other.key.material() == witness.key.material(); };
   if (!reader.error() && std::ranges::any_of(out, same)) {
-    reader.note("config.value", node.at, "a witness of this key stands here already; each has one of its own");
+    reader.note("config.value", node.at, "a witness with this key is already listed; each witness needs its own key");
   }
   out.push_back(std::move(witness));
 }
@@ -301,7 +301,7 @@ void read_sign_in(Reader& reader, const Node& node, OpenIdConfig& openid) {
   const auto scope = [&](const Node& n) {
     reader.text(n, openid.scope);
     if ((" " + openid.scope + " ").find(" openid ") != std::string::npos) return;
-    reader.note("config.value", n.at, "expected scopes separated by spaces, with openid among them: openid profile");
+    reader.note("config.value", n.at, "expected scopes separated by spaces, including openid, as in 'openid profile'");
   };
   const auto response_mode = [&](const Node& n) {
     openid.form_post = n.text == "form_post";
@@ -320,7 +320,7 @@ void read_sign_in(Reader& reader, const Node& node, OpenIdConfig& openid) {
               {"name", false, [&](const Node& n) { reader.text(n, openid.name); }}});
   const bool has_key = !openid.client_key.empty();
   if (has_key == openid.key_id.empty() || has_key == openid.team_id.empty()) {
-    reader.note("config.key.missing", node.at, "'client-key', 'key-id' and 'team-id' go together; give all three");
+    reader.note("config.key.missing", node.at, "'client-key', 'key-id' and 'team-id' must be set together; give all three");
   } else if (has_key && !openid.client_secret.empty()) {
     reader.note("config.value", node.at, "'client-key' signs the client secret; remove 'client-secret'");
   }
@@ -340,8 +340,8 @@ void read_console(Reader& reader, const Node& node, ConsoleConfig& console) {
               {"sign-in", false, [&](const Node& n) { read_sign_in(reader, n, console.sign_in.emplace()); }}});
   if (reader.error() || console.tls || is_own(console.listen.host)) return;
   reader.note("config.value", node.find("listen")->value.at,
-              "without 'tls' people sign in over plain HTTP, which is for this machine alone: take 127.0.0.1 and a "
-              "proxy that ends TLS here, or give a certificate and its key");
+              "without 'tls', sign-in uses plain HTTP, which is allowed only on this machine; listen on 127.0.0.1 "
+              "behind a local proxy that terminates TLS, or give a certificate and its key");
 }
 
 void read_rados(Reader& reader, const Node& node, RadosConfig& rados) {
@@ -365,7 +365,7 @@ void check_store(Reader& reader, const Node& root, const Config& config) {
     reader.note("config.key.missing", store->value.at, "store: rados needs the section 'rados' with the pool");
   } else if (config.rados && !wants_rados) {
     reader.note("config.value", root.find("rados")->value.at,
-                "this section goes with 'store: rados', which is not set");
+                "this section requires 'store: rados', which is not set");
   }
 }
 
@@ -393,19 +393,19 @@ void read_all(Reader& reader, const Node& root, Config& config) {
   if (!reader.error()) check_store(reader, root, config);
   if (config.evidence_listen == config.listen && config.listen.port != 0) {
     reader.note("config.address", root.find("evidence-listen")->value.at,
-                "this is the address of 'listen'; give it another port");
+                "'listen' already uses this address; choose another port");
   }
   if (const auto peers = config.rados ? config.rados->listen : std::nullopt; peers && peers->port != 0) {
     if (peers == config.listen || peers == config.evidence_listen ||
         (config.console && peers == config.console->listen)) {
       reader.note("config.address", root.find("rados")->value.at,
-                  "the server listens here already; give 'rados: listen' another port");
+                  "the server already listens on this address; give 'rados: listen' another port");
     }
   }
   if (!config.console || config.console->listen.port == 0) return;
   if (config.console->listen == config.listen || config.console->listen == config.evidence_listen) {
     reader.note("config.address", root.find("console")->value.find("listen")->value.at,
-                "the server listens here already; give the console another port");
+                "the server already listens on this address; give the console another port");
   }
 }
 
@@ -461,8 +461,8 @@ Result<Config> load_config(const std::string& path) {
   if (!text) {
     if (is_missing_file(text.error())) {
       text.error().what =
-          "there is no such file; --dir or $HOLDFAST_DIR names the working directory that has it, and 'holdfast init "
-          "DIR' makes one";
+          "there is no such file; --dir or $HOLDFAST_DIR names the working directory, and 'holdfast init DIR' "
+          "creates one";
     }
     return tl::unexpected(std::move(text).error());
   }

@@ -48,7 +48,7 @@ agreement::PackReader packs_in(std::string folder) {
     if (any || any.error().code != Code::not_found) return any;
     return fail(
         Code::not_found, "rules.missing", folder,
-        "there is no such pack in " + folder + "; --rules, or rules: in holdfast.yaml, names the folder that has it");
+        "there is no such pack in " + folder + "; name its folder with --rules, or with rules: in holdfast.yaml");
   };
 }
 
