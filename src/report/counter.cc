@@ -509,11 +509,11 @@ void Counter::count(const Heard& heard, const ServerStarted& started) {
   upkeep(heard, fmt::format("{}, binary SHA-256 {}", started.software, to_hex(started.binary.view())));
 }
 void Counter::count(const Heard& heard, const RootKeyRotated& rotated) {
-  upkeep(heard, fmt::format("from {} to {}, the keys of {} wrapped anew", rotated.from, rotated.to,
+  upkeep(heard, fmt::format("from {} to {}, the keys of {} rewrapped", rotated.from, rotated.to,
                             counted(rotated.subjects, "subject", "subjects")));
 }
 void Counter::count(const Heard& heard, const BackupTaken& taken) {
-  upkeep(heard, fmt::format("of the log at {}, and what it speaks of", counted(taken.size, "entry", "entries")));
+  upkeep(heard, fmt::format("of the log at {}, and the data that it refers to", counted(taken.size, "entry", "entries")));
 }
 
 void Counter::count(const Heard& heard, const JobStarted& started) {
@@ -521,12 +521,12 @@ void Counter::count(const Heard& heard, const JobStarted& started) {
          fmt::format("flow {} runs module {} over all subjects", started.flow, to_hex(started.run.module.view())));
 }
 void Counter::count(const Heard& heard, const JobFinished& finished) {
-  upkeep(heard, fmt::format("job {} made {} of {} of {}; it stays in custody", finished.started, finished.product,
+  upkeep(heard, fmt::format("job {} made {} from {} of {}; it stays in custody", finished.started, finished.product,
                             counted(finished.records, "record", "records"),
                             counted(finished.subjects, "subject", "subjects")));
 }
 void Counter::count(const Heard& heard, const JobFailed& failed) {
-  upkeep(heard, fmt::format("job {} made nothing: {}", failed.started, failed.reason));
+  upkeep(heard, fmt::format("job {} failed: {}", failed.started, failed.reason));
 }
 void Counter::count(const Heard& heard, const JobCancelled& cancelled) {
   upkeep(heard, fmt::format("job {} was cancelled", cancelled.started));
@@ -541,7 +541,7 @@ void Counter::count(const Heard& heard, const OrderGiven& given) {
   emergencies_changed_ = true;
 }
 void Counter::count(const Heard& heard, const EmergencyEnded& ended) {
-  upkeep(heard, fmt::format("flow {} is shut again", ended.flow));
+  upkeep(heard, fmt::format("flow {} is closed again", ended.flow));
 }
 
 void Counter::count(const Heard& heard, const TicketAsked& asked) {

@@ -36,7 +36,7 @@ Result<void> check_known(const std::vector<std::string>& wanted, const Report& r
     if (std::find(known.begin(), known.end(), figure) != known.end()) continue;
     const std::vector<std::string_view> names(known.begin(), known.end());
     return fail(Code::invalid, "report.figure.unknown", figure,
-                "the report of this period has no such figure" + did_you_mean(figure, names));
+                "the report for this period has no such figure" + did_you_mean(figure, names));
   }
   return {};
 }

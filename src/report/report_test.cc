@@ -96,8 +96,8 @@ TEST(Report, CountsOneInTheSingular) {
   const auto report = make(year.options());
   ASSERT_TRUE(report) << report.error().text();
   ASSERT_GE(report->upkeep.size(), 2u);
-  EXPECT_EQ((report->upkeep.end() - 2)->text, "from a to b, the keys of 1 subject wrapped anew");
-  EXPECT_EQ(report->upkeep.back().text, "of the log at 1 entry, and what it speaks of");
+  EXPECT_EQ((report->upkeep.end() - 2)->text, "from a to b, the keys of 1 subject rewrapped");
+  EXPECT_EQ(report->upkeep.back().text, "of the log at 1 entry, and the data that it refers to");
 }
 
 TEST(Report, TellsWhatWasDoneToModulesAndWhoSigned) {
