@@ -159,7 +159,7 @@ class Map {
     return fmt::format(
                R"(<svg xmlns="http://www.w3.org/2000/svg" class="map" viewBox="0 0 {0:.0f} {1:.0f}" width="{0:.0f}" height="{1:.0f}" role="img" aria-label="{2}"><title>{2}</title>)",
                kWidth, height,
-               escaped(fmt::format("Who gets what by agreement {} version {}", plan_.agreement, plan_.version))) +
+               escaped(fmt::format("Who receives what under agreement {} version {}", plan_.agreement, plan_.version))) +
            (links_ ? "" : own_style()) + panels(height) + vault(height) + front_ + "</svg>\n";
   }
 

@@ -129,7 +129,7 @@ std::string agreement_markdown(const Sheet& sheet) {
     if (!party.safeguard.empty())
       out += fmt::format("\n- {}, {}\n", plain(party.name), plain(safeguard_text(party.safeguard)));
   }
-  out += "\n## Who must sign what\n\n| what | signed by | and |\n| --- | --- | --- |\n";
+  out += "\n## Who must sign what\n\n| what | signed by | other conditions |\n| --- | --- | --- |\n";
   for (const agreement::ChangeRule& rule : agreement::change_rules(plan)) {
     out += fmt::format("| {} | {} | {} |\n", rule.what, plain(rule.signed_by),
                        rule.besides.empty() ? "–" : plain(rule.besides));

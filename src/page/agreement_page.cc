@@ -51,8 +51,8 @@ std::string bonds_text(const Plan& plan, const agreement::Party& party) {
                               owner.party ? plan.parties[*owner.party].name : owner.country));
   }
   if (!party.controlled_by.empty())
-    out.push_back(fmt::format("directed from {}", fmt::join(party.controlled_by, ", ")));
-  if (!party.viewed_from.empty()) out.push_back(fmt::format("looked at from {}", fmt::join(party.viewed_from, ", ")));
+    out.push_back(fmt::format("controlled from {}", fmt::join(party.controlled_by, ", ")));
+  if (!party.viewed_from.empty()) out.push_back(fmt::format("viewed from {}", fmt::join(party.viewed_from, ", ")));
   if (!party.shares_with.empty()) out.push_back("may pass on to " + names(plan, party.shares_with));
   if (!party.safeguard.empty()) out.push_back(safeguard_text(party.safeguard));
   return out.empty() ? "–" : fmt::format("{}", fmt::join(out, "; "));
@@ -92,8 +92,8 @@ std::string gives_text(const Plan& plan, const Flow& flow) {
     for (const auto field : flow.reads[i].fields) fields.push_back(collection.fields[field].name);
     out += fmt::format("{}{}: {}", i > 0 ? "; " : "", collection.name, fmt::join(fields, ", "));
   }
-  if (flow.makes) out = fmt::format("{}, a product, by {}, of all subjects", *flow.makes, out);
-  if (flow.with) out += fmt::format("; with {}, and all that it was made of", *flow.with);
+  if (flow.makes) out = fmt::format("the product {}, from all subjects' data, by {}", *flow.makes, out);
+  if (flow.with) out += fmt::format("; with {}, and all the data that it was made from", *flow.with);
   if (flow.basis != agreement::Basis::unsaid) out += "; " + agreement::describe_basis(flow);
   return out;
 }
@@ -227,7 +227,7 @@ json::array collection_rows(const Plan& plan) {
     std::string text = fmt::format("{}", fmt::join(fields, ", "));
     for (const std::string& each : agreement::describe_data_model(collection)) text += "; " + each;
     rows.push_back(json::object{{"name", collection.name},
-                                {"shape", collection.key ? "many a subject, by " + *collection.key : "one a subject"},
+                                {"shape", collection.key ? "many per subject, keyed by " + *collection.key : "one per subject"},
                                 {"fields", breakable(text)},
                                 {"from", names(plan, collection.depositors)},
                                 {"keep", agreement::span_text(collection.keep)}});
@@ -257,7 +257,7 @@ json::array prohibition_rows(const Plan& plan) {
     const bool never = each.kind == agreement::Prohibition::Kind::never;
     std::string whom = each.party ? plan.parties[*each.party].name : fmt::format("{}", fmt::join(each.countries, ", "));
     if (!each.party) {
-      whom += fmt::format(", and who is owned {} or more from there", agreement::share_text(each.control_at));
+      whom += fmt::format(", and any party owned {} or more from there", agreement::share_text(each.control_at));
     }
     std::string but = never ? fmt::format("at most as {}", to_string(each.allowed)) : "at most " + each.limit->text;
     if (never && each.allowed == agreement::Level::nothing) but = "in no form";

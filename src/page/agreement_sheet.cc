@@ -51,8 +51,8 @@ Cell cell_of(const Sheet& sheet, const analysis::Cell& found) {
   const analysis::Source& source = reach.sources[found.source];
   Cell cell{mark_of(source), analysis::form_text(source), {}, source.line, {}, analysis::describe_path(reach, found)};
   if (source.kind == analysis::Source::Kind::run)
-    cell.form = fmt::format("what {} makes of it{}", reach.plan->flows[source.flow].module,
-                            source.reader == source.flow ? "" : ", of all subjects");
+    cell.form = fmt::format("what {} computes from it{}", reach.plan->flows[source.flow].module,
+                            source.reader == source.flow ? "" : ", over all subjects");
   if (source.kind == analysis::Source::Kind::logs)
     cell.form = fmt::format("what {} may write to its log", reach.plan->flows[source.flow].module);
   if (source.kind == analysis::Source::Kind::finds) cell.form = "to find people by";
@@ -73,10 +73,10 @@ std::string_view letter(Mark mark) {
 }
 
 std::string_view word(Mark mark) {
-  constexpr std::string_view kWords[] = {"aggregate: sums with noise",
-                                         "token: the same for the same value",
+  constexpr std::string_view kWords[] = {"aggregate: totals with noise",
+                                         "token: equal values have equal tokens",
                                          "generalised: a part or a range",
-                                         "sealed: what an approved module makes of it",
+                                         "sealed: what an approved module computes from it",
                                          "in the clear, in the exports that it can fetch for any subject",
                                          "in the clear"};
   return kWords[static_cast<std::size_t>(mark)];
@@ -167,7 +167,7 @@ std::string limits_text(const agreement::Plan& plan, const agreement::Flow& flow
     out.push_back(limit.text + (limit.rolling && !brief ? fmt::format(" ({}, over all its flows)", limit.name) : ""));
   }
   if (flow.misses) out.push_back(plan.limits[*flow.misses].text);
-  if (flow.size_max_bytes) out.push_back(counted(*flow.size_max_bytes, "byte", "bytes") + " a release");
+  if (flow.size_max_bytes) out.push_back(counted(*flow.size_max_bytes, "byte", "bytes") + " per release");
   if (flow.aggregate) {
     const std::string privacy = flow.aggregate->privacy();
     out.push_back(brief ? privacy.substr(0, privacy.find(',')) : privacy);
@@ -177,7 +177,7 @@ std::string limits_text(const agreement::Plan& plan, const agreement::Flow& flow
   }
   if (flow.until) out.push_back("until " + flow.until->text());
   if (flow.erase_within && !brief)
-    out.push_back("copies of erased people go within " + agreement::span_text(*flow.erase_within));
+    out.push_back("copies of erased people's data are deleted within " + agreement::span_text(*flow.erase_within));
   return out.empty() ? "no limit" : fmt::format("{}", fmt::join(out, "; "));
 }
 

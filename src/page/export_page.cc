@@ -286,7 +286,7 @@ Result<std::string> export_page(std::string_view text) {
     return page(std::string_view(held.at("subject").as_string()), export_template(), view_of(held.as_object()));
   } catch (const std::exception&) {
     return fail(Code::corrupt, "page.export", "",
-                "the server's answer is no export; without --html it is shown as it is");
+                "the server's response is not an export; omit --html to see it unchanged");
   }
 }
 

@@ -200,7 +200,8 @@ TEST(AgreementPage, IsSoundAndLeadsToTheLines) {
   EXPECT_TRUE(holds(made, "○ not signed with this key yet"));
   EXPECT_TRUE(holds(made, "at most 100000 subjects per 12 months"));
   EXPECT_TRUE(
-      holds(made, "<p class=\"note\">Over a year, sums tell &#39;bytedance&#39; of any one subject at most epsilon "));
+      holds(made, "<p class=\"note\">Over a year, the aggregates released to &#39;bytedance&#39; cost any one subject "
+                  "a privacy loss of at most epsilon "));
 }
 
 TEST(AgreementPage, CellsAreTheMostRevealingThatCanArrive) {
@@ -257,7 +258,8 @@ TEST(AgreementPage, AProductStaysAndItsReadersCarryIt) {
   const std::string made = agreement_page(sheet, document);
   expect_sound(made);
   EXPECT_TRUE(holds(made, "nobody: &#39;careers&#39; stays with oracle"));
-  EXPECT_TRUE(holds(made, "careers, a product, by module trainer, which reads profile: occupation, of all subjects"));
+  EXPECT_TRUE(
+      holds(made, "the product careers, from all subjects&#39; data, by module trainer, which reads profile: occupation"));
   const Cell* cell = find_cell(sheet, "user.job_title", "app-us");
   ASSERT_NE(cell, nullptr);
   EXPECT_EQ(cell->mark, Mark::asked);  // what subjects ask for is in the clear for sure, and is marked so
@@ -382,7 +384,7 @@ TEST(WorkloadPage, NamesDestinationsAsRecipientsAndKeepsAttemptsText) {
                            "that it blocked or that failed"}) {
     EXPECT_TRUE(holds(page, text));
   }
-  for (const char* text : {"Nothing was released", "of whom something went abroad", "Module web", "workload.connected",
+  for (const char* text : {"Nothing was released", "whose data went abroad", "Module web", "workload.connected",
                            "Method, for every flow"}) {
     EXPECT_FALSE(holds(page, text)) << text;
   }
@@ -396,7 +398,7 @@ TEST(WorkloadPage, ShowsNoZerosWithoutPrivateParts) {
   expect_sound(page);
   EXPECT_TRUE(holds(page, "3 connections; bytes are not visible without the private parts"));
   EXPECT_TRUE(holds(page, "Their number and targets are not visible"));
-  for (const char* text : {"0 B", "0 attempts", "telemetry", "of whom something went abroad"}) {
+  for (const char* text : {"0 B", "0 attempts", "telemetry", "whose data went abroad"}) {
     EXPECT_FALSE(holds(page, text)) << text;
   }
 }

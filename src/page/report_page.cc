@@ -27,7 +27,7 @@ constexpr UnixMillis kMinute = 60'000, kHour = 60 * kMinute, kDay = 24 * kHour;
 constexpr std::size_t kFindingsShown = 200;
 constexpr std::uint64_t kRunsShown = 24;
 constexpr const char* kAggregate = "aggregate";
-constexpr const char* kInSums = "in sums";      ///< where subjects cannot be counted, for none is told of
+constexpr const char* kInSums = "in aggregates";      ///< where subjects cannot be counted, for none is told of
 constexpr const char* kNotKnown = "not known";  ///< in a narrow cell; the verdict says why
 constexpr const char* kNeedsPrivateParts = "not known without the private parts";
 
@@ -78,7 +78,7 @@ struct KeyName {
 
 std::string facts_of(const Party& party) {
   std::vector<std::string> out;
-  out.push_back(party.role.empty() ? "no party of the agreement" : party.role);
+  out.push_back(party.role.empty() ? "not a party to the agreement" : party.role);
   if (!party.operated_by.empty()) out.push_back("operated by " + party.operated_by);
   if (!party.owners.empty()) out.push_back(fmt::format("owned by {}", fmt::join(party.owners, ", ")));
   if (!party.safeguard.empty()) out.push_back(safeguard_text(party.safeguard));
@@ -90,7 +90,7 @@ std::string facts_of(const Party& party) {
 }
 
 std::string where_of(const Party& party) {
-  if (party.role.empty() && party.name == kSubjectAsked) return "a person in custody; no party";
+  if (party.role.empty() && party.name == kSubjectAsked) return "a subject, not a party";
   return party.countries.empty() ? "not in the agreement"
                                  : fmt::format("{}, {}", party.role, fmt::join(party.countries, ", "));
 }
@@ -218,7 +218,7 @@ class Page {
     const bool open = report_.period.until == Period{}.until, whole = report_.period.from == Period{}.from;
     out["period_exact"] = fmt::format("from {} {} (UTC); the log runs from {} to {}",
                                       whole ? "the log's beginning" : minute_text(report_.period.from),
-                                      open ? "to its end" : "until before " + minute_text(report_.period.until),
+                                      open ? "to its end" : "up to but excluding " + minute_text(report_.period.until),
                                       minute_text(report_.evidence_from), minute_text(report_.evidence_until));
     out["entries"] = with_commas(report_.entries);
     if (report_.first_entry) out["range"] = fmt::format("{} to {}", *report_.first_entry, *report_.last_entry);
@@ -310,7 +310,7 @@ class Page {
     };
     tile(releases, "release", "releases");
     tile(abroad.size(), "recipient", "recipients", fmt::format(" abroad, of {}", recipients.size()));
-    tile(reached_abroad.count(), "subject", "subjects", " of whom something went abroad");
+    tile(reached_abroad.count(), "subject", "subjects", " whose data went abroad");
     if (withheld)
       tiles.back() =
           json::object{{"value", "?"}, {"label", fmt::format("subjects sent abroad: {}", kNeedsPrivateParts)}};
@@ -322,7 +322,7 @@ class Page {
     if (report_.evidence.partial) {
       tile(report_.rights.asked.entries.count(), "request", "requests", " for erasure");
     } else {
-      tile(report_.rights.erasures.size(), "erasure", "erasures", " asked for");
+      tile(report_.rights.erasures.size(), "erasure", "erasures", " requested");
     }
     out["tiles"] = std::move(tiles);
   }
@@ -473,7 +473,7 @@ class Page {
           {"subjects", counted(by_flows.count(), "subject", "different subjects")},
           {"bytes", bytes_text(recipient.bytes)},
           {"chart", bars(days, axis_, true, {},
-                         fmt::format("Releases to {} a {}", party.name, axis_.by_month ? "month" : "day"))},
+                         fmt::format("Releases to {} per {}", party.name, axis_.by_month ? "month" : "day"))},
           {"categories", std::move(categories)},
           {"flows", std::move(flows)}});
     }
@@ -518,7 +518,7 @@ class Page {
     out["has_refusals"] = !refusals.empty();
     if (!refusals.empty()) {
       out["refusal_chart"] =
-          bars(days, axis_, true, {}, fmt::format("Requests refused a {}", axis_.by_month ? "month" : "day"));
+          bars(days, axis_, true, {}, fmt::format("Requests refused per {}", axis_.by_month ? "month" : "day"));
     }
     out["refusals"] = std::move(refusals);
   }
@@ -529,13 +529,13 @@ class Page {
       limits.push_back(json::object{
           {"text", use.text},
           {"name", use.name},
-          {"kind", use.rolling ? "Each counted once, over a rolling window" : "A calendar window that begins anew"},
+          {"kind", use.rolling ? "Each counted once, over a rolling window" : "A calendar window that resets"},
           {"flows", fmt::format("{}", fmt::join(use.flows, ", "))},
           {"highest", with_commas(use.highest)},
           {"amount", with_commas(use.amount)},
           {"share", share_text(use.highest, use.amount)},
           {"highest_at", minute_text(use.highest_at)},
-          {"chart", bars(use.days, axis_, false, use.amount, "Spent of " + use.text)}});
+          {"chart", bars(use.days, axis_, false, use.amount, "Usage of " + use.text)}});
     }
     out["limits_withheld"] = report_.limits_withheld;
     out["has_limits"] = !limits.empty();
@@ -615,7 +615,7 @@ class Page {
     };
     const std::uint64_t unfinished = count_unfinished();
     const bool partial = report_.evidence.partial;
-    add("Copy of all that is held", rights.exported,
+    add("Export of all data", rights.exported,
         rights.exported.entries.count() == 0 ? ""
         : rights.exported.withheld           ? fmt::format("size {}", kNeedsPrivateParts)
                                              : bytes_text(rights.export_bytes) + " in all; answered at once");
@@ -631,9 +631,9 @@ class Page {
     add("Consent to a use", rights.consented, "");
     add("Objection or consent withdrawn", rights.withdrawn, "");
     add("Signed in to see their own data", report_.sign_ins.subjects, "");
-    add("Erasure asked for", rights.asked,
-        unfinished == 0 || partial ? "" : fmt::format("{} not done by the end of the log", with_commas(unfinished)));
-    add("Erasure done", rights.done, "counts those asked for before the period too");
+    add("Erasure requested", rights.asked,
+        unfinished == 0 || partial ? "" : fmt::format("{} not completed by the end of the log", with_commas(unfinished)));
+    add("Erasure completed", rights.done, "includes erasures requested before the period");
     out["rights"] = std::move(rows);
   }
 
@@ -667,12 +667,12 @@ class Page {
           {"label", label}, {"count", with_commas(count)}, {"share", share_text(count, rights.erasures.size())}});
     };
     for (const Span& span : spans) row(span.label, span.count);
-    row("not done yet", count_unfinished());
+    row("not completed yet", count_unfinished());
     out["spans"] = std::move(table);
-    out["slowest"] = slowest ? fmt::format("The slowest took {}: asked for in entry {}, done in entry {}.",
+    out["slowest"] = slowest ? fmt::format("The slowest took {}: requested in entry {}, completed in entry {}.",
                                            took_text(slowest->done_at - slowest->asked_at), slowest->asked_entry,
                                            *slowest->done_entry)
-                             : "None of them is done.";
+                             : "None has been completed.";
   }
 
   void put_custody(json::object& out) {
@@ -692,7 +692,7 @@ class Page {
     for (const Deposit& deposit : report_.handled) add(deposit);
     for (const Sweep& sweep : report_.sweeps) {
       json::object row{{"collection", sweep.collection},
-                       {"what", "destroyed, kept for as long as agreed"},
+                       {"what", "destroyed at the end of the retention period"},
                        {"records", with_commas(sweep.records)}};
       sources_.name(row, sweep.trace);
       rows.push_back(std::move(row));
