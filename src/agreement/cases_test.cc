@@ -129,7 +129,7 @@ TEST(AgreementCases, CoverEverySlug) {
       "agreement.emergency.quorum"};
   std::set<std::string> missing;
   for (const auto& entry :
-       std::filesystem::directory_iterator(std::filesystem::path(HOLDFAST_SOURCE_DIR) / "src/agreement")) {
+       std::filesystem::recursive_directory_iterator(std::filesystem::path(HOLDFAST_SOURCE_DIR) / "src/agreement")) {
     if (entry.path().extension() != ".cc" || entry.path().string().ends_with("_test.cc")) continue;
     const std::string source = slurp(entry.path());
     for (auto at = source.find("\"agreement."); at != std::string::npos; at = source.find("\"agreement.", at + 1)) {
