@@ -17,7 +17,7 @@ KINDS = {
 TOKEN = re.compile(r'//[^\n]*|R"(\w*)\(.*?\)\1"|"(?:[^"\\]|\\.)*"|\'(?:[^\'\\]|\\.)\'|.', re.S)
 CODE = re.compile(r'"([a-z]+(?:\.[a-z_-]+)+)"')
 # Names of events in the server's own log; what a retry is decided by.
-NOT_ERRORS = re.compile(r"log_?\.event$|^bad_statement$")
+NOT_ERRORS = re.compile(r"log_?\.event$|^bad_statement$|^tell$")
 # Literals of a code's shape that are none: Fideslang's terms, the engine's properties and files, fields of a statement and
 # of examples. The kinds of entries are read from the room that has them.
 OTHER_LITERALS = re.compile(r"(user|essential|rocksdb|predicate|holdfast|src|profile|views|org)\.|(subject\.name|root\.keys|cluster\.key|agreement\.yaml|people\.csv"
@@ -34,24 +34,42 @@ NOT_OVER_HTTP = re.compile(
     r"|src/storage/rocksdb/(format|history|instance|look|parts|restore)\.cc")
 # What these say is put together elsewhere in the sources than where the code stands.
 SAYS = {
-    "agreement.region.unknown": "the home region is EU, EEA or a list of countries",
+    "agreement.basis.unknown": "… is not a lawful basis under GDPR 6(1), or, in a legal hold, not an exception under GDPR 17(3)",
+    "agreement.convert.decimals": "expected the decimal separator of the old values, on an integer or decimal field",
+    "agreement.convert.timezone": "expected the time zone of old values that have none (UTC or an offset such as +02:00), on a time field",
+    "agreement.findings.many": "there are more findings than are shown; fix these first and check again",
+    "agreement.party.contact": "the contact is empty, too long, not a single plain line, or not an acceptable URL",
+    "agreement.party.name": "the legal name is empty, too long, or not a single plain line",
+    "agreement.request.approver": "the approver must be exactly one party that has a key and is independent of the flow's recipient",
+    "agreement.witness.flow": "expected true or false",
+    "agreement.witness.need": "expected all, any, or a number from 1 to the number of the group's members",
+    "certificate.library": "an OpenSSL operation failed; the message names the operation and the reason",
+    "cli.draft.answer": "the answer is not valid; the message says what is expected",
+    "cli.order.none": "no matching emergency, suspension or ticket exists; the message lists the existing ones",
+    "flow.links": "the flow does not allow links, or does not allow a link with this lifetime",
+    "order.open": "the flow is already open, or the order was signed before the flow's last emergency ended",
+    "record.cells": "the row has a different number of cells from the header",
+    "record.json": "the record is not a single valid JSON object, or it repeats a field",
+    "workload.system": "a system call failed; the message names the operation and the reason",
+    "workload.tool.failed": "an external tool failed; the message gives its exit code and output",
+    "agreement.region.unknown": "expected EU, EEA or a list of countries as the home region",
     "workload.file": "each mistake in the workload file, with its line and column",
     "workload.spec.malformed": "which setting of which container is not valid, and what is expected",
-    "rules.option": "this term of a rule pack has one possible value",
+    "rules.option": "this term of a rule pack accepts only one value",
     "witness.history": "a witness has seen a different history of this log: an older copy was restored, or another server has the log's key",
     "witness.key.malformed": "this is not a witness's verifier key of type 0x04, as 'holdfast witness' prints it",
     "witness.request.malformed": "the request to a witness does not follow C2SP tlog-witness",
     "verify.state.forget": "why the location cannot be removed from the state file",
-    "agreement.convert.value": "what takes an old value's place is none of the field's type; expected …",
+    "agreement.convert.value": "the replacement for an old value is not of the field's type; expected …",
     "agreement.find.unique": "expected true or false",
     "agreement.hold.flow": "why this flow cannot have `legal-hold`, or that true or false is expected",
     "agreement.reason.malformed": "expected one line of at most 500 bytes that tells the person why",
-    "agreement.number.malformed": "expected a number within the bounds of its place, written without quotes",
+    "agreement.number.malformed": "expected a number within the term's range, written without quotes",
     "agreement.share.malformed": "expected a share such as 19.9 %, from 0 to 100 %, with at most four decimals",
     "agreement.term.unknown": "… is not a term of …; known: …",
-    "agreement.text.control": "a character that cannot be seen is in the text; remove it",
-    "analysis.budgets": "privacy budgets of several flows come together at one party; their sum is told",
-    "analysis.joint": "fields that together single people out come together at one party",
+    "agreement.text.control": "the text contains an invisible character; remove it",
+    "analysis.budgets": "the privacy budgets of several flows add up at one party; the message gives the total",
+    "analysis.joint": "one party can combine fields that together identify people",
     "choice.value": "what can be chosen: an objection or a consent; DELETE withdraws either",
     "cli.usage": "the command line is wrong, and how",
     "config.value": "expected a value of the kind and range that the key takes (configuration.md)",
@@ -127,6 +145,8 @@ def sentence(argument):
             continue
         elif code.strip(" +)\n") and not re.fullmatch(r"\s*(?:fmt::format|std::string(?:_view)?)\(\s*", code):
             out += "…"
+    if out.startswith(("is ", "has ")):  # the caller puts the offending word in front
+        out = "… " + out
     return re.sub(r"…(?:[ ,]*…)+", "…", re.sub(r"\s+", " ", out.replace('\\"', '"').replace("\\n", " "))).strip()
 
 
@@ -168,6 +188,8 @@ def codes():
                     continue
                 kind = next((a[6:] for a in arguments[:at] if a.startswith("Code::")), None)
                 says = next((s for a in reversed(arguments[at + 1:]) if '"' in a and " " in (s := sentence(a))), None)
+                if says and name == "add_expected":
+                    says = "expected " + says
                 if not kind and not says and code.group(1) not in SAYS:
                     continue
                 one = found[code.group(1)]

@@ -92,7 +92,8 @@ TEST(Budgets, AddUpAtWhomTheyReach) {
 
 TEST(Lint, NamesBudgetsThatComeTogether) {
   EXPECT_THAT(lint_of(with_laboratory(", shares-with: maker")),
-              HasSubstr("51:1: over a year, the aggregates released to 'maker' cost any one subject a privacy loss of at most epsilon 57"));
+              HasSubstr("51:1: over a year, the aggregates released to 'maker' cost any one subject a privacy "
+                        "loss of at most epsilon 57"));
   EXPECT_THAT(lint_of(with_laboratory("")), Not(HasSubstr("over a year")));
 }
 

@@ -30,16 +30,16 @@ test("a change of who signs stands at its line", async () => {
   const document = "agreement: us\nlog: x\nchanges:\n  # who signs\n  agreement: {signed-by: any 2}\n  suspend: {signed-by: any 1}\nflows:\n  agreement:\n";
   assert.equal(placeOf(document, "a change must be signed by any 2 of operator, trustee and overseer; before: all"), 5);
   assert.equal(placeOf(document, "a suspension must be signed by any 1; before: nobody could bring it about"), 6);
-  assert.equal(placeOf(document, "nobody can bring about a module any more; before: it must be signed by operator"), 3);
-  assert.equal(placeOf(document, "the evidence log's key is another"), 2);
+  assert.equal(placeOf(document, "nobody can bring about a module any more; before: it had to be signed by operator"), 3);
+  assert.equal(placeOf(document, "the evidence log's key has changed"), 2);
   assert.equal(placeOf(document, "the evidence must be cosigned by any 1; before: nobody"), 0);
 });
 
 test("a changed retention period points to `keep`, or to the collection if both are on one line", async () => {
   const { refineLine } = await load("/src/pages/proposals/places.ts");
   const document = "collections:\n  views: {from: app, keep: 1d}\n  profile:\n    fields:\n      keep: {type: text}\n\n# shorter\n    keep: 1y\nflows:\n";
-  assert.equal(refineLine(document, "'profile' is kept 1y; before: 5y", 3), 8);
-  assert.equal(refineLine(document, "'views' is kept 1d; before: 2d", 2), 2);
+  assert.equal(refineLine(document, "'profile' is kept for 1y; before: 5y", 3), 8);
+  assert.equal(refineLine(document, "'views' is kept for 1d; before: 2d", 2), 2);
   assert.equal(refineLine(document, "'profile' holds one record; before: many", 3), 3);
 });
 

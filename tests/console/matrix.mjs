@@ -5,7 +5,7 @@ import { createServer } from "./vite.mjs";
 
 /** The way of a cell, as `holdfast agreement show --md` names it. */
 function wayOf({ flow, by, endpoint }) {
-  if (!endpoint) return flow + ({ emergency: ", in an emergency alone", request: ", by request alone" }[by] ?? "");
+  if (!endpoint) return flow + ({ emergency: ", only in an emergency", request: ", only by request" }[by] ?? "");
   return `${endpoint.kind} '${endpoint.name}'${endpoint.kind === "destination" ? ` (${endpoint.address})` : ""} of workload '${endpoint.workload}'`;
 }
 

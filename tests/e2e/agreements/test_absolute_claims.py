@@ -75,16 +75,16 @@ def test_no_rule_forbids_is_not_said_under_a_rule_pack(base, agreement, tmp_path
 def test_a_redacted_flow_that_gives_record_keys_is_not_said_to_give_nothing(base, agreement):
     text = with_categories(base).replace("from: [app-us]", "from: [app-us, oracle]").replace("{video: clear, at: clear}", "{video: redacted}")
     assert agreement(text, "ask", "can app-us learn user.device by history").startswith("Yes")
-    assert "flow 'history' gives no field's value" in agreement(text, "check", "--strict")
+    assert "flow 'history' releases no values" in agreement(text, "check", "--strict")
 
 
 def test_an_idle_prohibition_is_not_said_to_mean_that_nothing_arrives(base, agreement):
     text = base.replace("prohibitions:\n", "prohibitions:\n  - {never: user.behavior, to: {country: GB}}\n")
     assert "public log" in agreement(text, "ask", "can GB learn user.behavior").splitlines()[0]
-    assert "never binds: no data that it could cover reaches whom it is about" in agreement(text, "check", "--strict")
+    assert "has no effect: no data that it could cover reaches its target" in agreement(text, "check", "--strict")
 
 
 def test_a_flow_that_another_covers_is_never_needed(base, agreement):
     flow = "flows:\n  short: {to: app-us, use: essential.service, gives: {profile: {%s: clear}}}\n"
-    assert "flow 'short' is never needed" in agreement(base.replace("flows:\n", flow % "name"), "check", "--strict")
-    assert "never needed" not in agreement(base.replace("flows:\n", flow % "occupation"), "check", "--strict")
+    assert "flow 'short' is redundant" in agreement(base.replace("flows:\n", flow % "name"), "check", "--strict")
+    assert "is redundant" not in agreement(base.replace("flows:\n", flow % "occupation"), "check", "--strict")

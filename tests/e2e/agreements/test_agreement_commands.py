@@ -24,11 +24,11 @@ def test_a_draft_does_without_keys(shared, tmp_path):
     assert "<html" in run("agreement", "show", draft, "--html").stdout
     assert run("agreement", "ask", "can CN learn user.contact.email?", draft).stdout.startswith("Yes")
     changed = run("agreement", "diff", signed, draft, check=False)
-    assert changed.returncode == 1 and "birth" in changed.stdout and "another key" not in changed.stdout, changed.stdout
+    assert changed.returncode == 1 and "birth" in changed.stdout and "a different key" not in changed.stdout, changed.stdout
     assert run("agreement", "diff", draft, draft).returncode == 0
     # One key that is another is told all the same.
     draft.write_text(text.replace("country: CN}", f'country: CN, key: "{shared.vkeys["oracle"]}"}}', 1))
-    assert "signs with another key" in run("agreement", "diff", signed, draft, check=False).stdout
+    assert "signs with a different key" in run("agreement", "diff", signed, draft, check=False).stdout
     assert "still needs keys" in run("agreement", "check", draft).stdout
     assert run("agreement", "sign", draft, "--key", shared.folder / "oracle.key", check=False).returncode == 2
 

@@ -126,7 +126,7 @@ def test_diff_says_what_opens_and_ci_can_stop_on_it(document):
 
     # What cannot be adopted is a note: of the version here, which is not the next.
     assert "[agreement.version.stale]" in diff(before, closed)[1]["notes"][0]
-    assert "note     to adopt this will be refused: version 1 is in force" in run("agreement", "diff", before, closed).stdout
+    assert "note     adoption of this version will be refused: version 1 is in force" in run("agreement", "diff", before, closed).stdout
     following = document(lambda text: text.replace("version: 1", "version: 2"), "following.yaml")
     assert diff(before, following) == (0, {"opens": False, "changes": [], "notes": []})
 
@@ -137,7 +137,7 @@ def test_diff_says_what_opens_and_ci_can_stop_on_it(document):
     code, told = diff(before, called)
     texts = [change["text"] for change in told["changes"]]
     assert code == 1 and "profile.email in the clear; before: profile.email as token" in texts[0]
-    assert texts[1] == "profile.email is of user.demographic.language; before: user.contact.email"
+    assert texts[1] == "profile.email has the category user.demographic.language; before: user.contact.email"
 
     # A module is released by its own quorum.
     alone = document(lambda text: text.replace("{signed-by: [operator, overseer], seen-by: [overseer]}", "{signed-by: [operator]}"),

@@ -38,8 +38,8 @@ def test_a_key_is_renewed_with_the_old_one(one):
     one.adopt(edit=lambda text: text + SUSPEND)
     assert "agreement.key.needed" in replace(one).stderr
     assert "cli.agreement.signer" in replace(one, "--old-key", one.folder / "oracle.key").stderr
-    assert "has this key already" in replace(one, key="treasury").stderr
-    assert "bears another name" in replace(one, party="oracle").stderr
+    assert "already contains this key" in replace(one, key="treasury").stderr
+    assert "must have the same name" in replace(one, party="oracle").stderr
     assert replace(one, "--old-key", one.folder / "treasury.key").returncode == 0
     assert "agreement.quorum" in signed_and_adopted(one, "oracle").stderr
     assert signed_and_adopted(one, "bytedance").returncode == 0

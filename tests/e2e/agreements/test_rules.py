@@ -270,7 +270,7 @@ def test_the_difference_tells_of_a_law_that_is_gone_or_another(tmp_path):
     law, none = written("law.yaml", under), written("none.yaml")
     other = written("other.yaml", lambda text: under(text, stricter, "small-law@2"))
     code, changes = diff(law, none)
-    assert code == 1 and changes[0][0] == "loosens" and "this rule pack is gone: small-law@1" in changes[0][1]
+    assert code == 1 and changes[0][0] == "loosens" and "this rule pack is removed: small-law@1" in changes[0][1]
     code, changes = diff(law, other)
     assert code == 1 and changes[0][0] == "alters" and "; before: small-law@1" in changes[0][1]
     code, changes = diff(none, law)

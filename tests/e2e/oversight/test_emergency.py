@@ -88,4 +88,4 @@ def test_the_commands_explain_themselves_and_the_analysis_counts_it(one):
     draft = one.folder / "agreement-1.yaml"
     asked = run("agreement", "ask", "can bytedance learn user.demographic.language by rescue", draft).stdout
     assert "by flow 'rescue' in an emergency" in asked
-    assert "in an emergency alone" in run("agreement", "show", draft).stdout
+    assert "only in an emergency" in run("agreement", "show", draft).stdout

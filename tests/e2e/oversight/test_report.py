@@ -137,7 +137,7 @@ def test_a_subject_that_was_refused_is_no_party(used):
     told = json.loads(report(used, "--json").stdout)
     assert {"name": "subject"} in [refusal["party"] for refusal in told["refusals"]]
     page = report(used).stdout
-    assert "a person in custody; no party" in page and "not in the agreement" not in page
+    assert "a subject, not a party" in page and "not in the agreement" not in page
 
 
 def test_a_size_that_is_not_true_is_no_log(used, tmp_path):
@@ -221,7 +221,7 @@ def test_a_partial_page_says_what_is_not_known(audited):
     done = report(audited)
     ElementTree.fromstring(done.stdout.split("\n", 1)[1])
     assert "Partly checked." in done.stdout and "PARTLY CHECKED" in done.stderr and "<li>limits on subjects" in done.stdout
-    for wrong in ("Verified.", "No limit was drawn on", "0 records", "0 B", "0 of 5", "not done by the end"):
+    for wrong in ("Verified.", "No limit was used", "0 records", "0 B", "0 of 5", "not completed by the end"):
         assert wrong not in done.stdout
     page = report(audited, "--as", "treasury", "--dir", audited.dir).stdout
     assert "Verified." in page and "not known" not in page

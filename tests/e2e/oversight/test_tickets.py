@@ -117,4 +117,4 @@ def test_the_analysis_says_that_somebody_grants_it_case_by_case(one):
     terms = "    by: request\n    approved-by: trustee\n    for-at-most: 4h\n    subjects-at-most: 20\n"
     open_to_all.write_text(draft.read_text().replace(terms, ""))
     compared = run("agreement", "diff", draft, open_to_all, check=False)
-    assert compared.returncode == 1 and "flow 'desk' gives always; before: by request alone" in compared.stdout
+    assert compared.returncode == 1 and "flow 'desk' gives always; before: only by request" in compared.stdout

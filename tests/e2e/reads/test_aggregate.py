@@ -142,7 +142,7 @@ def test_the_report_tells_of_them(server):
     parties = [word for name in server.vkeys for word in ("--party", server.vkeys[name])]
     run("report", server.evidence_url, *parties, "-o", page_file)
     page = page_file.read_text()
-    assert "in sums" in page and "4 groups" in page and "epsilon 20 and delta 1e-6 per year" in page
+    assert "in aggregates" in page and "4 groups" in page and "epsilon 20 and delta 1e-6 per year" in page
     told = json.loads(run("report", server.evidence_url, *parties, "--json").stdout)
     flow = next(flow for flow in told["flows"] if flow["flow"] == "weekly-report")
     assert (flow["releases"], flow["records"], flow["groups"]) == (2, 0, 4)

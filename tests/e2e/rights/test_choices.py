@@ -104,7 +104,7 @@ def test_choices_outlive_a_stop_and_a_kill_and_end_with_the_person(one):
     assert all(each["since"].endswith("Z") for each in told)
     page = one.folder / "cleo.html"
     one.cli("export", "cleo", "--html", "-o", page)
-    assert "What was chosen" in page.read_text()
+    assert "Your choices" in page.read_text()
     assert app.call("DELETE", "/v1/subjects/cleo").status == 200
     one.deposit(app, "cleo")
     assert app.call("GET", "/v1/subjects/cleo/choices").json() == {"choices": {}}
@@ -157,11 +157,11 @@ def test_the_agreement_tells_who_must_consent(one, tmp_path):
     text = one.agreement(2, with_choices)
     draft.write_text(text)
     other.write_text(text.replace("basis: consent", "basis: contract"))
-    assert "takes only those who consented (basis 'consent')" in run("agreement", "show", draft).stdout
+    assert "covers only people who consented (basis 'consent')" in run("agreement", "show", draft).stdout
     asked = run("agreement", "ask", "can app-us learn user.contact.email by letters?", draft)
     assert "with their consent" in asked.stdout
     changes = run("agreement", "diff", draft, other, check=False)
-    assert changes.returncode == 1 and "flow 'letters' takes all but those who objected" in changes.stdout
+    assert changes.returncode == 1 and "flow 'letters' covers everyone except people who objected" in changes.stdout
 
 
 def test_a_withdrawal_stops_the_flow_or_is_refused(one):

@@ -63,4 +63,4 @@ def test_a_recipient_is_told_of_those_whom_it_received(one):
 def test_dropping_the_term_loosens(one):
     (one.folder / "next.yaml").write_text(one.agreement(2, lambda text: with_notices(text).replace("    erase-within: 14d\n", "")))
     compared = run("agreement", "diff", one.folder / "agreement-1.signed", one.folder / "next.yaml", check=False)
-    assert compared.returncode == 1 and "is told of no erasure; before: erases its copies within 14 days" in compared.stdout
+    assert compared.returncode == 1 and "is not notified of erasures; before: erases its copies within 14 days" in compared.stdout
