@@ -48,13 +48,13 @@ Result<void> take(Store& target, const CopyOptions& options) {
   if (mark == options.name) return {};
   if (mark) {
     return fail(Code::conflict, "storage.copy.other", "",
-                "the unfinished copy of another store is there, that of " + *mark + "; choose another place");
+                "the target holds an unfinished copy of another store, " + *mark + "; choose another location");
   }
   HF_TRY(const bool is_free, is_empty(target, options.journals));
   if (!is_free) {
     return fail(Code::conflict, "storage.copy.target", "",
-                "there is a whole store already, which a copy never replaces; choose another place. If it is the copy "
-                "that you made, it is finished: have the configuration name it");
+                "the target already holds a complete store, which a copy never replaces; choose another location. If "
+                "this is your earlier copy, it is finished: point the configuration at it");
   }
   const Blob blob{std::string(kCopyMark), options.name};
   return target.put_blobs({&blob, 1});
@@ -65,8 +65,8 @@ Result<void> require_room(const Store& target, std::uint64_t bytes) {
   if (!room || *room >= bytes) return {};
   constexpr std::uint64_t kMega = 1'000'000;
   return fail(Code::unavailable, "storage.copy.room", "",
-              "there is room for " + with_commas(*room / kMega) + " MB, and what is to be copied yet takes some " +
-                  with_commas(bytes / kMega + 1) + " MB; make room, and start the copy again: it goes on where it was",
+              "the target has " + with_commas(*room / kMega) + " MB free, and the remaining data needs about " +
+                  with_commas(bytes / kMega + 1) + " MB; free some space, and run the copy again to resume it",
               kRetryNever);
 }
 
@@ -139,8 +139,8 @@ Result<PartSum> copy_journal(const Store& source, Store& target, const std::stri
   HF_TRY(const PartSum there, sum_of(target, journal));
   if (here == there) return here;
   return differs(journal,
-                 "what is there of this journal is not what the source has, which went on since; remove the unfinished "
-                 "copy, and start again");
+                 "the copied part of this journal does not match the source, which has changed since; remove the "
+                 "unfinished copy, and start again");
 }
 
 }  // namespace
@@ -175,8 +175,8 @@ Result<StoreSum> copy_store(const Store& source, Store& target, const CopySize& 
   for (std::uint64_t round = 0, differing = 1; differing > 0; ++round) {
     if (round == 2) {
       return differs("",
-                     "the copy is not what the source has, though it was written twice: somebody writes to one of "
-                     "the two, or a disk fails. The copy does not open");
+                     "the copy still differs from the source after it was written twice: another process is writing to "
+                     "one of them, or a disk is failing. The copy cannot be opened");
     }
     std::uint64_t done = 0;
     const std::uint64_t missing = round == 0 ? size.all() - size.there : differing;
@@ -213,7 +213,7 @@ Result<void> require_whole(const Store& store) {
   HF_TRY(const std::optional<Bytes> mark, store.get_blob(kCopyMark));
   if (!mark) return {};
   return fail(Code::unavailable, "storage.copy.unfinished", "",
-              "this is a copy that was cut short, and no whole store; 'holdfast store copy' goes on with it",
+              "this store is an unfinished copy; run 'holdfast store copy' again to resume it",
               kRetryNever);
 }
 

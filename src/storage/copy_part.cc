@@ -321,7 +321,7 @@ class Blobs final : public CopyPart {
  private:
   static tl::unexpected<Error> missing(const Thing& thing) {
     return fail(Code::corrupt, "storage.copy.differs", thing.name,
-                "this blob is listed and not there: somebody writes to the store; stop them, and start the copy again");
+                "this blob is listed but missing, so another process is writing to the store; stop it, and run the copy again");
   }
 };
 

@@ -6,7 +6,7 @@ namespace holdfast::storage {
 
 tl::unexpected<Error> no_room_for_file() {
   return fail(Code::unavailable, "storage.files.full", "",
-              "the server has no room for this file. An upload that has begun can be resumed once the trustee has "
+              "the server has no space for this file. An upload that has begun can be resumed once the trustee has "
               "added disk space",
               60);
 }

@@ -71,12 +71,12 @@ Result<LeaseState> after_acquire(const LeaseState& state, std::string_view name,
                                  std::chrono::milliseconds ttl, UnixMillis now) {
   if (owner.empty() || ttl.count() <= 0) {
     return fail(Code::invalid, "storage.lease.malformed", std::string(name),
-                "a lease needs an owner and a time greater than zero");
+                "a lease needs an owner and a duration greater than zero");
   }
   if (!state.owner.empty() && state.owner != owner && now < state.expires) {
     const auto seconds = (state.expires - now + 999) / 1000;
     return fail(Code::conflict, "storage.lease.held", std::string(name),
-                "'" + state.owner + "' holds this lease; stop it, or wait until its time runs out",
+                "'" + state.owner + "' holds this lease; stop it, or wait until the lease expires",
                 static_cast<int>(std::min<UnixMillis>(seconds, std::numeric_limits<int>::max())));
   }
   return LeaseState{std::string(owner), state.token + 1, now + ttl.count()};
@@ -85,7 +85,7 @@ Result<LeaseState> after_acquire(const LeaseState& state, std::string_view name,
 Result<void> check_lease(const LeaseState& state, std::string_view name, std::uint64_t token) {
   if (token == 0 || state.owner.empty() || state.token != token) {
     return fail(Code::conflict, "storage.lease.lost", std::string(name),
-                "the lease was given back or taken over; acquire it again and read what the new owner wrote");
+                "the lease was released or taken over; acquire it again and read what the new owner wrote");
   }
   return {};
 }
@@ -113,7 +113,7 @@ Result<void> check_batch(std::string_view journal, std::uint64_t position, std::
 
 tl::unexpected<Error> blob_conflict(std::string_view name) {
   return fail(Code::conflict, "storage.blob.conflict", std::string(name),
-              "a blob of this name holds other bytes already, and blobs never change");
+              "a blob with this name already exists with different content, and blobs are immutable");
 }
 
 }  // namespace holdfast::storage

@@ -178,7 +178,7 @@ Error Journal::broken_before(const Scanned& all, std::size_t run) const {
     if (all.begin == 0) return part_missing(path(0));
     // Where the first file began, the others do not say.
     Error missing = part_missing(fs::path(folder_).parent_path() / all_files(name_));
-    missing.what = "the file before " + path(start) + " is gone; put it back, or restore a backup";
+    missing.what = "the file before " + path(start) + " is missing; put it back, or restore a backup";
     return missing;
   }
   if (run == 0) return broken_behind(all, broken.file - 1, all.begin);

@@ -20,8 +20,8 @@ Error disk_error(int reason, const std::string& path) {
   }
   const bool forbidden = reason == EACCES || reason == EPERM;
   return {Code::unavailable, "storage.io", path,
-          "reading or writing failed (" + std::string(std::strerror(reason)) + "), nothing was acknowledged; " +
-              (forbidden ? "let the server's user do that" : "mend the disk") + " and restart the server",
+          "reading or writing failed (" + std::string(std::strerror(reason)) + "), and nothing was acknowledged; " +
+              (forbidden ? "give the server's user access" : "repair the disk") + " and restart the server",
           kRetryNever};
 }
 
@@ -33,14 +33,14 @@ Result<Bytes> read_stored(const std::string& path, std::size_t bytes_max) {
                 bytes.error().what + "; put it back as it was, or restore a backup");
   }
   std::string what = std::move(bytes).error().what;
-  if (what.find(';') == what.npos) what += "; mend the disk and restart the server";  // no advice yet
+  if (what.find(';') == what.npos) what += "; repair the disk and restart the server";  // no advice yet
   return fail(Code::unavailable, "storage.io", path, std::move(what));
 }
 
 Error damage(const std::string& path) {
   Error out{Code::corrupt, "storage.corrupt", path,
-            "a stored checksum does not match what the disk gives back; check the disk and restore a backup"};
-  if (is_mendable(out)) out.what += ", or read what 'holdfast repair' would drop";
+            "the data on disk does not match its checksum; check the disk and restore a backup"};
+  if (is_mendable(out)) out.what += ", or run 'holdfast repair' to see what it would drop";
   return out;
 }
 
@@ -56,15 +56,15 @@ bool is_mendable(const Error& error) {
 
 Error cut_short(const std::string& path) {
   Error out{Code::corrupt, "storage.corrupt", path,
-            "this file is shorter than it was written, and what stood in the rest may have been acknowledged; put it "
-            "back as it was, or restore a backup"};
-  if (is_mendable(out)) out.what += ", or read what 'holdfast repair' would drop";
+            "this file is truncated, and the missing data may have been acknowledged; put back the complete file, or "
+            "restore a backup"};
+  if (is_mendable(out)) out.what += ", or run 'holdfast repair' to see what it would drop";
   return out;
 }
 
 Error part_missing(const std::string& path) {
   return {Code::not_found, "storage.part.missing", path,
-          "this part of the store is gone; put it back, or restore a backup"};
+          "this part of the store is missing; put it back, or restore a backup"};
 }
 
 bool is_missing_part(const Error& error) { return error.slug == "storage.part.missing"; }
@@ -81,8 +81,8 @@ Result<void> WriteFailure::health(const std::string& path) const {
   const std::lock_guard lock(mutex_);
   return fail(
       Code::unavailable, "storage.failed", path,
-      "a write failed, and what of it is on disk is known after the next start; see to the disk and restart the "
-      "server. The cause: " +
+      "a write failed, and its outcome is unknown until the next start; check the disk and restart the server. The "
+      "cause: " +
           cause_,
       kRetryNever);
 }

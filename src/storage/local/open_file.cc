@@ -140,7 +140,7 @@ Result<void> put_back(const std::string& path, const FileId& file) {
   const std::lock_guard lock(*turn);
   const std::vector<int> open = descriptors_of(file);
   const Descriptor source = open_again(file, open);
-  if (!source) return fail(Code::not_found, "storage.file.closed", path, "the server does not have it open any more");
+  if (!source) return fail(Code::not_found, "storage.file.closed", path, "the server no longer has the file open");
   HF_CHECK(move_aside(path));
   const std::string folder = fs::path(path).parent_path();
   if (::linkat(AT_FDCWD, link_of(source.get()).c_str(), AT_FDCWD, path.c_str(), AT_SYMLINK_FOLLOW) == 0)

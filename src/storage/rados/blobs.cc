@@ -54,7 +54,7 @@ Result<std::optional<Bytes>> RadosBlobs::get(std::string_view name) const {
     if (result < 0) return cluster_.error(result, blob_object(name));
     if (read.size() > kBlobBytesMax) {
       return fail(Code::corrupt, "storage.corrupt", blob_object(name),
-                  "this object is larger than any blob; restore the pool from a backup");
+                  "this object exceeds the maximum size of a blob; restore the pool from a backup");
     }
     if (read.size() > room) {
       room = read.size();

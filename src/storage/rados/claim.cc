@@ -52,7 +52,7 @@ Result<void> Claim::take() {
     if (leader.is_self) return {};
     if (silence_.changes() < 2) continue;  // one heartbeat may have been a dead server's last
     return fail(Code::unavailable, "storage.busy", leader.name,
-                "this server has the store open; stop it first, and those that follow it", kRetryNever);
+                "this server has the store open; stop it and its followers first", kRetryNever);
   }
 }
 
@@ -74,7 +74,7 @@ bool Claim::is_lost() const {
 
 Result<void> Claim::check() const {
   if (leads()) return {};
-  return fail(Code::unavailable, "storage.rados.overtaken", object_, "another server leads now; try again", 1);
+  return fail(Code::unavailable, "storage.rados.overtaken", object_, "another server is now the leader; try again", 1);
 }
 
 Claim::~Claim() {

@@ -234,12 +234,12 @@ Result<std::unique_ptr<Cluster>> Cluster::connect(const RadosOptions& options) {
   std::unique_ptr<Cluster> out(new Cluster(options));
   const std::string conf = options.conf.empty() ? "/etc/ceph/ceph.conf" : options.conf;
   if (const int made = rados_create(&out->cluster_, options.user.c_str()); made < 0) {
-    return fail(Code::invalid, "storage.rados.conf", options.user, "this is no name of a user of Ceph");
+    return fail(Code::invalid, "storage.rados.conf", options.user, "this is not a valid Ceph user name");
   }
   if (const int read = rados_conf_read_file(out->cluster_, conf.c_str()); read < 0) {
     return fail(
         Code::invalid, "storage.rados.conf", conf,
-        "Ceph's configuration cannot be read; copy it from a machine of the cluster, or set conf: to where it is");
+        "the Ceph configuration cannot be read; copy it from a machine of the cluster, or set conf: to its path");
   }
   // Without these a client waits for a cluster that is away for as long as it takes.
   const std::string patience = seconds(options.patience);
@@ -248,23 +248,23 @@ Result<std::unique_ptr<Cluster>> Cluster::connect(const RadosOptions& options) {
   if (!options.keyring.empty()) settings.emplace_back("keyring", options.keyring);
   for (const auto& [name, value] : settings) {
     if (rados_conf_set(out->cluster_, name, value.c_str()) < 0) {
-      return fail(Code::invalid, "storage.rados.conf", conf, std::string("librados does not take the setting ") + name);
+      return fail(Code::invalid, "storage.rados.conf", conf, std::string("librados rejected the setting ") + name);
     }
   }
   if (const int connected = rados_connect(out->cluster_); connected < 0) {
     rados_shutdown(std::exchange(out->cluster_, nullptr));
     if (connected == -ETIMEDOUT) {
       return fail(Code::unavailable, "storage.rados.away", conf,
-                  "no monitor of the cluster answered; see whether 'ceph -s' does from here", kRetrySeconds);
+                  "no Ceph monitor responded; check that 'ceph -s' works on this machine", kRetrySeconds);
     }
     return fail(Code::invalid, "storage.rados.denied", "client." + options.user,
-                std::string("the cluster does not let this user in (") + std::strerror(-connected) +  // NOLINT
-                    "); see user: and keyring: of the configuration");
+                std::string("the cluster denied access to this user (") + std::strerror(-connected) +  // NOLINT
+                    "); check user: and keyring: in the configuration");
   }
   if (const int opened = rados_ioctx_create(out->cluster_, options.pool.c_str(), &out->io_); opened < 0) {
     if (opened != -ENOENT) return out->error(opened, options.pool);
     return fail(Code::not_found, "storage.rados.pool", options.pool,
-                "the cluster has no such pool; make it: ceph osd pool create " + options.pool +
+                "the cluster has no such pool; create it: ceph osd pool create " + options.pool +
                     " && ceph osd pool application enable " + options.pool + " holdfast");
   }
   // The monitors return this setting only for an erasure-coded pool.
@@ -363,8 +363,8 @@ std::optional<std::string> Cluster::full() const {
     return all.find("," + std::string(flag) + ",") != std::string::npos;
   };
   if (!dump) return std::nullopt;
-  if (has(*dump, "flags", "full")) return "the cluster is full: add OSDs, or remove what else lies there";
-  if (has(*dump, "flags", "pausewr")) return "the cluster takes no writes: ceph osd unpause";
+  if (has(*dump, "flags", "full")) return "the cluster is full: add OSDs, or remove other data from it";
+  if (has(*dump, "flags", "pausewr")) return "writes to the cluster are paused: ceph osd unpause";
   const auto* const pools = dump->if_contains("pools");
   if (!pools || !pools->is_array()) return std::nullopt;
   for (const auto& pool : pools->get_array()) {
@@ -374,7 +374,7 @@ std::optional<std::string> Cluster::full() const {
       return "the pool has reached its quota: ceph osd pool set-quota " + options_.pool + " max_bytes …";
     }
     if (has(pool.get_object(), "flags_names", "full"))
-      return "the pool is full: add OSDs, or remove what else lies there";
+      return "the pool is full: add OSDs, or remove other data from it";
   }
   return std::nullopt;
 }
@@ -387,34 +387,34 @@ tl::unexpected<Error> Cluster::error(int result, std::string_view object, bool i
       case EDQUOT:
         return {Code::unavailable, "storage.full", options_.pool, "the pool is full: add OSDs, or raise its quota", 60};
       case EROFS:
-        return {Code::unavailable, "storage.failed", options_.pool, "the store was opened to be looked at only",
+        return {Code::unavailable, "storage.failed", options_.pool, "the store was opened read-only",
                 kRetryNever};
       case EIO:
         return {
             Code::corrupt, "storage.corrupt", where,
-            "no copy of this object can be read whole; 'ceph health detail' names its placement group, and 'ceph pg "
-            "repair' mends what one copy still has"};
+            "this object cannot be read intact; 'ceph health detail' shows its placement group, and 'ceph pg repair' "
+            "can restore it if a replica is undamaged"};
       case EPERM:
       case EACCES:
         return {Code::invalid, "storage.rados.denied", "client." + options_.user,
-                "this user may not do that in the pool: ceph auth caps client." + options_.user +
+                "this user lacks a required permission on the pool; grant it: ceph auth caps client." + options_.user +
                     " mon 'profile simple-rados-client-with-blocklist' osd 'allow rwx pool=" + options_.pool + "'"};
       case ESHUTDOWN:
         return {Code::unavailable, "storage.rados.shut_out", options_.pool,
                 "another server has taken over and fenced this one (ceph osd blocklist ls); try again", 1};
       case EMSGSIZE:
         return {Code::invalid, "storage.change.size", where,
-                "the OSDs take no change of this size at once (osd_max_write_size); split it"};
+                "the change exceeds the write size limit of the OSDs (osd_max_write_size); split it"};
       case ETIMEDOUT:
         if (const auto reason = is_write ? full() : std::nullopt) {
           return {Code::unavailable, "storage.full", options_.pool, *reason, 60};
         }
         return {Code::unavailable, "storage.rados.away", options_.pool,
-                "the cluster did not answer in time; see 'ceph -s'. It is asked again with the next request",
+                "the cluster did not respond in time; check 'ceph -s'. The next request tries again",
                 kRetrySeconds};
       default:
         return {Code::unavailable, "storage.rados.failed", where,
-                std::string("the cluster answered: ") + std::strerror(-result),  // NOLINT(concurrency-mt-unsafe)
+                std::string("the cluster returned an error: ") + std::strerror(-result),  // NOLINT(concurrency-mt-unsafe)
                 kRetrySeconds};
     }
   };

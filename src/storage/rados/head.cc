@@ -50,7 +50,7 @@ Result<void> save_known(Store& local, const Known& known) {
 Result<void> require_known_format(const Read& head, const std::string& where) {
   if (const std::string format = head.attribute(kFormat); std::ranges::count(kFormatsRead, format) == 0) {
     return fail(Code::unsupported, "storage.format", where,
-                "this store has format '" + format + "', which this version does not know; take a newer one");
+                "this store has format '" + format + "', which this version does not support; use a newer version of holdfast");
   }
   return {};
 }
@@ -60,8 +60,8 @@ Result<void> require_match(const Read& head, const Known& known, const std::stri
   if (known.id == head.attribute(kId) && known.proof() == head.attribute(kProof)) return {};
   return fail(
       Code::corrupt, "storage.parts.differ", where,
-      "this machine has no keys of this store. To join its servers, copy the folder keys/ from one of them, with "
-      "cluster.key in it, and start with an empty folder data/");
+      "this machine has no keys for this store. To join its servers, copy the folder keys/ from one of them, including "
+      "cluster.key, and start with an empty folder data/");
 }
 
 }  // namespace
@@ -105,11 +105,11 @@ Result<Key256> open_head(Cluster& cluster, Store& local, const RadosOptions& opt
     if (result != -ENOENT) return cluster.error(result, kHead);
     if (known.was_made || joins) {
       return fail(Code::corrupt, "storage.rados.none", where,
-                  "there is no store, and this machine has the keys of one: see rados: pool and namespace, or restore "
-                  "a backup");
+                  "no store was found, but this machine has the keys of one; check pool and namespace under rados:, or "
+                  "restore a backup");
     }
     if (options.read_only || options.role == RadosOptions::Role::observer) {
-      return fail(Code::not_found, "storage.none", where, "no store was made there yet; 'holdfast serve' makes it");
+      return fail(Code::not_found, "storage.none", where, "no store exists here yet; 'holdfast serve' creates it");
     }
     if (patience.is_over()) return cluster.error(-ETIMEDOUT, kHead, true);
     if (known.id.empty()) {

@@ -20,7 +20,7 @@ LockerId slot_at(std::uint32_t number) {
 
 tl::unexpected<Error> damaged_ring() {
   return fail(Code::corrupt, "storage.corrupt", kRing,
-              "the keyring is not what a server of this store wrote; restore a backup");
+              "the keyring is damaged, or was not written by a server of this store; restore a backup");
 }
 
 /// Each state has a key of its own, so that a box of one state opens no other.
@@ -123,8 +123,8 @@ Result<void> Keyring::refresh() {
 Result<void> Keyring::require_open() const {
   if (current()->is_open) return {};
   return fail(Code::corrupt, "storage.shelf.key", options_.server,
-              "the folder that data: names has no key that opens this store: it is new, or an old copy. Start a server "
-              "that has served before, and then this one, which gets the keys from it");
+              "the data: folder has no key that opens this store, because it is new or an old copy. First start a "
+              "server that has served this store before, then start this one, which gets the keys from it");
 }
 
 /// What was written is read back, so a write whose answer was lost needs no care of its own.

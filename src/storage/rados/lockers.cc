@@ -157,7 +157,7 @@ Result<std::optional<Bytes>> RadosLockers::opened(const LockerId& id, const Item
   auto plain = unseal(*secret, place_of(id, item.key), item.value);
   if (plain) return plain;
   return fail(Code::corrupt, "storage.corrupt", object_of(id),
-              "a value in this locker does not open under the locker's secret; restore the pool from a backup");
+              "a value in this locker cannot be decrypted with the locker's secret; restore the pool from a backup");
 }
 
 Result<std::optional<Bytes>> RadosLockers::get(const LockerId& id, ByteView key) const {

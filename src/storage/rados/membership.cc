@@ -155,7 +155,7 @@ Result<void> Membership::await_renewals() {
     if (late == all.end()) return {};
     if (std::chrono::steady_clock::now() < end) continue;
     return fail(Code::unavailable, "storage.server.behind", late->name,
-                "this server runs and has not destroyed its old key; see its log, and ask for the erasure again", 5);
+                "this server is running and has not destroyed its old key; check its log, and request the erasure again", 5);
   }
 }
 
@@ -167,11 +167,11 @@ Result<void> Membership::forget(const std::string& id) {
                 "no server has this id; 'holdfast store servers' lists them");
   }
   if (gone->state != ServerState::away) {
-    return fail(Code::conflict, "storage.server.needed", gone->name, "this server runs; stop it first");
+    return fail(Code::conflict, "storage.server.needed", gone->name, "this server is running; stop it first");
   }
   if (std::ranges::none_of(all, &ServerInfo::can_lead)) {
     return fail(Code::conflict, "storage.server.needed", gone->name,
-                "no other server runs, so this one may be the last that can open the store; start another first");
+                "no other server is running, so this one may be the last that can open the store; start another first");
   }
   HF_CHECK(keyring_.remove(id));
   Write write;

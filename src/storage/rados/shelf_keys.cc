@@ -29,14 +29,14 @@ std::optional<LockerId> key_place(std::uint8_t drawer, const std::string& name) 
 tl::unexpected<Error> missing_key(std::uint8_t drawer) {
   return fail(
       Code::corrupt, "storage.shelf.key", drawer_object(drawer),
-      "the keyring has no key for this drawer, and without it nothing on its subjects can be read; restore a backup");
+      "the keyring has no key for this drawer, so its subjects' data cannot be read; restore a backup");
 }
 
 bool is_missing_key(const Error& error) { return error.slug == "storage.shelf.key"; }
 
 tl::unexpected<Error> damaged_drawer(std::uint8_t drawer) {
   return fail(Code::corrupt, "storage.corrupt", drawer_object(drawer),
-              "a secret in this drawer does not open under the drawer's key; restore the pool from a backup");
+              "a secret in this drawer cannot be decrypted with the drawer's key; restore the pool from a backup");
 }
 
 /// The caller wipes it.

@@ -134,8 +134,8 @@ class RadosStore final : public MovableStore, public SharedStore {
     }
     return fail(
         Code::unsupported, "storage.shred.unsupported", options_.pool,
-        "no file can be searched on the cluster's disks, so only what lies on the shelf of keys is shredded here: "
-        "it lies sealed, and its key is destroyed on the servers' machines");
+        "the cluster's disks cannot be searched, so this engine shreds only the key shelf: it is encrypted, and its "
+        "key is destroyed on the servers' machines");
   }
   Result<bool> shred_removed_keys(const std::function<bool()>& stop) override {
     HF_CHECK(may_write());

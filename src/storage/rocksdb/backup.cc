@@ -28,7 +28,7 @@ Result<void> require_apart(const fs::path& store, const std::string& directory, 
   for (const fs::path& target : {records, keys}) {
     if (!within(target, data) && !within(data, target)) continue;
     return fail(Code::invalid, "storage.backup.inside", target.string(),
-                "a backup lies neither in the store's own folder nor around it; it belongs on another disk");
+                "the backup folder must not be inside the store's folder or contain it; put the backup on another disk");
   }
   if (!within(records, keys) && !within(keys, records)) return {};
   return fail(Code::invalid, "storage.backup.same", directory,
@@ -42,10 +42,9 @@ Result<void> require_parent(const std::string& directory) {
   std::error_code unknown;
   if (fs::exists(place.parent_path(), unknown) || unknown) return {};  // what is unknown, making it will tell
   return fail(Code::invalid, "storage.place", directory,
-              "the folder in which this one would be made, " + place.parent_path().string() +
-                  ", is not there, and nothing was made: mount the disk that it is on, or name another place; if that "
-                  "is right, "
-                  "make the folder first (mkdir -p), for the server's user to write to");
+              "the parent folder, " + place.parent_path().string() +
+                  ", does not exist, so nothing was created; mount the disk that holds it, or choose another location. "
+                  "If the path is correct, create the folder first (mkdir -p), writable by the server's user");
 }
 
 /// A backup that disappears with the service would be missed only when it is needed.
@@ -58,8 +57,8 @@ Result<void> require_lasting(const std::string& directory) {
   }
   if (!vanishes_with_service(place)) return {};
   return fail(Code::invalid, "storage.backup.temporary", directory,
-              "a backup here would be lost: this place is private to the service or in memory, as /tmp, /var/tmp, /run "
-              "and /dev/shm are. Name a folder on a disk, and allow it with ReadWritePaths= in 'systemctl edit "
+              "a backup here would be lost: this location is private to the service or in memory, like /tmp, /var/tmp, "
+              "/run and /dev/shm. Choose a folder on a disk, and allow it with ReadWritePaths= in 'systemctl edit "
               "holdfast'");
 }
 
@@ -70,7 +69,7 @@ Result<Places> prepare(const RocksInstance& records, const std::string& director
     HF_TRY(const bool is_free, absent_or_empty(path));
     if (!is_free) {
       return fail(Code::conflict, "storage.backup.exists", path,
-                  "a backup goes into a directory that is new or empty; name another one");
+                  "the backup directory must be new or empty; choose another one");
     }
   }
   HF_CHECK(require_apart(fs::path(records.path()).parent_path(), directory, keys_directory));
@@ -166,7 +165,7 @@ Result<void> backup_parts(RocksInstance& records, RocksInstance& keys, RocksLog&
   if (auto copied = copy_parts(records, keys, log, files, upkeep, copies); !copied) {
     Error error = std::move(copied).error();
     if (is_disk_full(error)) {
-      error.what = "the disk is full, nothing of the backup is left there, and the server goes on; make room";
+      error.what = "the disk is full; the partial backup was removed, and the server keeps running. Free some space";
     }
     return tl::unexpected<Error>(std::move(error));
   }

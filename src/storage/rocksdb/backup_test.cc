@@ -154,7 +154,7 @@ TEST(Backup, a_place_where_nothing_can_be_made_is_said_to_be_no_place) {
       const auto refused = store->prepare_backup(records, keys);
       ASSERT_TRUE(fails(refused, Code::invalid, "storage.place")) << records << " " << keys;
       EXPECT_EQ(refused.error().where, place);
-      EXPECT_NE(refused.error().what.find("name another place"), std::string::npos) << refused.error().what;
+      EXPECT_NE(refused.error().what.find("choose another location"), std::string::npos) << refused.error().what;
     }
   }
   ASSERT_TRUE(store->backup(scratch / "b", scratch / "k"));

@@ -16,10 +16,10 @@ tl::unexpected<Error> disk_failure(const fs::path& path, std::error_code why, co
     if (why != forbidden) continue;
     return fail(Code::invalid, "storage.rights", path.string(),
                 "this user may not read or write here (" + why.message() + more +
-                    "); let it, or run this as one who may. Nothing of the copy is left");
+                    "); grant it access, or run this as a user who has access. The partial copy was removed");
   }
   Error out = disk_error(why.value(), path.string());
-  out.what = is_disk_full(out) ? "the disk is full, and nothing of the copy is left there; make room"
+  out.what = is_disk_full(out) ? "the disk is full, and the partial copy was removed; free some space"
                                : "copying failed: " + why.message() + more;
   return tl::unexpected<Error>(std::move(out));
 }
@@ -32,8 +32,8 @@ tl::unexpected<Error> place_failure(const std::string& path, std::error_code why
   if (why.value() == EDQUOT) return disk_failure(path, why);
   return fail(
       Code::invalid, "storage.place", path,
-      "no folder can be made or looked into here (" + why.message() +
-          "); name another place, or let the server's user write there (in the packaged unit: ReadWritePaths=)");
+      "a folder cannot be created or read here (" + why.message() +
+          "); choose another location, or give the server's user write access (in the packaged unit: ReadWritePaths=)");
 }
 
 Result<void> sync_copy(const fs::path& path) {

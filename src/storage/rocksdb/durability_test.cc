@@ -97,7 +97,7 @@ TEST(Durability, a_log_that_was_cut_refuses_to_open_until_told_to_go_on) {
         ASSERT_TRUE(fails(opened, Code::corrupt, "storage.corrupt")) << size;
         EXPECT_EQ(opened.error().where, logs[0]);
         EXPECT_TRUE(is_mendable(opened.error()));
-        EXPECT_NE(opened.error().what.find("shorter"), std::string::npos) << opened.error().what;
+        EXPECT_NE(opened.error().what.find("truncated"), std::string::npos) << opened.error().what;
       }
     }
     std::ofstream(logs[0], std::ios::binary) << whole.substr(0, used / 2);

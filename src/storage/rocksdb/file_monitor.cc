@@ -139,8 +139,8 @@ void FileMonitor::tell_put_back(const std::string& path) {
   ++put_back_;
   if (!notice_) return;
   notice_({"storage.file.back", true,
-           path + ": this file of the running store was gone or another one, and was put back from what the server has "
-                  "open; find out who or what removes files there"});
+           path + ": this file of the running store was removed or replaced, and was put back from the server's open "
+                  "copy; find out what removes files there"});
 }
 
 /// One that was removed with all that was in it; one that lies elsewhere stays there.
@@ -225,8 +225,8 @@ bool FileMonitor::do_without(const Loss& loss) {
   if (notice_) {
     notice_({"storage.file.back", true,
              loss.path +
-                 ": this write-ahead log of the running store was gone, cut or another one. What stood in it was "
-                 "written into tables, so nothing is lost; find out who or what removes files there"});
+                 ": this write-ahead log of the running store was removed, truncated or replaced. Its contents were "
+                 "written to tables, so nothing is lost; find out what removes files there"});
   }
   return true;
 }
@@ -274,21 +274,22 @@ Error FileMonitor::error_of(const Loss& loss) {
   if (loss.how == Loss::cut) {
     return {
         Code::unavailable, "storage.file.damaged", loss.path,
-        "this file of the running store was cut shorter, and the next start is refused for it; do not restart before "
-        "you have a copy of the evidence (holdfast log export), then restore the newest backup",
+        "this file of the running store was truncated, so the next start will fail; do not restart before you have a "
+        "copy of the evidence (holdfast log export), then restore the newest backup",
         kRetryNever};
   }
   std::string what =
       loss.how == Loss::unreadable
-          ? "it cannot be looked at (" + loss.why + "): let the server's user read it, or mend the disk"
-      : is_moved             ? "it lies at " + loss.why + "; move it back"
-      : is_folder(loss.path) ? "it is gone, or another one is in its place: put it back as it was, or restore a backup"
+          ? "it cannot be accessed (" + loss.why + "): give the server's user read access, or repair the disk"
+      : is_moved             ? "it was moved to " + loss.why + "; move it back"
+      : is_folder(loss.path) ? "it was removed or replaced: put back the original, or restore a backup"
       : loss.why.empty()
-          ? "it is gone or another one, and the server does not have it open: put it back as it was, or restore a "
+          ? "it was removed or replaced, and the server does not have it open: put back the original, or restore a "
             "backup"
-          : "it is gone, and the server, which has it open, puts it back as soon as it can. In the way is: " + loss.why;
+          : "it was removed, but the server has it open and will put it back as soon as it can. The last attempt "
+            "failed: " + loss.why;
   return {Code::unavailable, "storage.file.gone", loss.path,
-          "the running store lost this, and without it the next start is refused, so do not restart before; " + what,
+          "the running store has lost this path and cannot start without it, so do not restart yet; " + what,
           kRetryNever};
 }
 
@@ -307,8 +308,8 @@ void FileMonitor::read_logs() {
         parts_[static_cast<std::size_t>(part - folders.begin())]->flush()) {
       if (notice_) {
         notice_({"storage.log.damaged", true,
-                 path + ": records of this write-ahead log were damaged while the server ran. What stood in them was "
-                        "written into tables, so nothing is lost; check the disk"});
+                 path + ": records of this write-ahead log were damaged while the server was running. Their contents "
+                        "were written to tables, so nothing is lost; check the disk"});
       }
     } else {
       note_damage(path);
@@ -347,14 +348,14 @@ Result<void> FileMonitor::health() const {
   if (rotten_.empty()) return {};
   if (!is_table(rotten_.front())) {
     return fail(Code::unavailable, "storage.file.damaged", rotten_.front(),
-                "a record in this file of the running store does not match its checksum, and the next start is refused "
-                "for it; do not restart before you have a copy of the evidence (holdfast log export), then restore the "
-                "newest backup",
+                "a record in this file of the running store does not match its checksum, so the next start will fail; "
+                "do not restart before you have a copy of the evidence (holdfast log export), then restore the newest "
+                "backup",
                 kRetryNever);
   }
   return fail(Code::unavailable, "storage.file.damaged", rotten_.front(),
-              "a block of this table does not match its checksum, and what is in it is not served; check the disk, and "
-              "restore the newest backup that 'holdfast restore' takes, which reads every block",
+              "a block of this table does not match its checksum, so its data is not served; check the disk, and "
+              "restore the newest backup that 'holdfast restore' accepts (it verifies every block)",
               kRetryNever);
 }
 

@@ -57,8 +57,8 @@ class File {
 
 tl::unexpected<Error> unreadable(const std::string& path) {
   return fail(Code::unavailable, "storage.search", path,
-              "the file cannot be read, so it is not known what it holds (" + std::string(std::strerror(errno)) +
-                  "); mend that and try again");
+              "the file cannot be read, so its contents cannot be checked (" + std::string(std::strerror(errno)) +
+                  "); fix the cause and try again");
 }
 
 void drop_headers(Bytes& chunk, std::size_t start) {

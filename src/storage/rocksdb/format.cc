@@ -32,11 +32,11 @@ Result<void> check_format(const std::string& directory) {
   const auto [at, wrong] = std::from_chars(begin, end, format);
   if (!ours || at != end || wrong != std::errc()) {
     return fail(Code::corrupt, "storage.format", path_of(directory),
-                "this file does not say the store's format; restore it from a backup");
+                "this file does not contain a valid store format; restore it from a backup");
   }
   if (format >= kOldestStoreFormat && format <= kStoreFormat) return {};
   return fail(Code::unsupported, "storage.format", directory,
-              "this store is of format " + std::to_string(format) + ", and this version reads formats " +
+              "this store has format " + std::to_string(format) + ", and this version reads formats " +
                   std::to_string(kOldestStoreFormat) + " to " + std::to_string(kStoreFormat) +
                   " only; run the version of holdfast that wrote it, or a later one " +
                   "that migrates it. Nothing was changed");

@@ -53,15 +53,15 @@ Result<void> require_together(std::span<const std::string> parts) {
     // Of three the one that is not like the others.
     const bool first = times.size() > 2 && times[1].history == times[2].history;
     return differ(parts[first ? 0 : i],
-                  "this part is of another store than " + parts[first ? i : 0] +
-                      ", or of the same before or after a restore; put back the parts that belong together, "
-                      "or restore a backup. Nothing was changed");
+                  "this part belongs to a different store than " + parts[first ? i : 0] +
+                      ", or a restore happened between the two; put back the parts that belong together, or restore a "
+                      "backup. Nothing was changed");
   }
   const auto least = std::ranges::min_element(times, std::less(), &Time::step);
   if (std::ranges::is_sorted(times, std::greater(), &Time::step) && times[0].step - least->step <= 1) return {};
   return differ(parts[static_cast<std::size_t>(least - times.begin())],
-                "this part of the store is from an earlier time than another one, and what was written since is not in "
-                "it; put back the parts that belong together, or restore a backup. Nothing was changed");
+                "this part of the store is older than another part, and lacks the later writes; put back the parts "
+                "that belong together, or restore a backup. Nothing was changed");
 }
 
 Result<void> begin_together(std::span<const std::string> parts) {
@@ -112,12 +112,12 @@ Result<void> require_one_backup(const std::string& records, const std::string& l
   HF_TRY(FileList of_log, read_list(list_in(log)));
   HF_TRY(FileList of_keys, read_list(list_in(keys)));
   if (of_log[kHistory] != of_records[kHistory] || of_log[kBackup] != of_records[kBackup]) {
-    return differ(log, "this is of another backup than " + records + "; both belong together: restore a whole backup");
+    return differ(log, "this part belongs to a different backup than " + records + "; restore both from the same backup");
   }
   if (of_keys[kHistory] == of_records[kHistory]) return {};
   return differ(keys,
-                "these are the keys of another store than " + records +
-                    ", or of the same before or after a restore; give those of the same backup, or of another one "
+                "these keys belong to a different store than " + records +
+                    ", or a restore happened between the two; use the keys of the same backup, or of another backup "
                     "with no restore in between");
 }
 

@@ -179,7 +179,7 @@ Error io_error(const std::string& message, const std::string& path) {
 }
 
 Error none_yet(const std::string& path) {
-  return {Code::not_found, "storage.none", path, "nothing was ever written here; a start makes it"};
+  return {Code::not_found, "storage.none", path, "no store exists here yet; the server creates it at its first start"};
 }
 
 Error busy(const std::string& path) {
@@ -274,7 +274,7 @@ Result<void> RocksInstance::look(const std::string& path, const RocksShared& sha
   if (failed) {
     return fail(Code::unavailable, "storage.directory", path,
                 "the directory cannot be created or made private (" + failed.message() +
-                    "); let the server's user write there, or name another place as data: in holdfast.yaml");
+                    "); give the server's user write access, or set data: in holdfast.yaml to another location");
   }
   HF_CHECK(check_format(path));
   // Not while another process writes them; one that begins to before the database is opened has the lock then.
@@ -449,7 +449,7 @@ Error RocksInstance::error(const rocksdb::Status& status, const std::string& pat
   if (status.IsNoSpace()) return disk_error(ENOSPC, path);
   if (status.IsIOError()) return io_error(text, path);
   return {Code::unavailable, "storage.io", path,
-          "the engine does not take this now, nothing was acknowledged; try again"};
+          "the storage engine cannot accept this request now, and nothing was acknowledged; try again"};
 }
 
 Bytes after_prefix(Bytes prefix) {

@@ -191,7 +191,7 @@ Result<void> check_reach(const std::string& path) {
     const std::uint64_t end = reach == list.end() ? 0 : reach->second;
     if (journal->end() == end) continue;
     return fail(Code::corrupt, "storage.corrupt", path + "/" + Journal::all_files(name),
-                "the journal reached to entry " + std::to_string(end) + " in this backup, and reaches to " +
+                "the journal ended at entry " + std::to_string(end) + " when this backup was made, but ends at " +
                     std::to_string(journal->end()) + " here");
   }
   return {};

@@ -36,9 +36,9 @@ Result<void> RocksParts::require_marks() const {
   for (std::size_t i = 0; i < lost.size(); ++i) {
     if (lost[i] == 0) continue;
     return fail(Code::corrupt, "storage.changes.lost", parts[i]->path(),
-                fmt::format("the newest {} changes of this part are not in it, which the evidence came after: a "
-                            "write-ahead log was overwritten, or the part was put back from an earlier moment; put it "
-                            "back as it was, restore a backup, or read what 'holdfast repair' would drop",
+                fmt::format("this part lacks its newest {} changes, which were made before the latest evidence: a "
+                            "write-ahead log was overwritten, or the part was replaced with an older copy; put back "
+                            "the original, restore a backup, or run 'holdfast repair' to see what it would drop",
                             lost[i]));
   }
   HF_TRY(const auto of_journals, lost_entries(*log, journals));
@@ -46,9 +46,8 @@ Result<void> RocksParts::require_marks() const {
   const auto& [journal, reached, reaches] = of_journals.front();
   return fail(
       Code::corrupt, "storage.changes.lost", log->path() + "/" + Journal::all_files(journal),
-      fmt::format("this journal reached to entry {}, and reaches to {} now: it was overwritten, or put back from "
-                  "an earlier moment; put it back as it was, restore a backup, or read what 'holdfast repair' "
-                  "would drop",
+      fmt::format("this journal ended at entry {}, but now ends at {}: it was overwritten, or replaced with an older "
+                  "copy; put back the original, restore a backup, or run 'holdfast repair' to see what it would drop",
                   reached, reaches));
 }
 
@@ -93,8 +92,8 @@ Result<std::vector<Loss>> losses_of(const std::string& directory) {
     for (const auto& [name, end] : ends.logs) {
       if (end.how == LogEnd::torn) continue;
       out.push_back({folders[i] + "/" + name, end.behind == 0
-                                                  ? fmt::format("what stood behind byte {}, which is cut off", end.at)
-                                                  : fmt::format("{} bytes behind byte {}", end.behind, end.at)});
+                                                  ? fmt::format("the data after byte {}, which is already cut off", end.at)
+                                                  : fmt::format("{} bytes after byte {}", end.behind, end.at)});
       known[i] = true;
     }
   }
@@ -102,15 +101,15 @@ Result<std::vector<Loss>> losses_of(const std::string& directory) {
   HF_TRY(const auto of_journals, lost_entries(*parts.log, parts.journals));
   for (const auto& [name, reached, reaches] : of_journals) {
     out.push_back({parts.log->path() + "/" + Journal::all_files(name),
-                   fmt::format("entries from {} to {}, which are gone already", reaches, reached)});
+                   fmt::format("entries from {} to {}, which are already lost", reaches, reached)});
   }
   for (const auto& [name, journal] : parts.journals) {
-    if (journal->met()) out.push_back({journal->met()->where, fmt::format("all from entry {} on", journal->end())});
+    if (journal->met()) out.push_back({journal->met()->where, fmt::format("everything from entry {} on", journal->end())});
   }
   const Marks lost = lost_of(parts);
   for (std::size_t i = 0; i < lost.size(); ++i) {
     if (lost[i] == 0 || known[i]) continue;
-    out.push_back({folders[i], fmt::format("its newest {} changes, which are gone already", lost[i])});
+    out.push_back({folders[i], fmt::format("its newest {} changes, which are already lost", lost[i])});
   }
   return out;
 }

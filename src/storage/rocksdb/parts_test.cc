@@ -64,7 +64,7 @@ TEST(Parts, what_a_journal_of_zeros_has_lost_is_missed_if_its_lease_was_written_
     EXPECT_TRUE(is_mendable(opened.error()));
   }
   ASSERT_EQ(losses_of(scratch / "store")->size(), 1u);
-  EXPECT_EQ(losses_of(scratch / "store")->front().what, "entries from 10 to 20, which are gone already");
+  EXPECT_EQ(losses_of(scratch / "store")->front().what, "entries from 10 to 20, which are already lost");
   must_open(scratch / "store", {.drop_damaged_tail = true}).reset();
   EXPECT_EQ(*must_open(scratch / "store")->end("log"), 10u);
 }
@@ -180,7 +180,7 @@ TEST(Parts, all_that_a_repair_drops_is_known_before) {
   std::vector<std::string> where;
   for (const Loss& loss : *losses) where.push_back(loss.where);
   EXPECT_EQ(where, (std::vector<std::string>{of_records, of_keys, journal}));
-  EXPECT_NE(losses->at(0).what.find("behind byte"), std::string::npos) << losses->at(0).what;
+  EXPECT_NE(losses->at(0).what.find("after byte"), std::string::npos) << losses->at(0).what;
   must_open(store, {.drop_damaged_tail = true}).reset();
   EXPECT_TRUE(losses_of(store)->empty());
 }

@@ -35,7 +35,7 @@ bool is_mount_point(const fs::path& path) {
 Error of_backup(Error error, const fs::path& at, const fs::path& from) {
   if (error.where.starts_with(at.string())) error.where = from.string() + error.where.substr(at.string().size());
   if (error.code == Code::corrupt || is_missing_part(error)) {
-    error.what = "this backup is damaged here: it is not what was written; nothing was restored, take another one";
+    error.what = "this part of the backup is damaged, so nothing was restored; use another backup";
   }
   return error;
 }
@@ -46,13 +46,13 @@ Result<void> require_target(const std::string& target, const fs::path& into, con
   HF_TRY(const bool is_free, absent_or_empty(into));
   if (target.empty() || !is_free) {
     return fail(Code::conflict, "storage.restore.target", target,
-                "a backup is restored into a directory that is new or empty; move what is there away first");
+                "the target directory of a restore must be new or empty; move its contents away first");
   }
   for (const std::string& path : {directory, keys_directory}) {
     HF_TRY(const fs::path backup, resolved(path));
     if (!within(into, backup)) continue;
     return fail(Code::invalid, "storage.restore.inside", target,
-                "this lies within the backup, which has to stay as it is; restore somewhere else");
+                "the target is inside the backup, which must stay unchanged; restore to another location");
   }
   return {};
 }
@@ -65,9 +65,9 @@ Result<void> require_copy(const fs::path& copy) {
   if (is_copy && has_list) return {};
   if (has_list) return tl::unexpected<Error>(of_backup(part_missing(copy / "CURRENT"), copy, copy));
   return fail(Code::not_found, "storage.restore.backup", is_copy ? copy / kListFile : copy,
-              is_copy ? "this backup was not finished, or a part of it was not copied here; take another one"
-                      : "there is no backup here; name the folders that 'holdfast backup' was given, that of the keys "
-                        "with --keys");
+              is_copy ? "this backup was not finished, or a part of it was not copied here; use another backup"
+                      : "there is no backup here; specify the folders that were given to 'holdfast backup', and the "
+                        "keys' folder with --keys");
 }
 
 /// Is all there that was copied, and of one time?
@@ -135,8 +135,8 @@ Result<void> restore_rocksdb(const std::string& directory, const std::string& ke
   if (is_mount_point(into)) {
     return fail(
         Code::invalid, "storage.restore.mount", target,
-        "a disk is mounted here, and a restore takes its place whole or not at all; restore into a folder on it, "
-        "and name that folder as data: in holdfast.yaml");
+        "the target is a mount point, which a restore cannot replace atomically; restore into a folder on that disk, "
+        "and set data: in holdfast.yaml to that folder");
   }
   Undo undo;
   const fs::path aside = into.string() + ".restoring";

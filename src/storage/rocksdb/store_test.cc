@@ -99,7 +99,7 @@ TEST(Rocks, a_store_says_its_format_and_one_of_another_is_refused_untouched) {
   EXPECT_TRUE(fails(open_rocksdb(scratch / "store", {.read_only = true}), Code::unsupported, "storage.format"));
   const auto later = open_rocksdb(scratch / "store");
   ASSERT_TRUE(fails(later, Code::unsupported, "storage.format"));
-  EXPECT_NE(later.error().what.find("of format " + std::to_string(kStoreFormat + 1)), std::string::npos)
+  EXPECT_NE(later.error().what.find("has format " + std::to_string(kStoreFormat + 1)), std::string::npos)
       << later.error().what;
   EXPECT_EQ(files(scratch / "store/log", ".log"), before);
   for (const char* odd : {"", "\n", "holdfast store ", "holdfast store \n", "holdfast store 1", "holdfast store 1x\n",

@@ -96,12 +96,13 @@ void Watch::look_at_disk() {
   if (bad == 0 || (bad <= told_ && now - told_of_disk_ < kTellAgain)) return;
   told_ = bad, told_of_disk_ = now;
   const std::string when =
-      days ? fmt::format(", which is enough for {} at the pace of late", *days == 0   ? "less than a day"
+      days ? fmt::format(", which is enough for {} at the recent rate", *days == 0   ? "less than a day"
                                                                          : *days == 1 ? "a day"
                                                                                       : fmt::format("{} days", *days))
            : "";
   notice_({"storage.disk.fills", bad == 2,
-           fmt::format("{} MB are left on the disk of {}{}; make room, for a full disk stops every deposit and release",
+           fmt::format("{} MB are left on the disk of {}{}; free some space, because a full disk stops every deposit "
+                       "and release",
                        left / 1'000'000, folder_, when)});
 }
 

@@ -31,19 +31,20 @@ Result<std::unique_ptr<Store>> load_rados(const RadosOptions& options, std::shar
   const std::string path = find_library();
   if (path.empty()) {
     return fail(Code::unsupported, "storage.rados.missing", kLibrary,
-                "the engine for Ceph is a package of its own and not installed: apt install holdfast-rados");
+                "the Ceph engine is a separate package, which is not installed: apt install holdfast-rados");
   }
   // Never closed: its errors and its virtual functions outlive the store.
   void* const library = ::dlopen(path.c_str(), RTLD_NOW | RTLD_LOCAL);
   if (!library) {
     return fail(Code::unsupported, "storage.rados.missing", path,
-                "it cannot be loaded: " + last_problem() + "; apt install --reinstall holdfast-rados");
+                "the Ceph engine cannot be loaded: " + last_problem() + "; apt install --reinstall holdfast-rados");
   }
   const auto* const version = static_cast<const char*>(::dlsym(library, kRadosVersionSymbol));
   void* const open = ::dlsym(library, kOpenRadosSymbol);
   if (!version || !open || std::string_view(version) != HOLDFAST_VERSION) {
     return fail(Code::unsupported, "storage.rados.other", path,
-                "it is of another version than this program; install holdfast and holdfast-rados of one version");
+                "the Ceph engine's version differs from this program's; install the same version of holdfast and "
+                "holdfast-rados");
   }
   Result<std::unique_ptr<Store>> out;
   reinterpret_cast<OpenRados*>(open)(options, std::move(keys), out);
