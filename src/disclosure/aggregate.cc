@@ -120,8 +120,8 @@ Result<void> Aggregator::end_subject() {
   }
   if (groups_.size() <= kGroupsMax) return {};
   return fail(Code::exhausted, "aggregate.groups", "",
-              fmt::format("there are more than {} groups, more than one release can tell of; group by fewer fields, or "
-                          "by one of fewer values",
+              fmt::format("there are more than {} groups, the limit for one release; group by fewer fields, or by a "
+                          "field with fewer values",
                           kGroupsMax));
 }
 

@@ -32,7 +32,8 @@ Wide power_of_ten(int exponent) {
 
 tl::unexpected<Error> not_stored(FieldType type) {
   return fail(Code::corrupt, "disclosure.value.stored", "",
-              fmt::format("a stored value is no {}; was it deposited when the agreement gave its field another type?",
+              fmt::format("a stored value is not of type {}; it may have been deposited when the agreement gave its "
+                          "field another type",
                           agreement::to_string(type)));
 }
 
@@ -172,7 +173,7 @@ Result<Former> Former::create(const agreement::Field& field, agreement::Form for
                               std::shared_ptr<const TokenKey> token) {
   if (!agreement::fits(form, field.type) || (form.kind == Kind::token && token == nullptr)) {
     return fail(Code::internal, "disclosure.form.unfit", field.name,
-                fmt::format("a {} cannot be given as '{}'; an agreement that was checked never asks for it",
+                fmt::format("a value of type {} cannot be released as '{}'; a valid agreement never requires this",
                             agreement::to_string(field.type), form.text()));
   }
   Former out;

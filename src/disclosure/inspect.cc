@@ -129,14 +129,14 @@ bool holds(std::string_view value, std::string_view text) {
 tl::unexpected<Error> refusal(std::string_view slug, const RecordFormer& former, std::string_view field,
                               std::string_view what) {
   return fail(Code::internal, slug, fmt::format("{}.{}", former.name(), field),
-              fmt::format("{}; nothing was released. This is a fault of Holdfast: please report it", what));
+              fmt::format("{}; nothing was released. This is a bug in Holdfast: please report it", what));
 }
 
 Result<void> inspect_clear(const RecordFormer& former, const Former& field, std::string_view value, ByteView stored) {
   thread_local std::string expected;
   expected.clear();
   if (append_json(expected, field.type(), stored) && expected == value) return {};
-  return refusal("inspect.value", former, field.name(), "what would leave is not what is stored in this field");
+  return refusal("inspect.value", former, field.name(), "the output differs from the value stored in this field");
 }
 
 /// What the string `inside` its quotes says; nothing when it is not well formed.
@@ -171,7 +171,7 @@ Result<void> inspect_value(const RecordFormer& former, std::size_t index, std::s
                            std::span<const StoredField> stored) {
   const Former& field = former.fields()[index];
   if (stored[index] == nullptr) {
-    return refusal("inspect.field", former, field.name(), "a field would leave that the record does not hold");
+    return refusal("inspect.field", former, field.name(), "the output contains a field that the record does not have");
   }
   if (is_clear(field)) return inspect_clear(former, field, value, *stored[index]);
   if (value == "null" && may_be_null(field.form())) return {};
@@ -181,7 +181,7 @@ Result<void> inspect_value(const RecordFormer& former, std::size_t index, std::s
     const Cut cut = cut_of(field.form(), *text, *stored[index]);
     if (cut == Cut::right) return {};
     if (cut == Cut::too_long) {
-      return refusal("inspect.leak", former, field.name(), "more of a text would leave than was agreed");
+      return refusal("inspect.leak", former, field.name(), "the output contains more of a text than was agreed");
     }
   } else if (text && has_shape(field.form(), *text)) {
     return {};
@@ -189,10 +189,10 @@ Result<void> inspect_value(const RecordFormer& former, std::size_t index, std::s
   for (std::size_t i = 0; i < stored.size(); ++i) {
     const auto withheld = withheld_text(former.fields()[i], stored[i]);
     if (withheld && holds(value, *withheld)) {
-      return refusal("inspect.leak", former, former.fields()[i].name(), "a text would leave that is to be withheld");
+      return refusal("inspect.leak", former, former.fields()[i].name(), "the output contains a text that must be withheld");
     }
   }
-  return refusal("inspect.shape", former, field.name(), "what would leave has not the form that was agreed");
+  return refusal("inspect.shape", former, field.name(), "the output does not have the agreed form");
 }
 
 }  // namespace
@@ -201,7 +201,7 @@ Result<void> inspect_fields(const RecordFormer& former, std::string_view object,
   HF_ASSERT(stored.size() == former.fields().size());
   const auto stray = [&former] {
     return refusal("inspect.field", former, "*",
-                   "what would leave is not an object of the fields agreed, in their order");
+                   "the output is not an object with the agreed fields in the agreed order");
   };
   Cursor cursor(object);
   if (!cursor.take("{")) return stray();

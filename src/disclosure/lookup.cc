@@ -83,12 +83,12 @@ std::string lookup_version(const agreement::FindBy& by) {
 
 Result<void> check_findable(const agreement::FindBy& by, std::string_view text) {
   if (!comparable_as(by, text).empty()) return {};
-  std::string what = "a text that is more than spaces";
+  std::string what = "a text that is not blank";
   if (by.as == agreement::FindBy::As::email) what = "an e-mail address";
   if (by.as == agreement::FindBy::As::phone) {
-    what = "a telephone number, one of " + by.country + " or with + and its country's code";
+    what = "a telephone number, either national for " + by.country + " or with + and a country code";
   }
-  return fail(Code::invalid, "find.value", "", "expected " + what + ", since people are found by this");
+  return fail(Code::invalid, "find.value", "", "expected " + what + ", because this field is used to find people");
 }
 
 }  // namespace holdfast::disclosure

@@ -111,7 +111,8 @@ std::optional<FieldType> stored_type(ByteView encoded) {
 Result<void> append_json(std::string& out, FieldType type, ByteView encoded) {
   if (append_value(out, type, encoded)) return {};
   return fail(Code::corrupt, "disclosure.value.stored", "",
-              fmt::format("a stored value is no {}; was it deposited when the agreement gave its field another type?",
+              fmt::format("a stored value is not of type {}; it may have been deposited when the agreement gave its "
+                          "field another type",
                           agreement::to_string(type)));
 }
 

@@ -20,26 +20,26 @@ struct Expectation {
 };
 constexpr std::array<Expectation, 14> kExpected{{
     {"disclosure.value.text",
-     "expected a text of at most 65536 bytes of UTF-8, without control characters but tab and line feed"},
+     "expected a text of at most 65536 bytes of UTF-8, without control characters other than tab and line feed"},
     {"disclosure.value.integer", "expected a whole number of at most 64 bits, without leading zeros"},
     {"disclosure.value.decimal",
-     "expected a number such as -12.50, with a point and at most 18 digits; round what was computed, as with round(x, "
-     "2)"},
+     "expected a number such as -12.50, with a decimal point and at most 18 digits; round computed values, for example "
+     "with round(x, 2)"},
     {"disclosure.value.boolean", "expected true or false"},
-    {"disclosure.value.date", "expected a date that exists, written YYYY-MM-DD"},
-    {"disclosure.value.time", "expected a time as in RFC 3339, with its offset, say 2026-11-23T22:00:00Z"},
+    {"disclosure.value.date", "expected a valid date, written YYYY-MM-DD"},
+    {"disclosure.value.time", "expected an RFC 3339 time with an offset, such as 2026-11-23T22:00:00Z"},
     {"disclosure.value.duration", "expected a duration such as 90s, 1.5s, 2m, 3h or 250ms, or a number of seconds"},
     {"disclosure.value.bytes", "expected at most 65536 bytes in base64, padded"},
     {"disclosure.value.list",
-     "expected a JSON array of at most 1000 texts, 65536 bytes in all, without control characters but tab and line "
-     "feed"},
+     "expected a JSON array of at most 1000 texts, 65536 bytes in total, without control characters other than tab and "
+     "line feed"},
     {"disclosure.value.json", "expected a JSON value of at most 65536 bytes and 64 levels"},
     {"disclosure.value.float", "expected a finite number that fits 64 bits, such as 0.25 or 1.5e-7"},
     {"disclosure.value.raw_text", "expected a text in quotes, of at most 65536 bytes of UTF-8"},
     {"disclosure.value.subject", "expected a subject's id: a text of 1 to 512 bytes of UTF-8"},
     {"disclosure.value.file",
-     "a file is uploaded, not written into a record: use PUT …/files/FIELD or 'holdfast file put'. To keep the file "
-     "that a record has, repeat the object that a read gave, or change the other fields with PATCH"},
+     "a file is uploaded, not written into a record: use PUT …/files/FIELD or 'holdfast file put'. To keep a record's "
+     "file, send back the object that a read returned, or change the other fields with PATCH"},
 }};
 
 Result<Bytes> encoded(FieldType type, std::optional<Bytes> value) {
@@ -334,8 +334,8 @@ Result<Bytes> from_written_number(FieldType type, std::string_view written) {
   if (type != FieldType::decimal || in->digits.size() <= kDigitsMax) return encoded(type, from_exact(type, *in));
   return fail(
       Code::invalid, "disclosure.value.decimal", "",
-      "this number has more than 15 digits, as 0.1 + 0.2 has: round it first, as with toFixed(2) or round(x, 2); "
-      "where all its digits are meant, write it as a text, which keeps up to 18");
+      "this number has more than 15 digits, like the result of 0.1 + 0.2; round it first, for example with toFixed(2) "
+      "or round(x, 2). To keep up to 18 digits, send it as a text");
 }
 
 }  // namespace

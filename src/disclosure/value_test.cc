@@ -129,9 +129,9 @@ TEST(Value, JsonNumbersAreReadFromTheirDigits) {
 
 TEST(Value, AdviceFitsHowADecimalWasWritten) {
   const std::vector<std::pair<std::string, std::string>> cases{
-      {"0.30000000000000004", "round it first, as with toFixed(2)"},
-      {"\"3.333333333333333333333333333\"", "at most 18 digits; round what was computed"},
-      {"\"12,50\"", "with a point"}};
+      {"0.30000000000000004", "round it first, for example with toFixed(2)"},
+      {"\"3.333333333333333333333333333\"", "at most 18 digits; round computed values"},
+      {"\"12,50\"", "with a decimal point"}};
   for (const auto& [json, advice] : cases) {
     const auto encoded = value_from_json(FieldType::decimal, boost::json::parse(json), json);
     ASSERT_FALSE(encoded) << json;

@@ -284,10 +284,10 @@ std::optional<std::string_view> lossy_damage(std::string_view given) {
     return "is a long floating-point number, which may have lost digits";
   }
   if (is_formula_error(given) || given == "#N/A") return "is a spreadsheet's error message";
-  if (is_day_of_spreadsheet(id)) return "looks like a date that a spreadsheet made of it";
+  if (is_day_of_spreadsheet(id)) return "looks like a value that a spreadsheet converted to a date";
   // Saving in a code page turns each letter that the page lacks into a question mark.
   const bool replaced = id.find('?') != std::string::npos && id.find_first_of("/=") == std::string::npos;
-  if (replaced || is_misread_text(id)) return "has letters that a wrong encoding changed";
+  if (replaced || is_misread_text(id)) return "has letters that were garbled by a wrong encoding";
   if (std::any_of(id.begin(), id.end(), [](char c) { return static_cast<unsigned char>(c) < ' '; })) {
     return "has a control character, which a backslash in quotes can cause";
   }

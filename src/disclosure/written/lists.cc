@@ -186,12 +186,12 @@ Result<std::string> read_list(std::string_view cell, std::string_view separator,
     if (const auto written = read_list_literal(text)) return json::serialize(*written);
     return fail(
         Code::invalid, "cli.import.list", "",
-        "this begins like a list as a program writes it, and is none of texts alone; expected [\"vip\",\"new\"]");
+        "the cell looks like a list, but is malformed or contains values other than texts; expected [\"vip\",\"new\"]");
   }
   if (separator.empty()) {
     return fail(Code::invalid, "cli.import.list", "",
-                fmt::format("expected a list such as [\"vip\",\"new\"] in the cell; --list-separator \"{}\" reads what "
-                            "stands here",
+                fmt::format("expected a list such as [\"vip\",\"new\"] in the cell; to read it as it is written, use "
+                            "--list-separator \"{}\"",
                             shown == '\n'   ? std::string("\\n")
                             : shown == '\0' ? std::string(",")
                                             : std::string(1, shown)));

@@ -73,12 +73,13 @@ std::string advise_on_date(agreement::FieldType type, std::string_view cell, con
   const DateShape shape = shape_of_date(cell);
   if (!shape.is_date) return {};
   if (shape.short_year) return "write its year with four digits: 90 may be 1990 or 2090";
-  if (type == agreement::FieldType::date && shape.with_time) return "this has a time of day, and a date has none";
+  if (type == agreement::FieldType::date && shape.with_time) return "the value has a time of day, which a date field "
+                                                                    "cannot hold";
   const DayOrder& order = column.order_of(shape);
   if (order.day_first > 0 && order.month_first > 0) {
     return fmt::format(
-        "the column has the day first in row {} and the month first in row {}, so that many of its dates can be two "
-        "days; write all of them YYYY-MM-DD",
+        "the column has the day first in row {} and the month first in row {}, so many of its dates are ambiguous; "
+        "write all of them as YYYY-MM-DD",
         order.day_first, order.month_first);
   }
   const auto option = [cell](First first) {
@@ -94,8 +95,8 @@ std::string advise_on_date(agreement::FieldType type, std::string_view cell, con
                                                       : First::unknown;
   const std::string usual = option(first == First::unknown ? First::month : first);
   if (usual.empty()) return {};
-  if (first != First::unknown) return usual + " says how it is written here";
-  return fmt::format("{} says how it is written here, or {} where the day comes first; the column does not show which",
+  if (first != First::unknown) return usual + " reads this format";
+  return fmt::format("{} reads this format, or {} if the day comes first; the column does not show which",
                      usual, option(First::day).substr(std::string_view("--date-format ").size()));
 }
 

@@ -230,7 +230,7 @@ Result<Zone> Zone::parse(const std::string& text) {
   if (!named || !std::filesystem::is_regular_file(place, ignored)) {
     return fail(
         Code::invalid, "cli.import.timezone", text,
-        "no such time zone is known here; expected UTC, an offset such as +02:00, or a name such as Europe/Berlin");
+        "unknown time zone; expected UTC, an offset such as +02:00, or a name such as Europe/Berlin");
   }
   ::setenv("TZ", (":" + text).c_str(), 1);
   ::tzset();
@@ -290,8 +290,9 @@ Result<TimeFormat> TimeFormat::parse(std::string_view given) {
   const bool no_time = text.find_first_of("hmsa") == std::string::npos;
   if (!date || !(time || no_time) || text.find_first_not_of("YMDhmsaT:/.- ") != std::string::npos) {
     return fail(Code::invalid, "cli.import.format", std::string(given),
-                "write a date's format with YYYY, M or MM, D or DD and / . - or a space between, as M/D/YYYY; a "
-                "time's as unix, unix-ms, or with h:mm, hh:mm:ss or h:mm a (AM, PM) behind the date");
+                "invalid format; for a date, use YYYY, M or MM, and D or DD, separated by / . - or a space, as in "
+                "M/D/YYYY. For a time, use unix, unix-ms, or a date format followed by h:mm, hh:mm:ss or h:mm a (AM, "
+                "PM)");
   }
   format.kind_ = no_time ? Kind::date : Kind::local_time;
   format.pattern_ = std::move(text);
@@ -338,8 +339,8 @@ Result<std::string> read_time(std::string_view cell, const std::optional<Zone>& 
     const bool counted = cell.size() >= 9 && std::ranges::all_of(cell, is_digit);
     if (counted) {
       return fail(Code::invalid, "cli.import.time", "",
-                  cell.size() > 11 ? "this counts milliseconds since 1970; --date-format FIELD=unix-ms reads that"
-                                   : "this counts seconds since 1970; --date-format FIELD=unix reads that");
+                  cell.size() > 11 ? "the value looks like milliseconds since 1970; use --date-format FIELD=unix-ms to read it"
+                                   : "the value looks like seconds since 1970; use --date-format FIELD=unix to read it");
     }
     return fail(Code::invalid, "cli.import.time", "", "expected a time such as 2026-12-01 10:00:00+00:00");
   };
@@ -348,7 +349,7 @@ Result<std::string> read_time(std::string_view cell, const std::optional<Zone>& 
   if (cell[10] != 'T' && cell[10] != 't' && cell[10] != ' ') return not_one();
   const auto local = existing_time(
       fmt::format("{}T{}{}", cell.substr(0, 10), cell.substr(11, 5), seconds ? cell.substr(16, 3) : ":00"));
-  if (!local) return fail(Code::invalid, "cli.import.time", "", "there is no such day, or no such time of a day");
+  if (!local) return fail(Code::invalid, "cli.import.time", "", "this date or time of day does not exist");
   std::string_view rest = cell.substr(seconds ? 19 : 16);
   std::string parts;
   if (seconds && rest.size() > 1 && (rest.front() == '.' || rest.front() == ',') && is_digit(rest[1])) {
@@ -361,12 +362,12 @@ Result<std::string> read_time(std::string_view cell, const std::optional<Zone>& 
   if (!offset) return not_one();
   if (offset->empty() && !zone) {
     return fail(Code::invalid, "cli.import.timezone", "",
-                "this time does not say its zone; --timezone does, as UTC, +02:00 or Europe/Berlin");
+                "this time has no time zone; specify one with --timezone, such as UTC, +02:00 or Europe/Berlin");
   }
   if (offset->empty()) offset = zone->offset_at(*local);
   if (!offset) {
     return fail(Code::invalid, "cli.import.timezone", "",
-                "the clocks of this zone went through this hour twice or not at all; write the time with its offset");
+                "a clock change in this zone repeated or skipped this hour; write the time with its offset");
   }
   return *local + parts + *offset;
 }
@@ -377,9 +378,9 @@ Result<std::string> day_of_midnight(UnixMillis at, const std::optional<Zone>& zo
   const auto day = zone && at % 1000 == 0 ? zone->day_begun_at(at / 1000) : std::nullopt;
   if (day) return *day;
   return fail(Code::invalid, "cli.import.date", "",
-              zone ? "this is a time, and no midnight in the zone of --timezone, so that its day is not certain"
-                   : "this is a time, and which day it means depends on where it was a midnight; --timezone says the "
-                     "zone, as Europe/Berlin");
+              zone ? "this time is not midnight in the zone given by --timezone, so its date is uncertain"
+                   : "the value is a time, and its date depends on the zone in which it was midnight; specify the zone "
+                     "with --timezone, such as Europe/Berlin");
 }
 
 std::optional<std::string> read_date(std::string_view cell) {
@@ -412,14 +413,14 @@ Result<UnixMillis> count_of(std::string_view cell, bool milliseconds) {
   }
   if (!milliseconds && cell.size() > 11 && std::ranges::all_of(cell, is_digit)) {
     return fail(Code::invalid, "cli.import.format", "",
-                "this counts milliseconds since 1970, not seconds; --date-format FIELD=unix-ms reads that");
+                "the value looks like milliseconds since 1970, not seconds; use --date-format FIELD=unix-ms to read it");
   }
-  return fail(Code::invalid, "cli.import.format", "", "the cell is not written in the format given");
+  return fail(Code::invalid, "cli.import.format", "", "the cell does not match the given format");
 }
 
 tl::unexpected<Error> counts_seconds() {
   return fail(Code::invalid, "cli.import.format", "",
-              "this counts seconds since 1970, not milliseconds; --date-format FIELD=unix reads that");
+              "the value looks like seconds since 1970, not milliseconds; use --date-format FIELD=unix to read it");
 }
 
 }  // namespace
@@ -429,7 +430,7 @@ Result<std::string> read_counted_time(std::string_view cell, bool milliseconds) 
   // Read as milliseconds, the seconds of any day since 1973 lie in the first months of 1970.
   constexpr UnixMillis kLeast = 100'000'000, kMost = 10'000'000'000;
   if (milliseconds && at >= kLeast && at < kMost) return counts_seconds();
-  if (at < 0) return fail(Code::invalid, "cli.import.format", "", "this time lies before 1970");
+  if (at < 0) return fail(Code::invalid, "cli.import.format", "", "this time is before 1970");
   return to_rfc3339(at);
 }
 

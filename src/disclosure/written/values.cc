@@ -23,7 +23,7 @@ bool is_one_of(std::string_view word, const std::array<std::string_view, N>& wor
 
 tl::unexpected<Error> ambiguous_number() {
   return fail(Code::invalid, "cli.import.number", "",
-              "it is not certain which sign stands before the decimals here; --decimal . or --decimal , says so");
+              "the decimal separator of this number is ambiguous; use --decimal . or --decimal , to specify it");
 }
 
 /// A number's text taken apart: digits between signs.
@@ -127,8 +127,8 @@ Result<std::string> read_number(std::string_view cell, bool whole, const Writing
   }
   if (!parts && has_exponent(cell)) {
     return fail(Code::invalid, "cli.import.number", "",
-                "this number is written with an exponent, as 1.2E+3, and may have lost digits; give the column a "
-                "number's format where the table was made, and save it again");
+                "this number has an exponent, like 1.2E+3, and may have lost digits; format the column as a number in "
+                "the program that made the table, and save it again");
   }
   if (!parts) {
     return fail(Code::invalid, "cli.import.number", "",
@@ -147,13 +147,13 @@ Result<std::string> read_number(std::string_view cell, bool whole, const Writing
     const bool is_decimal = last == decimal;
     if (is_decimal ? !with_decimals : !thousands) {
       return fail(Code::invalid, "cli.import.number", "",
-                  writing.decimal.empty() ? "this number is not written as others of its column are"
-                                          : "this number is not written as --decimal says");
+                  writing.decimal.empty() ? "this number uses different separators from others in its column"
+                                          : "this number does not match --decimal");
     }
     const std::uint64_t against = decimal == '.' ? writing.column.comma : writing.column.point;
     if (with_decimals && thousands && against > 0) {
       return fail(Code::invalid, "cli.import.number", "",
-                  fmt::format("row {} of this column is not written as --decimal says, so this may be another number",
+                  fmt::format("row {} of this column does not match --decimal, so this number is ambiguous",
                               against));
     }
     return join(*parts, signs + (is_decimal ? 0 : 1));
@@ -194,7 +194,7 @@ Result<std::string> read_binary(std::string_view cell) {
     if (!cell.starts_with(prefix)) continue;
     if (const auto bytes = from_hex(cell.substr(prefix.size()))) return to_base64(*bytes);
     return fail(Code::invalid, "cli.import.bytes", "",
-                "this begins like PostgreSQL's hex format, which has two hex digits for each byte and nothing else");
+                "the value begins like PostgreSQL's hex format, but the rest is not two hex digits for each byte");
   }
   if (cell.starts_with("0x") && cell.find_first_not_of("0123456789abcdefABCDEF", 2) == std::string_view::npos) {
     return fail(Code::invalid, "cli.import.bytes", "",
@@ -214,8 +214,8 @@ tl::unexpected<Error> no_date(std::string_view cell, const Signs& column) {
   if (cell.size() >= 4 && cell.size() <= 6 && std::ranges::all_of(cell, is_digit)) {
     return fail(
         Code::invalid, "cli.import.date", "",
-        "expected a date written YYYY-MM-DD, and this is the number that a spreadsheet keeps for a day; give the "
-        "column a date's format there, and save it again");
+        "expected a date written YYYY-MM-DD, but found what looks like a spreadsheet's serial number for a date; "
+        "format the column as a date in the spreadsheet, and save it again");
   }
   std::string advice = advise_on_date(FieldType::date, cell, column);
   // The 19th and the 20th of a month look like the beginning of a year: 20111990.
@@ -223,7 +223,7 @@ tl::unexpected<Error> no_date(std::string_view cell, const Signs& column) {
     const bool fits = shape_of_date(cell).year_first && cell.substr(4) >= "1850" && cell.substr(4) <= "2100";
     if (advice.empty() || fits) {
       advice += advice.empty() ? "" : "; ";
-      advice += "if the column has eight digits with the day first, --date-format FIELD=DDMMYYYY reads it";
+      advice += "if the column has eight digits with the day first, use --date-format FIELD=DDMMYYYY";
     }
   }
   if (!advice.empty()) {
@@ -233,18 +233,18 @@ tl::unexpected<Error> no_date(std::string_view cell, const Signs& column) {
   if (word && cell.find(':') == std::string_view::npos) {
     return fail(
         Code::invalid, "cli.import.date", "",
-        "expected a date written YYYY-MM-DD, with the month as a number; give the column a date's format in the "
+        "expected a date written YYYY-MM-DD, with the month as a number; format the column as a date in the "
         "spreadsheet, and save it again");
   }
   return fail(Code::invalid, "cli.import.date", "",
-              "expected a date written YYYY-MM-DD; where all of the column are written in one other way, --date-format "
-              "says it, as in FIELD=D-M-YYYY");
+              "expected a date written YYYY-MM-DD; if the whole column uses another format, specify it with "
+              "--date-format, as in FIELD=D-M-YYYY");
 }
 
 tl::unexpected<Error> other_day(const Signs& column) {
   return fail(Code::invalid, "cli.import.date", "",
-              fmt::format("row {} of the column has the day in front of the month, so that this can be two days; mend "
-                          "that row, or write all of them YYYY-MM-DD",
+              fmt::format("row {} of the column has the day before the month, so this date is ambiguous; fix that row, "
+                          "or write all dates as YYYY-MM-DD",
                           column.behind_year.day_first));
 }
 
@@ -289,7 +289,7 @@ Result<std::string> read_boolean(std::string_view cell, const Writing& writing) 
   if (is_one_of(word, yes)) return std::string("true");
   if (is_one_of(word, no)) return std::string("false");
   return fail(Code::invalid, "cli.import.boolean", "",
-              fmt::format("expected true or false, yes or no, 1 or 0; --boolean {} says which words mean them here",
+              fmt::format("expected true or false, yes or no, 1 or 0; to use other words, specify them with --boolean {}",
                           words_with(word)));
 }
 

@@ -164,7 +164,7 @@ TEST(Values, dates_with_a_midnight_are_dates) {
 
 TEST(Values, what_to_do_about_a_date_depends_on_how_it_is_written) {
   const auto advice = [](std::string_view cell) { return read_value(FieldType::date, cell, {}).error().what; };
-  EXPECT_NE(advice("32874").find("the number that a spreadsheet keeps"), std::string::npos);
+  EXPECT_NE(advice("32874").find("a spreadsheet's serial number"), std::string::npos);
   EXPECT_NE(advice("4/5/1990").find("FIELD=M/D/YYYY"), std::string::npos);
   EXPECT_NE(advice("1.4.1990").find("FIELD=D.M.YYYY"), std::string::npos);
 }
@@ -174,12 +174,12 @@ TEST(Values, other_cells_of_a_column_show_how_its_dates_are_written) {
   const auto advice = [&writing](std::string_view cell) {
     return read_value(FieldType::date, cell, writing).error().what;
   };
-  EXPECT_NE(advice("28/02/1990").find("FIELD=D/M/YYYY says"), std::string::npos) << advice("28/02/1990");
-  EXPECT_NE(advice("2/28/1990").find("FIELD=M/D/YYYY says"), std::string::npos);
+  EXPECT_NE(advice("28/02/1990").find("FIELD=D/M/YYYY reads"), std::string::npos) << advice("28/02/1990");
+  EXPECT_NE(advice("2/28/1990").find("FIELD=M/D/YYYY reads"), std::string::npos);
   EXPECT_NE(advice("02/03/1990").find("does not show which"), std::string::npos);
   for (const char* bad : {"01.04.90", "4/1/90"}) EXPECT_NE(advice(bad).find("four digits"), std::string::npos) << bad;
   writing.column.look(FieldType::date, "28/02/1990", 2);
-  EXPECT_NE(advice("02/03/1990").find("FIELD=D/M/YYYY says"), std::string::npos) << advice("02/03/1990");
+  EXPECT_NE(advice("02/03/1990").find("FIELD=D/M/YYYY reads"), std::string::npos) << advice("02/03/1990");
   writing.column.look(FieldType::date, "2/28/1990", 9);
   EXPECT_NE(advice("02/03/1990").find("in row 2 and the month first in row 9"), std::string::npos);
   const std::string time = read_value(FieldType::time, "28/02/1990 10:00", {}).error().what;
@@ -311,7 +311,7 @@ TEST(Values, advice_on_a_date_reads_it) {
   for (const auto& [cell, format] : {std::pair("4/13/1990 0:00", "M/D/YYYY"), {"13041990", "DDMMYYYY"}}) {
     const auto refused = read_value(FieldType::date, cell, {});
     ASSERT_FALSE(refused) << cell;
-    EXPECT_NE(refused.error().what.find(std::string("FIELD=") + format + " says"), std::string::npos)
+    EXPECT_NE(refused.error().what.find(std::string("FIELD=") + format + " reads"), std::string::npos)
         << refused.error().what;
     EXPECT_TRUE(TimeFormat::parse(format)->convert(cell)) << cell;
   }
@@ -327,7 +327,7 @@ TEST(Values, a_day_in_front_of_the_month_speaks_for_its_column) {
     EXPECT_EQ(read(FieldType::date, cell, writing), "cli.import.date") << cell;
   EXPECT_EQ(read(FieldType::time, "1990-05-04 10:00:00Z", writing), "cli.import.date");
   EXPECT_EQ(read(FieldType::date, "1990-05-05", writing), "1990-05-05") << "the same day either way";
-  EXPECT_NE(read_value(FieldType::date, "1990-05-04", writing).error().what.find("FIELD=YYYY-D-M says"),
+  EXPECT_NE(read_value(FieldType::date, "1990-05-04", writing).error().what.find("FIELD=YYYY-D-M reads"),
             std::string::npos);
 }
 
@@ -365,8 +365,8 @@ TEST(Values, days_that_are_counted) {
   EXPECT_EQ(day("-638928000000.0", true), "1949-10-03");
   EXPECT_EQ(day("638928000", false), "1990-04-01");
   EXPECT_EQ(day("638920800000", true, "+02:00"), "1990-04-01");
-  EXPECT_NE(day("638928000", true).find("FIELD=unix reads"), std::string::npos);
-  EXPECT_NE(day("638928000000", false).find("FIELD=unix-ms reads"), std::string::npos);
+  EXPECT_NE(day("638928000", true).find("FIELD=unix to read"), std::string::npos);
+  EXPECT_NE(day("638928000000", false).find("FIELD=unix-ms to read"), std::string::npos);
   for (const char* bad : {"", "-", "9223372036854775807", "-9223372036854775808", "1e5"})
     EXPECT_FALSE(read_counted_day(bad, true, {})) << bad;
 }
