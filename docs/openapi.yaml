@@ -831,7 +831,7 @@ paths:
                 replaced: 0
                 emptied: 0
                 without_values: 0
-                errors: [{line: 3, field: birthdate, code: disclosure.value.date, detail: "expected a date that exists, written YYYY-MM-DD"}]
+                errors: [{line: 3, field: birthdate, code: disclosure.value.date, detail: "expected a valid date, written YYYY-MM-DD"}]
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}

@@ -106,7 +106,7 @@ SAYS = {
     "sealed.statement.malformed": "which part of the statement is malformed",
     "sealed.worker.unavailable": "why no worker for this module comes up",
     "server.answer": "the server, or what stands before it, answered with a status and no code",
-    "storage.parts.differ": "which part of the store is not of one start, store or backup with the others",
+    "storage.parts.differ": "which part of the store is older than the others, or belongs to a different store or backup",
 }
 
 

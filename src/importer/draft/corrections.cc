@@ -39,7 +39,7 @@ Result<Named> find_named(Source& source, const std::string& given, Wanted wanted
   const std::string where = fmt::format("{} {}", option, given);
   if (!near.empty()) {
     return fail(Code::invalid, "cli.draft.name", where,
-                "several tables have this name; put the schema or folder in front");
+                "several tables have this name; prefix it with the schema or folder");
   }
   const std::vector<std::string_view> views(known.begin(), known.end());
   const std::string_view what = wanted == Wanted::table    ? "table"

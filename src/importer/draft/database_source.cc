@@ -125,7 +125,7 @@ class Catalogue {
       if (std::ranges::count(found, schema) > 0) continue;
       const std::vector<std::string_view> known(found.begin(), found.end());
       return fail(Code::invalid, "cli.draft.name", "--schema " + schema,
-                  fmt::format("no schema of this name has a table{}", did_you_mean(schema, known)));
+                  fmt::format("no schema with this name has a table{}", did_you_mean(schema, known)));
     }
     if (source_.tables.empty() || source_.tables.size() > kTablesMax) {
       return fail(Code::invalid, "cli.draft.source", source_.name,

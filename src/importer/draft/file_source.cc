@@ -200,9 +200,7 @@ Result<void> add_file(Source& source, const std::string& path, bool is_only, con
     read = read_table(table, mapping, options);
   }
   if (!read && (is_only || read.error().slug != "cli.draft.header")) return read;
-  if (!read)
-    table.unusable =
-        "no row names its columns in a way that was recognised. If it has personal data, use --people or --owner";
+  if (!read) table.unusable = "no header row was recognised. If it has personal data, use --people or --owner";
   source.tables.push_back(std::move(table));
   return {};
 }

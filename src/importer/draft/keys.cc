@@ -240,7 +240,7 @@ void link_owner(Source& source, std::size_t from, std::size_t at, const std::vec
   const IdMatches matches = match_ids(table.columns[at], target, id);
   if (matches.found == 0 && matches.missing > 0) return;
   if (!target.is_implied) {
-    table.doubts.push_back(fmt::format("{} is taken to hold values of {}{}", table.columns[at].name,
+    table.doubts.push_back(fmt::format("{} is assumed to hold values of {}{}", table.columns[at].name,
                                        target.label_of(id), matches.missing > 0 ? ", which lacks some of them" : ""));
   }
   table.foreign_keys.push_back(std::move(key));
@@ -349,7 +349,7 @@ void infer_row_key(SourceTable& table, const std::vector<PersonTable>& people) {
     if (!found) continue;
     table.primary_key = {person, *found};
     table.doubts.emplace_back(
-        fmt::format("{} is taken for the key. The import rejects a person's second row with the same value",
+        fmt::format("{} is assumed to be the key. The import rejects a person's second row with the same value",
                     table.columns[*found].name));
     return;
   }

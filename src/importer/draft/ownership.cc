@@ -170,7 +170,7 @@ std::optional<Ownership::Candidate> Ownership::by_person(const SourceTable& tabl
   }
   if (is_same_person(source_, table, key) && !table.is_unique(key.columns)) {
     out.doubt = fmt::format(
-        "each row is taken for the same person as its {}. If several people share one, use --people", column);
+        "each row is assumed to be the same person as its {}. If several people share one, use --people", column);
   }
   if (!key.declared && !named && !source_.tables[key.target].is_implied) {
     out.doubt = fmt::format("only its name suggests that {} holds ids of {}", column, source_.tables[key.target].label);
@@ -199,8 +199,8 @@ std::optional<Ownership::Candidate> Ownership::by_parent(std::size_t at, const F
   out.score +=
       (is_close ? kCloseParent : 0) + (required ? kRequiredParent : 0) + (owner->doubt.empty() ? 0 : kDoubtfulParent);
   if (const auto own = columns_about_others(table, key); !own.empty()) {
-    out.doubt = fmt::format("its rows go to the person of {}, but {} may be about somebody else", parent.label,
-                            fmt::join(own, ", "));
+    out.doubt = fmt::format("its rows are assigned to the person of {}, but {} may be about somebody else",
+                            parent.label, fmt::join(own, ", "));
   } else if (!required && !is_close) {
     out.doubt = fmt::format("only the optional {} connects it to a person. If it holds no personal data, use --exclude",
                             column);
@@ -224,14 +224,14 @@ std::optional<Ownership::Candidate> Ownership::best_candidate(std::size_t at) co
       best = std::move(next);
     } else if (next->score == best->score && best->doubt.empty()) {
       best->doubt =
-          fmt::format("its rows go to the person of {}. If they belong to that of {}, use --owner",
+          fmt::format("its rows are assigned to the person in {}. If they belong to the person in {}, use --owner",
                       table.columns[best->path.front().columns.back()].name, table.columns[key.columns.back()].name);
     }
   }
   if (!best || !best->doubt.empty() || best->score == kChosen || people_in_row < 2) return best;
   if (const auto devices = device_columns(table); !devices.empty()) {
     best->doubt = fmt::format(
-        "its rows go to the person of {}, but {} may be about another person in the row. If so, use --owner",
+        "its rows are assigned to the person in {}, but {} may be about another person in the row. If so, use --owner",
         table.columns[best->path.front().columns.back()].name, fmt::join(devices, ", "));
   }
   return best;

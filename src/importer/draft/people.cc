@@ -78,7 +78,7 @@ std::optional<std::string> reason_for_people(const SourceTable& table, bool is_o
     return std::nullopt;
   }
   std::vector<std::string> columns = identifying_columns(table);
-  if (columns.empty()) return by_name ? "its name or its id says so" : "its columns describe a person";
+  if (columns.empty()) return by_name ? "its name or its id suggests this" : "its columns describe a person";
   columns.resize(std::min<std::size_t>(columns.size(), 3));
   return fmt::format("it has {}", fmt::join(columns, ", "));
 }

@@ -141,7 +141,8 @@ class CollectionBuilder {
     if (!source_.is_database() && columns.size() != 1) {
       proposal_.left_out.push_back(
           {table_.label,
-           "no column tells one person's rows apart. Add a column 'id' with a different value in each row"});
+           "no column distinguishes one person's rows from each other. Add a column 'id' with a different value in "
+           "each row"});
       return false;
     }
     const bool names_person =
@@ -367,8 +368,8 @@ Result<void> require_followed(const Source& source, const Ownership& ownership) 
     };
     if (std::ranges::any_of(ownership.owned(), follows)) continue;
     return fail(Code::invalid, "cli.draft.people", "--owner " + table.label_of(column),
-                "this column does not lead to an id or a unique column of a table of people, or none of its values is "
-                "there; name that table with --people");
+                "this column does not lead to an id or a unique column of a table of people, or none of its values "
+                "occurs in that table; name the table with --people");
   }
   return {};
 }

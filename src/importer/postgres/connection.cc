@@ -32,7 +32,7 @@ tl::unexpected<Error> statement_error(const PGconn* connection, const PGresult* 
   const std::string message =
       one_line(state.empty() ? PQerrorMessage(connection) : error_field(result, PG_DIAG_MESSAGE_PRIMARY));
   if (state.empty() || kind == "08" || kind == "40" || kind == "53" || kind == "57" || state == "55P03") {
-    return fail(Code::unavailable, "cli.postgres.lost", where, "the database stopped answering: " + message);
+    return fail(Code::unavailable, "cli.postgres.lost", where, "the database stopped responding: " + message);
   }
   // The message depends on the server's language, but the name of the function that raised it does not.
   if (error_field(result, PG_DIAG_SOURCE_FUNCTION) == "check_enable_rls") {
@@ -152,7 +152,8 @@ Result<std::vector<ResultColumn>> Connection::describe(const std::string& sql) {
   HF_CHECK(checked(PQprepare(handle_.get(), "", sql.c_str(), 0, nullptr)));
   HF_TRY(const Response response, checked(PQdescribePrepared(handle_.get(), "")));
   if (PQnparams(response.get()) > 0) {
-    return fail(Code::invalid, "cli.postgres.query", display_, "the query has a parameter such as $1; write its value");
+    return fail(Code::invalid, "cli.postgres.query", display_,
+                "the query has a parameter such as $1; replace it with its value");
   }
   std::vector<ResultColumn> columns;
   columns.reserve(static_cast<std::size_t>(PQnfields(response.get())));

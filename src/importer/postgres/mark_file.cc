@@ -85,8 +85,8 @@ tl::unexpected<Error> damaged_state(const std::string& path) {
 
 tl::unexpected<Error> state_error(const std::string& path, int number) {
   return fail(Code::unavailable, "cli.import.state", path,
-              "the import's state cannot be kept here: " + std::generic_category().message(number) +
-                  "; --state names another folder");
+              "the import's state cannot be saved here: " + std::generic_category().message(number) +
+                  "; choose another folder with --state");
 }
 
 void MarkFile::Unmap::operator()(Mark* marks) const { ::munmap(marks, bytes); }
@@ -190,8 +190,9 @@ Result<void> MarkFile::compact(const std::function<bool(const Mark&)>& keep) {
   };
   const Result<void> written = rewrite();
   if (written) return {};
-  return fail(Code::unavailable, "cli.import.state", path_,
-              "the import's state cannot be kept here: " + written.error().what + "; --state names another folder");
+  return fail(
+      Code::unavailable, "cli.import.state", path_,
+      "the import's state cannot be saved here: " + written.error().what + "; choose another folder with --state");
 }
 
 }  // namespace holdfast::importer::postgres

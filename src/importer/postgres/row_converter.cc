@@ -135,7 +135,9 @@ Result<Reading> choose_reading(const SourceColumn& column, const MappedColumn& t
     }
     if (reading->conversion == Conversion::local_time && !reader.writing().zone) {
       return fail(Code::invalid, "cli.import.timezone", reader.name(),
-                  described + ", so its zone is unknown; give it with --timezone, as UTC, +02:00 or Europe/Berlin");
+                  described +
+                      ", so its zone is unknown; specify it with --timezone, such as UTC, +02:00 or "
+                      "Europe/Berlin");
     }
     return *std::move(reading);
   }
@@ -362,7 +364,7 @@ std::vector<std::string> RowConverter::notes() const {
   std::vector<std::string> out;
   for (const Target& target : targets_) {
     if (target.truncated == 0) continue;
-    out.push_back(fmt::format("{}: {} microseconds, and Holdfast keeps milliseconds", target.mapped.reader.name(),
+    out.push_back(fmt::format("{}: {} microseconds, but Holdfast keeps only milliseconds", target.mapped.reader.name(),
                               counted(target.truncated, "time has", "times have")));
   }
   return out;

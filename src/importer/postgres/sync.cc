@@ -16,7 +16,7 @@ Error duplicate_row(bool is_keyed) {
 Error absent_subject(Absence absence) {
   if (absence == Absence::unknown) {
     return {Code::not_found, "vault.subject.unknown", "subject",
-            "nothing is stored on this subject, and --if-exists creates nobody"};
+            "this subject does not exist, and --if-exists does not create subjects"};
   }
   return {Code::conflict, "cli.import.doubtful", "subject",
           "this subject was either erased, or lost by a restore or an interrupted import. Delete the erased people at "
@@ -103,7 +103,7 @@ Result<ReadSummary> Sync::read(const std::function<bool(Chunk&&)>& take) {
   if (read && goes_on.value_or(false)) read = warn_of_large_objects(summary.remarks.warnings);
   if (!read) {
     summary.broken = std::move(read).error();
-    summary.broken->what += ". The import is incomplete; the same command continues it";
+    summary.broken->what += ". The import is incomplete; run the same command to continue it";
   }
   return summary;
 }

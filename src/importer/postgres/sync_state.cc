@@ -44,7 +44,7 @@ Result<void> require_history(const SyncOptions& options, const ServerBasis& basi
   return fail(Code::invalid, "cli.import.state.missing", std::filesystem::path(options.folder).parent_path().string(),
               "this folder has no state of an earlier import, and the server has erased people, whom the source could "
               "bring back. Nothing was imported. Name the earlier import's folder with --state, or pass --if-exists to "
-              "create nobody, or pass --first-run if the source has none of the erased people");
+              "create no subjects, or pass --first-run if the source contains none of the erased people");
 }
 
 Result<Descriptor> lock_folder(const std::string& folder, const std::function<void()>& on_wait) {

@@ -76,8 +76,8 @@ class TableRows {
     below_header_ = kind == Headers::Row::header;
     if (kind == Headers::Row::other) {
       failed_ = Error{Code::invalid, "cli.import.header", fmt::format("row {}", row.number),
-                      "this row names columns again, and not those of the first header: two tables were joined; import "
-                      "each in a file of its own"};
+                      "this row is a second header with different columns, so two tables were joined; import each from "
+                      "a separate file"};
     }
     return kind == Headers::Row::values;
   }
@@ -196,7 +196,7 @@ Result<ReadSummary> read_csv_chunks(const std::string& path, const agreement::Co
   if (rows.failed()) summary.broken = rows.failed();  // only of what can't be read twice: the rows before it were sent
   if (!rows.mapper()) {
     if (summary.broken) return tl::unexpected(*std::move(summary.broken));
-    return fail(Code::invalid, "cli.import.header", path, "the file is empty; its first row names the columns");
+    return fail(Code::invalid, "cli.import.header", path, "the file is empty; its first row must name the columns");
   }
   chunker.flush();
   const RowMapper& mapper = *rows.mapper();

@@ -30,7 +30,7 @@ std::string advise_on_format(FieldType type, const TimeFormat& format, std::stri
     return advise_on_date(type, cell, column);
   }
   const std::string right = written::format_of(cell, format.first());
-  return right.empty() ? right : fmt::format("--date-format \"FIELD={}\" reads it", right);
+  return right.empty() ? right : fmt::format("--date-format \"FIELD={}\" reads this format", right);
 }
 
 }  // namespace
@@ -62,7 +62,8 @@ Result<void> ColumnReader::set_formats(std::span<ColumnReader* const> columns,
                                    ((*found)->type_ == FieldType::date && (!format.is_time() || format.is_counted())));
     if (!fits) {
       return fail(Code::invalid, "cli.import.format", given,
-                  fmt::format("this format is for a {} field that is imported; name the field, not its column",
+                  fmt::format("this format needs a {} field that is being imported; give the name of the field, not of "
+                              "its column",
                               format.is_time() ? "time" : "date"));
     }
     (*found)->format_ = std::move(format);
@@ -113,13 +114,12 @@ Result<void> ColumnReader::check_intact(std::string_view cell, const TypedCell& 
                   "again from its source, formatted as text");
     case TypedCell::Kind::early_date:
       return fail(Code::invalid, "cli.import.date", "",
-                  "the cell holds a date before March 1900, which spreadsheet programs count differently, or none at "
-                  "all; write it as the text YYYY-MM-DD, or empty the cell");
+                  "the cell holds an invalid date, or a date before March 1900, which spreadsheet programs count "
+                  "differently; write it as the text YYYY-MM-DD, or empty the cell");
     case TypedCell::Kind::error:
       if (is_no_value(cell)) break;
       return fail(Code::invalid, "cli.import.formula", "",
-                  "the cell holds the error of a formula; correct it, or name the error with --null to read it as no "
-                  "value");
+                  "the cell holds a formula error; correct it, or name the error with --null to read it as no value");
     case TypedCell::Kind::uncomputed:
       return fail(Code::invalid, "cli.import.formula", "",
                   "the workbook stores no result for the cell's formula; open it in a spreadsheet, recalculate it, and "
@@ -143,7 +143,7 @@ Result<std::string> ColumnReader::read(std::string_view cell, const TypedCell& t
     // The number of a workbook does not depend on --decimal.
     if (typed.kind != TypedCell::Kind::date) return typed.value;
     return fail(Code::invalid, "cli.import.number", "",
-                "expected a number, and the cell holds a date; a spreadsheet turns entries such as 1.5 into dates, so "
+                "expected a number, but the cell holds a date; a spreadsheet turns entries such as 1.5 into dates, so "
                 "format the cell as a number and enter its value again");
   }
   if (format_) return read_formatted(shown);
@@ -177,14 +177,14 @@ Result<std::string> ColumnReader::read_formatted(std::string_view shown) const {
   if (!converted) {
     const std::string advice = advise_on_format(type_, format, shown, column);
     return fail(Code::invalid, "cli.import.format", "",
-                fmt::format("the cell is not written in the format given, or no such day exists{}{}",
+                fmt::format("the cell does not match the given format, or no such day exists{}{}",
                             advice.empty() ? "" : "; ", advice));
   }
   const std::uint64_t row = column.order_of(shape).against(format.first());
   if (row > 0 && shape.is_two_days) {
     return fail(Code::invalid, "cli.import.format", "",
-                fmt::format("this can be two days, and row {} of the column has day and month the other way round than "
-                            "the format given; give the other format, or fix that row",
+                fmt::format("this date is ambiguous, and row {} of the column has day and month in the opposite order "
+                            "to the given format; use the other format, or fix that row",
                             row));
   }
   return type_ == FieldType::time ? written::read_time(*converted, writing_.zone) : Result<std::string>(*converted);

@@ -57,8 +57,8 @@ Result<void> check_header(const std::vector<std::string>& header, char separator
   if (!other) return {};
   return fail(
       Code::invalid, "cli.import.separator", "",
-      fmt::format("the header is one column with {} in it, so that whole lines would become ids; --separator says "
-                  "what stands between the columns, and --subject names the column of the id alone",
+      fmt::format("the header is a single column that contains {}, so whole lines would become ids; specify the column "
+                  "separator with --separator, and the id column with --subject",
                   named(*other == separator ? ',' : *other)));
 }
 

@@ -55,8 +55,8 @@ Result<void> require_text(InputFile& file) {
   const std::string& path = file.path();
   if (is_open_document(head)) {
     return fail(Code::invalid, "cli.import.zipped", path,
-                "this is an OpenDocument workbook (.ods), which is not read; save the sheet as CSV UTF-8, or as .xlsx "
-                "for an import");
+                "this is an OpenDocument workbook (.ods), which is not supported; save the sheet as CSV UTF-8, or as "
+                ".xlsx for an import");
   }
   if (head.starts_with(kCompoundFileMagic)) {
     if (has_encrypted_package(file)) {
@@ -64,13 +64,13 @@ Result<void> require_text(InputFile& file) {
                   "this workbook is encrypted; open it, and save a copy without a password or a protection label");
     }
     return fail(Code::invalid, "cli.import.zipped", path,
-                "this is a workbook in the old Excel format (.xls), which is not read; save the sheet as CSV UTF-8, or "
-                "as .xlsx for an import");
+                "this is a workbook in the old Excel format (.xls), which is not supported; save the sheet as CSV "
+                "UTF-8, or as .xlsx for an import");
   }
   const auto has_entry = [head](std::string_view name) { return head.find(name) != std::string_view::npos; };
   if (head.starts_with(kZipMagic) && (has_entry("xl/work") || has_entry("[Content_Types].xml"))) {
     return fail(Code::invalid, "cli.import.zipped", path,
-                "this is a spreadsheet's workbook, and text is expected here; save the sheet as CSV UTF-8");
+                "expected a text file, but this is a spreadsheet workbook; save the sheet as CSV UTF-8");
   }
   const bool is_tar = has_at(head, 257, "ustar") && has_at(head, 99, {"\0", 1});
   if (head.starts_with(kZipMagic) || head.starts_with("7z\xBC\xAF") || is_tar) {
@@ -78,11 +78,11 @@ Result<void> require_text(InputFile& file) {
   }
   if (const std::string_view program = decompressor_of(head); !program.empty()) {
     return fail(Code::invalid, "cli.import.zipped", path,
-                fmt::format("this is compressed in a way that is not read; decompress it with {} first", program));
+                fmt::format("this compression format is not supported; decompress it with {} first", program));
   }
   if (head.starts_with("PAR1\x15")) {
     return fail(Code::invalid, "cli.import.zipped", path,
-                "this is a Parquet file, which is not read; export the table as CSV or JSON");
+                "this is a Parquet file, which is not supported; export the table as CSV or JSON");
   }
   return {};
 }

@@ -136,7 +136,7 @@ Result<std::vector<std::string>> read_header(const std::string& path, const Mapp
                 "the first row holds values; add a row that names the columns");
   }
   if (!header.empty()) return header;
-  return fail(Code::invalid, "cli.import.header", path, "the file is empty; its first row names the columns");
+  return fail(Code::invalid, "cli.import.header", path, "the file is empty; its first row must name the columns");
 }
 
 }  // namespace holdfast::importer

@@ -33,8 +33,8 @@ Result<void> take_id_line(std::string_view line, std::uint64_t number, const std
   // A table's rows would be taken for the ids of people who are not there, and everybody in it would be skipped.
   if (ids_alone && line.find_first_of(kCellSeparators) != std::string_view::npos) {
     return fail(Code::invalid, "cli.list.table", path + ":" + std::to_string(number),
-                "there is more than an id in this line; give a file with the ids alone, one a line (of a table: cut "
-                "-d, -f1). An id that has such a sign in it stands in quotes: \"a,b\"");
+                "this line contains more than an id; use a file with one id per line (from a table: cut -d, -f1). Put "
+                "an id that contains a separator in quotes: \"a,b\"");
   }
   IdLine out{number, {}};
   append_json_string(out.json, line);

@@ -19,8 +19,8 @@ void HiddenCharacters::add(std::string_view id, std::uint64_t row) {
 void HiddenCharacters::add_note(std::vector<std::string>& notes) const {
   if (ids_ == 0) return;
   notes.push_back(
-      fmt::format("subject: {} invisible or no-break characters, first in row {}. Each was read as it looks, unless a "
-                  "subject is stored under its exact spelling",
+      fmt::format("subject: {} invisible or no-break characters, first in row {}. Each was read as it is displayed, "
+                  "unless a subject is stored under its exact spelling",
                   counted(ids_, "id has", "ids have"), first_row_));
 }
 

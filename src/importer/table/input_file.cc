@@ -99,7 +99,7 @@ Result<void> InputFile::read_stored(std::string& out) {
   if (!file_->bad()) return {};
   return fail(
       Code::unavailable, "file.unreadable", path_,
-      "the file cannot be read any further, since the disk failed or it is none; only the rows before were sent");
+      "reading failed, because of a disk error or because this is not a regular file; only the earlier rows were sent");
 }
 
 /// A gzip file is a series of members (RFC 1952, section 2.2). zlib checks the CRC and the length of each.

@@ -88,7 +88,7 @@ Result<JsonMapper> JsonMapper::create(const agreement::Collection& collection, c
 Result<void> JsonMapper::add_field(const agreement::Field& field, const std::string& path,
                                    const MappingOptions& options) {
   if (std::ranges::any_of(targets_, [&field](const Target& each) { return each.reader.name() == field.name; })) {
-    return fail(Code::invalid, "cli.import.field", field.name, "two members are to become this field; take one");
+    return fail(Code::invalid, "cli.import.field", field.name, "two members are mapped to this field; choose one");
   }
   const bool converts = selects_ || has_option_for(field.type, options.writing);
   targets_.push_back({normal_json_path(path), {field.name, field.type, options.writing}, false, selects_, converts});
@@ -123,7 +123,7 @@ std::vector<JsonMapper::Found> JsonMapper::find_values(std::string_view row, std
       faults.push_back({Code::invalid, "cli.import.json", target.reader.name(), "the row has this member twice"});
     } else if (target.is_id && (match.count == 0 || match.value == "null")) {
       faults.push_back({Code::invalid, "cli.import.empty", target.reader.name(),
-                        fmt::format("the row has no value for {}, and this cannot be left out", target.path)});
+                        fmt::format("the row has no value for {}, which is required", target.path)});
     } else if (match.count == 1) {
       out.push_back({&target, match.value});
     }
@@ -173,8 +173,8 @@ Error JsonMapper::no_such_member(const Target& target) const {
           fmt::format("no row has such a member{}; the rows have {}. A nested member is written as address.zip or "
                       "emails[0]{}",
                       did_you_mean(target.path, names), list_names(members_),
-                      target.is_id ? ". If the rows are an array within an object, take them out first, as with jq -c "
-                                     "'.users[]'"
+                      target.is_id ? ". If the rows are an array within an object, extract them first, for example "
+                                     "with jq -c '.users[]'"
                                    : "")};
 }
 

@@ -48,20 +48,20 @@ Result<void> JsonRows::feed(std::string_view text) {
   for (const char c : text) {
     if (ended_ && !is_space(c)) {
       return fail(Code::invalid, "cli.import.json", fmt::format("line {}", line_),
-                  "something stands behind the end of the JSON array; only its elements were sent");
+                  "there is data after the end of the JSON array; only the array's elements were sent");
     }
     take(c);
     if (c == '\n') ++line_;
   }
   if (value_.size() <= kValueBytesMax) return {};
   return fail(Code::invalid, "cli.import.json", fmt::format("line {}", value_line_),
-              "the value that begins here does not end within 2 MiB; only what is before it was sent");
+              "the value that begins here does not end within 2 MiB; only the rows before it were sent");
 }
 
 Result<void> JsonRows::finish() const {
   if (!in_value_ && (!array_ || ended_)) return {};
   return fail(Code::invalid, "cli.import.json", fmt::format("line {}", in_value_ ? value_line_ : line_),
-              "the file ends within a JSON value; only what is before it was sent");
+              "the file ends within a JSON value; only the rows before it were sent");
 }
 
 void JsonRows::end_value() {

@@ -74,8 +74,8 @@ std::string how_to_pass_over(const agreement::Collection& collection, const std:
     if (!column.empty() && find_field(collection, column)) fitting.push_back(column);
   }
   const std::string only =
-      fitting.empty() ? "" : fmt::format("--only {} passes over the others; ", fmt::join(fitting, ","));
-  return "; " + only + "--map FIELD=COLUMN says which columns to take";
+      fitting.empty() ? "" : fmt::format("--only {} skips the others; ", fmt::join(fitting, ","));
+  return "; " + only + "--map FIELD=COLUMN selects the columns to import";
 }
 
 Result<Pairs> pairs_by_name(const agreement::Collection& collection, const std::vector<std::string>& header,
@@ -110,7 +110,7 @@ constexpr std::size_t kVersionBytesMax = 4;  ///< "12.0" may be one
 
 Error total() {
   return {Code::invalid, "cli.import.total", "",
-          "this row is a table's total or a note, not a subject; if it is one, import it in a file of its own"};
+          "this row looks like a table's total or a note; if it is a subject, import it from a separate file"};
 }
 
 /// As of a person, not of a key: letters alone.
@@ -163,7 +163,7 @@ void append_csv_cell(std::string& out, std::string_view cell) {
   out.resize(start + csv_write2(out.data() + start, most, cell.data(), cell.size(), '"'));
 }
 
-Error row_too_large() { return {Code::invalid, "record.large", "", "one row is at most 1 MiB"}; }
+Error row_too_large() { return {Code::invalid, "record.large", "", "a row may have at most 1 MiB"}; }
 
 bool is_birth(const agreement::Field& field) {
   return field.type == FieldType::date && field.category.starts_with("user.demographic.date_of_birth");
@@ -184,7 +184,7 @@ Result<RowMapper> RowMapper::create(const agreement::Collection& collection, con
   for (const auto& [field, column] : pairs) {
     const auto same = [name = field->name](const Target& each) { return each.reader.name() == name; };
     if (std::ranges::any_of(mapper.targets_, same)) {
-      return fail(Code::invalid, "cli.import.field", field->name, "two columns are to become this field; take one");
+      return fail(Code::invalid, "cli.import.field", field->name, "two columns are mapped to this field; choose one");
     }
     mapper.targets_.push_back(
         {.column = column,
@@ -285,7 +285,7 @@ std::vector<Error> RowMapper::append(const TableRow& row, std::string& out) {
   const auto is_empty = [](const std::string& cell) { return cell.empty(); };
   if (cells.size() < width_ || !std::ranges::all_of(cells.subspan(width_), is_empty)) {
     return {{Code::invalid, "cli.import.width", "",
-             fmt::format("the row has {} cells and the header {}; is a quote or a separator missing?", cells.size(),
+             fmt::format("the row has {} cells, but the header has {}; check for a missing quote or separator", cells.size(),
                          width_)}};
   }
   if (is_sum(row)) return {with_field(total(), "subject")};
@@ -351,21 +351,22 @@ Result<std::string> RowMapper::read_name(const Target& target, std::string_view 
   const std::string shown = disclosure::visible_id(cell);
   const auto& nothing = writing_.nothing;
   if (shown.empty() || (nothing && std::ranges::find(*nothing, shown) != nothing->end())) {
-    return fail(Code::invalid, "cli.import.empty", "", "the cell is empty, and this cannot be left out");
+    return fail(Code::invalid, "cli.import.empty", "", "the cell is empty, but a value is required");
   }
   if (!nothing && (is_nothing(shown) || is_mark(shown))) {
     return fail(Code::invalid, "cli.import.empty", "",
-                "the cell has a word or a sign for no value, and this cannot be left out; if it is a name all the "
-                "same, --null says "
-                "which other words stand for no value");
+                "the cell holds a placeholder for no value, but a value is required; if it is a real id or key, use "
+                "--null to list the words that do mean no value");
   }
   if (is_spreadsheet_damage(shown)) {
     return fail(Code::invalid, "cli.import.rounded", "",
-                "a spreadsheet rounded this number, so that many have one name; take it from where the table was made");
+                "a spreadsheet rounded this number, so different ids or keys may have become equal; take it from the "
+                "table's original source");
   }
   if (is_formula_error(shown) || shown == "undefined" || shown == "[object Object]") {
     return fail(Code::invalid, "cli.import.formula", "",
-                "this is what a formula or a program left that failed, and no name: many rows would have the same one");
+                "the cell holds an error value from a formula or a program, not an id or key; many rows could have the "
+                "same value");
   }
   if (&target == &targets_.front() && any_row_ && (is_total(shown) || is_note(shown))) return tl::unexpected(total());
   return std::string(cell);

@@ -178,7 +178,7 @@ TEST(RowMapper, names_of_columns_are_read_as_people_write_them) {
   EXPECT_NE(mapped({"subject", "email"}, {"1", "x", "", "y"}, {}).find("[cli.import.width]"), std::string::npos);
   EXPECT_NE(mapped({"subject", "Email", "email"}, {"1", "x", "y"}, {}).find("[cli.import.field]"), std::string::npos);
   const std::string told = mapped({"subject", "email", "phone", "active"}, {"1", "x", "y", "1"}, {});
-  EXPECT_NE(told.find("--only email,active passes over the others"), std::string::npos) << told;
+  EXPECT_NE(told.find("--only email,active skips the others"), std::string::npos) << told;
   MappingOptions options;
   options.only = {"email", "active"};
   EXPECT_EQ(mapped({"subject", "email", "phone", "active"}, {"1", "x", "y", "1"}, options),
@@ -349,12 +349,12 @@ TEST_F(Chunks, seconds_are_no_milliseconds) {
   options.formats = {"at=unix-ms"};
   ASSERT_TRUE(read("subject,at\n1,1764583200\n", options));
   ASSERT_EQ(chunks_[0].problems.size(), 1u);
-  EXPECT_NE(chunks_[0].problems[0].detail.find("at=unix reads"), std::string::npos) << chunks_[0].problems[0].detail;
+  EXPECT_NE(chunks_[0].problems[0].detail.find("at=unix to read"), std::string::npos) << chunks_[0].problems[0].detail;
   EXPECT_EQ(sent("subject,at\n1,1764583200\n2,1764583200000\n", options), "subject,at\n2,2025-12-01T10:00:00.000Z\n")
       << "also where others of the column are milliseconds";
   options.formats = {"at=unix"};
   ASSERT_TRUE(read("subject,at\n1,1764583200000\n", options));
-  EXPECT_NE(chunks_[0].problems[0].detail.find("at=unix-ms reads"), std::string::npos) << chunks_[0].problems[0].detail;
+  EXPECT_NE(chunks_[0].problems[0].detail.find("at=unix-ms to read"), std::string::npos) << chunks_[0].problems[0].detail;
 }
 
 TEST_F(Chunks, what_databases_write_with_tabs_is_read_with_its_backslashes) {
@@ -525,7 +525,7 @@ TEST_F(Chunks, texts_are_read_in_the_encoding_that_they_show) {
   options.encoding = "windows-1252";
   EXPECT_EQ(sent("subject,email\n1,Zo\xEB\n", options), clean);
   EXPECT_EQ(sent("\xEF\xBB\xBF" + clean, options), clean) << "a mark says what the file is";
-  EXPECT_NE(sent(clean, options).find("leave --encoding out"), std::string::npos);
+  EXPECT_NE(sent(clean, options).find("omit --encoding"), std::string::npos);
   options.encoding = "nonsense";
   EXPECT_NE(sent(clean, options).find("[cli.import.encoding]"), std::string::npos);
 }
@@ -620,7 +620,7 @@ TEST_F(Chunks, dates_that_pandas_counts_in_json_are_read) {
   for (const char* as_it_is : {R"({"birthdate":null})", R"({"birthdate":"1990-04-01"})", R"({"tags":["birthdate",5]})",
                                "{", R"({"birthdate")", R"({"birthdate":)", R"({"birthdate":]})", "", "7", R"({"a\)"})
     EXPECT_EQ(converted(as_it_is, formats), as_it_is);
-  EXPECT_NE(converted(R"({"at":1797847200})", formats).find("at=unix reads"), std::string::npos);
+  EXPECT_NE(converted(R"({"at":1797847200})", formats).find("at=unix to read"), std::string::npos);
   EXPECT_EQ(converted(R"({"birthdate":"1.4.1990"})", {"birthdate=D.M.YYYY"}), R"({"birthdate":"1990-04-01"})");
   EXPECT_NE(converted("{}", {"email=unix"}).find("[cli.import.format]"), std::string::npos);
   ASSERT_TRUE(write_file(path_, "{\"subject\":\"1\",\"at\":5000000000}\n{\"subject\":\"2\",\"at\":1797847200000}\n"));
@@ -716,7 +716,7 @@ TEST(RowMapper, a_format_that_lacks_a_part_is_told_with_it) {
   MappingOptions options;
   options.formats = {"at=M/D/YYYY h:mm"};
   const std::string told = mapped({"subject", "at"}, {"1", "12/21/2026 10:05 PM"}, options);
-  EXPECT_NE(told.find("--date-format \"at=M/D/YYYY h:mm a\" reads it"), std::string::npos) << told;
+  EXPECT_NE(told.find("--date-format \"at=M/D/YYYY h:mm a\" reads this format"), std::string::npos) << told;
   options.formats = {"birthdate=D/M/YYYY"};
   const std::string other = mapped({"subject", "birthdate"}, {"1", "1990-04-01"}, options);
   EXPECT_EQ(other.find("--date-format"), std::string::npos) << "no one format reads such a column: " << other;

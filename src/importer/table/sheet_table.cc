@@ -38,7 +38,7 @@ class SheetTable final : public Table {
         choices, [&](const SheetTop& top) { return folded(workbook_.sheets[top.sheet].name) == folded(collection); });
     if (choices.empty() || (choices.size() > 1 && named == choices.end())) {
       return fail(Code::invalid, "cli.import.sheet", archive_.path(),
-                  fmt::format("{}; --sheet NAME says which one to import: {}",
+                  fmt::format("{}; choose one with --sheet NAME: {}",
                               filled.empty()    ? "no visible sheet has a value"
                               : fitting.empty() ? "the workbook has several sheets, and none has the subject's column, "
                                                   "which --subject names"
@@ -112,7 +112,7 @@ class SheetTable final : public Table {
     if (counts_.text_formulas > 0) out.notes.push_back(note_on_text_formulas(counts_.text_formulas));
     if (filled_cells_ > 0) {
       out.notes.push_back(
-          fmt::format("merged cells gave their value to each of their rows; cells filled: {}", filled_cells_));
+          fmt::format("the values of merged cells were copied to each of their rows; cells filled: {}", filled_cells_));
     }
     if (row_under_wide_name_ > 0) {
       out.warnings.push_back(

@@ -202,7 +202,7 @@ Result<void> TextFile::find_encoding(const std::string& given) {
   if (decoder_) return {};
   return fail(
       Code::invalid, "cli.import.encoding", encoding_,
-      "no such encoding is known here; expected a name such as utf-8, windows-1252 or iso-8859-2 (iconv -l has all)");
+      "unknown encoding; expected a name such as utf-8, windows-1252 or iso-8859-2 (iconv -l lists them all)");
 }
 
 /// All of it, then from its begin.
@@ -210,7 +210,7 @@ Result<void> TextFile::look_through(const std::string& given) {
   const bool code_page = decoder_ && !encoding_.starts_with("UTF-");
   if (code_page && is_mostly_utf8(path_)) {
     return fail(Code::invalid, "cli.import.encoding", path_,
-                fmt::format("this file is UTF-8, and {} would make other letters of it; leave --encoding out", given));
+                fmt::format("this file is UTF-8, and reading it as {} would garble its letters; omit --encoding", given));
   }
   for (bool more = true; more;) {
     const auto piece = next();
@@ -246,7 +246,7 @@ Error TextFile::not_in_encoding() const {
   if (decoder_) {
     return {Code::invalid, "cli.import.encoding", place,
             fmt::format(
-                "here the file is not {}; save it as UTF-8 (Excel: CSV UTF-8), or name its encoding with --encoding",
+                "this line is not valid {}; save the file as UTF-8 (Excel: CSV UTF-8), or name its encoding with --encoding",
                 encoding_)};
   }
   Letters letters;
@@ -254,13 +254,13 @@ Error TextFile::not_in_encoding() const {
   letters.count(raw_);
   if (letters.mostly_utf8()) {
     return {Code::invalid, "cli.import.encoding", place,
-            "the file is UTF-8, but not here: it was put together of two encodings, or damaged; mend this line"};
+            "the file is mostly UTF-8, but this line is not: the file mixes two encodings, or is damaged; fix this line"};
   }
   const std::string readings = readings_of(raw_);
   return {Code::invalid, "cli.import.encoding", place,
           "the file is not UTF-8; save it as UTF-8 (Excel: CSV UTF-8), or name its encoding" +
-              (readings.empty() ? ", as iconv -l has it: --encoding NAME"
-                                : ". Its letters from here on show which is right: " + readings)};
+              (readings.empty() ? ", as iconv -l lists it: --encoding NAME"
+                                : ". Choose the one that shows the right letters: " + readings)};
 }
 
 Result<std::string_view> TextFile::next() {

@@ -170,13 +170,12 @@ class TextTable final : public Table {
     }
     if (literal_) {
       return {Code::invalid, "cli.import.csv", std::move(where),
-              "a backslash stands here where databases write none; only the rows before it were sent. Export the "
-              "table as CSV, from PostgreSQL with format csv"};
+              "this row has a backslash escape that databases do not write; only the rows before it were sent. Export "
+              "the table as CSV (in PostgreSQL, with format csv)"};
     }
     return {Code::invalid, "cli.import.csv", std::move(where),
-            "this is not CSV as RFC 4180 has it: a quote is not closed, or one within a cell is not written twice, as "
-            "\"\"; only the rows before it were sent. If quotes are ordinary characters in this file, give --quotes "
-            "literal"};
+            "this is not valid CSV (RFC 4180): a quote is not closed, or a quote within a cell is not doubled as \"\"; "
+            "only the rows before it were sent. If quotes are ordinary characters in this file, give --quotes literal"};
   }
 
   const std::string path_;
@@ -198,14 +197,14 @@ Result<std::unique_ptr<Table>> open_text_table(InputFile file, const MappingOpti
   HF_TRY(PreviewedText text, PreviewedText::open(std::move(file), options.encoding));
   if (is_json(text.head())) {
     return fail(Code::invalid, "cli.import.csv", path,
-                "this begins with a JSON object, and no table does; rows of NDJSON are imported with --format ndjson");
+                "the file begins with a JSON object, so it is not a table; import NDJSON with --format ndjson");
   }
   if (is_markup(text.head())) {
     return fail(Code::invalid, "cli.import.csv", path,
-                "this is HTML or XML, whatever its name says; open it in a spreadsheet, and save it as .xlsx or CSV");
+                "this is HTML or XML, regardless of its file name; open it in a spreadsheet, and save it as .xlsx or CSV");
   }
   if (!options.sheet.empty()) {
-    return fail(Code::invalid, "cli.import.sheet", path, "this is a text file, which has no sheets; leave --sheet out");
+    return fail(Code::invalid, "cli.import.sheet", path, "this is a text file, which has no sheets; omit --sheet");
   }
   constexpr std::size_t kFirstRowsBytes = 256u << 10;
   HF_TRY(const Dialect dialect, find_dialect(text.head().substr(0, kFirstRowsBytes), options));

@@ -181,11 +181,11 @@ Result<Workbook> Workbook::load(XmlArchive& archive) {
   const std::string main = package.part_of("officeDocument");
   if (main.empty()) {
     return fail(Code::invalid, "cli.import.zipped", archive.path(),
-                "this is a zip archive and no .xlsx workbook; unpack it first");
+                "this is a zip archive, not an .xlsx workbook; unpack it first");
   }
   if (main.ends_with(".bin")) {
     return fail(Code::invalid, "cli.import.zipped", archive.path(),
-                "this is a binary workbook (.xlsb), which is not read; save it as .xlsx");
+                "this is a binary workbook (.xlsb), which is not supported; save it as .xlsx");
   }
   HF_CHECK(parts.load(archive, main));
   Workbook out;

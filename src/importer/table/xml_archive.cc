@@ -136,7 +136,7 @@ Result<void> XmlArchive::parse(const std::string& part, XmlHandler& handler) {
     const double share = static_cast<double>(expanded) / static_cast<double>(std::max<zip_uint64_t>(stat.size, 1));
     read_bytes_ = static_cast<std::uint64_t>(share * static_cast<double>(size_));
     if (!parser.feed({buffer.data(), static_cast<std::size_t>(count)}) && !handler.is_done()) {
-      return tl::unexpected(damaged("a part is not the XML that a workbook has"));
+      return tl::unexpected(damaged("a part is not valid workbook XML"));
     }
   }
   return {};

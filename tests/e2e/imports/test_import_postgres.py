@@ -367,7 +367,7 @@ def test_an_interrupted_import_continues(job, how):
         else:
             job.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'holdfast'")
         _, err = process.communicate(timeout=HANG_SECONDS)
-    assert process.returncode == (-signal.SIGINT if how == "signal" else 3) and "the same command continues it" in err, err
+    assert process.returncode == (-signal.SIGINT if how == "signal" else 3) and "run the same command to continue it" in err, err
     job.erase(f"{how}1")
     summary = job.run(*again)
     assert summary["rejected"] == 0 and 0 < summary["accepted"] < 1800 and summary["erased"] > 0 and summary["source"]["counts_match"]

@@ -118,7 +118,7 @@ def test_any_server_answers_and_a_kill_costs_one_retry(servers):
     assert disclose(other.client("bytedance"), "account", "una").code == "flow.party", "the leader knows who calls"
     follower.cli("key", "rotate-root", profile="oracle")
     dead = listed(follower)[leader.dir]["id"]
-    assert "this server runs" in run("store", "forget", dead, "--dir", other.dir, check=False).stderr
+    assert "this server is running" in run("store", "forget", dead, "--dir", other.dir, check=False).stderr
 
     assert read_after_kill(leader, follower, "/v1/flows/account/subjects/una")[1] == 1
     assert deposit(other).headers["Holdfast-Receipt"] == first.headers["Holdfast-Receipt"]

@@ -66,7 +66,7 @@ def test_a_store_that_is_moved_away_under_the_server_is_told_with_where_it_is(ho
     part.rename(aside)
     holdfast.wait_for(lambda: holdfast.client().call("GET", "/readyz").status == 503)
     answer = holdfast.client().call("GET", "/readyz")
-    assert answer.code == "storage.file.gone" and f"it lies at {aside}; move it back" in answer.json()["detail"]
+    assert answer.code == "storage.file.gone" and f"it was moved to {aside}; move it back" in answer.json()["detail"]
     assert "Retry-After" not in answer.headers
     assert str(aside) in status(holdfast)["not-ready"]
     assert re.search(f"BAD +server .*{aside}", run("doctor", "--dir", holdfast.dir, check=False).stdout)

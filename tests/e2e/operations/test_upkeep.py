@@ -81,7 +81,7 @@ def test_a_backup_that_is_refused_is_not_said_to_be_taken(holdfast):
         # Nothing here gets better by trying again.
         assert answer.status in (400, 409) and answer.code.startswith("storage."), answer.body
         assert "Retry-After" not in answer.headers
-    assert answer.code == "storage.place" and "name another place" in answer.json()["detail"]
+    assert answer.code == "storage.place" and "choose another location" in answer.json()["detail"]
     assert json.loads(oracle.call("GET", "/v1/status").body)["log"]["entries"] == before
 
 
@@ -140,7 +140,7 @@ def test_a_backup_that_lacks_the_end_of_the_evidence_is_not_restored(holdfast):
     for change in (lambda: journal.write_bytes(whole[:4096]), journal.unlink, (folder / "b/log/FILES").unlink):
         change()
         told = run("restore", folder / "b", "--keys", folder / "k", "--to", folder / "to", check=False)
-        assert told.returncode in (1, 5) and "take another one" in told.stderr, told.stderr
+        assert told.returncode in (1, 5) and "use another backup" in told.stderr, told.stderr
         assert not (folder / "to").exists()
 
 
