@@ -8,6 +8,7 @@
 
 #include "base/plain.h"
 #include "cli/frame/command.h"
+#include "cli/frame/json_access.h"
 #include "trustee/write/rows.h"
 
 namespace holdfast::cli {
@@ -183,35 +184,27 @@ Result<void> Sum::add_answer(const importer::Chunk& chunk, const std::string& bo
   boost::system::error_code wrong;
   const json::value parsed = json::parse(body, wrong);
   const json::object* object = wrong ? nullptr : parsed.if_object();
-  const auto number = [](const json::object& from, std::string_view name) -> std::uint64_t {
-    const json::value* value = from.if_contains(name);
-    return value && value->is_int64() && value->get_int64() >= 0 ? static_cast<std::uint64_t>(value->get_int64()) : 0;
-  };
-  const auto text = [](const json::object& from, std::string_view name) -> std::string {
-    const json::value* value = from.if_contains(name);
-    return value && value->is_string() ? std::string(value->get_string()) : std::string();
-  };
   if (!object) {
     return fail(Code::corrupt, "cli.import.answer", "", "the server's answer is not JSON; is this a Holdfast server?");
   }
-  accepted += number(*object, "accepted");
-  unchanged += number(*object, "unchanged");
-  rejected += number(*object, "rejected");
-  refused += number(*object, "rejected");
-  created += number(*object, "created");
-  changed += number(*object, "changed");
-  replaced += number(*object, "replaced");
-  emptied += number(*object, "emptied");
-  without_values += number(*object, "without_values");
+  accepted += json_count(*object, "accepted");
+  unchanged += json_count(*object, "unchanged");
+  rejected += json_count(*object, "rejected");
+  refused += json_count(*object, "rejected");
+  created += json_count(*object, "created");
+  changed += json_count(*object, "changed");
+  replaced += json_count(*object, "replaced");
+  emptied += json_count(*object, "emptied");
+  without_values += json_count(*object, "without_values");
   const json::value* errors = object->if_contains("errors");
   if (!errors || !errors->is_array()) return {};
   for (const json::value& each : errors->get_array()) {
     const json::object* error = each.if_object();
     if (!error) continue;
-    const std::uint64_t line = number(*error, "line");
+    const std::uint64_t line = json_count(*error, "line");
     const auto index = chunk.ctids.empty() ? std::nullopt : chunk.index_of(line);
-    add({chunk.row_of(line), text(*error, "field"), text(*error, "code"), by_rows(chunk, text(*error, "detail")),
-         index ? chunk.ctids[*index] : 0});
+    add({chunk.row_of(line), json_string(*error, "field"), json_string(*error, "code"),
+         by_rows(chunk, json_string(*error, "detail")), index ? chunk.ctids[*index] : 0});
   }
   return {};
 }

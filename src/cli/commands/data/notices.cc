@@ -6,9 +6,9 @@
 
 #include "base/plain.h"
 #include "cli/commands/groups.h"
-#include "cli/commands/orders/order_counter.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
+#include "cli/frame/json_access.h"
 
 namespace holdfast::cli {
 namespace {
@@ -20,11 +20,6 @@ struct NoticeOptions {
   ClientOptions client;
 };
 
-std::uint64_t count_in(const json::object& members, std::string_view name) {
-  const json::value* const value = members.if_contains(name);
-  return value && value->is_int64() ? static_cast<std::uint64_t>(value->get_int64()) : 0;
-}
-
 void print_notices(const json::object& told) {
   const json::value* const listed = told.if_contains("notices");
   if (!listed || !listed->is_array() || listed->get_array().empty()) return print_line("no notice waits");
@@ -33,20 +28,20 @@ void print_notices(const json::object& told) {
   for (const json::value& each : listed->get_array()) {
     const json::object* const notice = each.if_object();
     if (!notice) continue;
-    last = count_in(*notice, "notice");
-    print_line(to_plain(fmt::format("{:>10}  {:22}  {:.19}  {:.19}", last, text_in(*notice, "pseudonym"),
-                                    text_in(*notice, "erased"), text_in(*notice, "due"))));
+    last = json_count(*notice, "notice");
+    print_line(to_plain(fmt::format("{:>10}  {:22}  {:.19}  {:.19}", last, json_string(*notice, "pseudonym"),
+                                    json_string(*notice, "erased"), json_string(*notice, "due"))));
   }
   print_line(fmt::format("{} of {}. Erase your copies of these people, then: holdfast notices acknowledge {} --as {}",
-                         listed->get_array().size(), counted(count_in(told, "waiting"), "notice", "notices"), last,
-                         shell_word(to_plain(text_in(told, "party")))));
+                         listed->get_array().size(), counted(json_count(told, "waiting"), "notice", "notices"), last,
+                         shell_word(json_text(told, "party"))));
 }
 
 void print_acknowledged(const json::object& told) {
-  const std::uint64_t count = count_in(told, "acknowledged");
+  const std::uint64_t count = json_count(told, "acknowledged");
   print_line(count == 0 ? "no notice waits up to this number"
                         : fmt::format("{} acknowledged; receipt {}", counted(count, "notice", "notices"),
-                                      count_in(told, "receipt")));
+                                      json_count(told, "receipt")));
 }
 
 Result<int> call_notices(const ClientOptions& options, const std::string& method, const std::string& path, bool as_json,

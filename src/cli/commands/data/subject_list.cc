@@ -13,6 +13,7 @@
 #include "cli/commands/data/subject_misses.h"
 #include "cli/frame/command.h"
 #include "cli/frame/interruption.h"
+#include "cli/frame/json_access.h"
 #include "cli/frame/progress.h"
 #include "vault/vault.h"
 
@@ -20,12 +21,6 @@ namespace holdfast::cli {
 namespace {
 
 namespace json = boost::json;
-
-/// The string `name` of `value`; empty if there is none.
-std::string_view string_member(const json::value* value, std::string_view name) {
-  const json::value* const member = value && value->is_object() ? value->get_object().if_contains(name) : nullptr;
-  return member && member->is_string() ? std::string_view(member->get_string()) : std::string_view();
-}
 
 /// Sends a list's lines in requests, prints the answers and counts them.
 class ListSender {
@@ -131,9 +126,9 @@ class ListSender {
     json::value parsed = json::parse(answer, wrong);
     json::object* const object = wrong ? nullptr : parsed.if_object();
     const json::value* const error = object ? object->if_contains("error") : nullptr;
-    const std::string_view code = string_member(error, "code"), subject = string_member(&parsed, "subject");
+    const std::string code = json_string(error, "code"), subject = json_string(parsed, "subject");
     const bool good = object && !error;
-    ++(good ? answers_.good : answers_.failed[std::string(code)]);
+    ++(good ? answers_.good : answers_.failed[code]);
     const json::value* const held = object ? object->if_contains("held") : nullptr;
     const bool lacks_records = held && *held == json::value(false);
     if (lacks_records) ++answers_.without_records;
@@ -142,7 +137,7 @@ class ListSender {
       ++settled_;
       const json::value* const doubt = object->if_contains("doubt");
       misses_.add(
-          {number, subject, good && !lacks_records, string_member(doubt, "detail"), string_member(doubt, "held_as")});
+          {number, subject, good && !lacks_records, json_string(doubt, "detail"), json_string(doubt, "held_as")});
     }
     if (!object || !object->contains("line")) return answer;
     (*object)["line"] = number;

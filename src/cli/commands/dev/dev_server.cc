@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "cli/frame/json_access.h"
 #include "config/rules_folder.h"
 
 namespace holdfast::cli {
@@ -36,25 +37,21 @@ void ServerLog::tell(std::string_view line) {
   boost::system::error_code wrong;
   const json::value parsed = json::parse(line, wrong);
   const json::object* entry = wrong ? nullptr : parsed.if_object();
-  const auto text = [](const json::object& from, std::string_view name) -> std::string {
-    const json::value* value = from.if_contains(name);
-    return value && value->is_string() ? std::string(value->get_string()) : std::string();
-  };
   const json::value* error = entry ? entry->if_contains("error") : nullptr;
   if (!ready_) {
     const bool whole = error && error->is_object();
-    last_ = whole ? LastWords{text(error->get_object(), "where"), text(error->get_object(), "detail")}
+    last_ = whole ? LastWords{json_string(error, "where"), json_string(error, "detail")}
                   : LastWords{"", std::string(line)};
     return;
   }
   if (as_json_ || !entry) {
     fmt::print(stderr, "{}\n", line);
-  } else if (text(*entry, "event") != "request") {
-    fmt::print(stderr, "{}: {}\n", text(*entry, "event"), text(*entry, "what"));
-  } else if (const std::string route = text(*entry, "route"); route != "/v1/agreement") {  // which is us
+  } else if (json_string(*entry, "event") != "request") {
+    fmt::print(stderr, "{}: {}\n", json_string(*entry, "event"), json_string(*entry, "what"));
+  } else if (const std::string route = json_string(*entry, "route"); route != "/v1/agreement") {  // which is us
     const json::value* status = entry->if_contains("status");
-    const std::string code = text(*entry, "code");
-    fmt::print(stderr, "{} {} by {}: {}{}\n", text(*entry, "method"), route, text(*entry, "party"),
+    const std::string code = json_string(*entry, "code");
+    fmt::print(stderr, "{} {} by {}: {}{}\n", json_string(*entry, "method"), route, json_string(*entry, "party"),
                status ? json::serialize(*status) : "", code.empty() ? "" : " " + code);
   }
 }

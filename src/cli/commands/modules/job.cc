@@ -10,6 +10,7 @@
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
+#include "cli/frame/json_access.h"
 #include "cli/frame/progress.h"
 
 namespace holdfast::cli {
@@ -26,17 +27,6 @@ struct JobOptions {
   ClientOptions client;
 };
 
-std::string text_of(const json::object& job, std::string_view name) {
-  const json::value* value = job.if_contains(name);
-  if (!value) return "";
-  return value->is_string() ? std::string(value->get_string()) : json::serialize(*value);
-}
-
-std::uint64_t number_of(const json::object& job, std::string_view name) {
-  const json::value* value = job.if_contains(name);
-  return value && value->is_int64() ? static_cast<std::uint64_t>(value->get_int64()) : 0;
-}
-
 Result<json::object> ask(Client& client, const std::string& path) {
   HF_TRY(const auto answer, client.call("GET", path));
   boost::system::error_code wrong;
@@ -49,30 +39,30 @@ bool has_ended(const json::object& job) { return job.contains("ended"); }
 
 /// "12 train → model: gathering, 1,200 of 3,000 subjects, 801,334 records, 33.1 MiB".
 std::string line_of(const json::object& job) {
-  std::string out = fmt::format("{} {} → {}: {}", text_of(job, "job"), text_of(job, "flow"), text_of(job, "product"),
-                                text_of(job, "state"));
+  std::string out = fmt::format("{} {} → {}: {}", json_display(job, "job"), json_display(job, "flow"),
+                                json_display(job, "product"), json_display(job, "state"));
   if (job.contains("subjects_in_all")) {
-    out += fmt::format(", {} of {}, {}, {}", with_commas(number_of(job, "subjects")),
-                       counted(number_of(job, "subjects_in_all"), "subject", "subjects"),
-                       counted(number_of(job, "records"), "record", "records"), size_text(number_of(job, "bytes")));
+    out += fmt::format(", {} of {}, {}, {}", with_commas(json_count(job, "subjects")),
+                       counted(json_count(job, "subjects_in_all"), "subject", "subjects"),
+                       counted(json_count(job, "records"), "record", "records"), size_text(json_count(job, "bytes")));
   }
   if (job.contains("phase_ms")) {
-    out += fmt::format(", for {}", duration_text(std::chrono::seconds(number_of(job, "phase_ms") / 1000)));
+    out += fmt::format(", for {}", duration_text(std::chrono::seconds(json_count(job, "phase_ms") / 1000)));
   }
-  if (text_of(job, "state") == "finished") {
-    out += fmt::format(", {} of {} of {}", size_text(number_of(job, "size")),
-                       counted(number_of(job, "records"), "record", "records"),
-                       counted(number_of(job, "subjects"), "subject", "subjects"));
+  if (json_display(job, "state") == "finished") {
+    out += fmt::format(", {} of {} of {}", size_text(json_count(job, "size")),
+                       counted(json_count(job, "records"), "record", "records"),
+                       counted(json_count(job, "subjects"), "subject", "subjects"));
   }
-  if (job.contains("reason")) out += ", " + text_of(job, "reason");
-  if (has_ended(job)) out += fmt::format("; entry {} of the evidence", text_of(job, "receipt"));
+  if (job.contains("reason")) out += ", " + json_display(job, "reason");
+  if (has_ended(job)) out += fmt::format("; entry {} of the evidence", json_display(job, "receipt"));
   return out;
 }
 
 /// What it came to: nothing but a finished job is a success.
 Result<int> ended(const json::object& job, bool as_json) {
   as_json ? print_json(job) : print_line(line_of(job));
-  return text_of(job, "state") == "finished" ? exit_ok : exit_error;
+  return json_display(job, "state") == "finished" ? exit_ok : exit_error;
 }
 
 /// Shows how far each phase is, until the job has ended: while it gathers a bar, then for how long it runs.
@@ -82,14 +72,14 @@ Result<json::object> wait_for(Client& client, const std::string& path) {
   for (;;) {
     HF_TRY(json::object job, ask(client, path));
     if (has_ended(job)) return job;
-    if (const std::string state = text_of(job, "state"); state != phase) {
+    if (const std::string state = json_display(job, "state"); state != phase) {
       phase = state;
       bar.reset();
       const bool gathers = phase == "gathering";
       bar.emplace(phase, gathers ? "records" : "",
-                  gathers ? std::optional(number_of(job, "subjects_in_all")) : std::nullopt);
+                  gathers ? std::optional(json_count(job, "subjects_in_all")) : std::nullopt);
     }
-    bar->update(number_of(job, "subjects"), number_of(job, "records"));
+    bar->update(json_count(job, "subjects"), json_count(job, "records"));
     std::this_thread::sleep_for(kLook);
   }
 }
@@ -128,7 +118,7 @@ Result<int> show_one(Client& client, std::uint64_t id, const JobOptions& options
 std::optional<std::uint64_t> newest_of(const json::array& jobs) {
   std::optional<std::uint64_t> newest;
   for (const json::value& job : jobs) {
-    if (job.is_object()) newest = std::max(newest.value_or(0), number_of(job.get_object(), "job"));
+    if (job.is_object()) newest = std::max(newest.value_or(0), json_count(job, "job"));
   }
   return newest;
 }

@@ -14,6 +14,7 @@
 #include "cli/commands/groups.h"
 #include "cli/evidence/evidence_place.h"
 #include "cli/frame/client.h"
+#include "cli/frame/json_access.h"
 #include "cli/frame/passphrase.h"
 #include "cli/frame/signing_key.h"
 #include "sealed/formats/module.h"
@@ -111,24 +112,15 @@ Result<int> submit(const ModuleOptions& options, bool as_json) {
 std::string printable(const json::string& text) { return to_plain({text.data(), text.size()}); }
 
 std::string member_text(const json::object& object, std::string_view name) {
-  const json::value* value = object.if_contains({name.data(), name.size()});
-  if (!value) return "";
-  if (const auto* text = value->if_string()) return printable(*text);
-  if (const auto* list = value->if_array()) {
-    std::string out;
-    for (const json::value& each : *list) {
-      out += out.empty() ? "" : ", ";
-      out += each.is_string() ? printable(each.get_string()) : json::serialize(each);
-    }
-    return out.empty() ? "none" : out;
+  const json::value& value = json_member(object, name);
+  if (value.is_string()) return json_text(object, name);
+  if (!value.is_array()) return json_display(object, name);
+  std::string out;
+  for (const json::value& each : value.get_array()) {
+    out += out.empty() ? "" : ", ";
+    out += each.is_string() ? printable(each.get_string()) : json::serialize(each);
   }
-  return json::serialize(*value);
-}
-
-const json::object& object_of(const json::object& object, std::string_view name) {
-  static const json::object kNone;
-  const json::value* value = object.if_contains({name.data(), name.size()});
-  return value && value->is_object() ? value->get_object() : kNone;
+  return out.empty() ? "none" : out;
 }
 
 tl::unexpected<Error> unreadable() {
@@ -146,7 +138,7 @@ Result<json::object> parse_answer(const std::string& body) {
 /// Its state; of a file that was submitted anew while flows run it, that too.
 std::string state_of(const json::object& module) {
   std::string out = member_text(module, "state");
-  const std::string running = member_text(object_of(module, "in_force"), "version");
+  const std::string running = member_text(json_object(module, "in_force"), "version");
   if (!running.empty() && running != member_text(module, "version"))
     out += fmt::format(", version {} in force", running);
   return out;
@@ -164,7 +156,7 @@ void print_list(const json::object& answer) {
 }
 
 void print_report(const json::object& report) {
-  const json::object& memory = object_of(report, "memory");
+  const json::object& memory = json_object(report, "memory");
   print_line(fmt::format("\nreport\n  size        {} bytes, {} of them code, {} functions",
                          member_text(report, "size_bytes"), member_text(report, "code_bytes"),
                          member_text(report, "functions")));
@@ -191,11 +183,11 @@ void print_report(const json::object& report) {
 }
 
 void print_module(const json::object& module) {
-  const json::object &said = object_of(object_of(module, "said"), "predicate"), &source = object_of(said, "source"),
-                     &submitted = object_of(module, "submitted");
+  const json::object &said = json_object(json_object(module, "said"), "predicate"), &source = json_object(said, "source"),
+                     &submitted = json_object(module, "submitted");
   print_line(fmt::format("{} version {}: {}\nsha256      {}", member_text(module, "module"),
                          member_text(module, "version"), state_of(module), member_text(module, "hash")));
-  if (const auto& in_force = object_of(module, "in_force"); !in_force.empty()) {
+  if (const auto& in_force = json_object(module, "in_force"); !in_force.empty()) {
     print_line(fmt::format("in force    version {} since {}, by statement {}", member_text(in_force, "version"),
                            member_text(in_force, "released"), member_text(in_force, "statement")));
   }
@@ -207,7 +199,7 @@ void print_module(const json::object& module) {
       fmt::format("signed by   {}\nneeds       {}", member_text(module, "signed_by"), member_text(module, "needs")));
   print_line(fmt::format("shown to    {}; the agreement wants {}", member_text(module, "shown_to"),
                          member_text(module, "to_be_shown_to")));
-  print_report(object_of(module, "report"));
+  print_report(json_object(module, "report"));
 }
 
 /// False for an empty file, a device and a file that standard output or error is redirected to.

@@ -16,6 +16,7 @@
 #include "base/plain.h"
 #include "cli/commands/orders/order_counter.h"
 #include "cli/frame/command.h"
+#include "cli/frame/json_access.h"
 #include "cli/frame/passphrase.h"
 #include "cli/workdir/profile.h"
 #include "cli/workdir/serial.h"
@@ -149,9 +150,9 @@ Result<std::vector<std::string>> emergencies_meant(const OrderOptions& options, 
   for (const json::value& each : emergencies && emergencies->is_array() ? emergencies->get_array() : json::array()) {
     const json::object* const members = each.if_object();
     if (!members) continue;
-    const std::string hash = text_in(*members, "order"), flow = text_in(*members, "flow");
-    list += fmt::format("; {} ({}, {})", flow, text_in(*members, "state"), hash);
-    if (hash != options.name && (flow != options.name || text_in(*members, "state") != state)) continue;
+    const std::string hash = json_string(*members, "order"), flow = json_string(*members, "flow");
+    list += fmt::format("; {} ({}, {})", flow, json_string(*members, "state"), hash);
+    if (hash != options.name && (flow != options.name || json_string(*members, "state") != state)) continue;
     out.push_back(hash);
   }
   if (!out.empty()) return out;
@@ -196,12 +197,12 @@ Result<std::vector<std::string>> suspensions_meant(const OrderOptions& options, 
   std::string list;
   for (const json::value& each : suspended.is_array() ? suspended.get_array() : json::array()) {
     const json::object* const members = each.if_object();
-    if (!members || text_in(*members, "says").starts_with("revoke ")) continue;
-    const std::string hash = text_in(*members, "order");
-    const std::string name = text_in(*members, "name");
+    if (!members || json_string(*members, "says").starts_with("revoke ")) continue;
+    const std::string hash = json_string(*members, "order");
+    const std::string name = json_string(*members, "name");
     const bool is_named = what == "certificate" ? same_serial_family(name, wanted) : name == wanted;
-    if (hash == wanted || (text_in(*members, "what") == what && is_named)) out.push_back(hash);
-    list += "; " + text_in(*members, "says");
+    if (hash == wanted || (json_string(*members, "what") == what && is_named)) out.push_back(hash);
+    list += "; " + json_string(*members, "says");
   }
   if (!out.empty()) return out;
   return fail(Code::not_found, "cli.order.none", wanted,
@@ -247,11 +248,11 @@ Result<Order> answer_to(const OrderOptions& options, Order::Does does, const jso
     out.does = does;
     out.what = Order::What::ticket;
     out.name = options.name;
-    out.flow = text_in(*members, "flow");
+    out.flow = json_string(*members, "flow");
     out.signed_at = now;
     out.reason = options.reason;
     if (does == Order::Does::refuse) return out;
-    HF_TRY(out.lasts, span_of(options.lasts.empty() ? text_in(*members, "for") : options.lasts));
+    HF_TRY(out.lasts, span_of(options.lasts.empty() ? json_string(*members, "for") : options.lasts));
     const json::value* const most = members->if_contains("subjects");
     const auto subjects =
         agreement::parse_count(options.subjects.empty() && most ? json::serialize(*most) : options.subjects);
@@ -269,8 +270,8 @@ Result<void> print_given(const json::object& answer, bool as_json) {
     return {};
   }
   const json::value* const receipt = answer.if_contains("receipt");
-  print_line(fmt::format("{}: effective from {}; entry {} of the evidence", to_plain(text_in(answer, "says")),
-                         to_plain(text_in(answer, "at")), receipt ? json::serialize(*receipt) : "?"));
+  print_line(fmt::format("{}: effective from {}; entry {} of the evidence", json_text(answer, "says"),
+                         json_text(answer, "at"), receipt ? json::serialize(*receipt) : "?"));
   return {};
 }
 
@@ -359,7 +360,7 @@ Result<int> order(OrderOptions options, Order::Does does, bool as_json) {
                 fmt::format("it is about {} orders, and a file holds one: name one by its hash", orders.size()));
   }
   for (Order& each : orders) {
-    each.agreement = options.agreement.empty() ? text_in(*standing, "agreement") : options.agreement;
+    each.agreement = options.agreement.empty() ? json_string(*standing, "agreement") : options.agreement;
     HF_CHECK(Order::parse(each.text()));  // says what is wrong with a name before anybody signs it
     HF_TRY(Note note, Note::create(each.text()));
     HF_CHECK(finish(std::move(note), options, does, counter, as_json));

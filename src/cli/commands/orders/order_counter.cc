@@ -83,9 +83,4 @@ Result<std::string> Counter::call(const fetch::Request& request) {
   }
 }
 
-std::string text_in(const json::object& members, std::string_view name) {
-  const json::value* const value = members.if_contains(name);
-  return value && value->is_string() ? std::string(value->get_string()) : std::string();
-}
-
 }  // namespace holdfast::cli

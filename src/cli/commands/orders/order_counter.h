@@ -41,7 +41,4 @@ class Counter {
   std::string url_, authority_;
 };
 
-/// Empty unless it is there, and a text.
-std::string text_in(const boost::json::object& members, std::string_view name);
-
 }  // namespace holdfast::cli

@@ -9,6 +9,7 @@
 #include "cli/commands/orders/order_counter.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
+#include "cli/frame/json_access.h"
 
 namespace holdfast::cli {
 namespace {
@@ -56,10 +57,7 @@ Result<int> end(const TicketOptions& options, bool as_json) {
 
 /// "1041 support: open until 2026-12-21T15:30:00.000Z, 2 of 5 subjects, for bytedance: a lost login. Signed by oracle".
 std::string line_of(const json::object& ticket) {
-  const auto shown = [&ticket](std::string_view name) {
-    const json::value* const value = ticket.if_contains(name);
-    return !value ? std::string() : to_plain(value->is_string() ? text_in(ticket, name) : json::serialize(*value));
-  };
+  const auto shown = [&ticket](std::string_view name) { return to_plain(json_display(ticket, name)); };
   const std::string state = shown("state");
   std::string out = fmt::format("{} {}: {}", shown("ticket"), shown("flow"), state);
   if (state == "waiting") {

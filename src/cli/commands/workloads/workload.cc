@@ -6,6 +6,7 @@
 #include "base/near.h"
 #include "base/plain.h"
 #include "cli/commands/groups.h"
+#include "cli/frame/json_access.h"
 #include "sealed/provenance/workload_spec.h"
 
 namespace holdfast::cli {
@@ -52,29 +53,6 @@ Result<boost::json::value> find_listed_workload(const boost::json::value& listed
   const std::vector<std::string_view> known(names.begin(), names.end());
   return fail(Code::not_found, "workload.undeclared", to_plain(name),
               "the agreement in force declares no such workload" + did_you_mean(name, known));
-}
-
-const boost::json::value& json_member(const boost::json::value& object, std::string_view name) {
-  static const boost::json::value absent;
-  const boost::json::value* found = object.is_object() ? object.get_object().if_contains(name) : nullptr;
-  return found ? *found : absent;
-}
-
-const boost::json::array& json_items(const boost::json::value& object, std::string_view name) {
-  static const boost::json::array none;
-  const boost::json::value& found = json_member(object, name);
-  return found.is_array() ? found.get_array() : none;
-}
-
-std::string json_text(const boost::json::value& object, std::string_view name) {
-  const boost::json::value& found = json_member(object, name);
-  return found.is_string() ? to_plain(found.get_string()) : "";
-}
-
-std::uint64_t json_number(const boost::json::value& object, std::string_view name) {
-  boost::system::error_code error;
-  const auto number = json_member(object, name).to_number<std::uint64_t>(error);
-  return error ? 0 : number;
 }
 
 }  // namespace holdfast::cli

@@ -30,11 +30,4 @@ Result<boost::json::value> parse_response(const Result<fetch::Response>& respons
 /// The entry of `name` in the response of GET /v1/workloads. Errors: not_found "workload.undeclared".
 Result<boost::json::value> find_listed_workload(const boost::json::value& listed, const std::string& name);
 
-// These read a response, and give an empty value for what is absent or of another type.
-const boost::json::value& json_member(const boost::json::value& object, std::string_view name);
-const boost::json::array& json_items(const boost::json::value& object, std::string_view name);
-/// Safe to print.
-std::string json_text(const boost::json::value& object, std::string_view name);
-std::uint64_t json_number(const boost::json::value& object, std::string_view name);
-
 }  // namespace holdfast::cli

@@ -16,6 +16,7 @@
 #include "base/secret.h"
 #include "cli/commands/workloads/server_control.h"
 #include "cli/commands/workloads/workload_settings.h"
+#include "cli/frame/json_access.h"
 #include "cli/workdir/certificates.h"
 #include "ledger/modules/workloads.h"
 #include "workload/runner.h"
