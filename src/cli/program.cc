@@ -45,7 +45,7 @@ std::string path_to(const CLI::App& program, const std::vector<std::string>& arg
 /// A variable that is not set leaves an empty value, and an empty path would be taken for none at all.
 void refuse_empty_values(CLI::App& command) {
   const auto check = [](const std::string& value) -> std::string {
-    return value.empty() ? "is empty (a variable that is not set?); give it a value" : "";
+    return value.empty() ? "is empty; give it a value, and check for an unset shell variable" : "";
   };
   for (CLI::Option* option : command.get_options()) {
     const bool names_column = command.get_name() == "import" && option->get_name() == "--subject";
@@ -210,7 +210,7 @@ int run(int argc, char** argv) try {
   try {
     program->parse(words_to_parse(arguments));
   } catch (const CLI::Success& shown) {  // --help, --version
-    return asks_for_help(arguments) ? program->exit(shown) : refuse("a word that begins with a dash is no option");
+    return asks_for_help(arguments) ? program->exit(shown) : refuse("an argument begins with a dash but is not a known option");
   } catch (const CLI::ParseError& wrong) {
     const bool repeats_pin = std::string_view(wrong.what()).find("pin-value") != std::string_view::npos;
     return refuse(repeats_pin ? "a PKCS#11 URI goes after --token, with pin-source and not the PIN itself"
@@ -224,11 +224,11 @@ int run(int argc, char** argv) try {
   // Whoever tries again on 3 would have done twice what was done.
   return done || is_proof(path_to(*program, arguments)) ? exit_error : exit_code_of(error);
 } catch (const std::filesystem::filesystem_error& wrong) {
-  print_error(Error{Code::invalid, "cli.path", wrong.path1().string(), "cannot be used: " + wrong.code().message()},
+  print_error(Error{Code::invalid, "cli.path", wrong.path1().string(), "cannot use this path: " + wrong.code().message()},
               json_wanted(argc, argv));
   return exit_usage;
 } catch (const std::exception& wrong) {
-  print_error(Error{Code::internal, "cli.exception", "", std::string("a fault of ours: ") + wrong.what()},
+  print_error(Error{Code::internal, "cli.exception", "", std::string("internal error: ") + wrong.what()},
               json_wanted(argc, argv));
   return exit_error;
 }

@@ -109,7 +109,7 @@ void add_page(const CLI::App& app, const std::string& path, const std::string& g
 Result<int> write_manual(const CLI::App& program, const std::string& directory) {
   std::error_code wrong;
   std::filesystem::create_directories(directory, wrong);
-  if (wrong) return fail(Code::unavailable, "cli.manual.directory", directory, "cannot be made: " + wrong.message());
+  if (wrong) return fail(Code::unavailable, "cli.manual.directory", directory, "cannot create this folder: " + wrong.message());
   for (const ManualPage& page : manual_pages(program)) {
     HF_CHECK(write_file(directory + "/" + page.name + ".1", page.text));
   }

@@ -123,8 +123,8 @@ Result<Evidence> Evidence::open(const EvidenceOptions& options) {
   if (!out.key || evidence::open_checkpoint(out.note, *out.key)) return out;
   return fail(
       Code::corrupt, "evidence.checkpoint.signature", where,
-      fmt::format("this checkpoint does not bear the signature of the log's key, {}, so nothing in this log can "
-                  "be relied on; fetch it anew, and ask whoever gave it to you if that is no better",
+      fmt::format("this checkpoint is not signed by the log's key, {}, so nothing in this log can be trusted; fetch it "
+                  "again, and contact its provider if the error persists",
                   out.key->text()));
 }
 
@@ -137,8 +137,8 @@ Result<void> Evidence::require(std::uint64_t index) const {
 tl::unexpected<Error> Evidence::forged(const std::string& path) const {
   return fail(
       Code::corrupt, "evidence.tile.forged", place + "/" + path,
-      "this is not what the log's checkpoint promises, so it was damaged or forged; take the log from elsewhere, "
-      "and ask whoever keeps this one");
+      "this file does not match the log's checkpoint, so it was damaged or forged; fetch the log from another source, "
+      "and contact the provider of this copy");
 }
 
 Result<HashReader> Evidence::hashes() const {
@@ -161,8 +161,8 @@ Result<HashReader> Evidence::hashes() const {
   HF_TRY(const Hash root, evidence::root_of(checkpoint.size, *read));
   if (root != checkpoint.root) {
     return fail(Code::corrupt, "evidence.root.wrong", place,
-                "the newest tiles of this log do not lead to the root in its checkpoint, so one of them or the "
-                "checkpoint was damaged or forged; take the log from elsewhere, and ask whoever keeps this one");
+                "the newest tiles of this log do not match the root hash in its checkpoint, so a tile or the "
+                "checkpoint was damaged or forged; fetch the log from another source, and contact the provider of this copy");
   }
   return HashReader([read](unsigned level, std::uint64_t index) { return (*read)(level, index); });
 }

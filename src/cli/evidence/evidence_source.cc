@@ -27,8 +27,8 @@ Result<void> complete_from_profile(EvidenceSource& source) {
   for (std::string key; std::getline(keys, key);) source.parties.push_back(key);
   if (!source.parties.empty()) return {};
   return fail(Code::invalid, "verify.parties.none", "",
-              "this profile did not sign the first agreement through the server, so it knows no signer's key; give "
-              "each with --party");
+              "this profile did not sign the first agreement through the server, so it does not have the signers' "
+              "keys; give each key with --party");
 }
 
 }  // namespace

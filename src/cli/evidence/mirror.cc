@@ -31,7 +31,7 @@ Result<void> write_tile(const fs::path& path, const Bytes& bytes) {
   std::error_code wrong;
   fs::create_directories(path.parent_path(), wrong);
   if (wrong)
-    return fail(Code::unavailable, "cli.log.directory", path.parent_path(), "cannot be made: " + wrong.message());
+    return fail(Code::unavailable, "cli.log.directory", path.parent_path(), "cannot create this folder: " + wrong.message());
   return write_file(path, bytes);
 }
 
@@ -54,10 +54,10 @@ Result<void> require_mirror(const fs::path& to) {
     if (kOfMirror.contains(name) || name.starts_with("checkpoint.new.")) continue;
     return fail(
         Code::invalid, "cli.log.mirror.other", to.string(),
-        fmt::format("this folder is neither empty nor a mirror of a log, for it holds '{}'; name another", name));
+        fmt::format("this folder is neither empty nor a mirror of a log: it contains '{}'; choose another folder", name));
   }
   if (!wrong) return {};
-  return fail(Code::invalid, "cli.log.directory", to.string(), "cannot be looked into: " + wrong.message());
+  return fail(Code::invalid, "cli.log.directory", to.string(), "cannot list this folder: " + wrong.message());
 }
 
 /// What a mirror has is proof of what the log was: it is never replaced by what does not go on from there.
@@ -77,29 +77,28 @@ Result<void> require_continuation(const Evidence& log, verify::Source& mirror, c
   if (!sound) {
     return fail(
         Code::corrupt, "cli.log.mirror.altered", path,
-        fmt::format("this does not bear the signature of the log's key{}, so it was altered or damaged where it "
-                    "lies, and shows nothing against the log. Nothing was changed; export into another folder, "
-                    "or move this one file away and export here again: all others are then checked, and "
-                    "fetched anew where they are wrong",
+        fmt::format("this checkpoint is not signed by the log's key{}, so the local copy was altered or damaged; this "
+                    "is not evidence against the log. Nothing was changed. Export into another folder, or move this "
+                    "file away and export here again, which checks all other files and replaces those that are wrong",
                     key ? " " + key->text() : ""));
   }
   const auto other = [&](std::string_view slug, const std::string& what) {
     return fail(
         Code::corrupt, slug, path,
-        fmt::format("this mirror is of '{}' at {} entries, root {}; the log that is served is '{}' at {}, root {}: {}. "
-                    "Nothing was changed; keep this mirror, {}",
+        fmt::format("this mirror is of '{}' at {} entries, root {}; the served log is '{}' at {}, root {}: {}. Nothing "
+                    "was changed; keep this mirror: {}",
                     old->origin, old->size, to_base64(old->root.view()), now.origin, now.size,
                     to_base64(now.root.view()), what,
-                    key ? "it is proof" : "it is proof if its signature holds, which --log-key KEY tells"));
+                    key ? "it is proof" : "it is proof if its signature is valid, which you can check with --log-key KEY"));
   };
-  if (old->origin != now.origin) return other("evidence.log.other", "it is another log");
+  if (old->origin != now.origin) return other("evidence.log.other", "it is a different log");
   if (old->size > now.size)
-    return other("evidence.rollback", "the later entries were taken back, or this server is behind");
-  if (old->size == now.size && old->root != now.root) return other("evidence.split-view", "it is another history");
+    return other("evidence.rollback", "the later entries were rolled back, or this server is behind");
+  if (old->size == now.size && old->root != now.root) return other("evidence.split-view", "it has a different history");
   if (old->size == 0 || old->size == now.size) return {};
   HF_TRY(const auto proof, evidence::consistency_proof(old->size, now.size, hashes));
   if (evidence::check_consistency(old->size, old->root, now.size, now.root, proof)) return {};
-  return other("evidence.split-view", "it is no continuation");
+  return other("evidence.split-view", "it does not extend the mirrored log");
 }
 
 /// Brings a mirror up to date. Nothing is written that does not lead to the checkpoint's root, and what is there and
@@ -282,13 +281,13 @@ Result<Mirrored> update_mirror(const Evidence& log, const fs::path& to) {
   HF_TRY(const HashReader hashes, log.hashes());
   std::error_code wrong;
   fs::create_directories(to, wrong);
-  if (wrong) return fail(Code::unavailable, "cli.log.directory", to, "cannot be made: " + wrong.message());
+  if (wrong) return fail(Code::unavailable, "cli.log.directory", to, "cannot create this folder: " + wrong.message());
   HF_TRY(const auto mirror, verify::Source::open(to, {}));
   HF_CHECK(require_continuation(log, *mirror, (to / "checkpoint").string(), hashes));
   if (mirror->has_private_parts() && !log.source->has_private_parts()) {
     return fail(Code::invalid, "cli.log.mirror.private", to.string(),
-                "this mirror holds private parts, and would lack the new ones; update it as an auditor, with --as or "
-                "--cert and --key");
+                "this mirror contains private parts, and this export would omit the new ones; update it as an auditor, "
+                "with --as or --cert and --key");
   }
   Mirroring mirroring(log, *mirror, to);
   HF_CHECK(mirroring.run(hashes));

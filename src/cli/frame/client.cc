@@ -56,7 +56,7 @@ std::string profiles_in(const WorkDir& dir, const std::string& wanted) {
   std::sort(names.begin(), names.end());
   const std::vector<std::string_view> views(names.begin(), names.end());
   if (const std::string hint = did_you_mean(wanted, views); !hint.empty()) return hint;
-  return names.empty() ? "" : fmt::format("; there are {}", fmt::join(names, ", "));
+  return names.empty() ? "" : fmt::format("; available: {}", fmt::join(names, ", "));
 }
 
 /// The option of `key certificate` that makes this profile.
@@ -79,24 +79,24 @@ Result<ClientOptions> complete(ClientOptions options) {
     }
     if (options.as.empty()) {
       return fail(Code::invalid, "cli.client.who", "",
-                  "say who calls: --as NAME takes clients/NAME.crt of the working directory, or give --cert and --key; "
-                  "after 'holdfast enrol' or with --dir of a profile, neither is needed");
+                  "no client certificate was given; use --as NAME for clients/NAME.crt in the working directory, or "
+                  "--cert and --key. Neither is needed after 'holdfast enrol', or if --dir names a profile");
     }
     std::error_code failed;  // a name may be too long for a file
     const bool there = std::filesystem::exists(dir.client_certificate(options.as), failed);
     if (failed == std::errc::permission_denied) {
       return fail(Code::unavailable, "cli.client.unreadable", dir.client_certificate(options.as),
-                  "it cannot be read by this user; run as the server's, or chown it");
+                  "this user cannot read the certificate; run the command as the server's user, or chown the file");
     }
     if (!there && !std::filesystem::exists(dir.config(), failed) && profiles_in(dir, options.as).empty()) {
       return fail(
           Code::invalid, "cli.client.profile", dir.path(),
-          "this is no working directory, so no client certificate is in it; --dir or $HOLDFAST_DIR names the one "
-          "that 'holdfast init' made");
+          "this is not a working directory, and it has no client certificates; set --dir or $HOLDFAST_DIR to the "
+          "directory that 'holdfast init' created");
     }
     if (!there) {
       return fail(Code::invalid, "cli.client.profile", dir.client_certificate(options.as),
-                  fmt::format("there is no such client certificate{}; 'holdfast key certificate {}' makes one",
+                  fmt::format("there is no such client certificate{}; 'holdfast key certificate {}' creates one",
                               profiles_in(dir, options.as), certificate_option(options.as)));
     }
     options.cert = dir.client_certificate(options.as);
@@ -106,7 +106,7 @@ Result<ClientOptions> complete(ClientOptions options) {
     if (const auto wrong = wrong_key_kind(path, kind)) return fail(Code::invalid, "http.tls.certificate", path, *wrong);
   }
   if (options.cert.empty() || options.key.empty()) {
-    return fail(Code::invalid, "cli.client.pair", "", "--cert and --key go together: give both");
+    return fail(Code::invalid, "cli.client.pair", "", "--cert and --key must be given together");
   }
   // The directory's own certificate may call any server of its cluster.
   if (options.ca.empty()) options.ca = default_authority(dir, is_own_certificate ? "" : find_server(options).value_or(""));
@@ -145,21 +145,21 @@ Result<std::string> find_server(const ClientOptions& options) {
       HF_TRY(const server::Config config, server::load_config(dir.config()));
       if (config.listen.port == 0) {
         return fail(Code::unavailable, "cli.client.stopped", dir.ready_file(),
-                    "no server runs in this directory, and its configuration leaves the port to the start, so there is "
-                    "no telling where it will be; start it, or give --server URL of another");
+                    "no server is running in this directory, and its port is chosen at startup; start the server, or "
+                    "give --server URL to use another one");
       }
       url = "https://" + authority_of(config.listen);
     } else {
       HF_TRY(const auto profile, read_profile(dir));
       if (!profile || profile->server.empty()) {
         return fail(Code::invalid, "cli.client.server", dir.path(),
-                    "this is no working directory, so it does not say where the server is; give --server URL or --dir");
+                    "this is not a working directory, so the server's address is unknown; give --server URL or --dir");
       }
       url = profile->server;
     }
   }
   if (!url.starts_with("https://")) {
-    return fail(Code::invalid, "cli.client.server", url, "a server's URL begins with https://");
+    return fail(Code::invalid, "cli.client.server", url, "the server's URL must begin with https://");
   }
   while (url.ends_with('/')) url.pop_back();
   return url;
@@ -213,7 +213,7 @@ Error error_of(const fetch::Response& response) {
   error.what = std::move(problem.detail);
   error.where = std::move(problem.where);
   if (!problem.code.empty()) error.slug = keep_slug(problem.code);
-  if (error.what.empty()) error.what = fmt::format("the server answered with status {}", response.status);
+  if (error.what.empty()) error.what = fmt::format("the server returned status {}", response.status);
   if (error.retry_after_s > 0) error.what += fmt::format(" (try again in {} s)", error.retry_after_s);
   return error;
 }

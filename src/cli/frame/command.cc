@@ -147,7 +147,7 @@ CLI::App* add_group(CLI::App& parent, const std::string& name, const std::string
 CLI::Validator whole_number() {
   const auto check = [](const std::string& text) -> std::string {
     const bool digits = !text.empty() && text.find_first_not_of("0123456789") == std::string::npos;
-    return digits ? "" : "'" + text + "' is no whole number from 0";
+    return digits ? "" : "'" + text + "' is not a non-negative whole number";
   };
   return CLI::Validator(check, "");
 }
@@ -158,11 +158,11 @@ Result<void> require_input(const std::string& path) {
   const fs::file_type type = fs::status(path, unknown).type();
   if (type == fs::file_type::not_found) return fail(Code::not_found, "file.missing", path, "there is no such file");
   if (type == fs::file_type::directory)
-    return fail(Code::invalid, "file.folder", path, "this is a folder; give one file");
+    return fail(Code::invalid, "file.folder", path, "this is a folder; give a file");
   if (::access(path.c_str(), R_OK) == 0) return {};
   return fail(
       Code::invalid, "file.io", path,
-      fmt::format("cannot be read: {}; let this user read it, or run this as one who may", std::strerror(errno)));
+      fmt::format("cannot be read: {}; give this user read access, or run the command as another user", std::strerror(errno)));
 }
 
 Result<void> require_output(const std::string& path, const std::vector<std::string>& inputs) {
@@ -175,21 +175,21 @@ Result<void> require_output(const std::string& path, const std::vector<std::stri
   const bool there = fs::exists(path, ignored);
   if (there && !fs::is_regular_file(path, ignored)) {  // a device or pipe, written to as it is
     if (::access(path.c_str(), W_OK) == 0) return {};
-    return fail(Code::invalid, "file.io", path, "this user may not write to it; nothing was done");
+    return fail(Code::invalid, "file.io", path, "this user may not write to the file; nothing was done");
   }
   const fs::path folder = fs::path(behind_links(path)).parent_path() / ".";
   if (::access(folder.c_str(), W_OK) != 0) {
     return fail(Code::invalid, "file.folder", path,
-                "its folder is not there, or not to be written to; nothing was done");
+                "its folder does not exist or is not writable; nothing was done");
   }
   const auto same = [&](const std::string& input) { return there && fs::equivalent(path, input, ignored); };
   if (std::ranges::any_of(inputs, same)) {
     return fail(Code::invalid, "cli.output.input", path,
-                "this is a file that the command reads, and it would be replaced; name another one to write to");
+                "the output would overwrite a file that the command reads; choose another output file");
   }
   if (is_private_key(path)) {
     return fail(Code::invalid, "cli.output.key", path,
-                "a private key is there, and it is never overwritten; name another file to write to");
+                "this file contains a private key, which is never overwritten; choose another output file");
   }
   return {};
 }
@@ -219,8 +219,8 @@ Result<void> require_public(const std::vector<std::string>& keys) {
   const std::string half = std::filesystem::path(*found).replace_extension(".vkey").string();
   return fail(
       Code::invalid, "cli.key.private", *found,
-      fmt::format("this is the private half of a signing key, for its owner alone; who verifies is given the public "
-                  "half, {}, which its owner makes with: holdfast key show {} > {}",
+      fmt::format("this is a private key, which only its owner should have; verification needs the public key, {}, "
+                  "which the owner creates with: holdfast key show {} > {}",
                   half, *found, half));
 }
 
@@ -236,13 +236,13 @@ void print_line(std::string_view text) {
 tl::unexpected<Error> output_lost() {
   return fail(
       Code::unavailable, "cli.output", "standard output",
-      "it could not be written, so what was to be told is lost; what was released is in the evidence all the same");
+      "the output could not be written and is lost; any release is still recorded in the evidence log");
 }
 
 tl::unexpected<Error> answer_lost() {
   return fail(Code::unavailable, "cli.output", "standard output",
-              "the command was carried out, and only its answer could not be written; what it changed stays changed, "
-              "and what it released is in the evidence");
+              "the command was carried out, but its output could not be written; its changes remain in effect, and any "
+              "release is recorded in the evidence log");
 }
 
 void print_body(std::string_view body) {

@@ -55,7 +55,7 @@ Result<std::string> read_passphrase(const std::string& prompt) {
   const SilentTerminal terminal;
   if (!terminal.usable()) {
     return fail(Code::invalid, "cli.passphrase.missing", "",
-                "a passphrase is needed and there is no terminal to ask on; set HOLDFAST_PASSPHRASE");
+                "a passphrase is needed, but there is no terminal for the prompt; set HOLDFAST_PASSPHRASE");
   }
   terminal.say(prompt);
   std::string line = terminal.read_line();
@@ -66,7 +66,7 @@ Result<std::string> read_passphrase(const std::string& prompt) {
 Result<std::string> read_new_passphrase() {
   HF_TRY(std::string first, read_passphrase("New passphrase: "));
   if (first.empty()) return fail(Code::invalid, "cli.passphrase.empty", "", "the passphrase must not be empty");
-  HF_TRY(std::string second, read_passphrase("The same again: "));
+  HF_TRY(std::string second, read_passphrase("Repeat the passphrase: "));
   const bool same = first == second;
   wipe(second);
   if (same) return first;
