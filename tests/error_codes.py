@@ -71,7 +71,7 @@ SAYS = {
     "analysis.budgets": "the privacy budgets of several flows add up at one party; the message gives the total",
     "analysis.joint": "one party can combine fields that together identify people",
     "choice.value": "what can be chosen: an objection or a consent; DELETE withdraws either",
-    "cli.usage": "the command line is wrong, and how",
+    "cli.usage": "the command line is invalid; the message names the problem",
     "config.value": "expected a value of the kind and range that the key takes (configuration.md)",
     "draft.question": "the question is missing, or cannot be read",
     "evidence.checkpoint.malformed": "why the checkpoint is malformed",

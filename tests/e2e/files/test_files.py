@@ -250,7 +250,7 @@ def test_the_report_and_the_verifier_show_downloads_and_links(server, app):
     app.download("members.avatar", "counted")
     app.link("members.avatar", "counted")
     assert {"file", "file-link"} <= {each["channel"] for each in json.loads(server.report("--json"))["disclosures"]}
-    assert "members.avatar (flow watch, by a link that anybody who holds it can use)" in server.verify().stdout
+    assert "members.avatar (flow watch, by a link that anybody who has it can use)" in server.verify().stdout
 
 
 @pytest.mark.parametrize("old, new, code", [

@@ -252,7 +252,7 @@ def test_a_spreadsheets_own_headings_are_guessed_where_that_is_safe(folder, star
     assert not odd["imported"] and "--subject COLUMN" in odd["import"] and "email=COLUMN" in odd["import"]
     words = shlex.split(taken["import"])
     again = run(*words[1:], "--server", told["url"], cwd=folder)
-    assert "1 there already" in again.stdout
+    assert "1 already stored" in again.stdout
 
 
 def test_workbooks_and_gzip_are_data_too(folder, start):
@@ -355,7 +355,7 @@ def test_its_own_deposits_are_taken_also_where_people_are_found(folder):
 def test_people_are_told_what_it_is(folder):
     with told_to_people(folder, "--data", "people.csv") as text:
         pass
-    assert "Only for trying out" in text and "No real people's data" in text
+    assert "For local testing only" in text and "Do not use real personal data" in text
     assert text.count("  curl  ") == text.count("  TypeScript  ") == text.count("  Python  ") == text.count("holdfast get ") == 4
     assert "holdfast verify http://" in text
 
@@ -563,7 +563,7 @@ def test_a_trial_runs_the_modules_that_lie_there(folder, start):
     good = (folder / "feed-ranker.wasm").read_bytes()
     (folder / "feed-ranker.wasm").write_text("half a build")
     told = dev.told()
-    assert "'feed-ranker': the one before goes on; " in told["notes"][0] and "sealed.module.format" in told["notes"][0]
+    assert "'feed-ranker': the previous version stays in force; " in told["notes"][0] and "sealed.module.format" in told["notes"][0]
     assert "lacks" not in flow(told, "feed") and typed(feed["curl"]) == {"feed": [{"video": "v3"}]}
     (folder / "feed-ranker.wasm").write_bytes(good + b"\0\2\1x")  # with a section of its own, which says nothing
     assert dev.told()["notes"] == ["module 'feed-ranker': feed-ranker.wasm is in force"]

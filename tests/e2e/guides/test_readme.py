@@ -59,7 +59,7 @@ def test_the_first_command_does_what_the_page_says(tmp_path):
         read_until("version 2 is in force")
         assert support()["birthdate"] == "1990-04"
         subprocess.run(["bash", "-ec", change.replace("birthdate: year/birthdate: month", "{email: token/{name: clear, email: token")], check=True)
-        read_until("the version before stays in force")
+        read_until("the previous version stays in force")
         assert "agreement.yaml:" in told and "name" not in support()
     finally:
         os.killpg(process.pid, signal.SIGINT)

@@ -62,7 +62,7 @@ def test_the_first_in_a_file_has_what_only_one_may_have(holdfast, tmp_path):
         "  views:\n    from:", "    find-by: {email: {as: email, unique: true}}\n  views:\n    from:", 1))
     file = tmp_path / "people.csv"
     file.write_text("subject,email\n" + "".join(f"a{i},same{i}@example.org\nb{i},Same{i}@example.org\n" for i in range(20)))
-    for accepted in ("20 accepted", "20 there already"):
+    for accepted in ("20 accepted", "20 already stored"):
         done = holdfast.cli("import", "profile", file, check=False)
         assert done.returncode == 1 and accepted in done.stdout and "20 rejected" in done.stdout
         assert "row 3: profile.email: row 2 has this already" in done.stderr and "[vault.find.taken]" in done.stderr

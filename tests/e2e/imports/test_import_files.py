@@ -61,10 +61,10 @@ def test_a_second_file_changes_only_the_columns_that_it_has(bring, held):
     assert held() == {"name": "Zoë Muster", "email": "b@example.org", "zip": "01067"}
     assert bring("subject,email\n@,b@example.org\n").told["unchanged"] == 1
     told = bring("subject,zip\n@,\n").told  # a column that the file has, without a value
-    assert told["emptied"] == 1 and "1 value is no longer held" in told["warnings"][0]
+    assert told["emptied"] == 1 and "1 stored value was removed" in told["warnings"][0]
     assert held() == {"name": "Zoë Muster", "email": "b@example.org"}
     told = bring("subject,zip\n@,01067\n", "--replace").told
-    assert told["emptied"] == 2 and "2 values are no longer held, since --replace" in told["warnings"][0]
+    assert told["emptied"] == 2 and "2 stored values were removed, because --replace" in told["warnings"][0]
     assert held() == {"zip": "01067"}
 
 
@@ -99,7 +99,7 @@ def test_a_person_twice_in_a_file_is_told(server, bring, held, tmp_path):
     assert (told["rows"], told["accepted"], told["created"], told["replaced"]) == (2, 2, 1, 1)
     assert held() == {"name": "Second"}
     text = server.cli("import", "profile", tmp_path / "rows.csv").stdout
-    assert "2 accepted (1 changed, 1 replaced by a later row), 0 there already, 0 rejected" in text
+    assert "2 accepted (1 changed, 1 replaced by a later row), 0 already stored, 0 rejected" in text
 
 
 def test_a_row_without_values_makes_nobody(server, bring, held, tmp_path):
@@ -218,7 +218,7 @@ def test_one_person_under_two_spellings_is_one(server, bring, held, tmp_path):
     server.cli("erase", f"{tmp_path.name}-{apart} ", "--yes")
     assert held("-é") is None
     done = bring("subject,name\n@-x,A\n@-X,B\n")
-    assert "case of letters" in done.told["warnings"][0] and "rows 2 and 3" in done.told["warnings"][0]
+    assert "letter case" in done.told["warnings"][0] and "rows 2 and 3" in done.told["warnings"][0]
     assert held("-x") == {"name": "A"}
 
 

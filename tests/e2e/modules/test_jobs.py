@@ -171,7 +171,7 @@ def test_only_the_trustee_starts_and_cancels_and_the_overseer_looks(one):
     assert (absent.status, absent.code) == (404, "job.unknown")
     for words in (("status", 77), ("cancel", 77)):
         assert one.cli("job", *words, profile="oracle", check=False).returncode == 5
-    assert one.cli("job", "status", "--wait", profile="oracle").stdout == "no job was started\n"
+    assert one.cli("job", "status", "--wait", profile="oracle").stdout == "no job has been started\n"
 
 
 def test_no_module_no_job(one):

@@ -342,7 +342,7 @@ def test_an_auditor_builds_it_again_and_compares(source, tmp_path):
     statement = commit(source, built(source))
     again = ("module", "reproduce", "--source", source, "--statement", statement, "--build", "./build.sh out.wasm",
              "--built", "out.wasm")
-    assert run(*again).stdout.count("is what was") == 2
+    assert run(*again).stdout.count("matches the") == 2
     assert not (source / "out.wasm").exists()  # it was built in a copy
     (source / "main.c").write_text(MAIN % 7)
     changed = run(*again, "--json", check=False)
@@ -354,7 +354,7 @@ def test_an_auditor_builds_it_again_and_compares(source, tmp_path):
     assert not (tmp_path / "ran").exists()
     (source / "main.c").write_text(MAIN % 0)
     nothing = run(*again[:-4], "--build", "true", "--built", "out.wasm", check=False)
-    assert nothing.returncode == 1 and "NOT built: the command made no out.wasm" in nothing.stdout
+    assert nothing.returncode == 1 and "NOT built: the command did not create out.wasm" in nothing.stdout
     failing = run(*again[:-4], "--build", "false", "--built", "out.wasm", check=False)
     assert failing.returncode == 2 and "cli.reproduce.build" in failing.stderr
     text_only = tmp_path / "text.wasm"

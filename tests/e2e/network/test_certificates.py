@@ -160,7 +160,7 @@ def test_revoked_certificates_stay_revoked_under_a_new_authority(talking):
 def test_revoking_a_certificate_of_another_server_warns(talking, tmp_path):
     run("init", tmp_path / "other", "--party", "app-us")
     revoke = ("revoke", "--key", talking.folder / "oracle.key", "--dir", talking.dir, "--certificate")
-    assert "stops nobody" in run(*revoke, tmp_path / "other/clients/app-us.crt").stderr
+    assert "has no effect" in run(*revoke, tmp_path / "other/clients/app-us.crt").stderr
     assert run(*revoke, talking.dir / "clients/app-us.crt").stderr == ""
 
 

@@ -117,7 +117,7 @@ def test_a_certificate_is_for_a_name_that_can_be(folder):
         made = json.loads(run("key", "certificate", "--subject", subject, "--dir", folder, "--json").stdout)
         assert os.path.exists(made["certificate"]) and len(os.path.basename(made["certificate"])) < 100
     named = run("key", "certificate", "--subject", "u", "--dir", folder, "-o", folder / ("n" * 600), check=False)
-    assert named.returncode in (2, 3) and "fault of ours" not in named.stderr
+    assert named.returncode in (2, 3) and "internal error" not in named.stderr
 
 
 def test_doctor_finds_what_the_server_would_not_take(folder, monkeypatch):
@@ -287,7 +287,7 @@ def test_whoever_forgot_the_working_directory_is_told_so(tmp_path):
     for words, code in ((("status", "--as", "oracle"), "cli.client.profile"), (("serve",), "file.missing"),
                         (("key", "certificate", "--party", "x"), "file.missing")):
         done = run(*words, "--dir", tmp_path, check=False)
-        assert done.returncode != 0 and f"[{code}]" in done.stderr and "$HOLDFAST_DIR names" in done.stderr, done.stderr
+        assert done.returncode != 0 and f"[{code}]" in done.stderr and "$HOLDFAST_DIR" in done.stderr, done.stderr
 
 
 def test_what_is_shown_tells_of_sizes(unserved, tmp_path):
@@ -320,7 +320,7 @@ def test_a_private_key_is_none_to_verify_with(unserved, tmp_path, command):
     for words in (("--party", tmp_path / "oracle.key"),
                   ("--party", tmp_path / "oracle.vkey", "--log-key", unserved.dir / "keys/log.key")):
         done = run(command, tmp_path, *words, check=False)
-        assert done.returncode == 1 and "private half" in done.stderr and "[cli.key.private]" in done.stderr
+        assert done.returncode == 1 and "is a private key" in done.stderr and "[cli.key.private]" in done.stderr
         assert f"{str(words[-1])[:-4]}.vkey" in done.stderr and "PRIVATE+KEY" not in done.stderr
 
 

@@ -227,7 +227,7 @@ def test_a_file_that_this_user_may_not_read_is_named_with_what_to_do(service):
     rows.touch(mode=0o600)
     for words in (("batch", "account"), ("import", "profile")):
         told = run(*words, rows, "--dir", service, "--as", "app-us", user=NOBODY, check=False)
-        assert told.returncode == 2 and "let this user read it" in told.stderr and "file.io" in told.stderr, told
+        assert told.returncode == 2 and "give this user read access" in told.stderr and "file.io" in told.stderr, told
 
 
 def test_a_pipe_in_the_store_is_not_waited_for(holdfast):

@@ -118,7 +118,7 @@ def test_a_total_is_told_of_nobody_too_and_the_restricted_are_left_out(server):
 def test_the_command_line_prints_them(server):
     done = server.cli("get", "weekly-report", profile="bytedance")
     assert {group["video"] for group in json.loads(done.stdout)["groups"]} == {"v-all", "v-half"}
-    assert "these figures stand until" in done.stderr
+    assert "these figures do not change until" in done.stderr
     told = json.loads(server.cli("get", "weekly-report", "--json", profile="bytedance").stdout)
     assert told["renews_at"].endswith("Z") and told["data"] == json.loads(done.stdout)
     refused = server.cli("get", "support", profile="bytedance", check=False)

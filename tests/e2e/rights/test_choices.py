@@ -137,7 +137,7 @@ def test_only_the_subject_and_who_serves_them_choose_and_see(one):
 
 def test_the_command_line_and_what_outsiders_are_told(one):
     one.deposit(one.client("app-us"), "gil")
-    assert one.cli("choices", "gil").stdout == "nothing was chosen\n"
+    assert one.cli("choices", "gil").stdout == "no choices are recorded\n"
     assert "entry" in one.cli("choices", "gil", "marketing", "--object").stdout
     assert json.loads(one.cli("choices", "gil", "--json").stdout) == {"choices": {"marketing": "objected"}}
     one.cli("choices", "gil", "marketing", "--withdraw")
@@ -146,7 +146,7 @@ def test_the_command_line_and_what_outsiders_are_told(one):
     checked = json.loads(one.verify("--json").stdout)
     assert (checked["verdict"], checked["releases_against_choices"]) == ("good", 0)
     assert checked["entries"]["subject.objected"] > 0 and checked["entries"]["choice.withdrawn"] > 0
-    assert "0 releases against them" in one.verify().stdout
+    assert "0 releases in breach of them" in one.verify().stdout
     report = json.loads(one.report("--json"))
     assert report["rights"]["objections"]["from"]["entries"] == checked["entries"]["subject.objected"]
     assert any(refusal["reason"] == "subject.objected" for refusal in report["refusals"])

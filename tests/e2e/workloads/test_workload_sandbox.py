@@ -229,6 +229,6 @@ containers:
     done = run("workload", "try", tmp_path / "workload.yaml", "--secrets", tmp_path, "--seconds", 60, umask=0o077)
     assert {"db: 0", "web: uid=1234(app) gid=4321", "web: hello there", "web: s3cret", "web: hello", "web: stored",
             "hungry: dd 137"} <= set(done.stderr.splitlines()), done.stderr
-    assert "can't fork" in done.stderr and "nothing outside" in done.stdout
+    assert "can't fork" in done.stderr and "did not try to reach anything outside" in done.stdout
     missing = run("workload", "try", tmp_path / "workload.yaml", "--secrets", tmp_path / "none", check=False)
     assert "[workload.secret.missing]" in missing.stderr and "db:" not in missing.stderr

@@ -17,6 +17,7 @@
 #include "cli/commands/admin/store.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
+#include "cli/frame/json_access.h"
 #include "cli/frame/passphrase.h"
 #include "cli/workdir/profile.h"
 #include "cli/workdir/workdir.h"
@@ -104,11 +105,6 @@ struct MovedFile {
   }
 };
 
-std::string status_text(const json::value& object, std::string_view member) {
-  const json::value* const found = object.is_object() ? object.get_object().if_contains(member) : nullptr;
-  return found && found->is_string() ? std::string(found->get_string()) : std::string();
-}
-
 /// What the running servers say about their keys.
 struct KeyStatus {
   json::value own;                            ///< of this directory's server
@@ -126,11 +122,11 @@ Result<KeyStatus> ask_key_status(Client& client, const server::Config& config) {
                 "the server does not report on its keys. Call it as the trustee, and restart it if it is of an earlier "
                 "release");
   }
-  KeyStatus out{config.rados ? json::value() : *leader, {}, !status_text(*leader, "rotation-due").empty()};
+  KeyStatus out{config.rados ? json::value() : *leader, {}, !json_string(*leader, "rotation-due").empty()};
   const json::value* const rows = status.get_object().if_contains("servers-keys");
   for (const json::value& row : rows && rows->is_array() ? rows->get_array() : json::array()) {
-    if (status_text(row, "server") == server_name_of(config)) out.own = row;
-    if (status_text(row, "root-keys") == "file") out.servers_on_files.push_back(status_text(row, "server"));
+    if (json_string(row, "server") == server_name_of(config)) out.own = row;
+    if (json_string(row, "root-keys") == "file") out.servers_on_files.push_back(json_string(row, "server"));
   }
   return out;
 }
@@ -183,10 +179,10 @@ class TokenMove {
       auto status = ask_key_status(client, config_);
       const json::value own = status ? status->own : json::value();
       const auto is_pending = [&own](const MovedFile* file) {
-        return !file->uri.empty() && status_text(own, file->member) != file->uri;
+        return !file->uri.empty() && json_string(own, file->member) != file->uri;
       };
       if (status && !is_pending(&root_) && !is_pending(&log_)) return status;
-      const std::string problem = status ? status_text(own, "problem") : status.error().text();
+      const std::string problem = status ? json_string(own, "problem") : status.error().text();
       const bool has_failed = status && !problem.empty() && problem != earlier_problem;
       if (!has_failed && std::chrono::steady_clock::now() < deadline) continue;
       HF_TRY(const Descriptor lock, keys::lock_root_key_file(config_.root_keys));
@@ -267,7 +263,7 @@ Result<int> move_to_token(const TokenMoveOptions& options, bool as_json) {
     const auto status = ask_key_status(*client, config);
     if (!status && !agreement::is_without_agreement(status.error())) return tl::unexpected(status.error());
     if (status) {
-      earlier_problem = status_text(status->own, "problem");
+      earlier_problem = json_string(status->own, "problem");
     } else {
       client.reset();  // without an agreement, the server neither reports nor rotates
     }

@@ -15,6 +15,7 @@
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
+#include "cli/frame/json_access.h"
 #include "cli/workdir/certificates.h"
 #include "config/rules_folder.h"
 
@@ -59,14 +60,10 @@ std::vector<Converted> read_converted(const std::string& answer) {
   const json::value* const fields = members ? members->if_contains("converted") : nullptr;
   for (const json::value& each : fields && fields->is_array() ? fields->get_array() : json::array()) {
     const json::object* const told = each.if_object();
-    const auto number = [told](std::string_view name) -> std::uint64_t {
-      const json::value* const value = told->if_contains(name);
-      return value && value->is_int64() && value->get_int64() > 0 ? static_cast<std::uint64_t>(value->get_int64()) : 0;
-    };
     const json::value* const field = told ? told->if_contains("field") : nullptr;
     if (!field || !field->is_string()) continue;
-    out.push_back(
-        {to_plain(field->get_string()), number("held"), number("removed"), number("replaced"), number("unfit")});
+    out.push_back({to_plain(field->get_string()), json_count(each, "held"), json_count(each, "removed"),
+                   json_count(each, "replaced"), json_count(each, "unfit")});
   }
   return out;
 }

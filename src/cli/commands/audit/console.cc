@@ -32,7 +32,7 @@ Result<int> save_verifier(const std::string& path, bool as_json) {
     print_json(json::object{{"file", path}, {"bytes", server::console_verifier().size()}});
   } else {
     print_line(fmt::format(
-        "{}: open it in a browser; it checks a log at its address, or one copied with 'holdfast log export'", path));
+        "{}: open it in a browser; it verifies a log from a URL, or a copy made with 'holdfast log export'", path));
   }
   return exit_ok;
 }
@@ -67,7 +67,7 @@ Result<int> console(const ConsoleOptions& options, bool as_json) {
   const json::value* const url = link ? link->if_contains("url") : nullptr;
   if (!url || !url->is_string()) {
     return fail(Code::corrupt, "cli.console.answer", client.server(),
-                "the answer is not JSON; is this a Holdfast server?");
+                "the response is not JSON; is this a Holdfast server?");
   }
   warn_of_local_link(std::string_view(url->get_string()), options, client.server());
   // The link alone, so that $(holdfast console) is one.

@@ -41,7 +41,7 @@ struct LogOptions {
 void warn_unless_checked(const Evidence& log) {
   if (log.key) return;
   print_warning(log.place +
-                "/checkpoint: its signature was not checked, as no key of this log is known here; give --log-key KEY");
+                "/checkpoint: its signature was not checked, because the log's key is not known; give --log-key KEY");
 }
 
 /// One line for each entry. For an auditor, the private members stand among the public ones.
@@ -129,13 +129,14 @@ Result<void> check_payload(const LogOptions& options, ByteView salt, const Bytes
   if (const auto* exported = std::get_if<evidence::SubjectExported>(&decoded.event)) digest = &exported->digest;
   if (!digest) {
     return fail(Code::invalid, "cli.receipt.payload", options.file,
-                "nothing was released or exported by this receipt's entry, so no payload belongs to it");
+                "this receipt's entry records no release or export, so it has no payload");
   }
   // A line feed that a shell or editor added at the end is not part of what was released.
   std::string_view exact = payload;
   if (exact.ends_with('\n')) exact.remove_suffix(1);
   if (sha256({salt, payload}) == *digest || sha256({salt, exact}) == *digest) return {};
-  return fail(Code::corrupt, "cli.receipt.digest", options.payload, "this is not what the entry says was released");
+  return fail(Code::corrupt, "cli.receipt.digest", options.payload, "this payload does not match the release that the "
+                                                                    "entry records");
 }
 
 /// Who must have cosigned the receipt's checkpoint by an agreement that was in force when its entry was made, or came
@@ -152,7 +153,7 @@ Result<std::string> check_witnesses(const LogOptions& options, const std::string
   if (policy.is_met(by)) return ", cosigned by " + policy.text();
   return fail(Code::corrupt, "witness.quorum", options.file,
               "its checkpoint must be cosigned by " + policy.text() + ", and lacks " + policy.missing(by) +
-                  "; ask for the proof anew: holdfast log proof");
+                  "; get a new proof with 'holdfast log proof'");
 }
 
 Result<int> check_receipt(const LogOptions& options, bool as_json) {
@@ -162,7 +163,7 @@ Result<int> check_receipt(const LogOptions& options, bool as_json) {
   const auto salt = from_hex(options.salt);
   if (!options.payload.empty() && (!salt || salt->size() != kSaltBytes)) {
     return fail(Code::invalid, "cli.receipt.salt", "--salt",
-                "a salt is 16 bytes, written as 32 hex digits; give it whole, as it came with the receipt");
+                "expected 16 bytes, written as 32 hex digits; give the complete salt that came with the receipt");
   }
   Bytes entry;
   if (options.entry_file.empty()) {
@@ -187,7 +188,7 @@ Result<int> check_receipt(const LogOptions& options, bool as_json) {
     print_line(entry);
     print_line(fmt::format("holds: this is entry {} of {}, under a checkpoint of {}{}{}", proof.index,
                            checkpoint.origin, counted(checkpoint.size, "entry", "entries"), witnessed,
-                           options.payload.empty() ? "" : ", and what it released is " + options.payload));
+                           options.payload.empty() ? "" : ", and the released payload is " + options.payload));
   }
   return exit_ok;
 }

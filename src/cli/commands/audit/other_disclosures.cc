@@ -38,7 +38,7 @@ std::string occasion_of(const evidence::Entry& entry) {
     return (answered->result == "count" ? ", count of " : ", empty result of ") + answered->query;
   const auto* released = std::get_if<evidence::Released>(&entry.event);
   if (!released) return {};
-  const std::string file = released->link   ? ", by a link that anybody who holds it can use"
+  const std::string file = released->link   ? ", by a link that anybody who has it can use"
                            : released->file ? ", the file itself"
                                             : "";
   return file + (released->query ? ", query " + *released->query : "") +

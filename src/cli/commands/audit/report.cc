@@ -30,7 +30,7 @@ Result<UnixMillis> parse_moment(const std::string& option, const std::string& te
   if (const auto day = days_from_date(text)) return (UnixMillis{*day} + (day_after ? 1 : 0)) * kDay;
   if (const auto at = from_rfc3339(text)) return *at;
   return fail(Code::invalid, "cli.report.date", option,
-              fmt::format("'{}' is neither a date (2026-12-31) nor a moment (2026-12-31T12:00:00Z)", text));
+              fmt::format("'{}' is neither a date (2026-12-31) nor a time (2026-12-31T12:00:00Z)", text));
 }
 
 Result<report::Period> parse_period(const ReportOptions& options) {
@@ -71,7 +71,7 @@ void print_counted(const report::Report& report, const std::string& out) {
   std::uint64_t releases = 0, refused = 0;
   for (const auto& flow : report.flows) releases += flow.releases;
   for (const auto& refusal : report.refusals) refused += refusal.requests;
-  fmt::print(stderr, "{}{} of the period out of {}: {} by {}, {} refused\n", out.empty() ? "" : out + ": ",
+  fmt::print(stderr, "{}{} in the period, out of {}: {} by {}, {} refused\n", out.empty() ? "" : out + ": ",
              counted(report.entries, "entry", "entries"), with_commas(report.evidence.checkpoint.size),
              counted(releases, "release", "releases"), counted(report.flows.size(), "flow", "flows"),
              counted(refused, "request", "requests"));
@@ -96,14 +96,14 @@ void print_caveats(const report::Report& report) {
     fmt::print(stderr, "{}\n", restore_caveat(each.entry, each.at));
   }
   for (const std::string& warning : report.evidence.warnings) {
-    fmt::print(stderr, "WARNING  a corrected check objects to the agreement in force: {}\n", to_plain(warning));
+    fmt::print(stderr, "WARNING  the agreement in force fails a check that has since been corrected: {}\n", to_plain(warning));
   }
   if (!report.evidence.partial) return;
   for (const ledger::PrivateCheck& each : verify::skipped_checks(report.evidence))
     fmt::print(stderr, "NOT CHECKED  {}\n", each.text);
   if (report.is_partly_checked()) {
     fmt::print(stderr,
-               "PARTLY CHECKED: some figures are not known without the private parts; an auditor adds --as NAME\n");
+               "PARTLY CHECKED: some figures need the entries' private parts; as an auditor, add --as NAME\n");
   }
 }
 
@@ -120,9 +120,9 @@ void print_outcome(const report::Report& report, const std::string& out) {
   }
   fmt::print(stderr, "NOT GOOD: {} finding{}{}\n", with_commas(evidence.findings_total),
              evidence.findings_total == 1 ? "" : "s",
-             evidence.verdict == verify::Verdict::inconsistent ? "; this is not one log, so nothing is reported of it"
-             : !evidence.examined                              ? "; nothing was looked at, so nothing is reported"
-                                                               : "; the report names them");
+             evidence.verdict == verify::Verdict::inconsistent ? "; the log is inconsistent, so no figures are reported"
+             : !evidence.examined                              ? "; no entries were examined, so no figures are reported"
+                                                               : "; the report lists them");
 }
 
 Result<int> run_report(const EvidenceSource& log, const ReportOptions& options, bool as_json) {
@@ -162,7 +162,7 @@ void add_report(CLI::App& program, Session& session) {
   // A variable that is not set would make a report of the whole log.
   const CLI::Validator given(
       [](const std::string& text) {
-        return text.empty() ? "it is empty; give a day or a moment, or leave it out" : "";
+        return text.empty() ? "the value is empty; give a date or a time, or omit the option" : "";
       },
       "");
   command

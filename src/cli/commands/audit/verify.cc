@@ -151,7 +151,7 @@ json::object to_json(const verify::Report& report, const RunSummary& summary) {
 void print_releases(const verify::Report& report) {
   if (report.tallies.empty()) {
     return print_line(report.verdict == verify::Verdict::good ? "\nNo flow released anything."
-                                                              : "\nNo release was seen, of what could be read.");
+                                                              : "\nNo release was found in the entries that could be read.");
   }
   std::size_t flow_width = 4, to_width = 2;
   for (const auto& tally : report.tallies) {
@@ -169,7 +169,7 @@ void print_releases(const verify::Report& report) {
     print_line("    " + gives_text(tally.gives));
     if (tally.contained > 0) {
       print_line(
-          fmt::format("    {} contained, and gave nothing",
+          fmt::format("    {} contained and released nothing",
                       counted(tally.contained, "run of its sealed module was", "runs of its sealed module were")));
     }
   }
@@ -180,7 +180,7 @@ void print_newest(const verify::Report& report) {
   if (!report.newest_at) return;
   const UnixMillis ahead = *report.newest_at - SystemClock().now();
   print_line(fmt::format("newest entry: {}{}", to_rfc3339(*report.newest_at),
-                         ahead > kClocksApartMs ? "  WARNING: this lies ahead of this machine's clock" : ""));
+                         ahead > kClocksApartMs ? "  WARNING: this is ahead of this machine's clock" : ""));
 }
 
 /// Each release is held against what its subject had chosen by then.
@@ -191,7 +191,7 @@ void print_choices(const verify::Report& report) {
   };
   const std::uint64_t objected = count("subject.objected"), consented = count("subject.consented");
   if (objected + consented == 0 || report.partial) return;
-  print_line(fmt::format("{} and {} to uses, {} against them", counted(objected, "objection", "objections"),
+  print_line(fmt::format("{} and {} recorded, {} in breach of them", counted(objected, "objection", "objections"),
                          counted(consented, "consent", "consents"),
                          counted(report.against_choices, "release", "releases")));
 }
@@ -229,40 +229,41 @@ void print_report(const verify::Report& report, const RunSummary& summary) {
     print_line(fmt::format("… and {} more; --json lists up to a thousand", report.findings_total - kShownFindings));
   }
   if (report.erasures_unfinished > 0) {
-    print_line(counted(report.erasures_unfinished, "erasure was asked for and is not done yet",
-                       "erasures were asked for and are not done yet"));
+    print_line(counted(report.erasures_unfinished, "requested erasure is not complete yet",
+                       "requested erasures are not complete yet"));
   }
   for (const auto& each : report.unreviewed) {
-    print_line(fmt::format("UNREVIEWED  entry {}: {} opened flow {} in an emergency, from {} until {}, and {} left: {}",
+    print_line(fmt::format("UNREVIEWED  entry {}: {} opened flow {} in an emergency, from {} until {}, with {}: {}",
                            each.opened.entry, to_plain(fmt::format("{}", fmt::join(each.opened.signed_by, ", "))),
                            to_plain(each.flow()), to_rfc3339(each.opened.since).substr(0, 19),
                            to_rfc3339(each.until).substr(0, 19), counted(each.releases, "release", "releases"),
                            to_plain(each.opened.says.reason)));
   }
   for (const auto& each : report.replaced_keys) {
-    print_line(to_plain(fmt::format("KEY REPLACED  entry {}: {} got the key {} without its own signature", each.entry,
+    print_line(to_plain(fmt::format("KEY REPLACED  entry {}: {} was given the key {} without its own signature", each.entry,
                                     each.party, each.key)));
   }
   for (const auto& [entry, at] : summary.restores) print_line(restore_caveat(entry, at));
   for (const auto& each : report.notices) {
     if (each.overdue == 0) continue;
     print_line(fmt::format("OVERDUE  {} has not acknowledged {} in time, the first due at {}", to_plain(each.party),
-                           counted(each.overdue, "notice of an erasure", "notices of erasures"),
+                           counted(each.overdue, "erasure notice", "erasure notices"),
                            to_rfc3339(each.due).substr(0, 19)));
   }
   for (const std::string& warning : report.warnings) {
-    print_line("WARNING  a corrected check objects to the agreement in force: " + to_plain(warning));
+    print_line("WARNING  the agreement in force fails a check that has since been corrected: " + to_plain(warning));
   }
   for (const ledger::PrivateCheck& each : verify::skipped_checks(report)) {
     print_line(fmt::format("NOT CHECKED  {}", each.text));
   }
   if (is_partly_checked(report)) {
     return print_line(
-        "PARTLY CHECKED: tree and signatures hold, and every release was agreed, with its recipient and form. The "
-        "rest needs the entries' private parts: an auditor adds --as NAME, or --cert and --key.");
+        "PARTLY CHECKED: the tree and signatures are valid, and every release had an agreed recipient and form. The "
+        "other checks need the entries' private parts: as an auditor, add --as NAME, or --cert and --key.");
   }
   print_line(report.verdict == verify::Verdict::good
-                 ? "GOOD: tree and signatures hold, and every release was agreed, in its form and within its limits."
+                 ? "GOOD: the tree and signatures are valid, and every release was agreed, in the agreed form and "
+                   "within its limits."
                  : fmt::format("NOT GOOD ({}): {}.", text_of(report.verdict),
                                counted(report.findings_total, "finding", "findings")));
 }

@@ -36,11 +36,12 @@ Result<SigningKey> key_of(const WitnessOptions& options) {
     HF_TRY(SigningKey key, load_key(path));
     if (options.name.empty() || key.verifier().name() == options.name) return key;
     return fail(Code::invalid, "cli.witness.name", path,
-                fmt::format("this witness is '{}'; another one has another folder", key.verifier().name()));
+                fmt::format("this key belongs to the witness '{}'; use a separate folder for each witness",
+                            key.verifier().name()));
   }
   if (options.name.empty()) {
     return fail(Code::invalid, "cli.witness.name", path,
-                "there is no key yet; name the witness, as in --name treasury.example/witness, and one is made");
+                "there is no key yet; to create one, name the witness, as in --name treasury.example/witness");
   }
   HF_TRY(SigningKey key, SigningKey::generate(options.name));
   HF_CHECK(key.save(path));
@@ -94,8 +95,8 @@ Result<std::vector<witness::LogKey>> logs_of(const WitnessOptions& options) {
   }
   if (!out.empty()) return out;
   return fail(Code::invalid, "cli.witness.logs", own,
-              "this witness knows no log yet: name each by its verifier key, with --log or as a line of this file; a "
-              "Holdfast server gives its own at /log/log.vkey");
+              "this witness has no logs yet; give each log's verifier key with --log or as a line of this file. A "
+              "Holdfast server publishes its key at /log/log.vkey");
 }
 
 Result<int> run_witness(const WitnessOptions& options, bool as_json) {
@@ -104,7 +105,7 @@ Result<int> run_witness(const WitnessOptions& options, bool as_json) {
   HF_TRY(const server::Endpoint listen, server::Endpoint::parse(options.listen));
   std::error_code error;
   std::filesystem::create_directories(options.dir, error);
-  if (error) return fail(Code::invalid, "file.io", options.dir, "this folder cannot be made: " + error.message());
+  if (error) return fail(Code::invalid, "file.io", options.dir, "cannot create this folder: " + error.message());
   HF_TRY(const auto logs, logs_of(options));
   HF_TRY(SigningKey key, key_of(options));
   const SystemClock clock;

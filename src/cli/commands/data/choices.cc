@@ -31,7 +31,7 @@ Result<std::map<std::string, std::string>> parse_choices(const std::string& resp
   try {
     return boost::json::value_to<std::map<std::string, std::string>>(boost::json::parse(response).at("choices"));
   } catch (const std::exception&) {
-    return fail(Code::corrupt, "cli.answer", "", "the server's answer holds no choices");
+    return fail(Code::corrupt, "cli.answer", "", "the server's response contains no choices");
   }
 }
 
@@ -42,7 +42,7 @@ Result<int> show_choices(Client& client, const ChoiceOptions& options, bool as_j
     return exit_ok;
   }
   HF_TRY(const auto choices, parse_choices(answer.body));
-  if (choices.empty()) print_line("nothing was chosen");
+  if (choices.empty()) print_line("no choices are recorded");
   for (const auto& [use, choice] : choices) print_line(fmt::format("{:10} {}", to_plain(choice), to_plain(use)));
   return exit_ok;
 }
@@ -75,7 +75,7 @@ void warn_of_other_bases(Client& client, const ChoiceOptions& options,
   for (const agreement::Flow& flow : (*plan)->flows) {
     if (!agreement::covers(options.use, flow.use) || flow.needs_consent()) continue;
     if (flow.yields_to_objection() && (options.object || is_objected(remaining, flow.use))) continue;
-    print_warning(fmt::format("flow '{}' to {} does not rest on consent, and continues{}", flow.name,
+    print_warning(fmt::format("flow '{}' to {} is not based on consent, and continues{}", flow.name,
                               (*plan)->parties[flow.to].name,
                               flow.yields_to_objection() ? " unless the subject objects" : " despite an objection"));
   }
@@ -94,7 +94,7 @@ Result<int> choose(const ChoiceOptions& options, bool as_json) {
   const int flags = int{options.object} + int{options.consent} + int{options.withdraw};
   if (flags != (options.use.empty() ? 0 : 1)) {
     return fail(Code::invalid, "cli.choice", options.use,
-                "give a use with one of --object, --consent and --withdraw, or neither to see what was chosen");
+                "give a use with one of --object, --consent and --withdraw, or omit both to see the current choices");
   }
   HF_TRY(Client client, Client::create(options.client));
   if (options.use.empty()) return show_choices(client, options, as_json);
@@ -108,7 +108,7 @@ Result<int> choose(const ChoiceOptions& options, bool as_json) {
     return exit_ok;
   }
   const std::string_view outcome = has_withdrawn(answer.body) ? choice : "there was nothing to withdraw";
-  print_line(fmt::format("{}: {}, entry {} of the evidence", options.use, outcome, answer.header("holdfast-receipt")));
+  print_line(fmt::format("{}: {}, log entry {}", options.use, outcome, answer.header("holdfast-receipt")));
   std::map<std::string, std::string> remaining;
   if (options.withdraw) {
     HF_TRY(remaining, show_remaining(client, options));
@@ -123,8 +123,8 @@ Result<int> suppress(const ChoiceOptions& options) {
   const auto refuse_address = [&options](const importer::IdLine& line) -> Result<void> {
     if (options.ids_are_addresses || line.json.find('@') == std::string::npos) return {};
     return fail(Code::invalid, "cli.suppress.addresses", fmt::format("{}:{}", options.from, line.number),
-                "this is an e-mail address, and the list takes subject ids; 'holdfast find' returns the id for an "
-                "address. If your ids are addresses, add --ids-are-addresses");
+                "this is an e-mail address, but the list must contain subject ids; 'holdfast find' returns the id for "
+                "an address. If your ids are addresses, add --ids-are-addresses");
   };
   const SubjectCall call{.path = "/v1/objections/" + percent_encode(options.use),
                          .together = kObjectionsPerRequest,
@@ -136,7 +136,7 @@ Result<int> suppress(const ChoiceOptions& options) {
                          .check_line = refuse_address};
   HF_TRY(const SubjectAnswers answers, send_subjects(options.client, call, options.from));
   std::string problems;
-  if (answers.bad() > 0) problems += fmt::format("; {} failed, see their lines", answers.bad());
+  if (answers.bad() > 0) problems += fmt::format("; {} failed, see the output", answers.bad());
   if (answers.missed > 0) problems += fmt::format("; {} may have missed somebody, see the warnings", answers.missed);
   fmt::print(stderr, "{} to {} in force, {} of them without a record yet{}\n",
              counted(answers.good, "objection", "objections"), options.use, with_commas(answers.without_records),

@@ -177,7 +177,7 @@ Result<int> upload_file(const FileOptions& options, bool as_json) {
                     : upload_pipe(client, file.get(), path + "?name=" + percent_encode(name), type, size));
   const std::string_view receipt = response.header("holdfast-receipt");
   print_line(as_json ? fmt::format(R"({{"size":{},"receipt":{}}})", size, receipt)
-                     : fmt::format("stored {} as {} in {}: entry {} of the evidence", size_text(size), type,
+                     : fmt::format("stored {} as {} in {}: log entry {}", size_text(size), type,
                                    to_plain(options.field), receipt));
   return exit_ok;
 }

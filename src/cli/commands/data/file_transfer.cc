@@ -49,13 +49,14 @@ Result<fetch::Response> download_to(Client& client, const std::string& path, fet
   // The server has accepted the certificate by then, so the usual advice would mislead.
   if (!response && progress && fetch::is_connection_lost(response.error())) {
     response.error().what =
-        "the download broke off. The connection was lost, a file was removed or is damaged, or your access has ended. "
-        "Try again; if it stops at the same place, the server's log names the damaged file (file.unread)";
+        "the download was interrupted. The connection was lost, a file was removed or is damaged, or your access has "
+        "ended. Try again; if it stops at the same place, the server's log names the damaged file (file.unread)";
   }
   HF_CHECK(response);
   const std::string_view digest = response->header("repr-digest");
   if (!digest.empty() && digest != "sha-256=:" + to_base64(hash.finish().view()) + ":") {
-    return fail(Code::corrupt, "cli.file.digest", output, "the bytes that arrived are not those that were uploaded");
+    return fail(Code::corrupt, "cli.file.digest", output,
+                "the downloaded file does not match the hash of the uploaded file");
   }
   HF_CHECK(out.commit());
   return response;

@@ -27,7 +27,7 @@ Result<int> find(const FindOptions& options, bool as_json) {
   for (const std::string& each : options.wanted) {
     const std::size_t at = each.find('=');
     if (!wanted.emplace(each.substr(0, at), each.substr(at + 1)).second) {
-      return fail(Code::invalid, "cli.usage", each.substr(0, at), "is there twice; give each field once");
+      return fail(Code::invalid, "cli.usage", each.substr(0, at), "this field is given twice; give each field once");
     }
   }
   HF_TRY(Client client, Client::create(options.client));

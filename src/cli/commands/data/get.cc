@@ -51,8 +51,8 @@ Result<int> get(const GetOptions& options, bool as_json) {
   }
   print_line(answer.body);
   fmt::print(stderr, "receipt {}, salt {}\n", receipt, salt);
-  if (!pseudonym.empty()) fmt::print(stderr, "keep with your copy, for notices of erasures: pseudonym {}\n", pseudonym);
-  if (of_all) fmt::print(stderr, "these figures stand until {}\n", renews_at);
+  if (!pseudonym.empty()) fmt::print(stderr, "keep with your copy, to match erasure notices: pseudonym {}\n", pseudonym);
+  if (of_all) fmt::print(stderr, "these figures do not change until {}\n", renews_at);
   return exit_ok;
 }
 

@@ -164,8 +164,8 @@ class Uploader {
       const bool overtaken = ledger::is_of_other_agreement(answer.error());
       if (server::is_other_method(answer.error())) {
         answer.error().what =
-            "this server is an older one, which keeps no field that a file does not have; --replace imports "
-            "all the same, and such fields go";
+            "this server is an older release, which cannot keep fields that the file lacks; use --replace to import "
+            "anyway and remove those fields";
       }
       const bool again = (overtaken || answer.error().code == Code::unavailable) && attempt < kAttempts;
       if (!again) return tl::unexpected(answer.error());
@@ -272,7 +272,7 @@ Result<void> transfer(const ImportOptions& options, const agreement::Collection&
     sum.cut_off = outcome.error().code == Code::unavailable;
     if (sum.cut_off) {
       outcome.error().what +=
-          "; the import broke off here. Run the same command again: rows that are there already are recognised";
+          "; the import stopped here. Run the same command again: rows that are already stored are recognised";
     }
     return outcome;
   }
@@ -299,7 +299,7 @@ Result<void> require_file(const ImportOptions& options) {
   }
   if (path == kStandardInput && options.format.empty()) {
     return fail(Code::invalid, "cli.import.format", path,
-                "it has no name that tells what it holds; give --format csv, xlsx or ndjson");
+                "the format cannot be detected from the name; give --format csv, xlsx or ndjson");
   }
   return require_input(path);
 }
@@ -341,7 +341,7 @@ Result<void> prepare(ImportOptions& options) {
   }
   if (!options.mapping.maps.empty() && !options.mapping.only.empty()) {
     return fail(Code::invalid, "cli.import.mapping", "--only",
-                "--map takes no other columns already; give one of the two");
+                "--map already excludes all other columns; give either --map or --only");
   }
   HF_CHECK(options.from_database() ? prepare_database(options) : require_file(options));
   std::vector<std::string> inputs = files_of(options.client);
@@ -356,8 +356,8 @@ Result<int> tell_all(const ImportOptions& options, Sum& sum, bool as_json, doubl
             [](const importer::RowProblem& a, const importer::RowProblem& b) { return a.row < b.row; });
   if (sum.read.remarks.escapes > 0) {
     print_warning(fmt::format(
-        "{} with a backslash in front of n, t or another one, which may stand for a line end, a tab and a backslash, "
-        "as databases write them; taken as it stands. Export the table as CSV: in PostgreSQL with format csv",
+        "{} with a backslash before n, t or another backslash, which may be a database's escape for a line break, a "
+        "tab or a backslash; imported unchanged. Export the table as CSV (in PostgreSQL, with format csv)",
         counted(sum.read.remarks.escapes, "place", "places")));
   }
   as_json ? tell_json(sum, seconds) : tell(sum, options.collection, !options.rejects.empty(), seconds);
@@ -391,7 +391,7 @@ Result<int> import(ImportOptions& options, bool as_json) {
   std::optional<InterruptNotice> notice;
   if (options.from_database()) {
     notice.emplace(options.dry_run ? "nothing was deposited"
-                                   : "the import is incomplete; the same command continues it");
+                                   : "the import is incomplete; run the same command to continue it");
     HF_TRY(database, DatabaseImport::open(clients[0], collection, options.mapping, options.database));
     sum.database = database->source();
   }
@@ -404,7 +404,7 @@ Result<int> import(ImportOptions& options, bool as_json) {
   if (options.dry_run && (std::ranges::any_of(collection.fields, &agreement::Field::is_reference) ||
                           std::ranges::any_of(collection.indexes, &agreement::Index::unique))) {
     sum.read.remarks.notes.emplace_back(
-        "a dry run checks neither that referenced people exist nor unique indexes, so the import can reject more rows");
+        "a dry run does not check unique indexes or whether referenced people exist, so the import can reject more rows");
   }
   // What came before a break is in custody, and is told as if the file had ended there; then the break.
   const bool begun = sum.read.broken || sum.rows > 0 || sum.cut_off;
@@ -460,7 +460,7 @@ void add_writing_options(CLI::App& command, ImportOptions& options) {
       ->check([](const std::string& words) {
         const std::size_t slash = words.find('/');
         const bool two = slash != std::string::npos && slash > 0 && slash + 1 < words.size();
-        return two ? std::string() : std::string("expected two words with a slash between, as ja/nein");
+        return two ? std::string() : std::string("expected two words separated by a slash, such as ja/nein");
       });
   command.add_option("--list-separator", writing.list_separator,
                      "Separator between list items, such as | or \\n (default: lists are JSON arrays)");

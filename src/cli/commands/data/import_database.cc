@@ -14,7 +14,7 @@ namespace {
 
 tl::unexpected<Error> unfit_sync_answer() {
   return fail(Code::corrupt, "cli.import.answer", "",
-              "the server's answer lacks what an import from a database needs; is it an older release?");
+              "the server's response lacks what an import from a database needs; is it an older release?");
 }
 
 Result<importer::postgres::ServerBasis> fetch_basis(Client& client, const std::string& collection) {

@@ -60,7 +60,8 @@ Result<void> DeferredChunks::keep_if_deferred(importer::Chunk& chunk, const std:
       ++size_.rows;
     }
   } catch (const std::exception&) {
-    return fail(Code::corrupt, "cli.import.answer", "", "the server's answer is not JSON; is this a Holdfast server?");
+    return fail(Code::corrupt, "cli.import.answer", "",
+                "the server's response is not JSON; is this a Holdfast server?");
   }
   Bytes rows;
   put_numbers(rows, std::exchange(chunk.rows, {}));

@@ -33,7 +33,8 @@ Result<std::string> DryRun::judge(const importer::Chunk& chunk) {
                                                        First{row.subject, chunk.row_of(row.line)});
       if (is_new || first->second.subject == row.subject) continue;
       return reject(row.line, {Code::conflict, "vault.find.taken", "",
-                               fmt::format("row {} has a value that no two subjects may have", first->second.row)});
+                               fmt::format("row {} has the same value for another subject, and the value must be unique",
+                                           first->second.row)});
     }
     ++accepted;
   };

@@ -22,8 +22,9 @@ std::string spool_folder() {
 
 tl::unexpected<Error> spool_error(int number) {
   return fail(Code::unavailable, "cli.import.spool", spool_folder(),
-              "rows that wait for the people whom they reference cannot be kept here: " +
-                  std::generic_category().message(number) + "; set TMPDIR to a folder with room for the source");
+              "cannot store the rows that must wait until the people they reference are imported: " +
+                  std::generic_category().message(number) +
+                  "; set TMPDIR to a folder with enough space for the source");
 }
 
 Result<Descriptor> open_unnamed_file() {

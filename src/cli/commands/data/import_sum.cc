@@ -59,34 +59,34 @@ void print_source_count(const Sum& sum) {
 std::string text_of(const importer::Suspects& suspects, const Sum& sum) {
   const bool both = suspects.option.empty();  // so that those above may be right
   const std::string begin =
-      fmt::format("{}: {} above row {} {} wrong, since that row shows that the column is written in {} way{}",
+      fmt::format("{}: {} above row {} {} wrong, because that row shows that the column is written in {} format{}",
                   suspects.field, counted(suspects.values, "value", "values"), suspects.row,
                   both                   ? "may be"
                   : suspects.values == 1 ? "is most likely"
                                          : "are most likely",
-                  both ? "more than one" : "another", both ? "" : " than they were read");
+                  both ? "more than one" : "a different", both ? "" : " from the one assumed");
   const std::string again =
-      both ? "mend the file, and import it again" : "import the whole file again with " + suspects.option;
+      both ? "fix the file, and import it again" : "import the whole file again with " + suspects.option;
   if (sum.dry_run) return fmt::format("{}; {}", begin, again);
   if (sum.append_only) {
     return fmt::format(
-        "{}. They are in custody, and an import never changes records of this collection. To put them right, remove "
+        "{}. They are already stored, and an import never changes records of this collection. To correct them, remove "
         "each with DELETE /v1/collections/…/subjects/…/records/KEY; then {}",
         begin, again);
   }
-  return fmt::format("{}. They are in custody. To put them right, {}", begin, again);
+  return fmt::format("{}. They are already stored. To correct them, {}", begin, again);
 }
 
 void warn_of_ids(const importer::ReadSummary& read, std::vector<std::string>& out) {
   if (read.alike.ids > 0) {
     out.push_back(
-        fmt::format("subject: {} ids differ from others by the case of letters alone, first in rows {} and {}; they "
-                    "are different subjects",
+        fmt::format("subject: {} ids differ from others only in letter case, first in rows {} and {}; they are "
+                    "different subjects",
                     with_commas(read.alike.ids), read.alike.rows.first, read.alike.rows.second));
   }
   if (read.unlike.ids > 0) {
     out.push_back(fmt::format(
-        "subject: {} with a space within, first in row {}, and the others have none; is it a note and no subject?",
+        "subject: {} with a space inside, first in row {}, while the others have none; check that this is an id and not a note",
         counted(read.unlike.ids, "id", "ids"), read.unlike.row));
   }
 }
@@ -97,46 +97,46 @@ std::vector<std::string> warnings_of(const Sum& sum) {
   std::vector<std::string> out = read.remarks.warnings;
   for (const importer::Suspects& suspects : read.suspects) out.push_back(text_of(suspects, sum));
   if (sum.emptied > 0) {
-    out.push_back(fmt::format("{} no longer held, since {}", counted(sum.emptied, "value is", "values are"),
+    out.push_back(fmt::format("{} removed, because {}", counted(sum.emptied, "stored value was", "stored values were"),
                               sum.whole_records
-                                  ? "--replace makes a row the whole record, and the file does not have them"
-                                  : "the file has an empty cell there; --only leaves a column as it is"));
+                                  ? "--replace replaces whole records, and the file lacks these values"
+                                  : "the file has an empty cell there; use --only to skip a column"));
   }
   // Which rows the server rejected it tells of the first alone.
-  const std::string stands = sum.refused > 0 ? "taken as it stands, unless its row was rejected" : "taken as it stands";
+  const std::string stands = sum.refused > 0 ? "imported unchanged, unless its row was rejected" : "imported unchanged";
   const auto warn = [&out](const std::map<std::string, std::uint64_t>& fields, const std::string& what) {
     for (const auto& [field, count] : fields) out.push_back(fmt::format("{}: {} {}", field, with_commas(count), what));
   };
-  warn(read.oddities.damaged, "in the form 5.5E+15, which is what a spreadsheet leaves of a long number; " + stands);
+  warn(read.oddities.damaged, "in the form 5.5E+15, which is how a spreadsheet shortens a long number; " + stands);
   warn(read.oddities.words,
-       "with a word such as NULL or NaN, as a text; " + stands + ". --null NULL,NaN takes them for no value");
+       "with a word such as NULL or NaN, read as text; " + stands + ". Use --null NULL,NaN to treat them as missing values");
   warn(read.oddities.spaced, "with spaces around the text; " + stands);
-  warn(read.oddities.births, "in the future or more than 125 years ago: nobody who lives was born then; " + stands);
-  warn(read.oddities.fractions, "in the form 1001.0, which is what pandas makes of 1001; it is another id than 1001");
-  warn(read.oddities.days, "in the form 1-Jan, which is what a spreadsheet makes of 1-1 or 1/1; " + stands +
-                               ". Give the column a text's format where the table was made");
-  warn(read.oddities.thousands, "in the form 1,002, which is another id than 1002; " + stands);
-  warn(read.oddities.apostrophes, "with an apostrophe in front, which an export may have added; " + stands);
-  warn(read.oddities.wrapped, "with = or a quote in front, which an export may have added; " + stands);
-  warn(read.oddities.date_cells, "that the workbook holds as a date, perhaps made of 1-1 or 1/1; read as YYYY-MM-DD");
+  warn(read.oddities.births, "in the future or more than 125 years ago, which is not a plausible date of birth; " + stands);
+  warn(read.oddities.fractions, "in the form 1001.0, which is how pandas can write 1001; it is a different id from 1001");
+  warn(read.oddities.days, "in the form 1-Jan, which is how a spreadsheet converts 1-1 or 1/1; " + stands +
+                               ". Format the column as text in the spreadsheet");
+  warn(read.oddities.thousands, "in the form 1,002, which is a different id from 1002; " + stands);
+  warn(read.oddities.apostrophes, "with a leading apostrophe, which an export may have added; " + stands);
+  warn(read.oddities.wrapped, "with a leading = or quote, which an export may have added; " + stands);
+  warn(read.oddities.date_cells, "that the workbook stores as a date, perhaps converted from 1-1 or 1/1; read as YYYY-MM-DD");
   auto decimals = read.oddities.decimals;
   for (const importer::Suspects& suspects : read.suspects) decimals.erase(suspects.field);  // told above
   warn(decimals,
-       "such as 1.200, read as one and a fifth. If they are thousands, import the file again with --decimal ,");
-  warn(read.oddities.formulas, "with an error of a spreadsheet's formula, such as #REF!; " + stands);
-  warn(read.oddities.misread, "with letters that were once read in a wrong encoding, as Ã¼ or \uFFFD for ü; " + stands +
-                                  ". Save the table again from where it was right");
+       "such as 1.200, read as the decimal 1.2. If they are thousands, import the file again with --decimal ,");
+  warn(read.oddities.formulas, "with a spreadsheet formula error, such as #REF!; " + stands);
+  warn(read.oddities.misread, "with characters garbled by a wrong encoding, such as Ã¼ or \uFFFD for ü; " + stands +
+                                  ". Export the table again from a correct source");
   for (const auto& [field, lists] : read.oddities.lists) {
     const std::string sign = lists.sign == '\n' ? "\\n" : std::string(1, lists.sign);
     out.push_back(
-        fmt::format("{}: {} held as one text each, though {} stands within; --list-separator \"{}\" parts them", field,
+        fmt::format("{}: {} stored unsplit, despite containing {}; use --list-separator \"{}\" to split them", field,
                     counted(lists.count, "list is", "lists are"), sign, sign));
   }
   for (const auto& [field, numbers] : read.oddities.numbers) {
     if (numbers.are_rounded()) {
       out.push_back(fmt::format(
-          "{}: all {} of over 16 digits end in zeros from the 16th on. A spreadsheet keeps 15 digits, so several may "
-          "have become one; take the column from where the table was made",
+          "{}: all {} of over 16 digits have only zeros from the 16th digit on. A spreadsheet keeps 15 digits, so "
+          "different numbers may have become equal; export the column again from the original source",
           field, counted(numbers.rounded, "number", "numbers")));
     }
     if (numbers.lack_zeros()) {
@@ -185,7 +185,7 @@ Result<void> Sum::add_answer(const importer::Chunk& chunk, const std::string& bo
   const json::value parsed = json::parse(body, wrong);
   const json::object* object = wrong ? nullptr : parsed.if_object();
   if (!object) {
-    return fail(Code::corrupt, "cli.import.answer", "", "the server's answer is not JSON; is this a Holdfast server?");
+    return fail(Code::corrupt, "cli.import.answer", "", "the server's response is not JSON; is this a Holdfast server?");
   }
   accepted += json_count(*object, "accepted");
   unchanged += json_count(*object, "unchanged");
@@ -216,7 +216,7 @@ Result<void> write_rejects(const std::string& path, const Sum& sum) {
   if (written) return written;
   Error error = std::move(written).error();
   error.what +=
-      "; to have all reasons, import the file again with another --rejects: rows that are there stay as they are";
+      "; to get all reasons, import the file again with another --rejects file. Rows that are already stored do not change";
   return tl::unexpected(std::move(error));
 }
 
@@ -230,7 +230,7 @@ void tell(const Sum& sum, const std::string& collection, bool keeps_rejects, dou
   if (sum.problems.size() > kShownProblems || sum.rejected > kShownProblems) {
     const auto more = std::max<std::uint64_t>(sum.problems.size(), sum.rejected) - kShownProblems;
     fmt::print(stderr, "… and {} more{}\n", with_commas(more),
-               keeps_rejects ? "" : "; --rejects FILE writes them down");
+               keeps_rejects ? "" : "; use --rejects FILE to save them");
   }
   for (const std::string& warning : warnings_of(sum)) print_warning(warning);
   for (const std::string& note : sum.read.remarks.notes) fmt::print(stderr, "note: {}\n", to_plain(note));
@@ -238,7 +238,7 @@ void tell(const Sum& sum, const std::string& collection, bool keeps_rejects, dou
     fmt::print(stderr, "columns left out: {}\n", to_plain(importer::list_names(sum.read.left_out)));
   }
   if (sum.read.rows_above > 0) {
-    fmt::print(stderr, "above the header: {} passed over\n", counted(sum.read.rows_above, "row", "rows"));
+    fmt::print(stderr, "above the header: {} skipped\n", counted(sum.read.rows_above, "row", "rows"));
   }
   if (sum.dry_run) {
     print_line(fmt::format("{}: {}: {} would be accepted, {} rejected; nothing was deposited", collection,
@@ -249,7 +249,7 @@ void tell(const Sum& sum, const std::string& collection, bool keeps_rejects, dou
   print_line(fmt::format(
       "{}: {} in {:.1f} s ({}/s): {}, {} {}, {}{}{} rejected", collection, counted(sum.rows, "row", "rows"), seconds,
       with_commas(static_cast<std::uint64_t>(static_cast<double>(sum.rows) / std::max(seconds, 0.001))),
-      accepted_text(sum), with_commas(sum.unchanged), sum.database ? "unchanged" : "there already",
+      accepted_text(sum), with_commas(sum.unchanged), sum.database ? "unchanged" : "already stored",
       sum.erased > 0 ? with_commas(sum.erased) + " of erased people, " : "",
       sum.without_values > 0 ? with_commas(sum.without_values) + " without a value, " : "", with_commas(sum.rejected)));
   print_source_count(sum);

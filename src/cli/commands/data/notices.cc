@@ -22,7 +22,7 @@ struct NoticeOptions {
 
 void print_notices(const json::object& told) {
   const json::value* const listed = told.if_contains("notices");
-  if (!listed || !listed->is_array() || listed->get_array().empty()) return print_line("no notice waits");
+  if (!listed || !listed->is_array() || listed->get_array().empty()) return print_line("no pending notices");
   print_line(fmt::format("{:>10}  {:22}  {:19}  DUE (UTC)", "NOTICE", "PSEUDONYM", "ERASED"));
   std::uint64_t last = 0;
   for (const json::value& each : listed->get_array()) {
@@ -39,7 +39,7 @@ void print_notices(const json::object& told) {
 
 void print_acknowledged(const json::object& told) {
   const std::uint64_t count = json_count(told, "acknowledged");
-  print_line(count == 0 ? "no notice waits up to this number"
+  print_line(count == 0 ? "no pending notices up to this number"
                         : fmt::format("{} acknowledged; receipt {}", counted(count, "notice", "notices"),
                                       json_count(told, "receipt")));
 }

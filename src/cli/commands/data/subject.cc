@@ -77,8 +77,8 @@ Result<int> save_archive(const SubjectOptions& options, bool as_json) {
   fmt::print(stderr, "receipt {}, salt {}\n", receipt, salt);
   if (is_complete) return exit_ok;
   return fail(Code::corrupt, "cli.export.incomplete", options.out,
-              "the archive was saved, but some of its files are missing or damaged on the server. It names them in "
-              "missing-files.txt, and has everything else. Ask the trustee to restore them, and export again");
+              "the archive was saved, but some of its files are missing or damaged on the server. The archive lists "
+              "them in missing-files.txt, and contains everything else. Ask the trustee to restore them, and export again");
 }
 
 Result<int> export_subject(const SubjectOptions& options, bool as_json) {
@@ -106,8 +106,8 @@ Result<int> export_subject(const SubjectOptions& options, bool as_json) {
   if (!answer.header("holdfast-other-spellings").empty()) {
     fmt::print(
         stderr,
-        "more is held under the same id with other spaces or in another Unicode form, which is not in here: export "
-        "it by the id written just so\n");
+        "this export omits data held under the same id with different spacing or in another Unicode form; to export "
+        "that data, give the id in exactly that spelling\n");
   }
   return exit_ok;
 }
@@ -130,7 +130,7 @@ constexpr std::size_t kErasuresTogether = 4096;
 Result<int> erase_list(const SubjectOptions& options) {
   if (!options.yes) {
     return fail(Code::invalid, "cli.erase.unconfirmed", options.from,
-                "nothing was erased: everybody in a list is erased without a question each, so say --yes");
+                "nothing was erased: a list is erased without a prompt for each subject, so confirm with --yes");
   }
   // Whoever stands in the list twice is one person, erased once: of them all that is kept is a hash.
   std::unordered_set<std::size_t> erased, absent;
@@ -160,7 +160,7 @@ Result<int> erase_list(const SubjectOptions& options) {
   std::string more;
   if (again > 0) more = fmt::format("; {} an earlier line's subject", counted(again, "line repeats", "lines repeat"));
   if (answers.without_records > 0) more += fmt::format("; {} had only choices, and no record", answers.without_records);
-  if (failed > 0) more += fmt::format("; {} failed, see their lines, and give the same list again", failed);
+  if (failed > 0) more += fmt::format("; {} failed, see the output and submit the same list again", failed);
   if (answers.missed > 0) more += fmt::format("; {} may still be held, see the warnings", answers.missed);
   fmt::print(stderr, "{} erased; {} not found{}\n", erased.size(), absent.size(), more);
   warn_of_unreached(answers.workloads);
@@ -168,7 +168,7 @@ Result<int> erase_list(const SubjectOptions& options) {
 }
 
 Result<fetch::Response> erase_one(const SubjectOptions& options) {
-  const std::string unconfirmed = "the erasure is not confirmed; give the command again";
+  const std::string unconfirmed = "the erasure is not confirmed; run the command again";
   HF_TRY(Client client, Client::create(options.client));
   const InterruptNotice notice(unconfirmed);
   auto answer = client.call("DELETE", path_of(options, ""), {}, {kIdsAsWritten});
@@ -214,7 +214,7 @@ void print_kept(const std::string& response) {
 Result<int> erase(const SubjectOptions& options, bool as_json) {
   if (options.subject.empty() == options.from.empty()) {
     return fail(Code::invalid, "cli.erase.whom", "",
-                "give one subject's id, or --from with a file that has one a line");
+                "give one subject id, or --from with a file that has one id per line");
   }
   if (!options.from.empty()) return erase_list(options);
   HF_CHECK(vault::check_subject_id(options.subject));
@@ -226,7 +226,7 @@ Result<int> erase(const SubjectOptions& options, bool as_json) {
     const std::string receipt(answer.header("holdfast-receipt"));
     // Keys of an old backup had brought it back.
     const std::string entry =
-        receipt == "0" ? "the erasure was already in the evidence" : "entry " + receipt + " of the evidence";
+        receipt == "0" ? "the erasure was already in the evidence log" : "log entry " + receipt;
     print_line(
         fmt::format("erased here: the data can no longer be recovered from the trustee's store; {}.\nErasure does not "
                     "affect data already released, trained models, older key backups or the disks of offline servers. "
@@ -247,8 +247,8 @@ Result<int> restrict(const SubjectOptions& options, bool as_json) {
     print_line(fmt::format(R"({{"restricted":{},"receipt":{}}})", !options.lift, receipt));
   } else {
     print_line(fmt::format(
-        "{}: entry {} of the evidence",
-        options.lift ? "lifted, flows give this subject again" : "restricted, only flows to the subject go on",
+        "{}: log entry {}",
+        options.lift ? "lifted, flows release this subject's data again" : "restricted, only flows to the subject continue",
         receipt));
   }
   return exit_ok;

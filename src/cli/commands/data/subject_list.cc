@@ -59,7 +59,7 @@ class ListSender {
     if (!sent && was_refused(sent.error())) return with_outcome(std::move(sent).error(), count_left());
     if (!sent) return with_outcome(std::move(sent).error(), what_is_left());
     if (output_lost_) {
-      print_warning(fmt::format("receipts could not be written, and the list was sent to its end: {} of {} were not {}",
+      print_warning(fmt::format("receipts could not be written, but the whole list was sent: {} of {} were not {}",
                                 total_ - settled_ + answers_.missed, total_, call_.done));
     }
     return answers_;
@@ -75,8 +75,8 @@ class ListSender {
 
   std::string what_is_left() const {
     const std::string open =
-        waiting_.empty() ? "" : fmt::format(" ({} of them may have been: no answer came)", waiting_.size());
-    return count_left() + open + "; give the same list again";
+        waiting_.empty() ? "" : fmt::format(" ({} of them may have been: no response was received)", waiting_.size());
+    return count_left() + open + "; submit the same list again";
   }
 
   Result<void> add(const importer::IdLine& line) {

@@ -53,7 +53,7 @@ std::uint64_t ListMisses::report(std::string_view done, std::string_view unmatch
       if (stands && (!matched || line.held_as != 0)) {
         (matched ? beside : missed)[doubt].push_back(line.number);
       } else if (!matched && line.is_long_number && !long_numbers_are_whole_) {
-        missed["the id has only zeros after its 15th digit, as a spreadsheet leaves it"].push_back(line.number);
+        missed["the id has only zeros after its 15th digit, which suggests that a spreadsheet rounded it"].push_back(line.number);
       } else if (!matched) {
         unmatched.push_back(line.number);
       }
@@ -73,10 +73,10 @@ std::uint64_t ListMisses::report(std::string_view done, std::string_view unmatch
   }
   if (any_held) {
     print_warning(
-        "a similar id can be another person's, so it was left alone. The output has each as doubt.held_as. If they "
-        "are the people you mean, give them as a list: jq '.doubt.held_as // empty' OUTPUT");
+        "a similar id may belong to another person, so it was not changed. The output shows each one as doubt.held_as. "
+        "If they are the people you mean, submit them as a list: jq '.doubt.held_as // empty' OUTPUT");
   } else if (count > 0) {
-    print_warning("export the ids again as text, and give that list");
+    print_warning("export the ids again as text, and submit that list");
   }
   return count;
 }

@@ -115,12 +115,12 @@ Result<InitOptions> places_of(const DevOptions& options) {
   const bool v4 = ::inet_pton(AF_INET, host.c_str(), &number) == 1 && ntohl(number.s_addr) >> 24 == IN_LOOPBACKNET;
   if (!v4 && host != "::1" && host != "localhost") {
     return fail(Code::invalid, "cli.dev.loopback", options.listen,
-                "'holdfast dev' is served to this machine alone, since the keys of all parties lie here; take "
-                "127.0.0.1, or make a real server with 'holdfast init'");
+                "'holdfast dev' listens only on this machine, because it holds the keys of all parties; use 127.0.0.1, "
+                "or set up a real server with 'holdfast init'");
   }
   if (v4 && endpoint.port != 0 && !is_free(number, endpoint.port)) {
     return fail(Code::unavailable, "cli.dev.port", options.listen,
-                "this port is in use; stop what has it, or leave --listen out, which takes any that is free");
+                "this port is in use; stop the process that uses it, or omit --listen to use any free port");
   }
   out.listen = options.listen;
   for (std::string* other : {&out.evidence_listen, &out.console_listen}) {
@@ -136,7 +136,7 @@ Result<void> choose_files(DevOptions& options, bool as_json) {
   options.file = kExampleAgreement;
   if (!std::filesystem::exists(options.file, ignored)) {
     HF_CHECK(write_example());
-    if (!as_json) print_line(fmt::format("wrote {} and {}, to begin with", kExampleAgreement, kExamplePeople));
+    if (!as_json) print_line(fmt::format("wrote {} and {} as a starting point", kExampleAgreement, kExamplePeople));
   }
   if (options.data.empty() && std::filesystem::exists(kExamplePeople, ignored)) options.data = {kExamplePeople};
   return {};
@@ -235,7 +235,7 @@ class Trial {
     HF_TRY(OwnProcess importing, OwnProcess::start(words, {as_json_ ? STDERR_FILENO : -1, -1}, false));
     if (wait_for(signals_, importing, -1) == Came::signal) return false;
     if (importing.wait() != 0 && !as_json_) {
-      print_line(fmt::format("With options that say how the file is written: {} …", line_of(import_words(data))));
+      print_line(fmt::format("To describe the file's format, add options to this command: {} …", line_of(import_words(data))));
     }
     return true;
   }
@@ -247,7 +247,8 @@ class Trial {
       person_.insert(data.file.first.begin(), data.file.first.end());
       if (!is_new_) {
         if (!as_json_)
-          print_line(data.file.path + ": not imported again, since this folder was kept; save the file to do so");
+          print_line(data.file.path + ": not imported again, because this folder is from an earlier run; save the file "
+                                      "to import it");
         continue;
       }
       HF_TRY(const bool done, import(data));
@@ -289,8 +290,7 @@ class Trial {
     for (const std::string& each : modules_.news()) print_line(each);
     if (!anew) {
       print_line(fmt::format(
-          "\nOnly for trying out, on this machine: the keys of all parties lie in one folder. No real people's "
-          "data.\n\n"
+          "\nFor local testing only: the keys of all parties are in one folder. Do not use real personal data.\n\n"
           "server        {}\n"
           "certificates  {}/clients/PARTY.crt and .key; the server's authority is {}\n"
           "commands      export HOLDFAST_DIR={}\n"
@@ -299,7 +299,7 @@ class Trial {
           server_.ready().url, dir, folder_.dir().authority_certificate(), shell_word(dir), program_word(),
           server_.ready().evidence_url, lines.verify(plan, server_.ready().evidence_url)));
       if (!server_.ready().console_url.empty()) {  // a folder that was kept may be from before there was one
-        print_line("console       the link that this prints, as any party: " +
+        print_line("console       get a sign-in link, as any party: " +
                    line_of({"console", "--as", trustee_of(plan), "--dir", dir}));
       }
     }
@@ -316,7 +316,7 @@ class Trial {
       if (told_.insert(text).second) print_line(text);
     }
     if (subject_.empty() && is_new_ && !anew && !plan.collections.empty()) {
-      print_line("\nNothing is in custody yet. Import a file with --data, or deposit:");
+      print_line("\nNo data is stored yet. Import a file with --data, or deposit:");
       for (const auto& collection : plan.collections) print_line("  " + lines.deposit(plan, collection, subject));
     }
     for (const agreement::Flow& flow : plan.flows) {
@@ -325,8 +325,8 @@ class Trial {
     }
     if (!anew) {
       print_line(fmt::format(
-          "\nChange {} and save it: the new version is in force at once. Ctrl-C ends this{}.", options_.file,
-          folder_.is_temporary() ? " and removes the folder" : "; the same command goes on from here"));
+          "\nChange {} and save it: the new version takes effect immediately. Ctrl-C stops the server{}.", options_.file,
+          folder_.is_temporary() ? " and removes the folder" : "; run the same command to resume"));
     }
     std::fflush(stdout);
   }
@@ -338,7 +338,7 @@ class Trial {
         case Came::signal:
           return exit_ok;
         case Came::end:
-          return fail(Code::unavailable, "cli.dev.server", "", "the server ended; start this again");
+          return fail(Code::unavailable, "cli.dev.server", "", "the server exited; run 'holdfast dev' again");
         case Came::nothing:
           break;
       }
@@ -362,8 +362,8 @@ class Trial {
       print_json(json::object{{"ok", false}, {"file", path}, {"findings", std::move(list)}});
     } else {
       for (const auto& finding : findings) print_line(path + ":" + finding.text());
-      print_line(fmt::format("{}: {} to fix{}", path, counted(findings.size(), "thing", "things"),
-                             goes_on ? "; the version before stays in force" : ""));
+      print_line(fmt::format("{}: {} to fix{}", path, counted(findings.size(), "problem", "problems"),
+                             goes_on ? "; the previous version stays in force" : ""));
     }
     std::fflush(stdout);
   }
@@ -410,18 +410,18 @@ class Trial {
       return;
     }
     if (data.why_not) {
-      print_line(fmt::format("{} is not imported: {}", path, data.why_not->text()));
-      if (data.guess) print_line("  say which column is what: " + line_of(import_words(data)));
+      print_line(fmt::format("{} was not imported: {}", path, data.why_not->text()));
+      if (data.guess) print_line("  to map the columns yourself: " + line_of(import_words(data)));
       return;
     }
     if (!data.guess) return;
     std::vector<std::string> taken{"subject=" + data.guess->subject};
     taken.insert(taken.end(), data.guess->maps.begin(), data.guess->maps.end());
-    print_line(fmt::format("{}: its columns are taken so: {}", path, fmt::join(taken, ", ")));
+    print_line(fmt::format("{}: columns are mapped as follows: {}", path, fmt::join(taken, ", ")));
     if (!data.guess->left_out.empty()) {
       print_line(fmt::format("  left out: {}", fmt::join(data.guess->left_out, ", ")));
     }
-    print_line(fmt::format("  to take them otherwise: {}", line_of(import_words(data))));
+    print_line(fmt::format("  to map them differently: {}", line_of(import_words(data))));
   }
 
   void tell_trouble(const Result<void>& done) const {

@@ -41,7 +41,7 @@ Error without_options(Error error) {
   const std::size_t hint = std::min(error.what.find("; --only"), error.what.find("; --map"));
   if (hint == std::string::npos) return error;
   error.what.resize(hint);
-  error.what += "; take the column out, or let 'holdfast import' pass over it with --only";
+  error.what += "; remove the column, or skip it with 'holdfast import' and --only";
   return error;
 }
 
@@ -197,13 +197,13 @@ Result<DataFile> place_data(const agreement::Plan& plan, const std::string& give
   if (fitting.empty()) {
     return fail(
         Code::invalid, "cli.dev.data", given,
-        fmt::format("its rows fit no collection of the agreement ({}); --data COLLECTION={} says which is meant",
+        fmt::format("its rows fit no collection of the agreement ({}); choose one with --data COLLECTION={}",
                     first_fault ? first_fault->where + ": " + first_fault->what : "there is none", given));
   }
   std::vector<std::string> names;
   for (const DataFile& each : fitting) names.push_back(plan.collections[each.collection].name);
   return fail(Code::invalid, "cli.dev.data", given,
-              fmt::format("its rows fit the collections {}; --data {}={} says which is meant",
+              fmt::format("its rows fit the collections {}; choose one, as in --data {}={}",
                           fmt::join(names, " and "), names.front(), given));
 }
 

@@ -63,8 +63,8 @@ Result<void> write_example() {
   std::error_code ignored;
   if (std::filesystem::exists(kExamplePeople, ignored)) {
     return fail(Code::conflict, "cli.dev.example", kExamplePeople,
-                "this is here already, and the example would bring its own; name your agreement, or run this in "
-                "another folder");
+                "this file already exists, and the example would overwrite it; name your agreement file, or run the "
+                "command in another folder");
   }
   HF_CHECK(write_file(kExamplePeople, kPeople));
   return write_file(kExampleAgreement, kAgreement);

@@ -27,7 +27,7 @@ Result<std::string> make_temporary() {
   std::string path = (std::filesystem::temp_directory_path(ignored) / "holdfast-dev-XXXXXX").string();
   if (::mkdtemp(path.data())) return path;
   return fail(Code::unavailable, "cli.dev.folder", path,
-              fmt::format("cannot be made: {}; --keep names another folder", std::strerror(errno)));
+              fmt::format("cannot create this folder: {}; choose another with --keep", std::strerror(errno)));
 }
 
 }  // namespace
@@ -44,7 +44,7 @@ Result<DevFolder> DevFolder::open(InitOptions wish) {
   const bool there = std::filesystem::exists(dir.config(), ignored);
   if (there && !std::filesystem::exists(trial_mark(dir), ignored)) {
     return fail(Code::conflict, "cli.dev.folder", dir.path(),
-                "this is a real working directory, which is not for trying out; name another folder with --keep");
+                "this is a real working directory, which must not be used for testing; choose another folder with --keep");
   }
   if (!there) {
     HF_CHECK(make_workdir(wish));

@@ -231,7 +231,7 @@ std::string DevLines::emergency(const agreement::Plan& plan, const agreement::Fl
 
 std::string DevLines::describe(const agreement::Plan& plan, const agreement::Flow& flow, const std::string& subject,
                                const std::optional<std::string>& why_not, const FirstRow& person) const {
-  const std::string lacks = why_not ? "\n  It does not run yet: " + *why_not : "";
+  const std::string lacks = why_not ? "\n  It cannot run yet: " + *why_not : "";
   if (flow.makes) {
     return fmt::format("{}: module '{}' makes '{}', which stays in custody{}", flow.name, flow.module, *flow.makes,
                        lacks);
@@ -248,7 +248,7 @@ std::string DevLines::describe(const agreement::Plan& plan, const agreement::Flo
   out += fmt::format(kLines, lines.curl, lines.typescript, lines.python);
   if (flow.finds.empty()) return out + index_calls(plan, flow, subject);
   const CallLines found = find(plan, flow, person);
-  out += fmt::format("\n  and whoever has a {}:", agreement::name_of(plan, flow.finds.front()));
+  out += fmt::format("\n  to look up a subject by {}:", agreement::name_of(plan, flow.finds.front()));
   return out + fmt::format(kLines, found.curl, found.typescript, found.python);
 }
 

@@ -108,10 +108,10 @@ void DevModules::release(const agreement::Plan& plan, const DevFolder& folder, c
     std::error_code ignored;
     if (!std::filesystem::exists(file, ignored)) {
       why_not_[name] =
-          fmt::format("its module is not here: put it at {}, or name it with --module {}=FILE", file, name);
+          fmt::format("its module is missing: put it at {}, or name it with --module {}=FILE", file, name);
     } else if (!plan.change_module) {
       why_not_[name] =
-          "nobody can release its module: say under 'changes' who does, as in module: {signed-by: [operator, trustee]}";
+          "nobody can release its module: name the signers under 'changes', as in module: {signed-by: [operator, trustee]}";
     } else if (const auto released = release_one(name, file, plan, folder, as_trustee)) {
       in_force_[name] = *released;
       const auto old = before.find(name);
@@ -130,7 +130,7 @@ void DevModules::keep_older(const std::string& name, const ClientOptions& as_tru
   const auto known = client ? known_of(*client, name) : Result<Known>(tl::unexpected(client.error()));
   if (!known || known->in_force.empty()) return;
   in_force_[name] = known->in_force;
-  news_.push_back(fmt::format("module '{}': the one before goes on; {}", name, why_not_.extract(name).mapped()));
+  news_.push_back(fmt::format("module '{}': the previous version stays in force; {}", name, why_not_.extract(name).mapped()));
 }
 
 std::string DevModules::hash_of(const std::string& module) const {

@@ -60,7 +60,7 @@ Result<std::unique_ptr<DevProcess>> DevProcess::start(const std::vector<std::str
                                                       bool as_json) {
   int output[2], errors[2];
   if (::pipe2(output, O_CLOEXEC) != 0 || ::pipe2(errors, O_CLOEXEC) != 0) {
-    return fail(Code::unavailable, "cli.process", words.front(), "no pipe can be made to it");
+    return fail(Code::unavailable, "cli.process", words.front(), "cannot create a pipe to the process");
   }
   auto process = OwnProcess::start(words, {output[1], errors[1]}, true);
   ::close(output[1]);
@@ -74,7 +74,7 @@ Result<std::unique_ptr<DevProcess>> DevProcess::start(const std::vector<std::str
   }
   out->process_.wait();
   const ServerLog::LastWords last = out->log_.last_words();
-  return fail(Code::unavailable, "cli.dev.server", last.where, what + " does not start: " + last.what);
+  return fail(Code::unavailable, "cli.dev.server", last.where, what + " failed to start: " + last.what);
 }
 
 DevProcess::~DevProcess() { ::close(output_); }

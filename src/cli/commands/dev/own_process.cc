@@ -43,7 +43,7 @@ Result<OwnProcess> OwnProcess::start(const std::vector<std::string>& arguments, 
   const int why = errno;
   if (child > 0) ::kill(child, SIGKILL), ::waitpid(child, nullptr, 0);
   return fail(Code::unavailable, "cli.process", arguments.front(),
-              std::string("a process of its own cannot be started: ") + std::strerror(why));
+              std::string("cannot start a child process: ") + std::strerror(why));
 }
 
 OwnProcess::OwnProcess(OwnProcess&& from) noexcept

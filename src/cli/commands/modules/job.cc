@@ -32,7 +32,7 @@ Result<json::object> ask(Client& client, const std::string& path) {
   boost::system::error_code wrong;
   json::value parsed = json::parse(answer.body, wrong);
   if (!wrong && parsed.is_object()) return std::move(parsed.get_object());
-  return fail(Code::corrupt, "cli.job.answer", client.server(), "the answer is not JSON; is this a Holdfast server?");
+  return fail(Code::corrupt, "cli.job.answer", client.server(), "the response is not JSON; is this a Holdfast server?");
 }
 
 bool has_ended(const json::object& job) { return job.contains("ended"); }
@@ -50,12 +50,12 @@ std::string line_of(const json::object& job) {
     out += fmt::format(", for {}", duration_text(std::chrono::seconds(json_count(job, "phase_ms") / 1000)));
   }
   if (json_display(job, "state") == "finished") {
-    out += fmt::format(", {} of {} of {}", size_text(json_count(job, "size")),
+    out += fmt::format(", {} from {} of {}", size_text(json_count(job, "size")),
                        counted(json_count(job, "records"), "record", "records"),
                        counted(json_count(job, "subjects"), "subject", "subjects"));
   }
   if (job.contains("reason")) out += ", " + json_display(job, "reason");
-  if (has_ended(job)) out += fmt::format("; entry {} of the evidence", json_display(job, "receipt"));
+  if (has_ended(job)) out += fmt::format("; log entry {}", json_display(job, "receipt"));
   return out;
 }
 
@@ -97,7 +97,7 @@ Result<int> start(const JobOptions& options, bool as_json) {
   if (as_json) {
     print_body(answer.body);
   } else {
-    print_line(fmt::format("job {} is started; how far it is: holdfast job status {} --wait", job, job));
+    print_line(fmt::format("job {} started; to follow its progress: holdfast job status {} --wait", job, job));
   }
   return exit_ok;
 }
@@ -135,7 +135,7 @@ Result<int> status(const JobOptions& options, bool as_json) {
     print_json(all);
     return exit_ok;
   }
-  if (jobs.empty()) print_line("no job was started");
+  if (jobs.empty()) print_line("no job has been started");
   for (const json::value& job : jobs) {
     if (job.is_object()) print_line(line_of(job.get_object()));
   }
@@ -148,7 +148,7 @@ Result<int> cancel(const JobOptions& options, bool as_json) {
   if (as_json) {
     print_body(answer.body);
   } else {
-    print_line(fmt::format("job {} is cancelled, and makes nothing: entry {} of the evidence", *options.job,
+    print_line(fmt::format("job {} is cancelled and builds no product: log entry {}", *options.job,
                            answer.header("holdfast-receipt")));
   }
   return exit_ok;

@@ -78,7 +78,7 @@ Result<int> sign(const ModuleOptions& options, bool as_json) {
   print_line(fmt::format("{}: {} version {} ({}), signed by {}", out, file.statement.name, file.statement.version,
                          hex(file.statement.module), fmt::join(signers.checked, ", ")));
   if (!signers.unchecked.empty()) {
-    print_line(fmt::format("It bears signatures of {} too; whether they hold was not checked: --party KEY does that",
+    print_line(fmt::format("It also has signatures of {}, which were not checked; use --party KEY to check them",
                            fmt::join(signers.unchecked, ", ")));
   }
   return exit_ok;
@@ -89,8 +89,7 @@ Result<int> submit(const ModuleOptions& options, bool as_json) {
   HF_TRY(const std::string module, read_input(options.module, sealed::ModuleBounds{}.file_bytes_max));
   if (sha256(module) != file.statement.module) {
     return fail(Code::invalid, "module.hash.other", options.module,
-                fmt::format("its SHA-256 is {}, and the statement is about {}; commit to the source again with this "
-                            "module",
+                fmt::format("its SHA-256 is {}, but the statement names {}; commit to the source again with this module",
                             hex(sha256(module)), hex(file.statement.module)));
   }
   HF_TRY(Client client, Client::create(options.client));
@@ -102,7 +101,7 @@ Result<int> submit(const ModuleOptions& options, bool as_json) {
     print_line(fmt::format(R"({{"module":"{}","version":{},"hash":"{}","receipt":{}}})", file.statement.name,
                            file.statement.version, hash, answer.header("holdfast-receipt")));
   } else {
-    print_line(fmt::format("submitted: {} version {}, entry {} of the evidence\nits report: holdfast module show {}",
+    print_line(fmt::format("submitted: {} version {}, log entry {}\nto see its report: holdfast module show {}",
                            file.statement.name, file.statement.version, answer.header("holdfast-receipt"), hash));
   }
   return exit_ok;
@@ -124,7 +123,7 @@ std::string member_text(const json::object& object, std::string_view name) {
 }
 
 tl::unexpected<Error> unreadable() {
-  return fail(Code::corrupt, "cli.answer", "", "the server's answer cannot be read; is this a Holdfast server?");
+  return fail(Code::corrupt, "cli.answer", "", "the server's response cannot be read; is this a Holdfast server?");
 }
 
 /// What the server answered, if it is an object.
@@ -146,7 +145,7 @@ std::string state_of(const json::object& module) {
 
 void print_list(const json::object& answer) {
   const json::value* list = answer.if_contains("modules");
-  if (!list || !list->is_array() || list->get_array().empty()) return print_line("no module is submitted");
+  if (!list || !list->is_array() || list->get_array().empty()) return print_line("no module has been submitted");
   for (const json::value& each : list->get_array()) {
     if (!each.is_object()) continue;
     const json::object& module = each.get_object();
@@ -162,12 +161,12 @@ void print_report(const json::object& report) {
                          member_text(report, "functions")));
   print_line(fmt::format("  imports     {}\n  exports     {}", member_text(report, "imports"),
                          member_text(report, "exports")));
-  print_line(fmt::format("  memory      begins with {} bytes, at most {} here", member_text(memory, "begins_bytes"),
+  print_line(fmt::format("  memory      starts at {} bytes, limited to {} on this server", member_text(memory, "begins_bytes"),
                          member_text(memory, "limit_bytes")));
-  print_line(fmt::format("  compiled    in a jailed worker, ready after {} ms", member_text(report, "ready_ms")));
+  print_line(fmt::format("  compiled    in a sandboxed worker, ready after {} ms", member_text(report, "ready_ms")));
   const json::value* runs = report.if_contains("runs");
   if (!runs || !runs->is_array()) return;
-  print_line("  runs on records that belong to nobody");
+  print_line("  test runs on synthetic records");
   for (const json::value& each : runs->get_array()) {
     if (!each.is_object()) continue;
     const json::object& run = each.get_object();
@@ -197,7 +196,7 @@ void print_module(const json::object& module) {
                          member_text(said, "compiler"), member_text(said, "flags")));
   print_line(
       fmt::format("signed by   {}\nneeds       {}", member_text(module, "signed_by"), member_text(module, "needs")));
-  print_line(fmt::format("shown to    {}; the agreement wants {}", member_text(module, "shown_to"),
+  print_line(fmt::format("shown to    {}; the agreement requires {}", member_text(module, "shown_to"),
                          member_text(module, "to_be_shown_to")));
   print_report(json_object(module, "report"));
 }
@@ -239,7 +238,7 @@ Result<int> release(const ModuleOptions& options, bool as_json) {
   if (as_json) {
     print_body(answer.body);
   } else {
-    print_line(fmt::format("released: {} version {}, entry {} of the evidence; flows run it from now on",
+    print_line(fmt::format("released: {} version {}, log entry {}; flows run it from now on",
                            file.statement.name, file.statement.version, answer.header("holdfast-receipt")));
   }
   return exit_ok;
@@ -251,7 +250,7 @@ Result<int> withdraw(const ModuleOptions& options, bool as_json) {
   if (as_json) {
     print_body(answer.body);
   } else {
-    print_line(fmt::format("withdrawn: entry {} of the evidence; no flow runs it, and its statement is used up",
+    print_line(fmt::format("withdrawn: log entry {}; no flow runs it, and its statement cannot be used again",
                            answer.header("holdfast-receipt")));
   }
   return exit_ok;

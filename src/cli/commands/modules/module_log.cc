@@ -37,7 +37,7 @@ Result<int> log(const ModuleLogOptions& options, bool as_json) {
     return exit_ok;
   }
   print_text(answer.body);
-  if (answer.body.empty()) print_line("it has written nothing since the server's start");
+  if (answer.body.empty()) print_line("the module has written nothing since the server started");
   return exit_ok;
 }
 

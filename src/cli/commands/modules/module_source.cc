@@ -60,7 +60,7 @@ Result<void> require_free(const std::string& path) {
   std::error_code ignored;
   if (!fs::exists(path, ignored)) return {};
   return fail(Code::conflict, "cli.file.exists", path,
-              "there is a file already, a statement with signatures perhaps; name another with -o, or give --force");
+              "this file already exists, and may be a signed statement; choose another with -o, or overwrite it with --force");
 }
 
 Result<int> commit(const ModuleSourceOptions& options, bool as_json) {
@@ -84,7 +84,7 @@ Result<int> commit(const ModuleSourceOptions& options, bool as_json) {
     return exit_ok;
   }
   print_line(fmt::format("root    {}\nfiles   {}\nsecret  {} ({}; keep it: without it no file can be opened)",
-                         hex(commitment.root), commitment.files, secret_file, made ? "made now" : "as it was there"));
+                         hex(commitment.root), commitment.files, secret_file, made ? "created" : "already existed"));
   if (!options.module.empty()) print_line(fmt::format("statement {}; next: holdfast module sign {}", out, out));
   return exit_ok;
 }
@@ -100,7 +100,8 @@ Result<int> open_file(const ModuleSourceOptions& options, bool as_json) {
   if (as_json) {
     print_json(json::object{{"file", out}, {"path", options.path}, {"root", root}});
   } else {
-    print_line(fmt::format("{}: opens {} of the source under {}, and no other; hand it over with the file itself", out,
+    print_line(fmt::format("{}: proves that {} is part of the source with root {}, and reveals no other file; send it "
+                           "together with the file itself", out,
                            options.path, root));
   }
   return exit_ok;
@@ -117,7 +118,7 @@ Result<int> check_file(const ModuleSourceOptions& options, bool as_json) {
     HF_TRY(const std::string content, read_input(options.content, 1u << 30));
     if (sha256(content) != opening.file.content) {
       return fail(Code::invalid, "cli.source.content", options.content,
-                  "this is not the file that was committed to: its SHA-256 is another");
+                  "this is not the file that was committed to: its SHA-256 differs");
     }
   }
   if (as_json) {
@@ -130,8 +131,8 @@ Result<int> check_file(const ModuleSourceOptions& options, bool as_json) {
   }
   print_line(fmt::format("{} belongs to the source of {} version {}; {} is {}{}", opening.file.path,
                          statement.statement.name, statement.statement.version,
-                         link ? "SHA-256 of where it leads" : "its SHA-256", hex(opening.file.content),
-                         options.content.empty() ? "" : ", which " + options.content + " has"));
+                         link ? "the SHA-256 of its link target" : "its SHA-256", hex(opening.file.content),
+                         options.content.empty() ? "" : ", which matches " + options.content));
   return exit_ok;
 }
 
@@ -141,10 +142,10 @@ class Scratch {
   static Result<Scratch> copy_of(const std::string& source) {
     std::error_code wrong;
     std::string name = (fs::temp_directory_path(wrong) / "holdfast-build-XXXXXX").string();
-    if (wrong || !::mkdtemp(name.data())) return fail(Code::unavailable, "file.write", name, "cannot be made");
+    if (wrong || !::mkdtemp(name.data())) return fail(Code::unavailable, "file.write", name, "cannot create this folder");
     Scratch out(name);
     fs::copy(source, out.source(), fs::copy_options::recursive | fs::copy_options::copy_symlinks, wrong);
-    if (wrong) return fail(Code::unavailable, "file.write", out.source(), "cannot be copied to: " + wrong.message());
+    if (wrong) return fail(Code::unavailable, "file.write", out.source(), "cannot copy the source here: " + wrong.message());
     return out;
   }
   Scratch(Scratch&& from) noexcept : path_(std::exchange(from.path_, {})) {}
@@ -164,7 +165,7 @@ Result<void> build(const std::string& folder, const std::string& command) {
   const std::string line = "cd '" + folder + "' && { " + command + "\n} >&2";
   const int status = std::system(line.c_str());
   if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
-  return fail(Code::invalid, "cli.reproduce.build", command, "the build failed; what it said is above");
+  return fail(Code::invalid, "cli.reproduce.build", command, "the build failed; see its output above");
 }
 
 /// What an auditor found.
@@ -189,12 +190,12 @@ void print_comparison(const ModuleSourceOptions& options, const Comparison& foun
                       const sealed::ModuleStatement& statement) {
   print_line(fmt::format(
       "source  {}  {}", hex(found.source),
-      found.same_source ? "is what was committed to" : "is NOT what was committed to, " + hex(statement.source.root)));
-  if (!found.same_source) return print_line("module  not built: of another source it would prove nothing");
-  if (!found.built) return print_line(fmt::format("module  NOT built: the command made no {}", options.built));
+      found.same_source ? "matches the commitment" : "does NOT match the commitment, " + hex(statement.source.root)));
+  if (!found.same_source) return print_line("module  not built: a build of different source would prove nothing");
+  if (!found.built) return print_line(fmt::format("module  NOT built: the command did not create {}", options.built));
   print_line(
       fmt::format("module  {}  {}", hex(found.module),
-                  found.same_module ? "is what was stated" : "is NOT what was stated, " + hex(statement.module)));
+                  found.same_module ? "matches the statement" : "does NOT match the statement, " + hex(statement.module)));
 }
 
 /// Builds in a copy of the source, and looks at what came of it.
@@ -263,7 +264,7 @@ void add_module_source(CLI::App& group, Session& session) {
   committing->parse_complete_callback([options] {
     if (options->module.empty()) return;
     if (options->name.empty() || options->builder.empty() || options->compiler.empty()) {
-      throw CLI::ValidationError("with --module give --name, --builder and --compiler too");
+      throw CLI::ValidationError("--module also requires --name, --builder and --compiler");
     }
   });
 

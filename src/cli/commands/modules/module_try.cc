@@ -64,7 +64,7 @@ Result<std::uint32_t> layers_of(const std::vector<std::string>& names) {
     const std::uint32_t layer = sealed::layer_named(name);
     if (layer == 0) {
       return fail(Code::invalid, "cli.try.jail", name,
-                  "there is no such layer of the jail; there are " + sealed::layer_names(sealed::ring::kAllLayers));
+                  "there is no such sandbox layer; the layers are " + sealed::layer_names(sealed::ring::kAllLayers));
     }
     out |= layer;
   }
@@ -76,14 +76,14 @@ void judge(const agreement::Flow& flow, std::chrono::microseconds run_max, Tried
   if (!tried.answer.good()) return void(tried.fault = tried.answer.text());
   if (flow.makes) return;
   const auto frame = sealed::read_frame(tried.answer.output);
-  if (!frame) return void(tried.fault = "what it put out cannot be read: " + frame.error().text());
-  if (frame->subjects != 1) return void(tried.fault = "it put out a frame of other subjects");
+  if (!frame) return void(tried.fault = "the module's output cannot be read: " + frame.error().text());
+  if (frame->subjects != 1) return void(tried.fault = "the module's output frame does not have exactly one subject");
   sealed::append_json(tried.output, *frame);
   if (flow.size_max_bytes && tried.output.size() > *flow.size_max_bytes) {
-    tried.fault = fmt::format("what it put out takes {} bytes as JSON, and the agreement lets {} leave",
+    tried.fault = fmt::format("the module's output is {} bytes as JSON, but the agreement allows {}",
                               with_commas(tried.output.size()), with_commas(*flow.size_max_bytes));
   } else if (tried.answer.took > run_max) {
-    tried.fault = fmt::format("it took {} us, and a server stops a run after {} us, unless its configuration says else",
+    tried.fault = fmt::format("the run took {} us, but by default a server stops a run after {} us",
                               with_commas(static_cast<std::uint64_t>(tried.answer.took.count())),
                               with_commas(static_cast<std::uint64_t>(run_max.count())));
   }
@@ -179,12 +179,12 @@ Result<int> try_module(const TryOptions& options, bool as_json) {
   HF_TRY(const TryInput input, read_try_input(*plan, flow, files, options.subject, options.id));
   for (const std::string& problem : input.problems) print_warning(problem);
   if (input.rejected != 0) {
-    print_warning(counted(input.rejected, "row is", "rows are") + " left out, as an import would reject them");
+    print_warning(counted(input.rejected, "row is", "rows are") + " skipped, because an import would reject them");
   }
   if (flow.with && options.product.empty()) {
     print_warning(
-        fmt::format("the flow hands its module the product '{}', which it does not get here; --with names "
-                    "the file that 'module try' wrote for the job",
+        fmt::format("the flow passes the product '{}' to its module, but this run lacks it; use --with to name the "
+                    "file that 'module try' wrote for the job",
                     *flow.with));
   }
   HF_TRY(const Tried tried, run(options, flow, module, input));
@@ -198,7 +198,7 @@ Result<int> try_module(const TryOptions& options, bool as_json) {
     if (options.out.empty() && !tried.output.empty()) print_line(tried.output);
   }
   if (tried.fault.empty()) return exit_ok;
-  if (!as_json) print_warning("a server would release nothing of this: " + tried.fault);
+  if (!as_json) print_warning("a server would not release this output: " + tried.fault);
   return exit_error;
 }
 

@@ -32,7 +32,7 @@ Result<Hash> hash_file(const fs::path& path) {
     in.read(piece.data(), piece.size());
     hash.add({piece.data(), static_cast<std::size_t>(in.gcount())});
   }
-  if (in.bad()) return unreadable(path, "the disk failed");
+  if (in.bad()) return unreadable(path, "I/O error");
   return hash.finish();
 }
 
@@ -49,7 +49,7 @@ Result<sealed::SourceFile> read_one(const fs::path& path, const std::string& nam
     return fail(Code::invalid, "cli.source.kind", path.string(), "only files and symbolic links can be committed to");
   }
   if (fs::file_size(path, wrong) > kFileBytesMax || wrong) {
-    return fail(Code::invalid, "cli.source.large", path.string(), "a source file has at most 1 GiB");
+    return fail(Code::invalid, "cli.source.large", path.string(), "a source file must not exceed 1 GiB");
   }
   HF_TRY(const Hash content, hash_file(path));
   const bool runs = (status.permissions() & fs::perms::owner_exec) != fs::perms::none;
@@ -69,7 +69,7 @@ bool lies_in(const std::string& path, const std::string& folder) {
 Result<std::vector<sealed::SourceFile>> read_source_folder(const std::string& folder) {
   std::error_code wrong;
   if (!fs::is_directory(folder, wrong)) {
-    return fail(Code::not_found, "file.missing", folder, "there is no such folder of source");
+    return fail(Code::not_found, "file.missing", folder, "there is no such source folder");
   }
   std::vector<sealed::SourceFile> out;
   auto at = fs::recursive_directory_iterator(folder, wrong);
@@ -105,13 +105,13 @@ Result<Key256> load_source_secret(const std::string& path) {
 Result<Key256> ensure_source_secret(const std::string& path, const std::string& folder, bool& made) {
   if (lies_in(path, folder)) {
     return fail(Code::invalid, "cli.source.secret", path,
-                "the secret must not lie in the source: whoever is shown the tree would have it; give --secret another "
-                "place");
+                "the secret must not be inside the source folder, where anybody who sees the source would get it; "
+                "choose another path with --secret");
   }
   const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   made = file >= 0;
   if (!made && errno == EEXIST) return load_source_secret(path);
-  if (!made) return fail(Code::unavailable, "file.write", path, std::string("cannot be made: ") + std::strerror(errno));
+  if (!made) return fail(Code::unavailable, "file.write", path, std::string("cannot create this file: ") + std::strerror(errno));
   Key256 secret = Key256::random();
   std::string text = to_hex(secret.view()) + "\n";
   const bool written = ::write(file, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
@@ -120,7 +120,7 @@ Result<Key256> ensure_source_secret(const std::string& path, const std::string& 
   ::close(file);
   if (written) return secret;
   ::unlink(path.c_str());
-  return fail(Code::unavailable, "file.write", path, "cannot be written whole");
+  return fail(Code::unavailable, "file.write", path, "cannot write the complete file");
 }
 
 }  // namespace holdfast::cli

@@ -65,7 +65,7 @@ class Reading {
       for (const std::string& remark : *remarks) out_.problems.push_back(file.path + ": " + remark);
     }
     for (const std::string& column : summary.left_out) {
-      out_.problems.push_back(fmt::format("{}: column {} is no field of {}, and left out", file.path, column,
+      out_.problems.push_back(fmt::format("{}: column {} is not a field of {}, and is skipped", file.path, column,
                                           plan_.collections[file.collection].name));
     }
     return {};
@@ -74,7 +74,7 @@ class Reading {
   Result<TryInput> finish() {
     if (people_.empty()) {
       return fail(Code::not_found, "cli.try.subject", out_.subject,
-                  "the data has no row of this subject that an import would take; --id names another");
+                  "the data has no row of this subject that an import would accept; choose another subject with --id");
     }
     HF_TRY(auto writer, sealed::FrameWriter::create(shapes_));
     bool begun = false;

@@ -68,7 +68,7 @@ Result<std::chrono::minutes> span_of(const std::string& text) {
   const auto minutes = text.ends_with('m') ? agreement::parse_count(text.substr(0, text.size() - 1)) : std::nullopt;
   if (minutes && *minutes <= 1'000'000) return std::chrono::minutes(static_cast<std::int64_t>(*minutes));
   return fail(Code::invalid, "cli.order.time", text,
-              "expected how long the flow is to be open, such as 4h or 90m: --for 4h");
+              "expected a duration such as 4h or 90m, as in --for 4h");
 }
 
 /// The number of a certificate, given as that or as its file: "1a:2b" is "1A2B".
@@ -90,7 +90,7 @@ Result<void> require_client_certificate(const OrderOptions& options) {
   };
   if (!facts || std::ranges::any_of(facts->names, names_caller)) return {};
   return fail(Code::invalid, "cli.order.certificate", options.certificate,
-              "this is no caller's certificate. To replace a stolen CA, run 'holdfast key authority --overlap 0'; for "
+              "this is not a client certificate. To replace a stolen CA, run 'holdfast key authority --overlap 0'; for "
               "the server's certificate, run 'holdfast key certificate --server'");
 }
 
@@ -99,7 +99,7 @@ void warn_of_other_issuer(const OrderOptions& options, const std::string& author
   const std::string& certificate = options.certificate_pem;
   const std::string authority = read_file(authority_path).value_or("");
   if (!pki::read_certificate(certificate) || authority.empty() || pki::is_issued_by(certificate, authority)) return;
-  print_warning(fmt::format("{} was not issued by the CA in {}. If it belongs to another server, this order stops nobody",
+  print_warning(fmt::format("{} was not issued by the CA in {}. If it belongs to another server, this order has no effect",
                             to_plain(options.certificate), to_plain(authority_path)));
 }
 
@@ -157,8 +157,8 @@ Result<std::vector<std::string>> emergencies_meant(const OrderOptions& options, 
   }
   if (!out.empty()) return out;
   return fail(Code::not_found, "cli.order.none", options.name,
-              list.empty() ? "no emergency is open, and none waits for its review"
-                           : fmt::format("no emergency of this flow is {}. What there is: {}", state, list.substr(2)));
+              list.empty() ? "no emergency is open, and none is awaiting review"
+                           : fmt::format("no emergency of this flow is {}. Current emergencies: {}", state, list.substr(2)));
 }
 
 /// What sends or signs such an order again.
@@ -206,7 +206,7 @@ Result<std::vector<std::string>> suspensions_meant(const OrderOptions& options, 
   }
   if (!out.empty()) return out;
   return fail(Code::not_found, "cli.order.none", wanted,
-              list.empty() ? "nothing is suspended" : "this is not suspended. What is: " + list.substr(2));
+              list.empty() ? "nothing is suspended" : "this is not suspended. Current suspensions: " + list.substr(2));
 }
 
 /// Orders about earlier ones, which `name` says by their hashes where no server tells what stands.
@@ -215,7 +215,7 @@ Result<std::vector<Order>> about_orders(const OrderOptions& options, Order::Does
   std::vector<std::string> hashes{options.name};
   if (!standing && (options.name.size() != 64 || !from_hex(options.name))) {
     return fail(Code::invalid, "cli.order.hash", options.name,
-                "without a server nobody knows which order this means: give the order's hash, which GET /v1/orders and "
+                "the order cannot be identified without a server; give the order's hash, which GET /v1/orders and "
                 "'holdfast suspend --output' show");
   }
   if (standing) {
@@ -261,7 +261,7 @@ Result<Order> answer_to(const OrderOptions& options, Order::Does does, const jso
     return out;
   }
   return fail(Code::not_found, "cli.order.none", options.name,
-              list.empty() ? "no ticket waits or is open" : "no such ticket waits or is open. What does: " + list);
+              list.empty() ? "no ticket is waiting or open" : "no such ticket is waiting or open. Current tickets: " + list);
 }
 
 Result<void> print_given(const json::object& answer, bool as_json) {
@@ -270,7 +270,7 @@ Result<void> print_given(const json::object& answer, bool as_json) {
     return {};
   }
   const json::value* const receipt = answer.if_contains("receipt");
-  print_line(fmt::format("{}: effective from {}; entry {} of the evidence", json_text(answer, "says"),
+  print_line(fmt::format("{}: effective from {}; log entry {}", json_text(answer, "says"),
                          json_text(answer, "at"), receipt ? json::serialize(*receipt) : "?"));
   return {};
 }
@@ -292,8 +292,8 @@ Result<void> finish(Note note, const OrderOptions& options, Order::Does does, st
   } else {
     print_text(note.text);
     print_line(
-        fmt::format("{}: signed, and not given yet. From a machine that reaches the server, within 7 days: "
-                    "holdfast {} --order {}",
+        fmt::format("{}: signed, but not submitted yet. Within 7 days, run this on a machine that can reach the "
+                    "server: holdfast {} --order {}",
                     options.out, command_of(does), shell_word(options.out)));
   }
   return {};
@@ -306,7 +306,7 @@ Result<int> order(OrderOptions options, Order::Does does, bool as_json) {
       !options.name.empty() || !options.flow.empty() || !options.module.empty() || !options.certificate.empty();
   if (named == !options.written.empty()) {
     return fail(Code::invalid, "cli.order.what", "",
-                "say what it is about, by NAME or an option, or give an order that is written already: --order FILE");
+                "name the order's target with NAME or an option, or give an existing order with --order FILE");
   }
   if (named && options.key.empty()) {
     HF_TRY(options.key, profile_signing_key(WorkDir(options.counter.dir)));
@@ -357,7 +357,7 @@ Result<int> order(OrderOptions options, Order::Does does, bool as_json) {
   }
   if (orders.size() > 1 && !options.out.empty()) {
     return fail(Code::invalid, "cli.order.several", options.name,
-                fmt::format("it is about {} orders, and a file holds one: name one by its hash", orders.size()));
+                fmt::format("this matches {} orders, but a file can hold only one; name one by its hash", orders.size()));
   }
   for (Order& each : orders) {
     each.agreement = options.agreement.empty() ? json_string(*standing, "agreement") : options.agreement;

@@ -69,7 +69,8 @@ Result<json::object> Counter::read(const std::string& body, std::initializer_lis
   const json::value parsed = json::parse(body, wrong);
   const json::object* const out = wrong ? nullptr : parsed.if_object();
   if (out && std::ranges::all_of(members, [out](std::string_view name) { return out->contains(name); })) return *out;
-  return fail(Code::corrupt, "cli.order.answer", url_, "the answer is not what a Holdfast server says of orders");
+  return fail(Code::corrupt, "cli.order.answer", url_, "the response does not have the expected format; is this a "
+                                                       "Holdfast server?");
 }
 
 Result<std::string> Counter::call(const fetch::Request& request) {

@@ -50,7 +50,7 @@ Result<int> end(const TicketOptions& options, bool as_json) {
   if (as_json) {
     print_body(answer.body);
   } else {
-    print_line(fmt::format("ticket {}: ended; nothing is given by it any more", options.ticket));
+    print_line(fmt::format("ticket {}: ended; it no longer grants access", options.ticket));
   }
   return exit_ok;
 }

@@ -78,7 +78,7 @@ Result<sealed::ModuleStatement> ServerControl::fetch_release() {
     return fail(Code::refused, "workload.release", settings_.workload,
                 "no release of this workload is in force: none was released, or it was withdrawn. Next: 'holdfast "
                 "workload submit', then 'show', 'sign' and 'release'; 'holdfast workload list' shows whether a release "
-                "waits for signatures");
+                "is waiting for signatures");
   }
   HF_TRY(const auto document, send("GET", "/log/statement/" + json_text(release, "statement")));
   HF_TRY(const auto envelope, sealed::Envelope::parse(boost::json::serialize(document)));

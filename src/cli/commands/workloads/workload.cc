@@ -33,7 +33,7 @@ Result<std::uint64_t> parse_image_limit(const std::string& limit) {
 Result<void> check_workload_name(const std::string& name) {
   if (sealed::is_release_name(name)) return {};
   return fail(Code::invalid, "cli.usage", to_plain(name),
-              "expected a workload's name, as the agreement has it under 'workloads'");
+              "expected a workload's name, as listed in the agreement under 'workloads'");
 }
 
 Result<boost::json::value> parse_response(const Result<fetch::Response>& response) {

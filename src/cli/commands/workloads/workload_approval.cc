@@ -126,7 +126,7 @@ Result<std::string> find_submission(Client& client, const ApprovalOptions& optio
   }
   if (!hash.empty()) return hash;
   return fail(Code::not_found, "module.unknown", to_plain(options.name),
-              "no such release of a workload is submitted; 'holdfast workload list' shows what there is");
+              "no such release of a workload has been submitted; 'holdfast workload list' shows the releases");
 }
 
 std::string joined_names(const boost::json::value& object, std::string_view name) {
@@ -184,7 +184,7 @@ Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
   }
   if (!released && released.error().slug == "module.unknown") {
     released.error().what =
-        "this release is not submitted, or it was withdrawn; 'holdfast workload submit' submits one";
+        "this release was never submitted, or it was withdrawn; 'holdfast workload submit' submits one";
   }
   HF_TRY(const auto response, parse_response(released));
   if (as_json) {

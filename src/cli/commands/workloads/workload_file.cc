@@ -91,7 +91,7 @@ class WorkloadFileReader {
     static constexpr std::pair<std::string_view, std::string_view> kAdvice[] = {
         {"ports", "ports are published in the agreement, under the workload's 'ports'"},
         {"entrypoint", "'command' replaces both the image's entry point and its command"},
-        {"depends_on", "containers start together, and one that exits is restarted until what it needs is there"}};
+        {"depends_on", "containers start together, and one that exits is restarted until its dependencies are ready"}};
     for (const auto& [term, advice] : kAdvice) {
       if (const Node::Member* found = container.find(term))
         findings_.add("workload.file", found->at, std::string(advice));

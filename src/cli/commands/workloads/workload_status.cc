@@ -28,7 +28,7 @@ std::string_view explain_attempt(std::string_view attempt) {
       {"tcp", "connected to an address that is not agreed"},
       {"udp", "sent a datagram; only TCP can be agreed"},
       {"server-name", "asked an agreed server for another site"},
-      {"not-tls", "did not use TLS, as agreed"},
+      {"not-tls", "did not use TLS, which the agreement requires"},
       {"limit", "the byte limit was used up"},
       {"closed", "a connection arrived while it was suspended, expired or without contact to the server"},
       {"range", "a client outside the agreed address ranges"},
@@ -109,7 +109,7 @@ void print_workload(const boost::json::value& workload, const boost::json::value
                                              : "no release is in force"));
   for (const boost::json::value& each : json_items(modules, "modules")) {
     if (json_text(each, "module") != name || json_text(each, "state") != "submitted") continue;
-    print_line(fmt::format("  submitted    version {} waits for signatures", json_number(each, "version")));
+    print_line(fmt::format("  submitted    version {} is waiting for signatures", json_number(each, "version")));
   }
   for (const boost::json::value& each : json_items(workload, "instances")) print_instance(each);
   for (const boost::json::value& each : json_items(workload, "destinations")) {
@@ -216,8 +216,9 @@ Result<int> stop_workload(const WorkloadStatusOptions& options, bool as_json) {
     if (!as_json) print_line(fmt::format("stopped on {}: log entry {}", machine, json_number(response, "receipt")));
   }
   if (stopped.empty()) {
-    return fail(Code::not_found, "workload.instance.unknown", options.name,
-                options.machine.empty() ? "this workload does not run" : "this workload does not run on that machine");
+    return fail(
+        Code::not_found, "workload.instance.unknown", options.name,
+        options.machine.empty() ? "this workload is not running" : "this workload is not running on that machine");
   }
   if (as_json) print_json(boost::json::object{{"workload", options.name}, {"stopped", std::move(stopped)}});
   return exit_ok;

@@ -92,7 +92,7 @@ std::string_view usual_protocol(std::string_view port) {
 }
 
 void print_attempts(const workload::Report& report) {
-  if (report.blocked.empty()) return print_line("The workload tried to reach nothing outside its sandbox.");
+  if (report.blocked.empty()) return print_line("The workload did not try to reach anything outside its sandbox.");
   print_line("The workload tried to reach the following. Nothing left the sandbox.");
   std::string suggested;
   int number = 0;
