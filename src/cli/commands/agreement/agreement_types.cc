@@ -3,10 +3,10 @@
 
 #include "base/file.h"
 #include "cli/commands/agreement/agreement_file.h"
-#include "cli/commands/agreement/typed_code.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "config/rules_folder.h"
+#include "typegen/typed_code.h"
 
 namespace holdfast::cli {
 namespace {
@@ -22,7 +22,7 @@ Result<int> write_types(const TypesOptions& options) {
                 "say in which language: --ts for TypeScript, or --python");
   }
   HF_TRY(const agreement::PlanPtr plan, read_plan_without_keys(options.file, options.rules));
-  const std::string text = options.typescript ? typescript_types(*plan) : python_types(*plan);
+  const std::string text = options.typescript ? typegen::typescript_types(*plan) : typegen::python_types(*plan);
   HF_CHECK(require_output(options.out, {options.file}));
   if (options.out.empty()) {
     print_text(text);

@@ -1,4 +1,4 @@
-#include "cli/commands/agreement/typed_code.h"
+#include "typegen/typed_code.h"
 
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-namespace holdfast::cli {
+namespace holdfast::typegen {
 namespace {
 
 using agreement::FieldType;
@@ -387,4 +387,4 @@ std::string python_types(const Plan& plan) {
                      fmt::join(imports, ", "), classes);
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::typegen
