@@ -21,6 +21,12 @@ struct PemPair {
   std::string certificate, key;
 };
 
+/// A certificate or key file that is to be written.
+struct NewFile {
+  std::string path, content;
+  unsigned mode = 0644;
+};
+
 /// What a certificate is to say.
 struct CertificateWish {
   std::string common_name;         ///< for people; nothing is decided by it

@@ -31,6 +31,7 @@ using pki::CertificateFacts;
 using pki::CertificateWish;
 using pki::check_host;
 using pki::is_issued_by;
+using pki::NewFile;
 using pki::others_in_force;
 using pki::PemPair;
 using pki::read_certificate;

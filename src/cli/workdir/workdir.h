@@ -81,10 +81,6 @@ Result<void> write_pair(const std::string& certificate_path, const std::string& 
 /// The same over files that are there. Each is replaced whole, so that a crash leaves old or new, and a server that
 /// reads between the two keeps what it has, as they do not fit together.
 Result<void> replace_pair(const std::string& certificate_path, const std::string& key_path, const PemPair& pair);
-struct NewFile {
-  std::string path, content;
-  unsigned mode = 0644;
-};
 /// Writes the files in order, each atomically. A replaced file keeps its owner. When root adds a file, it gets the owner
 /// of the first existing one, because the server's user must read it.
 Result<void> replace_files(const std::vector<NewFile>& files);
