@@ -23,19 +23,15 @@
 #include "cli/workdir/workdir.h"
 #include "config/config.h"
 #include "keys/files.h"
-#include "keys/provision.h"
 #include "keys/token_log_key.h"
+#include "keys/token_move.h"
 #include "vault/keys/root_key_file.h"
 
 namespace holdfast::cli {
 namespace {
 
 namespace json = boost::json;
-
-struct TokenUris {
-  std::optional<pkcs11::Uri> root, log;
-  bool is_log_optional = false;  ///< --token gave its URI, not --log-key
-};
+using keys::TokenUris;
 
 Result<TokenUris> parse_token_options(const TokenOptions& options) {
   const auto parse = [&](const std::optional<std::string>& own,
@@ -54,55 +50,11 @@ Result<TokenUris> parse_token_options(const TokenOptions& options) {
   return out;
 }
 
-/// Returns whether the user named a key that has to be created. It refuses a name of anything else in the token.
-Result<bool> names_new_key(const std::optional<pkcs11::Uri>& uri, pkcs11::KeyKind kind, pkcs11::Tokens& tokens) {
-  if (!uri || !uri->names_key()) return false;
-  return tokens.is_unused(*uri, kind);
-}
-
-/// A mistyped label must not pass for a key that is already in the token's backup.
-void warn_of_new_key(const pkcs11::Uri& uri) {
-  print_warning(uri.path() + ": the token had no key of this name, so a new one was created. No earlier backup has it");
-}
-
-/// Succeeds if `failure` only means that the token of --token cannot hold the log key, which then stays a file.
-Result<void> allow_log_key_file(const TokenUris& uris, Error failure) {
-  if (!uris.is_log_optional || !pkcs11::is_unsuitable(failure)) return tl::unexpected(std::move(failure));
-  print_warning("the log key stays a file: " + failure.what);
-  return {};
-}
-
 // ---- key token move
 
 struct TokenMoveOptions {
   TokenOptions uris;
   ClientOptions client;
-};
-
-/// A key file that a move replaces, with what it held before.
-struct MovedFile {
-  std::string_view member;  ///< of the status
-  std::string path, before, after, uri;
-
-  MovedFile(std::string_view status_member, std::string file) : member(status_member), path(std::move(file)) {}
-  ~MovedFile() { wipe(before); }
-  MovedFile(const MovedFile&) = delete;
-  MovedFile& operator=(const MovedFile&) = delete;
-
-  template <class Move>
-  Result<void> replace(const Move& move) {
-    HF_TRY(before, read_file(path));
-    HF_TRY(const pkcs11::Uri moved, move());
-    uri = moved.path();
-    HF_TRY(after, read_file(path));
-    return {};
-  }
-
-  /// Does nothing if the server has written the file since.
-  Result<void> put_back() const {
-    if (uri.empty() || read_file(path).value_or("") != after) return {};
-    return write_file(path, before, 0600);
-  }
 };
 
 /// What the running servers say about their keys.
@@ -131,94 +83,44 @@ Result<KeyStatus> ask_key_status(Client& client, const server::Config& config) {
   return out;
 }
 
-class TokenMove {
- public:
-  TokenMove(const server::Config& config, TokenUris uris)
-      : config_(config),
-        uris_(std::move(uris)),
-        root_("root-keys", config.root_keys),
-        log_("log-key", config.log_key) {}
-
-  /// Both files are replaced, or neither.
-  Result<void> replace_files() {
-    pkcs11::Tokens tokens(keys::folder_of(config_.root_keys));
-    HF_TRY(const auto in_token, keys::TokenLogKey::read(config_.log_key));
-    std::optional<SigningKey> key;
-    if (!in_token) {
-      HF_TRY(key, load_key(config_.log_key));
-    }
-    const VerifierKey verifier = in_token ? in_token->verifier : key->verifier();
-    HF_TRY(const Descriptor lock, keys::lock_root_key_file(config_.root_keys));
-    HF_TRY(const bool is_new_root, names_new_key(uris_.root, pkcs11::KeyKind::wrapping, tokens));
-    std::optional<keys::TokenLogKey> log;
-    if (uris_.log && in_token) {
-      HF_TRY(log, keys::find_log_key(*in_token, *uris_.log, tokens));
-    } else if (uris_.log) {
-      auto imported = keys::import_log_key(*key, *uris_.log, tokens);
-      if (!imported) HF_CHECK(allow_log_key_file(uris_, imported.error()));
-      if (imported) log = *std::move(imported);
-    }
-    if (uris_.root) {
-      HF_CHECK(root_.replace([&] { return keys::move_root_keys(root_.path, verifier, *uris_.root, tokens); }));
-      if (is_new_root) warn_of_new_key(*uris_.root);
-    }
-    if (!log) return {};
-    auto replaced = log_.replace([&]() -> Result<pkcs11::Uri> {
-      HF_CHECK(log->write(log_.path));
-      return log->uri;
-    });
-    if (!replaced) HF_CHECK(root_.put_back());
-    return replaced;
+/// The server runs under other restrictions than this command. If it cannot reach the token, the files are put back,
+/// because its next start would fail.
+Result<KeyStatus> await_server(const keys::TokenMove& move, Client& client, const server::Config& config,
+                               const std::string& earlier_problem) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(25);
+  for (;; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
+    auto status = ask_key_status(client, config);
+    const json::value own = status ? status->own : json::value();
+    const keys::KeysInUse in_use{json_string(own, "root-keys"), json_string(own, "log-key")};
+    if (status && move.is_adopted(in_use)) return status;
+    const std::string problem = status ? json_string(own, "problem") : status.error().text();
+    const bool has_failed = status && !problem.empty() && problem != earlier_problem;
+    if (!has_failed && std::chrono::steady_clock::now() < deadline) continue;
+    HF_TRY(const std::vector<std::string> restored, move.undo_pending(in_use));
+    return fail(Code::unavailable, "cli.token.server", client.server(),
+                fmt::format("the server did not start to use the token, so the move of {} was undone. {}. See 'The "
+                            "systemd unit' in hsm.md",
+                            fmt::join(restored, " and "),
+                            problem.empty() ? "Is it this directory's server?" : "It reports: " + problem));
   }
+}
 
-  /// The server runs under other restrictions than this command. If it cannot reach the token, the files are put back,
-  /// because its next start would fail.
-  Result<KeyStatus> await_server(Client& client, const std::string& earlier_problem) {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(25);
-    for (;; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
-      auto status = ask_key_status(client, config_);
-      const json::value own = status ? status->own : json::value();
-      const auto is_pending = [&own](const MovedFile* file) {
-        return !file->uri.empty() && json_string(own, file->member) != file->uri;
-      };
-      if (status && !is_pending(&root_) && !is_pending(&log_)) return status;
-      const std::string problem = status ? json_string(own, "problem") : status.error().text();
-      const bool has_failed = status && !problem.empty() && problem != earlier_problem;
-      if (!has_failed && std::chrono::steady_clock::now() < deadline) continue;
-      HF_TRY(const Descriptor lock, keys::lock_root_key_file(config_.root_keys));
-      std::string restored;
-      for (const MovedFile* file : {&root_, &log_}) {
-        if (!is_pending(file)) continue;
-        HF_CHECK(file->put_back());
-        restored += (restored.empty() ? "" : " and ") + file->path;
-      }
-      return fail(Code::unavailable, "cli.token.server", client.server(),
-                  fmt::format("the server did not start to use the token, so the move of {} was undone. {}. See 'The "
-                              "systemd unit' in hsm.md",
-                              restored, problem.empty() ? "Is it this directory's server?" : "It reports: " + problem));
-    }
-  }
-
-  void print(bool is_rotated, const std::string& next, bool as_json) const {
-    json::object out{{"rotated", is_rotated}};
-    if (!root_.uri.empty()) out["root_key"] = root_.uri;
-    if (!log_.uri.empty()) out["log_key"] = log_.uri;
-    if (!next.empty()) out["next"] = next;
-    if (as_json) return print_json(out);
-    if (!root_.uri.empty()) print_line(fmt::format("{}: wrapped by {}", root_.path, root_.uri));
-    if (!log_.uri.empty()) print_line(fmt::format("{}: now only names {}", log_.path, log_.uri));
-    if (is_rotated) print_line("The root key was rotated, and the new one has never been stored without the token.");
-    print_line(
-        "Back up the token and the key files. Earlier copies of the key files still hold the keys unprotected: "
-        "see 'After the move' in hsm.md.");
-    if (!next.empty()) print_line("Not finished yet: " + next);
-  }
-
- private:
-  const server::Config& config_;
-  const TokenUris uris_;
-  MovedFile root_, log_;
-};
+void print_move(const keys::TokenMove& move, bool is_rotated, const std::string& next, bool as_json) {
+  const keys::MovedFile& root = move.root();
+  const keys::MovedFile& log = move.log();
+  json::object out{{"rotated", is_rotated}};
+  if (!root.uri.empty()) out["root_key"] = root.uri;
+  if (!log.uri.empty()) out["log_key"] = log.uri;
+  if (!next.empty()) out["next"] = next;
+  if (as_json) return print_json(out);
+  if (!root.uri.empty()) print_line(fmt::format("{}: wrapped by {}", root.path, root.uri));
+  if (!log.uri.empty()) print_line(fmt::format("{}: now only names {}", log.path, log.uri));
+  if (is_rotated) print_line("The root key was rotated, and the new one has never been stored without the token.");
+  print_line(
+      "Back up the token and the key files. Earlier copies of the key files still hold the keys unprotected: "
+      "see 'After the move' in hsm.md.");
+  if (!next.empty()) print_line("Not finished yet: " + next);
+}
 
 /// A rotation that was interrupted earlier is only finished by the first call, so there may be a second.
 Result<void> rotate_former_file_key(Client& client, const server::Config& config, bool as_json) {
@@ -269,12 +171,12 @@ Result<int> move_to_token(const TokenMoveOptions& options, bool as_json) {
     }
   }
   const bool moves_root = uris.root.has_value();
-  TokenMove move(config, std::move(uris));
-  HF_CHECK(move.replace_files());
+  keys::TokenMove move(config.root_keys, config.log_key, std::move(uris));
+  HF_CHECK(move.replace_files(load_key, print_warning));
   bool is_rotated = false;
   std::string next;
   if (client) {
-    HF_TRY(const KeyStatus status, move.await_server(*client, earlier_problem));
+    HF_TRY(const KeyStatus status, await_server(move, *client, config, earlier_problem));
     if (moves_root && !status.servers_on_files.empty()) {
       next = fmt::format("run this command on {}. The last one rotates the root key.",
                          fmt::join(status.servers_on_files, ", "));
@@ -290,7 +192,7 @@ Result<int> move_to_token(const TokenMoveOptions& options, bool as_json) {
           "rotate-root --as TRUSTEE'.";
     }
   }
-  move.print(is_rotated, next, as_json);
+  print_move(move, is_rotated, next, as_json);
   return exit_ok;
 }
 
@@ -300,18 +202,6 @@ struct TokenLoginOptions {
   std::string dir;
   std::optional<std::string> uri;
 };
-
-Result<std::vector<pkcs11::Uri>> uris_in_key_files(const server::Config& config) {
-  std::vector<pkcs11::Uri> out;
-  HF_TRY(const auto roots, vault::RootKeyFile::read(config.root_keys));
-  if (!roots.uri.empty()) {
-    HF_TRY(pkcs11::Uri uri, of_file(pkcs11::Uri::parse(roots.uri), config.root_keys));
-    out.push_back(std::move(uri));
-  }
-  HF_TRY(const auto log, keys::TokenLogKey::read(config.log_key));
-  if (log && (out.empty() || out.front().token_text() != log->uri.token_text())) out.push_back(log->uri);
-  return out;
-}
 
 Result<int> log_in_to_token(const TokenLoginOptions& options, bool as_json) {
   static_cast<void>(harden_process().has_value());
@@ -326,7 +216,7 @@ Result<int> log_in_to_token(const TokenLoginOptions& options, bool as_json) {
     HF_TRY(pkcs11::Uri uri, of_file(pkcs11::Uri::parse(*options.uri), "--token"));
     uris.push_back(std::move(uri));
   } else if (config) {
-    HF_TRY(uris, uris_in_key_files(*config));
+    HF_TRY(uris, keys::uris_in_key_files(config->root_keys, config->log_key));
   }
   if (uris.empty()) {
     return fail(Code::invalid, "cli.token.none", folder, "no key here is in a token yet; name one with --token URI");
@@ -362,28 +252,7 @@ Result<VerifierKey> create_server_keys(const std::string& root_keys, const std::
                                        const std::string& origin, const TokenOptions& options) {
   HF_TRY(const TokenUris uris, parse_token_options(options));
   if (uris.root || uris.log) static_cast<void>(harden_process().has_value());
-  pkcs11::Tokens tokens(keys::folder_of(root_keys));
-  HF_TRY(const bool is_new_root, names_new_key(uris.root, pkcs11::KeyKind::wrapping, tokens));
-  HF_TRY(const bool is_new_log, names_new_key(uris.log, pkcs11::KeyKind::signing, tokens));
-  std::optional<VerifierKey> verifier;
-  if (uris.log) {
-    auto created = keys::create_log_key(log_key, origin, *uris.log, tokens);
-    if (!created) HF_CHECK(allow_log_key_file(uris, created.error()));
-    if (created) verifier = *std::move(created);
-    if (is_new_log) warn_of_new_key(*uris.log);
-  }
-  if (!verifier) {
-    HF_TRY(const SigningKey key, SigningKey::generate(origin));
-    HF_CHECK(key.save(log_key));
-    verifier = key.verifier();
-  }
-  if (uris.root) {
-    HF_CHECK(keys::create_root_keys(root_keys, *verifier, *uris.root, tokens));
-    if (is_new_root) warn_of_new_key(*uris.root);
-  } else {
-    HF_CHECK(vault::FileRootKeys::create(root_keys));
-  }
-  return *verifier;
+  return keys::create_server_keys(root_keys, log_key, origin, uris, print_warning);
 }
 
 Result<VerifierKey> load_public_part(const std::string& path) {
