@@ -12,11 +12,10 @@ constexpr unsigned kStepsPerTokenCheck = 8;
 
 /// Anyone may ask for a checkpoint, so this names neither the token nor the cause.
 tl::unexpected<Error> cannot_sign() {
-  return fail(
-      Code::unavailable, "hsm.unavailable", "",
-      "the token with the log's key is unavailable, so no checkpoint can be signed; try again. The trustee finds "
-      "the cause in 'holdfast status'",
-      2);
+  return fail(Code::unavailable, "hsm.unavailable", "",
+              "the token with the log's key is unavailable, so no checkpoint can be signed; try again. The trustee can "
+              "see the cause in 'holdfast status'",
+              2);
 }
 
 }  // namespace
@@ -91,8 +90,9 @@ Result<void> ServerKeys::follow_log_file() {
   const LogKey used = log_key();
   if (file && (!used.in_token || used.in_token->uri.text() != file->uri.text())) {
     if (file->verifier != verifier_) {
-      return fail(Code::conflict, "keys.file.other", options_.log_key,
-                  "this file now names another key than the server signs with; put the right file back");
+      return fail(
+          Code::conflict, "keys.file.other", options_.log_key,
+          "this file now names a different key from the one that the server signs with; restore the correct file");
     }
     HF_CHECK(file->check(tokens_));
     const std::lock_guard lock(mutex_);

@@ -62,8 +62,9 @@ Result<void> StoredRootKeys::adopt_file() {
   if (file && !file->uri.empty() && (!set_.uri || set_.uri->text() != file->uri)) {
     HF_TRY(RootKeySet moved, RootKeySet::load(path_, tokens_));
     if (moved.ids() != set_.ids() || !moved.uri) {
-      return fail(Code::conflict, "keys.file.other", path_,
-                  "this file now holds other root keys than the server uses; put the right file back");
+      return fail(
+          Code::conflict, "keys.file.other", path_,
+          "this file now contains different root keys from those that the server uses; restore the correct file");
     }
     use(std::move(moved));
   } else if (file && file->uri.empty() && set_.uri) {
@@ -115,8 +116,8 @@ Result<void> StoredRootKeys::require_servers_ready() const {
     const auto report = found == reports.end() ? std::nullopt : ServerReport::decode(found->second);
     const auto refuse = [&server](std::string_view why) {
       return fail(Code::conflict, "vault.rotation.servers", server.name,
-                  fmt::format("this server could not get the new root key: {}. If it is gone for good, run 'holdfast "
-                              "store forget {}'",
+                  fmt::format("this server could not get the new root key: {}. If it is permanently out of service, "
+                              "run 'holdfast store forget {}'",
                               why, server.id));
     };
     if (!report) return refuse("it has not run this release yet, so upgrade and start it");
@@ -124,7 +125,9 @@ Result<void> StoredRootKeys::require_servers_ready() const {
     if (report->root_uri.empty()) return refuse("it has no token yet, so run 'holdfast key token move' there");
     const auto sample = tokens_.unwrap(*set_.uri, report->sample, wrap_context(report->sample_id));
     if (!sample && pkcs11::is_other_key(sample.error())) {
-      return refuse("its token holds another wrapping key, so replicate the leader's to it and move again");
+      return refuse(
+          "its token holds another wrapping key, so replicate the leader's to it and run 'holdfast key token move' "
+          "there again");
     }
     if (!sample) return tl::unexpected(sample.error());
   }

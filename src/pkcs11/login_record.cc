@@ -19,7 +19,7 @@ constexpr char kAccepted[] = "accepted\n", kTrying[] = "trying 1\n", kTryingAgai
 
 tl::unexpected<Error> unwritable_record(const std::string& path) {
   return fail(Code::invalid, "hsm.pin.record", path,
-              std::string("the PIN is not tried, because a rejection could not be recorded here: ") +
+              std::string("the PIN was not tried, because a rejection could not be recorded here: ") +
                   std::strerror(errno) + ". Let the server's user write to this folder");
 }
 

@@ -45,7 +45,8 @@ Result<CK_OBJECT_HANDLE> find_object(Session& session, const Uri& uri, CK_OBJECT
   if (!uri.names_key()) return unsuitable(uri, "this URI names no key; add object=LABEL");
   HF_TRY(const auto found, search(session, uri, named(uri, {attribute(CKA_CLASS, object_class)})));
   if (found.size() == 1) return found.front();
-  if (found.size() > 1) return unsuitable(uri, "several keys in the token match this URI; add the right one's id");
+  if (found.size() > 1)
+    return unsuitable(uri, "several keys in the token match this URI; add the id of the correct one");
   return fail(
       Code::invalid, "hsm.key.missing", uri.path(),
       "the token has no such key; check that it is the right token, or restore the key from the token's backup");

@@ -48,7 +48,7 @@ Result<void> generate_signing_key(Session& session, const Uri& uri) {
     return session.functions().C_GenerateKeyPair(session.handle(), &how, open.data(), open.size(), secret.data(),
                                                  secret.size(), &public_key, &key);
   });
-  if (is_template_refusal(result)) return unsuitable(uri, "the token refuses to generate an Ed25519 key");
+  if (is_template_refusal(result)) return unsuitable(uri, "the token refused to generate an Ed25519 key");
   return check_mechanism(result, "C_GenerateKeyPair", "Ed25519", uri);
 }
 
@@ -64,7 +64,7 @@ Result<KeyFacts> describe_key(Session& session, const Uri& uri, KeyKind kind) {
        attribute(CKA_LOCAL, local), attribute(CKA_NEVER_EXTRACTABLE, never_extractable)}));
   if (kind == KeyKind::wrapping) HF_CHECK(require_wrapping_type(session, uri, key));
   if (kind == KeyKind::signing && type != kEdwards) {
-    return unsuitable(uri, "this is not an Ed25519 key; name another, or a new label");
+    return unsuitable(uri, "this is not an Ed25519 key; name another key, or a new label");
   }
   if (!sensitive && extractable) {
     return unsuitable(uri, "anyone with the PIN can read this key out of the token; use a key with CKA_SENSITIVE");
@@ -97,7 +97,7 @@ Result<void> import_signing_key(Session& session, const Uri& uri, const Key256& 
     return session.functions().C_CreateObject(session.handle(), wanted.data(), wanted.size(), &key);
   });
   if (is_template_refusal(result) || result == CKR_ACTION_PROHIBITED || result == CKR_FUNCTION_NOT_SUPPORTED) {
-    return unsuitable(uri, "the token refuses to import an Ed25519 private key, so it cannot hold this log's key");
+    return unsuitable(uri, "the token refused to import an Ed25519 private key, so it cannot hold this log's key");
   }
   auto created = check(result, "C_CreateObject", uri);
   if (!created) {
@@ -116,7 +116,7 @@ Result<Bytes> read_public_key(Session& session, const Uri& uri) {
   // Tokens return either the bare key or a DER OCTET STRING around it.
   if (point.size() == kPublicKeyBytes + 2 && point.starts_with("\x04\x20")) point.erase(0, 2);
   if (point.size() != kPublicKeyBytes)
-    return unsuitable(uri, "this is not an Ed25519 key; name another, or a new label");
+    return unsuitable(uri, "this is not an Ed25519 key; name another key, or a new label");
   return point;
 }
 

@@ -125,7 +125,7 @@ bool is_rejection(CK_RV result) {
 Result<void> check(CK_RV result, const char* function, const Uri& uri) {
   if (result == CKR_OK) return {};
   return fail(Code::unavailable, "hsm.failed", uri.path(),
-              fmt::format("the token answered {} with 0x{:x} ({}); check the token and its connection", function,
+              fmt::format("{} failed in the token with 0x{:x} ({}); check the token and its connection", function,
                           result, p11_kit_strerror(result)));
 }
 
@@ -200,8 +200,9 @@ Result<void> Session::connect(const Uri& uri) {
   if (tokens.size() > 1) {
     return fail(
         Code::invalid, "hsm.token.ambiguous", uri.path(),
-        fmt::format("{} tokens match this URI, so the PIN was sent to none. Add the serial of the right one: {}",
-                    tokens.size(), list_tokens(tokens)));
+        fmt::format(
+            "{} tokens match this URI, so the PIN was sent to none. Add the serial number of the correct one: {}",
+            tokens.size(), list_tokens(tokens)));
   }
   functions_ = tokens.front().functions;
   slot_ = tokens.front().slot;

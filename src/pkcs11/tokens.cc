@@ -89,7 +89,7 @@ template <class T>
 Result<T> Tokens::run(const Uri& uri, std::function<Result<T>(Worker&)> work) {
   const auto timeout = [&uri] {
     return fail(Code::unavailable, "hsm.timeout", uri.path(),
-                "the token has not answered for 10 s; check the token and its connection");
+                "the token has not responded for 10 s; check the token and its connection");
   };
   const auto task = std::make_shared<std::packaged_task<Result<T>(Worker&)>>(std::move(work));
   auto answer = task->get_future();

@@ -66,7 +66,7 @@ Result<void> require_known(const std::vector<std::string_view>& attributes, std:
     if (!is_among(known, attribute)) {
       std::string names;
       for (const std::string_view name : known) names.append(names.empty() ? "" : ", ").append(name);
-      return bad_uri(std::string(which).append(" is none of ").append(names));
+      return bad_uri(std::string(which).append(" is not one of ").append(names));
     }
     if (name_of(attribute).size() + 1 >= attribute.size()) return bad_uri(which + " has no value");
     if (!seen.insert(name_of(attribute)).second) return bad_uri(which + " is given twice");
@@ -85,7 +85,7 @@ Result<void> check_spelling(std::string_view text) {
     return bad_uri("spaces and characters outside ASCII must be percent-encoded, such as %20");
   }
   if (text.find("%00", text.find('?')) != std::string_view::npos) {
-    return bad_uri("a file's name cannot contain %00");
+    return bad_uri("a file name cannot contain %00");
   }
   const std::size_t query = std::min(text.find('?'), text.size() - 1) + 1;
   HF_CHECK(require_known(path_attributes(text), kPathAttributes, "before the '?'"));

@@ -41,8 +41,8 @@ struct WrappingKey {
 
 tl::unexpected<Error> other_key(const Uri& uri) {
   return fail(Code::invalid, "hsm.key.other", uri.path(),
-              "this key does not unwrap the root keys: it is another key of the same name, or the root key file is "
-              "damaged. Attach the original token or a restored copy of it");
+              "this key does not unwrap the root keys: it is a different key with the same name, or the root key file "
+              "is damaged. Attach the original token or a restored copy of it");
 }
 
 /// Returns the first of `ciphers` that the token lists.
@@ -121,7 +121,7 @@ Result<Bytes> require_round_trip(const WrappingKey& with, Bytes wrapped, const K
   const auto again = unwrap_with(with, wrapped, context);
   if (again && equal_in_constant_time(again->view(), key.view())) return wrapped;
   if (!again && !is_other_key(again.error())) return tl::unexpected(again.error());
-  return unsuitable(with.uri, "the token does not decrypt what it encrypted; use another token");
+  return unsuitable(with.uri, "the token cannot decrypt what it encrypted; use another token");
 }
 
 Result<Bytes> wrap_with_iv(const WrappingKey& with, IvOffer offer, const Key256& key, ByteView context) {
@@ -154,7 +154,7 @@ Result<void> require_wrapping_type(Session& session, const Uri& uri, CK_OBJECT_H
   HF_CHECK(read_attributes(session, uri, key, {attribute(CKA_KEY_TYPE, type)}));
   if (type == kAes) HF_CHECK(read_attributes(session, uri, key, {attribute(CKA_VALUE_LEN, size)}));
   if (type == kYubicoWrapKey || size == kAesBytes) return {};
-  return unsuitable(uri, "this is not an AES-256 key; name another, or a new label to have one generated");
+  return unsuitable(uri, "this is not an AES-256 key; name another key, or a new label to have one generated");
 }
 
 Result<void> generate_wrapping_key(Session& session, const Uri& uri) {

@@ -190,7 +190,7 @@ Result<void> check_host(std::string_view host) {
       host.find_first_not_of(kHostCharacters) == std::string_view::npos) {
     return {};
   }
-  return fail(Code::invalid, "certificate.host", std::string(host), "a host is a DNS name or an IP address");
+  return fail(Code::invalid, "certificate.host", std::string(host), "a host must be a DNS name or an IP address");
 }
 
 CertificateWish wish_of(const trustee::Caller& caller, std::string_view trust_domain, int days) {
@@ -227,7 +227,7 @@ Result<PemPair> Authority::create(const std::string& trust_domain, int days, std
                     X509_set_issuer_name(raw, X509_get_subject_name(raw)) == 1 && add_usage(raw, raw, true, nullptr) &&
                     add_names(raw, {"", "spiffe://" + trust_domain, {}, days}) &&  // X509-SVID §3.2
                     X509_sign(raw, key.get(), EVP_sha256()) != 0;
-  if (!made) return library_error("make a certificate authority");
+  if (!made) return library_error("create a certificate authority");
   return pair_of(raw, key.get());
 }
 
@@ -241,7 +241,7 @@ Result<Authority> Authority::open(const PemPair& pem) {
   ERR_clear_error();
   if (good) return Authority(std::move(impl));
   return fail(Code::invalid, "certificate.malformed", "",
-              "the authority's certificate and key are not readable PEM that belongs together");
+              "the authority's certificate and key are not valid PEM, or do not match");
 }
 
 Result<Authority> Authority::load(const std::string& certificate_path, const std::string& key_path) {
@@ -272,7 +272,7 @@ Result<CertPtr> Authority::Impl::certify(EVP_PKEY* holder, const CertificateWish
       add_extension(raw, issuer, NID_authority_key_identifier, "keyid:always") && add_names(raw, wish) &&
       (!wish.not_before || make_renewable(raw, *wish.not_before, renewable_serial(renews, wish.days))) &&
       X509_sign(raw, key.get(), EVP_sha256()) != 0;
-  if (!made) return library_error("make a certificate");
+  if (!made) return library_error("create a certificate");
   return out;
 }
 
@@ -338,7 +338,7 @@ Result<std::string> Authority::vouch_for(const Authority& next, UnixMillis until
                     add_usage(raw, issuer, true, nullptr) &&
                     add_extension(raw, issuer, NID_authority_key_identifier, "keyid:always") &&
                     X509_sign(raw, impl_->key.get(), EVP_sha256()) != 0;
-  if (!made) return library_error("vouch for the next authority");
+  if (!made) return library_error("cross-sign the new authority");
   return pem_of(raw);
 }
 
@@ -362,7 +362,7 @@ std::string others_in_force(std::string_view pem) {
 
 Result<CertificateFacts> read_certificate(std::string_view pem) {
   const CertPtr certificate = read_one(reading(pem).get());
-  if (!certificate) return fail(Code::invalid, "certificate.malformed", "", "this is no PEM certificate");
+  if (!certificate) return fail(Code::invalid, "certificate.malformed", "", "this is not a PEM certificate");
   return facts_of(certificate.get());
 }
 

@@ -15,7 +15,7 @@ Result<InvitationRecord> find_unexpired(const InvitationFolder& folder, ByteView
   HF_TRY(auto record, folder.find(invitation_id(secret)));
   if (!record) {
     return fail(Code::unauthenticated, "invitation.unknown", "",
-                "this server did not make this invitation; ask the trustee for a new one");
+                "this server did not issue this invitation; ask the trustee for a new one");
   }
   if (now >= record->expires) {
     return fail(
@@ -40,8 +40,9 @@ Result<InvitationOutcome> issue_for(const server::EnrolmentConfig& files, const 
   HF_TRY(const Authority authority, Authority::load(files.ca_certificate, files.ca_key));
   HF_TRY(const std::string current, authority_id(authority.certificates()));
   if (current != record.authority) {
-    return fail(Code::refused, "invitation.authority", "",
-                "the certificate authority was replaced after this invitation was made; ask the trustee for a new one");
+    return fail(
+        Code::refused, "invitation.authority", "",
+        "the certificate authority was replaced after this invitation was issued; ask the trustee for a new one");
   }
   InvitationOutcome out;
   HF_TRY(out.certificate, authority.certify(tls_key, wish));

@@ -18,7 +18,7 @@ namespace {
 
 tl::unexpected<Error> damaged_record(const std::string& path) {
   return fail(Code::corrupt, "invitation.damaged", path,
-              "this record of an invitation is damaged; remove its .json file, and invite the party again");
+              "this invitation record is damaged; remove its .json file, and invite the party again");
 }
 
 Result<std::optional<InvitationOutcome>> read_outcome(const std::string& path) {

@@ -48,26 +48,26 @@ bool is_strong(X509_REQ* request, EVP_PKEY* key) {
 
 Result<std::string> new_tls_key() {
   const PkeyPtr key(EVP_EC_gen("P-256"));
-  if (!key) return library_error("make a key");
+  if (!key) return library_error("generate a key");
   return private_pem(key.get());
 }
 
 Result<std::string> make_signing_request(std::string_view private_key_pem) {
   const PkeyPtr key(PEM_read_bio_PrivateKey(reading(private_key_pem).get(), nullptr, nullptr, nullptr));
   ERR_clear_error();
-  if (!key) return fail(Code::invalid, "certificate.malformed", "", "this is no PEM private key");
+  if (!key) return fail(Code::invalid, "certificate.malformed", "", "this is not a PEM private key");
   const RequestPtr request(X509_REQ_new());
   const bool made = request && X509_REQ_set_pubkey(request.get(), key.get()) == 1 &&
                     X509_REQ_sign(request.get(), key.get(), EVP_sha256()) != 0;
-  if (!made) return library_error("make a signing request");
+  if (!made) return library_error("create a signing request");
   return to_pem([&](BIO* bio) { return PEM_write_bio_X509_REQ(bio, request.get()); });
 }
 
 Result<Bytes> read_signing_request(std::string_view text) {
   if (mentions(text, "PRIVATE KEY-----")) {
     return fail(Code::invalid, "certificate.request.private", "",
-                "this contains a private TLS key, which must stay with its owner; ask for a signing request alone, "
-                "for a new key");
+                "this contains a private TLS key, which must stay with its owner; ask the owner to create a new key "
+                "and send only its signing request");
   }
   const RequestPtr request = decode_request(text);
   if (!request) {

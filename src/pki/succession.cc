@@ -39,7 +39,8 @@ Result<void> Succession::succeed() {
     auto old = Authority::load(options_.certificate, options_.key);
     if (!old) {
       old.error().what +=
-          "; put it back from where you keep it, or, if it is lost, end all that it issued: --overlap 0";
+          "; restore the file from your copy or, if it is lost, use --overlap 0 to invalidate all certificates that it "
+          "issued";
       return tl::unexpected(std::move(old).error());
     }
     HF_TRY(const std::string shortened, old->vouch_for(*old, overlap_end_));
@@ -59,7 +60,7 @@ Result<void> Succession::renew_server() {
   const auto present = read_file(path);
   const auto facts = present ? read_certificate(*present) : tl::unexpected<Error>(present.error());
   if (!facts || facts->names.empty() || !is_issued_by(*present, before_)) {
-    left_.push_back({path, facts ? "of another authority" : facts.error().what});
+    left_.push_back({path, facts ? "issued by another authority" : facts.error().what});
     return {};
   }
   HF_TRY(std::string renewed, authority_->reissue(*present, {facts->names.front(), "", facts->names, facts->days}));
@@ -78,14 +79,14 @@ Result<void> Succession::renew_caller(const std::string& path) {
   const auto present = read_file(path);
   const auto facts = present ? read_certificate(*present) : tl::unexpected<Error>(present.error());
   if (!facts) return leave(facts.error().what);
-  if (!is_issued_by(*present, before_)) return leave("of another authority");
+  if (!is_issued_by(*present, before_)) return leave("issued by another authority");
   if (facts->not_after < std::min(now_, before_end_))
-    return leave("ended on " + to_rfc3339(facts->not_after).substr(0, 10));
+    return leave("expired on " + to_rfc3339(facts->not_after).substr(0, 10));
   const auto caller =
       trustee::Caller::from_spiffe(facts->names.empty() ? "" : facts->names.front(), config_.trust_domain);
   if (!caller) return leave(caller.error().what);
   if (caller->kind == trustee::Caller::Kind::party && !agreement::is_name(caller->name))
-    return leave("of no possible party");
+    return leave("its party name is invalid");
   HF_TRY(std::string renewed, authority_->reissue(*present, wish_of(*caller, config_.trust_domain, facts->days)));
   files_.push_back({path, std::move(renewed)});
   callers_.push_back(path);
@@ -96,8 +97,8 @@ Result<void> Succession::prepare() {
   std::error_code unknown;
   if (!std::filesystem::equivalent(config_.tls.client_ca, options_.certificate, unknown)) {
     return fail(Code::conflict, "certificate.client-ca", config_.tls.client_ca,
-                fmt::format("the server takes its callers' authorities from here, and not from {0}; set client-ca: to "
-                            "that one, or renew the authority where this file comes from",
+                fmt::format("the server reads its client certificate authorities from this file, not from {0}; set "
+                            "client-ca: to that path, or rotate the authority where this file was created",
                             options_.certificate));
   }
   HF_CHECK(succeed());

@@ -34,16 +34,16 @@ std::string percent_encode(std::string_view text) {
 Result<void> check_party(std::string_view name) {
   if (agreement::is_name(name)) return {};
   return fail(Code::invalid, "certificate.party", "",
-              "no party of an agreement can be named " + agreement::quoted(name) +
-                  ": take a letter, then letters, digits, '-' or '_', 64 at most");
+              "invalid party name " + agreement::quoted(name) +
+                  ": use a letter followed by letters, digits, '-' or '_', at most 64 characters in all");
 }
 
 Result<void> check_subject(std::string_view id) {
   const bool control = std::any_of(id.begin(), id.end(), [](unsigned char c) { return c < 0x20 || c == 0x7f; });
   if (!id.empty() && id.size() <= vault::kSubjectIdBytesMax && is_utf8(id) && !control) return {};
-  return fail(
-      Code::invalid, "certificate.subject", "",
-      fmt::format("a subject's id has 1 to {} bytes of UTF-8, without control characters", vault::kSubjectIdBytesMax));
+  return fail(Code::invalid, "certificate.subject", "",
+              fmt::format("a subject's id must be 1 to {} bytes of UTF-8, without control characters",
+                          vault::kSubjectIdBytesMax));
 }
 
 Result<void> check_trust_domain(std::string_view name) {
@@ -52,7 +52,7 @@ Result<void> check_trust_domain(std::string_view name) {
     return {};
   }
   return fail(Code::invalid, "certificate.trust-domain", std::string(name),
-              "a trust domain is written in lower-case letters, digits, '.', '-' and '_', at most 255");
+              "a trust domain must be 1 to 255 lower-case letters, digits, '.', '-' or '_'");
 }
 
 std::string subject_profile(std::string_view subject_id) {

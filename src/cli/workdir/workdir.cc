@@ -28,8 +28,8 @@ tl::unexpected<Error> unreadable(const std::string& path, const std::error_code&
   struct stat status {};
   const bool told = ::stat(path.c_str(), &status) == 0 && status.st_uid != ::geteuid();
   return fail(Code::invalid, "cli.serve.unreadable", path,
-              fmt::format("cannot be looked into: {}; run this as {}, or chown it to the user who runs it",
-                          why.message(), told ? "its owner, " + name_of(status.st_uid) : "its owner"));
+              fmt::format("cannot be accessed: {}; run this as {}, or chown it to the user who runs it", why.message(),
+                          told ? "its owner, " + name_of(status.st_uid) : "its owner"));
 }
 
 Result<void> require_access(const std::string& path, int mode) {
@@ -103,7 +103,7 @@ Result<void> write_ready(const std::string& path, const Ready& ready) {
 Result<Ready> read_ready(const std::string& path) {
   HF_TRY(const std::string text, read_file(path, 64u << 10));
   const auto malformed = [&] {
-    return fail(Code::invalid, "cli.ready.malformed", path, "this is no file that 'holdfast serve' wrote; remove it");
+    return fail(Code::invalid, "cli.ready.malformed", path, "this file was not written by 'holdfast serve'; remove it");
   };
   boost::system::error_code wrong;
   const json::value parsed = json::parse(text, wrong);
@@ -127,12 +127,12 @@ Result<void> require_data(const server::Config& config) {
   if (type == std::filesystem::file_type::not_found) {
     return fail(
         Code::not_found, "cli.serve.data", config.data,
-        "this folder is not there: mount it, or restore a backup; for a new store: mkdir -m 700 " + config.data);
+        "this folder does not exist: mount it, or restore a backup; for a new store: mkdir -m 700 " + config.data);
   }
   if (wrong) return unreadable(config.data, wrong);
   if (type != std::filesystem::file_type::directory) {
     return fail(Code::invalid, "cli.serve.data.file", config.data,
-                "this is a file, and the store needs a folder; set data: in holdfast.yaml to one");
+                "this is a file, but the store needs a folder; set data: in holdfast.yaml to a folder");
   }
   const std::filesystem::directory_iterator look(config.data, wrong);
   if (wrong) return unreadable(config.data, wrong);
@@ -160,14 +160,13 @@ Result<bool> find_store(const server::Config& config) {
   if (config.rados) {
     return fail(Code::corrupt, "cli.serve.empty", cluster_key_of(config),
                 "this file is missing, and " + config.data +
-                    " is empty. To join a store on Ceph, copy it from one of its "
-                    "servers. A store of one machine is moved there with 'holdfast store copy'");
+                    " is empty. To join a store on Ceph, copy it from one of its servers. To move a single-machine "
+                    "store there, use 'holdfast store copy'");
   }
-  return fail(
-      Code::corrupt, "cli.serve.empty", config.data,
-      fmt::format("there is no store here, and {} has signed a log already: mount it, or restore a backup. A new "
-                  "log needs a new key; if nobody ever saw the old one, remove {}",
-                  config.log_key, mark_of(config)));
+  return fail(Code::corrupt, "cli.serve.empty", config.data,
+              fmt::format("there is no store here, but {} has already signed a log: mount the store, or restore a "
+                          "backup. A new log needs a new key; if nobody ever saw the old log, remove {}",
+                          config.log_key, mark_of(config)));
 }
 
 Result<void> require_owner(const std::string& data, const std::string& command) {
@@ -177,8 +176,8 @@ Result<void> require_owner(const std::string& data, const std::string& command) 
   if (!has_parts && (::geteuid() != 0 || ::stat(data.c_str(), &status) != 0)) return {};
   if (status.st_uid == ::geteuid()) return {};
   return fail(Code::invalid, "cli.data.owner", data,
-              fmt::format("this belongs to user {0}, who could not open what you would write; as that user: "
-                          "runuser -u {0} -- {1}",
+              fmt::format("this belongs to user {0}, who could not open files that you write; run the command as that "
+                          "user: runuser -u {0} -- {1}",
                           name_of(status.st_uid), command));
 }
 
@@ -190,7 +189,7 @@ Result<void> write_pair(const std::string& certificate_path, const std::string& 
   std::error_code ignored;
   if (std::filesystem::exists(key_path, ignored)) {
     return fail(Code::conflict, "cli.file.exists", key_path,
-                "there is a key already, and it is never overwritten; move it away first");
+                "this key already exists and is never overwritten; move it elsewhere first");
   }
   return replace_pair(certificate_path, key_path, pair);
 }
