@@ -61,7 +61,7 @@ Result<void> check_restored(const std::string& data) {
         "them, restore the records that were backed up with these keys. See 'Legal holds' in backup.md",
         counted(holds, "legal hold", "legal holds")));
   }
-  return require_uploaded_files(*store, data, "The backup did not have them. Everything else was restored.");
+  return require_uploaded_files(*store, data, "The backup did not contain them. Everything else was restored.");
 }
 
 Result<int> restore(const BackupOptions& options, bool as_json) {
@@ -73,20 +73,20 @@ Result<int> restore(const BackupOptions& options, bool as_json) {
   HF_CHECK(mark_store(storage::open_rocksdb(absolute(options.to), {})));
   if (storage::is_older_backup(options.keys + "/keys", options.directory + "/records").value_or(false)) {
     print_warning(
-        "the keys are older than the records, or of another backup of unknown age. If they are older, the first start "
-        "removes everybody who arrived between the two backups, "
-        "with their objections, and records them as erased. Legal holds that were placed in between lose the erased "
-        "people's own records. If newer keys exist, restore again with those");
+        "the keys are older than the records, or come from another backup of unknown age. If they are older, the first "
+        "start removes everyone who was added between the two backups, including their objections, and records them as "
+        "erased. Legal holds placed in that period lose the erased people's own records. If newer keys exist, restore "
+        "again with them");
   }
   HF_CHECK(check_restored(absolute(options.to)));
   if (as_json) {
     print_json(json::object{{"restored", absolute(options.to)}});
   } else {
-    print_line(
-        fmt::format("{}: restored, every block against its checksum. Set it as data: in holdfast.yaml, with the "
-                    "root key file of that time. What came after the backup is gone, orders that stopped a party or a "
-                    "certificate too: 'After a restore' in backup.md says what to do again.",
-                    absolute(options.to)));
+    print_line(fmt::format(
+        "{}: restored, and every block matches its checksum. Set this folder as data: in holdfast.yaml, and use the "
+        "root key file from the time of the backup. All changes after the backup are lost, including orders that "
+        "suspended a party or revoked a certificate. See 'After a restore' in backup.md for what to repeat.",
+        absolute(options.to)));
   }
   return exit_ok;
 }
@@ -114,7 +114,7 @@ Result<int> repair_files(const server::Config& config, bool is_confirmed, bool a
   }
   if (survey.missing.empty()) {
     as_json ? print_json(json::object{{"repaired", nullptr}})
-            : print_line(config.data + ": opens, and every block is as it was written; nothing was dropped");
+            : print_line(config.data + ": the store opens and every block is intact; nothing was dropped");
     return exit_ok;
   }
   json::array ids;
@@ -125,14 +125,15 @@ Result<int> repair_files(const server::Config& config, bool is_confirmed, bool a
   const std::string files = counted(ids.size(), "uploaded file", "uploaded files");
   if (!is_confirmed) {
     return fail(Code::invalid, "cli.repair.yes", config.data,
-                fmt::format("the store lacks {}. Mount their disk, or copy them back from a backup. If they are lost "
-                            "for good, give --yes: starts, backups and copies then go on without them",
+                fmt::format("the store is missing {}. Mount their disk, or copy them back from a backup. If they are "
+                            "permanently lost, use --yes to let starts, backups and copies continue without them",
                             files));
   }
   HF_TRY(const auto store, open_store(config));
   HF_CHECK(vault::accept_file_loss(*store, survey.missing));
   as_json ? print_json(json::object{{"repaired", config.data}, {"lost_files", std::move(ids)}})
-          : print_line(fmt::format("accepted the loss of {}. The records stay, and the downloads fail", files));
+          : print_line(fmt::format(
+                "accepted the loss of {}. Their records remain, but downloads of the files will fail", files));
   return exit_ok;
 }
 
@@ -149,33 +150,29 @@ Result<int> repair(const BackupOptions& options, bool as_json) {
   const std::string where = present.error().where;
   if (!storage::is_mendable(present.error())) {
     if (!storage::is_damage(present.error())) return tl::unexpected<Error>(present.error());
-    return fail(
-        Code::corrupt, "cli.repair.vain", where,
-        "this file is damaged, and no repair mends it: repair drops the end of a write-ahead log or journal, and "
-        "this is neither. Nothing was dropped; copy the folder away, check the disk, and restore a backup");
+    return fail(Code::corrupt, "cli.repair.vain", where,
+                "this file is damaged and cannot be repaired: repair can only drop the end of a write-ahead log or "
+                "journal. Nothing was dropped; make a copy of the folder, check the disk, and restore a backup");
   }
   // What would be left, before anything goes: a log that a start refuses all the same is no reason to drop a thing.
   const auto left = examine(config, log_key, {.drop_damaged_tail = true, .read_only = true});
   if (!left) {
-    return fail(
-        Code::corrupt, "cli.repair.vain", where,
-        "this is damaged, and without what follows the damage nothing would be served either: " + left.error().text() +
-            ". Nothing was dropped; copy the folder away, check the disk, and restore a "
-            "backup");
+    return fail(Code::corrupt, "cli.repair.vain", where,
+                "this file is damaged, and the store would still be unusable after dropping the damaged part: " +
+                    left.error().text() +
+                    ". Nothing was dropped; make a copy of the folder, check the disk, and restore a backup");
   }
   HF_TRY(const std::vector<storage::Loss> losses, storage::losses_of(config.data));
   const bool of_log = std::ranges::any_of(
       losses, [&](const storage::Loss& loss) { return loss.where.starts_with(config.data + "/log"); });
   const std::string kept = of_log ? counted(*left, "entry", "entries") + " of the evidence"
-                                  : "all of the evidence, also that of deposits which it drops";
+                                  : "all of the evidence, including the entries of the deposits that it drops";
   if (!options.yes) {
-    return fail(
-        Code::invalid, "cli.repair.yes", where,
-        fmt::format(
-            "this is damaged. A repair keeps {}. It drops for good, and deposits that were acknowledged may be "
-            "among that: {}. Copy the folder away, prefer 'holdfast restore' with a fresh backup, and give --yes "
-            "if there is none",
-            kept, told(losses)));
+    return fail(Code::invalid, "cli.repair.yes", where,
+                fmt::format("this file is damaged. A repair keeps {}. It permanently drops the following, which may "
+                            "include acknowledged deposits: {}. Make a copy of the folder, then use 'holdfast restore' "
+                            "with a recent backup, or --yes if there is none",
+                            kept, told(losses)));
   }
   HF_CHECK(mark_store(open_store(config, {.drop_damaged_tail = true})));
   HF_TRY(const std::uint64_t entries, examine(config, log_key));
@@ -187,13 +184,13 @@ Result<int> repair(const BackupOptions& options, bool as_json) {
     return exit_ok;
   }
   for (const storage::Loss& loss : losses) print_line(loss.where + ": dropped " + loss.what);
-  print_line(fmt::format("{}: opens again; the evidence has {}", config.data, counted(entries, "entry", "entries")));
-  print_line(of_log
-                 ? "What was written behind the damage is gone. Whoever saw more entries than that finds a rollback, "
-                   "rightly: tell the parties. Import again what was deposited since, then redo erasures, "
-                   "restrictions and choices."
-                 : "What was written behind the damage is gone, and its evidence is there: tell the parties. Import "
-                   "again what was deposited since the last backup, then redo erasures.");
+  print_line(
+      fmt::format("{}: the store opens again; the evidence has {}", config.data, counted(entries, "entry", "entries")));
+  print_line(of_log ? "Everything written after the damage is lost. Anyone who has seen more entries than this will "
+                      "correctly detect a rollback, so tell the parties. Import the lost deposits again, then repeat "
+                      "erasures, restrictions and choices."
+                    : "Everything written after the damage is lost, but its evidence remains, so tell the parties. "
+                      "Import all deposits since the last backup again, then repeat erasures.");
   return exit_ok;
 }
 

@@ -24,15 +24,16 @@ Result<void> ask(const std::string& time, bool yes) {
   if (yes) return {};
   if (::isatty(STDIN_FILENO) == 1) {
     fmt::print(stderr,
-               "The server's clock shows {} (UTC). What has ended its keep by that time will be removed for good.\n"
-               "Compare it with another clock than this machine's. Is it right? Type yes: ",
+               "The server's clock shows {} (UTC). Data whose retention period has expired by then will be permanently "
+               "removed.\n"
+               "Compare this with a clock on another machine. Is it correct? Type yes: ",
                time);
     std::string typed;
     if (std::getline(std::cin, typed) && typed == "yes") return {};
   }
   return fail(Code::invalid, "cli.clock.unconfirmed", "",
               "nothing was confirmed: the server's clock shows " + time +
-                  "; type yes when asked whether that is right, or give --yes");
+                  "; if that is correct, type yes at the prompt or use --yes");
 }
 
 Result<int> confirm(const ClockOptions& options, bool as_json) {
@@ -43,7 +44,7 @@ Result<int> confirm(const ClockOptions& options, bool as_json) {
   const auto machine = wrong ? nullptr : parsed.find_pointer("/clock/machine", wrong);
   if (!machine || !machine->is_string()) {
     return fail(Code::corrupt, "cli.status.answer", client.server(),
-                "the answer says nothing of a clock; is this a Holdfast server of this version?");
+                "the response has no clock information; is this a Holdfast server of this version?");
   }
   const std::string time(machine->get_string());
   HF_CHECK(ask(time, options.yes));
@@ -52,7 +53,7 @@ Result<int> confirm(const ClockOptions& options, bool as_json) {
   if (as_json) {
     print_body(answer.body);
   } else {
-    print_line(fmt::format("the server goes by its clock again, {}; entry {} of the evidence", time,
+    print_line(fmt::format("the server trusts its clock again, {}; entry {} of the evidence", time,
                            answer.header("holdfast-receipt")));
   }
   return exit_ok;

@@ -21,11 +21,12 @@ Result<bool> follow_leaders(storage::SharedStore& store, server::Relay& relay, s
       follower.follow(leader);
     }
     if (leader.is_self) {
-      if (!last.empty()) log.event(server::LogLevel::warn, "cluster.leading", "this server takes over from " + last);
+      if (!last.empty())
+        log.event(server::LogLevel::warn, "cluster.leading", "this server is taking over from " + last);
       return true;
     }
     if (term.empty()) continue;
-    if (is_new) log.event(server::LogLevel::warn, "cluster.following", (last = leader.name) + " leads");
+    if (is_new) log.event(server::LogLevel::warn, "cluster.following", (last = leader.name) + " is the leader");
     if (store.has_keys()) HF_CHECK(on_ready());
   }
   return false;
@@ -38,7 +39,7 @@ std::jthread watch_term(const storage::SharedStore& store, const trustee::Truste
       const auto ready = trustee.ready();
       if (!store.is_deposed() && (ready || !evidence::is_closed_for_good(ready.error()))) continue;
       log.event(server::LogLevel::error, "cluster.deposed",
-                "this server can write no more; it follows the next leader, and needs no restart");
+                "this server can no longer write; it will follow the next leader and needs no restart");
       return server.stop();
     }
   });

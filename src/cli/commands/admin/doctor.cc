@@ -57,7 +57,7 @@ constexpr double kLogAheadSeconds = 60, kWitnessBehindSeconds = 60;
 constexpr std::uint64_t kFilesBeside = 1024;  ///< what the engine opens beside the connections
 
 constexpr const char* kFilesMend = "mount their disk, or follow 'Missing files' in backup.md";
-constexpr const char* kTokenMend = "as it says; hsm.md explains each error";
+constexpr const char* kTokenMend = "follow the advice in the message; hsm.md explains each error";
 
 enum class Grade : std::uint8_t { good, warning, bad };
 
@@ -160,14 +160,14 @@ bool Doctor::examine_config() {
     if (fs::exists(dir_.path(), ignored) && !fs::is_directory(dir_.path(), ignored)) {
       mend = "name the working directory, which is a folder, with --dir";
     } else if (is_missing_file(loaded.error())) {
-      mend =
-          fs::exists(dir_.authority_certificate(), ignored) || fs::exists(dir_.path() + "/keys", ignored)
-              ? "put holdfast.yaml back, or write it again as configuration.md shows it; let keys/, tls/ and data/ be"
-              : "run 'holdfast init " + dir_.path() + "', or name the working directory with --dir";
+      mend = fs::exists(dir_.authority_certificate(), ignored) || fs::exists(dir_.path() + "/keys", ignored)
+                 ? "restore holdfast.yaml, or recreate it as described in configuration.md; do not change keys/, tls/ "
+                   "or data/"
+                 : "run 'holdfast init " + dir_.path() + "', or name the working directory with --dir";
     } else if (loaded.error().code == Code::unavailable) {
-      mend = "ask again as the server's user";
+      mend = "run this again as the server's user";
     } else if (is_of_file(loaded.error())) {
-      mend = "put the file back, or name the working directory with --dir";
+      mend = "restore the file, or name the working directory with --dir";
     }
     bad("configuration", loaded.error().text(), mend);
     return false;
@@ -181,7 +181,7 @@ bool Doctor::examine_config() {
 bool Doctor::examine_private(const std::string& name, const std::string& path, const std::string& mend) {
   std::error_code failed;
   if (!fs::exists(path, failed)) {
-    failed ? bad(name, path + " cannot be looked at: " + failed.message(), "run as the server's user, or chown it")
+    failed ? bad(name, path + " cannot be accessed: " + failed.message(), "run as the server's user, or chown it")
            : bad(name, path + " is missing", mend);
   } else if (!require_private(path)) {
     bad(name, path + " can be read or written by others", "chmod 600 " + path);
@@ -196,9 +196,9 @@ bool Doctor::examine_private(const std::string& name, const std::string& path, c
 void Doctor::examine_keys() {
   tokens_ = std::make_unique<pkcs11::Tokens>(keys::folder_of(config_.root_keys));
   if (examine_private("root keys", config_.root_keys,
-                      "put the copy back that you keep apart; without it nothing in data/ can be read after a start. A "
-                      "server that runs still has these keys: do not stop it before the copy is back, or 'holdfast key "
-                      "rotate-root --as TRUSTEE' has had it write new ones")) {
+                      "restore the file from your separate copy; without it, nothing in data/ can be read after a "
+                      "restart. A running server still has these keys: do not stop it until the file is restored, or "
+                      "until 'holdfast key rotate-root --as TRUSTEE' has made it write new ones")) {
     examine_root_keys();
   }
   examine_tls();
@@ -209,14 +209,14 @@ void Doctor::examine_root_keys() {
   auto roots = keys::StoredRootKeys::load(config_.root_keys, *tokens_);
   if (!roots) {
     return bad("root keys", roots.error().text(),
-               pkcs11::is_token_error(roots.error()) ? kTokenMend : "put a good copy back");
+               pkcs11::is_token_error(roots.error()) ? kTokenMend : "restore an undamaged copy");
   }
   root_keys_ = *std::move(roots);
   const keys::ServerReport report = root_keys_->report();
   if (report.root_uri.empty()) return good("root keys", config_.root_keys);
   const std::string found = config_.root_keys + ", wrapped by " + report.root_uri;
   if (!report.has_former_file_key) return good("root keys", found);
-  warn("root keys", found + "; but earlier copies of the file hold the same key unprotected",
+  warn("root keys", found + "; but earlier copies of the file contain the same key unprotected",
        "holdfast key rotate-root --as TRUSTEE");
 }
 
@@ -230,26 +230,28 @@ void Doctor::examine_token_log_key(const keys::TokenLogKey& key) {
 
 /// As the server takes them at its start: a key of another certificate is no key.
 void Doctor::examine_tls() {
-  constexpr const char* kMend = "issue a new certificate, or put the key back";
+  constexpr const char* kMend = "issue a new certificate, or restore the key";
   if (!examine_private("server key", config_.tls.key, kMend)) return;
   const auto tls = server::make_tls(config_.tls);
   const bool of_key = !tls && tls.error().where == config_.tls.key;
   of_key ? bad("server key", tls.error().text(), kMend) : good("server key", config_.tls.key);
-  if (!tls && !of_key) bad("server TLS", tls.error().text(), "put a good file back");
+  if (!tls && !of_key) bad("server TLS", tls.error().text(), "restore an undamaged copy of the file");
 }
 
 void Doctor::examine_log_key() {
-  if (!examine_private("log key", config_.log_key, "put the copy back; another key is another log")) return;
+  if (!examine_private("log key", config_.log_key,
+                       "restore the file from your copy; a different key cannot continue this log"))
+    return;
   const auto encrypted = SigningKey::is_encrypted(config_.log_key);
   if (encrypted && *encrypted && !std::getenv("HOLDFAST_PASSPHRASE")) {
-    return good("log key",
-                config_.log_key + ", under a passphrase that was not tried: set HOLDFAST_PASSPHRASE for that");
+    return good("log key", config_.log_key +
+                               ", protected by a passphrase that was not checked; set HOLDFAST_PASSPHRASE to check it");
   }
   const auto key = load_public_part(config_.log_key);
   if (!key && is_of_passphrase(key.error())) {
-    return bad("log key", key.error().text(), "set HOLDFAST_PASSPHRASE to the key's own");
+    return bad("log key", key.error().text(), "set HOLDFAST_PASSPHRASE to this key's passphrase");
   }
-  if (!key) return bad("log key", key.error().text(), "put a good copy back");
+  if (!key) return bad("log key", key.error().text(), "restore an undamaged copy");
   if (key->name() != config_.origin) {
     return bad("log key", fmt::format("it is named '{}', not '{}'", key->name(), config_.origin),
                "set origin: in holdfast.yaml to the key's name");
@@ -258,7 +260,7 @@ void Doctor::examine_log_key() {
     return examine_token_log_key(*in_token);
   }
   log_key_ = *key;
-  good("log key", config_.log_key + (encrypted && *encrypted ? ", under a passphrase" : ""));
+  good("log key", config_.log_key + (encrypted && *encrypted ? ", protected by a passphrase" : ""));
 }
 
 /// The package's own folder may be absent: whoever names one wants what is in it.
@@ -268,8 +270,8 @@ void Doctor::examine_rules() {
     return good("rule packs", config_.rules);
   }
   if (config_.rules == server::default_rules_folder()) return;
-  bad("rule packs", config_.rules + " is no folder that can be read",
-      "set rules: in holdfast.yaml to the folder of the rule packs, or take the line out");
+  bad("rule packs", config_.rules + " is not a readable folder",
+      "set rules: in holdfast.yaml to the folder of the rule packs, or remove the line");
 }
 
 /// Whoever expects a console and has none finds no trace of it otherwise.
@@ -279,7 +281,7 @@ void Doctor::examine_console() {
     const std::string& url = config_.console->url;
     return good("web console", url.empty() ? fmt::format("on {}, port {}", host, port) : url);
   }
-  good("web console", "off, so that nobody can sign in; a section console: {listen: \"127.0.0.1:8490\"} in " +
+  good("web console", "off, so nobody can sign in; the section console: {listen: \"127.0.0.1:8490\"} in " +
                           dir_.config() + " turns it on at the next start");
 }
 
@@ -287,7 +289,7 @@ void Doctor::examine_certificate(const std::string& name, const std::string& pat
                                  const std::string& renewal) {
   const auto pem = read_file(path);
   const bool is_readable = pem || pem.error().code != Code::unavailable;
-  if (!pem) return bad(name, pem.error().text(), is_readable ? mend : "ask again as the server's user");
+  if (!pem) return bad(name, pem.error().text(), is_readable ? mend : "run this again as the server's user");
   const auto facts = read_certificate(*pem);
   if (!facts) return bad(name, path + ": " + facts.error().what, mend);
   const UnixMillis left = facts->not_after - SystemClock().now();
@@ -296,9 +298,9 @@ void Doctor::examine_certificate(const std::string& name, const std::string& pat
     // A certificate that is made while the clock is ahead shuts everybody out once it is right.
     const std::string today = to_rfc3339(SystemClock().now()).substr(0, 10);
     return bad(name, fmt::format("{} expired on {}", path, day),
-               fmt::format("if it is not {}, set the clock right and do nothing else. If it is: {}", today, mend));
+               fmt::format("if today is not {}, only correct the clock. Otherwise: {}", today, mend));
   }
-  if (facts->not_before > SystemClock().now()) return bad(name, path + " is not valid yet", "set the clock right");
+  if (facts->not_before > SystemClock().now()) return bad(name, path + " is not valid yet", "correct the clock");
   if (left < kExpiresSoonMs) return warn(name, fmt::format("{} expires on {}", path, day), renewal.empty() ? mend : renewal);
   good(name,
        fmt::format("{}, until {}{}{}", path, day, facts->names.empty() ? "" : ": ", fmt::join(facts->names, ", ")));
@@ -306,10 +308,10 @@ void Doctor::examine_certificate(const std::string& name, const std::string& pat
 
 void Doctor::examine_certificates() {
   examine_certificate("server certificate", config_.tls.certificate,
-                      "holdfast key certificate --server, then send the server SIGHUP: it takes it without stopping");
+                      "holdfast key certificate --server, then send the server SIGHUP to reload it without a restart");
   examine_certificate("client authority", config_.tls.client_ca,
-                      "put it back if it is gone, for without it no caller is known; 'holdfast key authority' makes "
-                      "the next one, and says what to hand to whom");
+                      "restore it if it is missing, because no caller can be authenticated without it; 'holdfast key "
+                      "authority' creates a new authority and lists the files to distribute");
   std::error_code ignored;
   std::set<std::string> clients;
   if (fs::exists(dir_.authority_key(), ignored) && !require_private(dir_.authority_key())) {
@@ -328,29 +330,30 @@ void Doctor::examine_certificates() {
     examine_certificate(
         "client certificate", path,
         party.starts_with("subject-")
-            ? fmt::format("move {} and its key away; who is still to call gets another by holdfast key "
-                          "certificate --subject ID",
+            ? fmt::format("move {} and its key elsewhere; if the subject still needs access: holdfast key certificate "
+                          "--subject ID",
                           path)
-            : fmt::format("move {} and its key away, then: holdfast key certificate --party {}", path, party));
+            : fmt::format("move {} and its key elsewhere, then: holdfast key certificate --party {}", path, party));
   }
 }
 
 void Doctor::examine_disk() {
-  if (const auto folder = require_data(config_); !folder) return bad("data", folder.error().text(), "as it says");
+  if (const auto folder = require_data(config_); !folder)
+    return bad("data", folder.error().text(), "follow the advice in the message");
   if (::access(config_.data.c_str(), R_OK | W_OK | X_OK) != 0) {
     return bad("data", config_.data + " cannot be written", "run as its owner, or chown it");
   }
   struct stat status {};
   if (::stat(config_.data.c_str(), &status) == 0 && (status.st_mode & 0077) != 0) {
-    warn("data", "others may look into " + config_.data, "chmod 700 " + config_.data);
+    warn("data", "other users can access " + config_.data, "chmod 700 " + config_.data);
   }
   std::error_code wrong;
   const auto space = fs::space(config_.data, wrong);
-  if (wrong) return warn("disk", "its free space cannot be told: " + wrong.message(), "look at it yourself");
+  if (wrong) return warn("disk", "cannot determine the free space: " + wrong.message(), "check it manually");
   const std::string found = size_text(space.available) + " free";
   if (space.available < kDiskFullBytes)
-    return bad("disk", found, "make room: a full disk stops every deposit and release");
-  if (space.available < kDiskLowBytes) return warn("disk", found, "make room soon");
+    return bad("disk", found, "free up space: a full disk stops every deposit and release");
+  if (space.available < kDiskLowBytes) return warn("disk", found, "free up space soon");
   good("disk", found);
 }
 
@@ -377,7 +380,7 @@ void Doctor::examine_limits() {
   const std::uint64_t wanted = config_.bounds.connections + kFilesBeside;
   if (limit.rlim_cur != RLIM_INFINITY && limit.rlim_cur < wanted) {
     warn("open files", fmt::format("{} for {} connections", limit.rlim_cur, config_.bounds.connections),
-         fmt::format("LimitNOFILE={} in the unit, or ulimit -n; or lower bounds: connections", wanted));
+         fmt::format("LimitNOFILE={} in the unit, or ulimit -n; or lower 'bounds: connections'", wanted));
   } else {
     good("open files", std::to_string(limit.rlim_cur));
   }
@@ -391,8 +394,8 @@ void Doctor::examine_cores() {
   std::vector<int> missing = config_.sealed.pool.cores;
   std::erase_if(missing, [&there](int core) { return CPU_ISSET(static_cast<unsigned>(core), &there); });
   if (missing.empty()) return;
-  warn("sealed cores", fmt::format("not there: {}; workers run on any core instead", fmt::join(missing, ", ")),
-       fmt::format("name cores of this machine in sealed: cores, or take it out; it has {} for this process",
+  warn("sealed cores", fmt::format("not available: {}; workers run on any core instead", fmt::join(missing, ", ")),
+       fmt::format("list cores of this machine in 'sealed: cores', or remove that setting; this process can use {}",
                    CPU_COUNT(&there)));
 }
 
@@ -413,27 +416,28 @@ void Doctor::examine_jail() {
   const auto program = sealed::find_worker_program();
   if (!program) return warn("sealed modules", program.error().text(), "install the whole package");
   const auto layers = sealed::probe_jail(*program);
-  if (!layers) return warn("sealed modules", layers.error().text(), "look into the kernel's log");
+  if (!layers) return warn("sealed modules", layers.error().text(), "check the kernel log");
   const std::uint32_t missing = sealed::ring::kAllLayers & ~*layers;
   if (missing != 0) {
-    return warn("sealed modules", "their jail would lack: " + sealed::layer_names(missing),
-                "a kernel with unprivileged user namespaces, seccomp and Landlock; docs/sealed-modules.md tells each");
+    return warn("sealed modules", "their sandbox would lack: " + sealed::layer_names(missing),
+                "use a kernel with unprivileged user namespaces, seccomp and Landlock; see docs/sealed-modules.md");
   }
   if (const double lacking = statistic_in(server_metrics_, "sealed_layers_missing"); lacking > 0) {
     return warn("sealed modules", fmt::format("the running server's sandbox lacks {:.0f} of its layers", lacking),
-                "this machine has them all, so allow them in the server's unit or container, and restart it");
+                "this machine supports them all, so allow them in the server's unit or container, and restart it");
   }
-  good("sealed modules", "jailed by " + sealed::layer_names(*layers));
+  good("sealed modules", "sandboxed by " + sealed::layer_names(*layers));
 }
 
 void Doctor::examine_clock() {
   constexpr UnixMillis kThisVersionMs = 1'767'225'600'000;  // 2026-01-01: before it no copy of this program ran
   const UnixMillis now = SystemClock().now();
   if (now < kThisVersionMs) {
-    return bad("clock", "it says " + to_rfc3339(now), "set it; keep time with chrony or systemd-timesyncd");
+    return bad("clock", "it shows " + to_rfc3339(now),
+               "correct it, and synchronise it with chrony or systemd-timesyncd");
   }
   if (!is_synchronised(now)) {
-    return warn("clock", to_rfc3339(now) + ", not synchronised", "keep time with chrony or systemd-timesyncd");
+    return warn("clock", to_rfc3339(now) + ", not synchronised", "synchronise it with chrony or systemd-timesyncd");
   }
   good("clock", to_rfc3339(now));
 }
@@ -444,16 +448,16 @@ void Doctor::examine_put_back(fetch::HttpClient& client, const std::string& url)
   const auto metrics = client.get(url + "/metrics");
   const std::size_t at = metrics && metrics->ok() ? metrics->body.find(kCount) : std::string::npos;
   if (at == std::string::npos || metrics->body.compare(at + kCount.size(), 2, "0\n") == 0) return;
-  warn("store", "files that the store lost were put back by the running server",
-       "find out who or what removes files in " + config_.data + "; its log names them (storage.file.back)");
+  warn("store", "the running server restored files that had disappeared from the store",
+       "find out who or what removes files in " + config_.data + "; the server's log lists them (storage.file.back)");
 }
 
 void Doctor::examine_cluster(const std::string& metrics) {
   const double all = statistic_in(metrics, "servers"), away = statistic_in(metrics, "servers_away");
   if (all == 0) return;
-  if (away == 0) return good("servers", fmt::format("{:.0f} on Ceph, none away", all));
-  warn("servers", fmt::format("{:.0f} of {:.0f} away, with keys that can undo the erasures since", away, all),
-       "holdfast store servers names them; start each, or wipe its disk and run holdfast store forget");
+  if (away == 0) return good("servers", fmt::format("{:.0f} on Ceph, none unreachable", all));
+  warn("servers", fmt::format("{:.0f} of {:.0f} unreachable, with keys that can undo later erasures", away, all),
+       "'holdfast store servers' lists them; start each one, or wipe its disk and run 'holdfast store forget'");
 }
 
 /// The server may be unable to reach a token that this command can.
@@ -466,14 +470,17 @@ void Doctor::examine_server_keys(const std::string& metrics) {
 /// What the server makes of the clock, from its metrics, for which no certificate is asked.
 void Doctor::examine_server_clock(const std::string& metrics) {
   if (statistic_in(metrics, "clock_doubted") > 0) {
-    bad("server's clock", "it was set while the server ran, or is far from the last time that the server ran",
-        "set it right; if it is right: holdfast clock confirm --as TRUSTEE. holdfast status --as TRUSTEE tells more");
+    bad("server's clock",
+        "it was changed while the server was running, or is far from the time when the server last ran",
+        "correct it, or if it is already correct: holdfast clock confirm --as TRUSTEE. For details: holdfast status "
+        "--as TRUSTEE");
   }
   if (const double ahead = statistic_in(metrics, "log_ahead_seconds"); ahead >= kLogAheadSeconds) {
     warn("evidence",
-         fmt::format("its newest entry is {} ahead of the clock, and limits count by it",
+         fmt::format("its newest entry is {} ahead of the clock, and limits count by that entry's time",
                      rough_span(static_cast<UnixMillis>(ahead * 1000))),
-         "nothing, if that is soon over; else holdfast status --as TRUSTEE says what gives limits room before");
+         "wait, if the gap is short; otherwise 'holdfast status --as TRUSTEE' explains how to free up the limits "
+         "sooner");
   }
 }
 
@@ -490,9 +497,9 @@ void Doctor::examine_witnesses(const std::string& metrics) {
     warn("witness",
          fmt::format("'{}' has cosigned nothing new for {}", metrics.substr(name, end - name),
                      rough_span(static_cast<UnixMillis>(seconds * 1000))),
-         "holdfast status --as TRUSTEE says why; flows that are 'witnessed' may wait for it");
+         "'holdfast status --as TRUSTEE' gives the cause; 'witnessed' flows may be waiting for this witness");
   }
-  if (there > 0 && behind == 0) good("witnesses", fmt::format("{} cosign what the evidence shows", there));
+  if (there > 0 && behind == 0) good("witnesses", fmt::format("{} up to date with the evidence", there));
 }
 
 void Doctor::examine_agreement(const std::string& metrics) {
@@ -520,7 +527,8 @@ bool Doctor::examine_server() {
   http.ca_file =
       fs::exists(dir_.authority_certificate(), ignored) ? dir_.authority_certificate() : config_.tls.client_ca;
   if (const auto usable = fetch::require_authority(http.ca_file); !usable) {
-    bad("server", "not asked, without an authority to know it by: " + usable.error().text(), "put that file back");
+    bad("server", "not asked, because there is no certificate authority to verify it with: " + usable.error().text(),
+        "restore that file");
     return false;
   }
   http.connect_timeout = std::chrono::seconds(3);
@@ -530,13 +538,14 @@ bool Doctor::examine_server() {
   if (!alive) {
     bad("server", alive.error().text(),
         alive.error().code == Code::unavailable ? "holdfast serve --dir " + dir_.path()
-        : fetch::is_out_of_date(alive.error())  ? "as it says, then send the server SIGHUP"
-                                                : "if another server has this address, name a free one as listen: in "
-                                                  "holdfast.yaml; else give the server a certificate of this "
-                                                  "directory's authority");
+        : fetch::is_out_of_date(alive.error())
+            ? "follow the advice in the message, then send the server SIGHUP"
+            : "if another server uses this address, set listen: in holdfast.yaml to a free one; otherwise give the "
+              "server a certificate from this directory's authority");
     return false;
   }
-  if (!alive->ok()) return bad("server", fmt::format("{} answers {}", *url, alive->status), "read its log"), true;
+  if (!alive->ok())
+    return bad("server", fmt::format("{} returned status {}", *url, alive->status), "check the server's log"), true;
   good("server", *url);
   examine_put_back(client, *url);
   const auto metrics = client.get(*url + "/metrics");
@@ -556,57 +565,59 @@ bool Doctor::examine_server() {
     warn("agreement", "none is adopted, so every flow is refused",
          "holdfast agreement adopt agreement.signed --as TRUSTEE");
   } else {
-    bad("server", "is not ready: " + why.text(), "as it says; its log tells more");
+    bad("server", "is not ready: " + why.text(), "follow the advice in the message; the server's log has details");
   }
   return true;
 }
 
 std::string Doctor::mend_of(const Error& of_store) const {
   if (evidence::is_unsigned(of_store)) {
-    return config_.log_key + " did not sign this log's checkpoints; put its key back: another key is another log";
+    return config_.log_key +
+           " did not sign this log's checkpoints; restore the original key, because a different key cannot continue "
+           "this log";
   }
   if (storage::is_other_format(of_store)) return "run the version of holdfast that wrote it, or restore a backup";
-  if (storage::is_mixed(of_store)) return "put back the parts that belong together, or restore a backup";
-  if (trustee::is_incomplete(of_store)) return "put the part that is gone back, or restore a backup";
-  return "check the disk and restore a backup; 'holdfast repair' says whether there is another way";
+  if (storage::is_mixed(of_store)) return "put back the matching parts, or restore a backup";
+  if (trustee::is_incomplete(of_store)) return "put back the missing part, or restore a backup";
+  return "check the disk and restore a backup; 'holdfast repair' reports whether a repair is possible";
 }
 
 /// Would a start find records, keys and evidence together? One that serves has found them so.
 void Doctor::examine_store() {
   if (!require_data(config_)) return;  // said of the data already
   if (const auto found = find_store(config_); !found) {
-    return bad("store", found.error().text(), "as it says; a start is refused for the same reason");
+    return bad("store", found.error().text(),
+               "follow the advice in the message; the server refuses to start for the same reason");
   }
   const auto store = open_store(config_, {.read_only = true});
   if (!store && storage::is_never_made(store.error())) return good("store", "none yet");
   if (!store && storage::is_missing_part(store.error())) {
-    return bad("store", store.error().where + " is gone, and what belongs to it is not",
-               "put it back, or restore a backup; a start would find that the others are without it");
+    return bad("store", store.error().where + " is missing, but other parts of the store exist",
+               "put it back, or restore a backup; the store is incomplete without it");
   }
   if (!store && storage::is_open_elsewhere(store.error())) {
-    return warn("store", "a running holdfast has it open, so nobody else can look into it",
-                "nothing, if that is your server: what is said of the server above comes first");
+    return warn("store", "a running holdfast process has it open, so it cannot be inspected",
+                "nothing, if that is your server; the server check above comes first");
   }
   if (!store && storage::is_unfinished_copy(store.error())) {
-    return bad("store", store.error().text(),
-               "end the copy, or have data: name the store that it is made of, which is as it was");
+    return bad("store", store.error().text(), "finish the copy, or set data: to the source store, which is unchanged");
   }
   if (!store && store.error().code == Code::unavailable) {
-    return bad("store", "it cannot be looked into: " + store.error().text(),
-               "ask again as the server's user; if that is no better, see to the disk");
+    return bad("store", "it cannot be inspected: " + store.error().text(),
+               "run this again as the server's user; if that also fails, check the disk");
   }
   const auto whole = !store     ? tl::unexpected<Error>(store.error())
                      : log_key_ ? trustee::examine_whole(**store, *log_key_)
                                 : trustee::check_whole(**store).map([] { return std::uint64_t{0}; });
   if (!whole) return bad("store", whole.error().text(), mend_of(whole.error()));
   const auto first_key = (*store)->list(storage::Shelf::keys, std::nullopt, 1);
-  if (first_key && first_key->empty()) return good("store", "nothing in it yet");
+  if (first_key && first_key->empty()) return good("store", "empty so far");
   // As a start would: with these very keys.
-  if (!root_keys_) return bad("store", "it cannot be opened without the root keys", "see to the root keys first");
+  if (!root_keys_) return bad("store", "it cannot be opened without the root keys", "fix the root keys first");
   const SystemClock clock;
   const auto vault = vault::Vault::create(**store, *root_keys_, clock);
-  if (!vault) return bad("store", vault.error().text(), "put the root keys back that this data was written under");
-  good("store", "records, keys and evidence are there");
+  if (!vault) return bad("store", vault.error().text(), "restore the root keys that this data was encrypted with");
+  good("store", "records, keys and evidence are present");
   const auto files = require_uploaded_files(**store, config_.rados ? "" : config_.data, "Their downloads fail.");
   if (!files) bad("uploaded files", files.error().text(), kFilesMend);
 }

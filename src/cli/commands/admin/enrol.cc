@@ -195,8 +195,8 @@ Result<void> Enrolment::run() {
     Error error = std::move(response).error();
     if (error.code == Code::unauthenticated) {
       error.what =
-          "the invitation was not sent, because the server failed the check against the certificate "
-          "authority that it pins; tell the trustee. The check said: " +
+          "the invitation was not sent, because the server could not be verified against the invitation's certificate "
+          "authority; tell the trustee. The cause: " +
           error.what;
     }
     return tl::unexpected(std::move(error));

@@ -79,7 +79,7 @@ Result<void> check_options(const InitOptions& options) {
                 "give the trustee's name for its signing key; an agreement cannot call a party 'trustee'");
   }
   if (options.passphrase && !options.enrolment) {
-    return fail(Code::invalid, "cli.usage", "--passphrase", "this goes with --invite or --enrolment");
+    return fail(Code::invalid, "cli.usage", "--passphrase", "this option requires --invite or --enrolment");
   }
   if (const auto listen = server::Endpoint::parse(options.listen);
       listen && listen->port == 0 && !options.invited.empty()) {
@@ -95,8 +95,7 @@ Result<void> check_configuration(const InitOptions& options, const std::string& 
   HF_TRY(const server::Config config, server::parse_config(text, path));
   if (config.origin == options.origin && config.trust_domain == options.trust_domain) return {};
   return fail(Code::invalid, "cli.init.origin", options.origin,
-              "this cannot be written as it stands; take letters, digits, '.', '-' and '/', as in "
-              "oracle.example/evidence");
+              "this is not a valid origin; use letters, digits, '.', '-' and '/', as in oracle.example/evidence");
 }
 
 /// Names, a line each, what an init is about to make, and is there until that is done but for the configuration. No
@@ -116,7 +115,7 @@ Result<void> clear_unfinished(const WorkDir& dir) {
     if (inside && !fs::is_directory(path, ignored)) fs::remove(path, failed);
     if (failed) {
       return fail(Code::unavailable, "cli.init.unfinished", path.string(),
-                  "an init that was broken off left this, and it cannot be removed: " + failed.message());
+                  "an interrupted init left this behind, and it cannot be removed: " + failed.message());
     }
   }
   return {};
@@ -133,12 +132,12 @@ Result<void> check_free(const WorkDir& dir, const std::vector<std::string>& file
   std::error_code ignored;
   if (fs::exists(dir.config(), ignored)) {
     return fail(Code::conflict, "cli.init.exists", dir.config(),
-                "this is a working directory already, and its keys are never overwritten; take another folder");
+                "this is already a working directory, and its keys are never overwritten; choose another folder");
   }
   for (const std::string& path : files) {
     if (fs::exists(path, ignored)) {
       return fail(Code::conflict, "cli.init.exists", path,
-                  "this file is there already, and none is overwritten; take another folder, or move it away");
+                  "this file already exists and is never overwritten; move it, or choose another folder");
     }
   }
   return {};
@@ -179,7 +178,7 @@ Result<void> make_directories(const WorkDir& dir, const InitOptions& options, Un
     for (auto at = missing.rbegin(); at != missing.rend(); ++at) undo.add(*at);
     fs::create_directories(path, wrong);
     if (!wrong && path != dir.path()) fs::permissions(path, fs::perms::owner_all, wrong);
-    if (wrong) return fail(Code::unavailable, "cli.init.directory", path, "cannot be made: " + wrong.message());
+    if (wrong) return fail(Code::unavailable, "cli.init.directory", path, "cannot be created: " + wrong.message());
   }
   return {};
 }
@@ -249,7 +248,7 @@ Result<int> init(InitOptions options, bool as_json) {
     return exit_ok;
   }
   print_line(
-      fmt::format("{}: ready. The evidence log's public key, for the agreement (log:) and for whoever verifies:\n"
+      fmt::format("{}: ready. The evidence log's public key, for the agreement (log:) and for verifiers:\n"
                   "  {}\n\n"
                   "Start it:              holdfast serve --dir {}\n"
                   "Issue a certificate:   holdfast key certificate --dir {} --party NAME\n"
@@ -257,8 +256,8 @@ Result<int> init(InitOptions options, bool as_json) {
                   dir.path(), log_key.text(), dir.path(), dir.path(), dir.path(), options.trustee));
   if (options.trustee == "trustee") {
     print_line(
-        "\nAn agreement takes 'trustee' for the role and calls no party so. Before you write one, begin again with "
-        "--trustee NAME, or make a certificate of that name: holdfast key certificate --party NAME");
+        "\nIn an agreement, 'trustee' is a role and cannot be a party's name. Before you write one, start again with "
+        "--trustee NAME, or issue a certificate for the trustee's name: holdfast key certificate --party NAME");
   }
   return exit_ok;
 }
@@ -289,17 +288,14 @@ std::string configuration_of(const InitOptions& options) {
                         : "";
   return fmt::format(
       "# A Holdfast working directory. Paths are relative to this file. 'holdfast doctor' checks it all.\n"
-      "origin: {}                # the evidence log's name; its key has the same\n"
+      "origin: {}                # the evidence log's name; its key has the same name\n"
       "trust-domain: {}          # of the certificates: spiffe://<this>/party/<name>\n"
       "listen: \"{}\"            # HTTPS, client certificates\n"
-      "# The evidence once more over plain HTTP, for anyone: it is signed, and holds no personal data.\n"
-      "{}"
-      "# The web console for who signs in. To other machines a proxy gives it over HTTPS, or 'tls' here: "
+      "# The evidence is also public over plain HTTP: it is signed, and contains no personal data.\n"
+      "{}# The web console with sign-in. For other machines, use an HTTPS proxy or set 'tls' here; see "
       "docs/configuration.md.\n"
-      "{}"
-      "tls: {{certificate: tls/server.crt, key: tls/server.key, client-ca: tls/ca.crt}}\n"
-      "{}"
-      "data: data\n"
+      "{}tls: {{certificate: tls/server.crt, key: tls/server.key, client-ca: tls/ca.crt}}\n"
+      "{}data: data\n"
       "root-keys: keys/root.keys   # without this file nothing in data/ can be read: keep a copy apart from its "
       "backups\n"
       "log-key: keys/log.key\n",

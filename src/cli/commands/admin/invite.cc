@@ -109,7 +109,7 @@ Result<int> list_invitations(const pki::InvitationFolder& folder, bool as_json) 
                            fingerprint.empty() ? "" : "  " + fingerprint));
   }
   if (as_json) print_json(boost::json::object{{"invitations", std::move(listed)}});
-  if (!as_json && all.empty()) print_line("no invitations; 'holdfast invite NAME' makes one");
+  if (!as_json && all.empty()) print_line("no invitations; create one with 'holdfast invite NAME'");
   return exit_ok;
 }
 
@@ -117,8 +117,8 @@ Result<int> cancel_invitation(const pki::InvitationFolder& folder, const std::st
   HF_TRY(const int count, cancel_open(folder, profile, SystemClock().now()));
   if (count == 0) {
     return fail(Code::not_found, "cli.invite.none", profile,
-                "this party has no open invitation; if 'holdfast invite --list' shows that it was used, 'holdfast "
-                "revoke' ends the certificate");
+                "this party has no open invitation; if 'holdfast invite --list' shows that it was used, revoke the "
+                "certificate with 'holdfast revoke'");
   }
   as_json ? print_json(boost::json::object{{"cancelled", profile}})
           : print_line(fmt::format("the invitation for {} is cancelled", profile));

@@ -52,8 +52,10 @@ Result<int> make_key(const KeyOptions& options, bool as_json) {
     print_json(json::object{{"file", path}, {"verifier_key", key.verifier().text()}});
   } else {
     print_line(key.verifier().text());
-    fmt::print(stderr, "{}: the private key, for this party alone; the line above is public, for the agreement\n",
-               path);
+    fmt::print(
+        stderr,
+        "{}: the private key, which only this party may hold; the line above is the public key, for the agreement\n",
+        path);
   }
   return exit_ok;
 }
@@ -95,7 +97,7 @@ Result<int> certify_request(const Authority& authority, const std::string& path,
   const auto present = read_certificate(read_file(file).value_or(""));
   if (present && present->public_key != key) {
     return fail(Code::conflict, "cli.file.exists", file,
-                "this is a certificate for another key; move it and its key away, or give --output");
+                "this is a certificate for another key; move it and its key elsewhere, or use --output");
   }
   HF_TRY(const std::string certificate, authority.certify(key, wish));
   HF_CHECK(replace_files({{file, certificate}}));
@@ -145,12 +147,13 @@ Result<std::vector<std::string>> server_hosts(const KeyOptions& options, const s
                                               const Result<std::string>& present, const std::string& path) {
   if (present && !is_issued_by(*present, authorities)) {
     return fail(Code::conflict, "certificate.foreign", path,
-                "this certificate is not of this directory's authority; renew it where it was issued, or move it away");
+                "this certificate was not issued by this directory's authority; renew it where it was issued, or move "
+                "it elsewhere");
   }
   if (!options.hosts.empty()) return options.hosts;
   if (!present) {
     return fail(Code::invalid, "certificate.hosts", path,
-                "there is no certificate whose names could be taken over; give each name with --host");
+                "there is no certificate to copy the host names from; give each name with --host");
   }
   HF_TRY(CertificateFacts facts, read_certificate(*present));
   return std::move(facts.names);
@@ -177,7 +180,7 @@ Result<int> certify_server(const KeyOptions& options, const WorkDir& dir, const 
   }
   print_line(fmt::format("{} and {}: {}, for {} days", certificate, key, fmt::join(hosts, ", "), options.days));
   if (const auto ready = read_ready(dir.ready_file()); ready && options.out.empty()) {
-    print_line(fmt::format("The running server takes it without stopping: kill -HUP {}", ready->pid));
+    print_line(fmt::format("To reload it without restarting the server: kill -HUP {}", ready->pid));
   }
   return exit_ok;
 }
@@ -195,7 +198,7 @@ Result<int> rotate_root(const KeyOptions& options, bool as_json) {
   if (as_json) {
     print_body(answer.body);
   } else {
-    print_line("the root key is new, and every subject's data key is wrapped by it");
+    print_line("the root key was rotated, and the new one wraps every subject's data key");
     print_line("Older backups still need the older root key: keep the key file that belongs to them.");
   }
   return exit_ok;

@@ -36,21 +36,24 @@ void print_succession(const pki::Succession& succession, const WorkDir& dir, con
     if (succession.overlap_end() != 0) out["old_until"] = day_of(succession.overlap_end());
     return print_json(out);
   }
-  print_line(fmt::format("{}: a new authority, until {}. {}", dir.authority_certificate(), until,
-                         succession.overlap_end() != 0
-                             ? "What the one before issued is taken until " + day_of(succession.overlap_end())
-                             : "What the one before issued is taken no more, and nobody who has only that is served"));
+  print_line(fmt::format(
+      "{}: a new authority, until {}. {}", dir.authority_certificate(), until,
+      succession.overlap_end() != 0
+          ? "Certificates from the previous authority are accepted until " + day_of(succession.overlap_end())
+          : "Certificates from the previous authority are no longer accepted, so callers need their new ones"));
   print_line(
-      fmt::format("\nGive every caller, and whoever verifies over https, {}.\n"
-                  "Give each caller its new certificate too; its private key stays the one it has:",
+      fmt::format("\nGive {} to every caller, and to everyone who verifies over HTTPS.\n"
+                  "Also give each caller its new certificate; its private key does not change:",
                   dir.authority_certificate()));
   for (const std::string& path : succession.callers()) print_line("  " + path);
-  if (!succession.left().empty()) print_line("\nLeft as they were:");
+  if (!succession.left().empty()) print_line("\nNot reissued:");
   for (const auto& each : succession.left()) print_line(fmt::format("  {}: {}", each.path, each.why));
-  print_line(fmt::format("\n{}.old is needed only to go back; destroy it when all is well.", dir.authority_key()));
+  print_line(
+      fmt::format("\n{}.old is needed only for a rollback; destroy it once everything works.", dir.authority_key()));
   if (const auto ready = read_ready(dir.ready_file())) {
-    print_line(fmt::format("The running server takes all this without stopping: kill -HUP {}", ready->pid));
-    if (succession.overlap_end() == 0) print_line("Open connections outlast that. Restart the server to close them.");
+    print_line(fmt::format("To reload these files without restarting the server: kill -HUP {}", ready->pid));
+    if (succession.overlap_end() == 0)
+      print_line("Open connections survive a reload. Restart the server to close them.");
   }
   if (config.enrolment) {
     print_line(succession.overlap_end() == 0 ? "Enrolled parties need new invitations: holdfast invite NAME"

@@ -40,8 +40,9 @@ Result<TokenUris> parse_token_options(const TokenOptions& options) {
     HF_TRY(pkcs11::Uri uri,
            of_file(pkcs11::Uri::parse(own ? *own : options.both.value_or("")), own ? flag : "--token"));
     if (own || !uri.names_key()) return std::optional(std::move(uri));
-    return fail(Code::invalid, "hsm.uri", "--token",
-                "this URI names one key, and there are two. Leave out object and id, or give --root-key and --log-key");
+    return fail(
+        Code::invalid, "hsm.uri", "--token",
+        "this URI names one key, but two are needed. Leave out object and id, or give --root-key and --log-key");
   };
   TokenUris out;
   HF_TRY(out.root, parse(options.root_key, "--root-key"));
@@ -70,9 +71,9 @@ Result<KeyStatus> ask_key_status(Client& client, const server::Config& config) {
   const json::value status = json::parse(answer.body, wrong);
   const json::value* const leader = status.is_object() ? status.get_object().if_contains("keys") : nullptr;
   if (!leader) {
-    return fail(Code::invalid, "cli.token.server", client.server(),
-                "the server does not report on its keys. Call it as the trustee, and restart it if it is of an earlier "
-                "release");
+    return fail(
+        Code::invalid, "cli.token.server", client.server(),
+        "the server does not report on its keys. Call it as the trustee, and restart it if it runs an earlier release");
   }
   KeyStatus out{config.rados ? json::value() : *leader, {}, !json_string(*leader, "rotation-due").empty()};
   const json::value* const rows = status.get_object().if_contains("servers-keys");
@@ -114,7 +115,7 @@ void print_move(const keys::TokenMove& move, bool is_rotated, const std::string&
   if (!next.empty()) out["next"] = next;
   if (as_json) return print_json(out);
   if (!root.uri.empty()) print_line(fmt::format("{}: wrapped by {}", root.path, root.uri));
-  if (!log.uri.empty()) print_line(fmt::format("{}: now only names {}", log.path, log.uri));
+  if (!log.uri.empty()) print_line(fmt::format("{}: now contains only a reference to {}", log.path, log.uri));
   if (is_rotated) print_line("The root key was rotated, and the new one has never been stored without the token.");
   print_line(
       "Back up the token and the key files. Earlier copies of the key files still hold the keys unprotected: "
@@ -128,8 +129,8 @@ Result<void> rotate_former_file_key(Client& client, const server::Config& config
   for (int round = 0; round < 2; ++round) {
     if (auto rotated = client.call("POST", "/v1/root-key/rotation"); !rotated) {
       rotated.error().what +=
-          ". The keys have moved, but the root key is still the one that was a file: finish with "
-          "'holdfast key rotate-root'";
+          ". The keys have moved, but the root key that was stored in a file is still in use: finish with 'holdfast "
+          "key rotate-root'";
       return tl::unexpected(rotated.error());
     }
     HF_TRY(const KeyStatus status, ask_key_status(client, config));
@@ -188,8 +189,8 @@ Result<int> move_to_token(const TokenMoveOptions& options, bool as_json) {
     HF_TRY(const auto file, vault::RootKeyFile::read(config.root_keys));
     if (std::ranges::any_of(file.lines, &vault::RootKeyFile::Line::was_file)) {
       next =
-          "the root key is still the one that was a file. Once the server runs with an agreement, run 'holdfast key "
-          "rotate-root --as TRUSTEE'.";
+          "the root key that was stored in a file is still in use. Once the server runs with an agreement, run "
+          "'holdfast key rotate-root --as TRUSTEE'.";
     }
   }
   print_move(move, is_rotated, next, as_json);
@@ -227,7 +228,7 @@ Result<int> log_in_to_token(const TokenLoginOptions& options, bool as_json) {
     HF_CHECK(tokens.log_in(uri));
     const std::string token = uri.token_text().substr(0, uri.token_text().find('?'));
     accepted.emplace_back(token);
-    if (!as_json) print_line(token + ": the PIN is right. A running server reconnects within seconds.");
+    if (!as_json) print_line(token + ": the PIN is correct. A running server reconnects within seconds.");
   }
   if (as_json) print_json(json::object{{"tokens", std::move(accepted)}});
   return exit_ok;

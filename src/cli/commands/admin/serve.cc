@@ -88,8 +88,8 @@ Result<void> require_ready_place(const std::string& path) {
   fs::remove(beside, ignored);
   if (tried) return {};
   return fail(Code::invalid, "cli.serve.ready", path,
-              "the server could not say here that it is ready (" + tried.error().what +
-                  "); name a file in a folder that its user may write to with --ready-file");
+              "the server cannot write its ready file here (" + tried.error().what +
+                  "); use --ready-file to name a file in a folder that the server's user can write to");
 }
 
 /// It replaces nothing but what a server wrote there before, and takes no name of what the directory keeps, for at the
@@ -109,8 +109,8 @@ Result<void> require_ready_free(const std::string& path, const WorkDir& dir, con
                               mark_of(config), config.data + "/records", config.data + "/keys",   config.data + "/log"};
   if ((ready || ready.error().code == Code::not_found) && std::ranges::none_of(kept, holds)) return {};
   return fail(Code::invalid, "cli.serve.ready", path,
-              "it would be replaced and, at the end, removed, and this is no file that 'holdfast serve' wrote, or lies "
-              "where the directory keeps its own; name another with --ready-file");
+              "the server would overwrite this file and remove it at shutdown, but 'holdfast serve' did not write it, "
+              "or the path is reserved for the working directory's own files; name another with --ready-file");
 }
 
 /// A root key file of another store is the configuration's fault, which no other start mends.
@@ -137,12 +137,11 @@ Result<void> require_clock_of_today(const Clock& clock, bool is_new) {
   const auto made_at = std::chrono::file_clock::to_sys(made).time_since_epoch();
   const std::chrono::milliseconds shown(clock.now());
   if (shown + kBehind >= made_at) return {};
-  return fail(
-      Code::unavailable, "clock.behind", "",
-      fmt::format("the clock shows {}, and this program was made later: set the clock right, and start again. What "
-                  "is deposited under such a clock would be removed too early",
-                  to_rfc3339(clock.now())),
-      kRetryNever);
+  return fail(Code::unavailable, "clock.behind", "",
+              fmt::format("the clock shows {}, which is before this program was built. Data deposited now would be "
+                          "removed too early; correct the clock and start again",
+                          to_rfc3339(clock.now())),
+              kRetryNever);
 }
 
 Ready ready_of(const server::Config& config, const server::Server::Ports& ports, const std::string& console_url) {
@@ -166,8 +165,8 @@ void announce(const Ready& ready, bool has_agreement, bool as_json) {
                                    {"agreement", has_agreement}});
   } else {
     print_line(fmt::format("serving {} (process {})", ready.url, ready.pid));
-    if (!ready.evidence_url.empty()) print_line("evidence, for anyone: " + ready.evidence_url);
-    if (!ready.console_url.empty()) print_line("console, to sign in:  " + ready.console_url);
+    if (!ready.evidence_url.empty()) print_line("public evidence: " + ready.evidence_url);
+    if (!ready.console_url.empty()) print_line("console sign-in: " + ready.console_url);
     if (!has_agreement)
       print_line("no agreement is adopted yet, so every flow is refused; next: holdfast agreement adopt");
   }
@@ -186,8 +185,8 @@ std::optional<trustee::SealedOptions> sealed_options(const server::Config& confi
     warn(layers.error());
   } else if (const std::uint32_t missing = out.pool.required_layers & ~*layers; missing != 0) {
     warn({Code::refused, "sealed.jail.weak", "",
-          "no sealed module will run: this machine does not give " + sealed::layer_names(missing) +
-              ", which 'sealed: jail' of the configuration requires"});
+          "no sealed module will run: this machine does not provide " + sealed::layer_names(missing) +
+              ", which 'sealed: jail' in the configuration requires"});
   }
   return out;
 }

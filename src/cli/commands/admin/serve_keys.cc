@@ -16,7 +16,8 @@ boost::json::object key_report_json(const keys::ServerReport& report) {
   boost::json::object out{{"root-keys", report.root_uri.empty() ? "file" : report.root_uri},
                           {"log-key", report.log_uri.empty() ? "file" : report.log_uri}};
   if (report.has_former_file_key) {
-    out["rotation-due"] = "the root key was a file before it moved into the token; run 'holdfast key rotate-root'";
+    out["rotation-due"] =
+        "the root key was stored in a file before it moved into the token; run 'holdfast key rotate-root'";
   }
   if (!report.problem.empty()) out["problem"] = report.problem;
   return out;
@@ -44,9 +45,8 @@ Result<std::unique_ptr<keys::ServerKeys>> open_server_keys(const server::Config&
   const std::string name = (*opened)->signer().verifier().name();
   if (name == config.origin) return opened;
   return fail(Code::invalid, "cli.serve.origin", config.log_key,
-              fmt::format("this key is named '{}', but the configuration's origin is '{}'; a log's key bears its "
-                          "origin's name",
-                          name, config.origin));
+              fmt::format("this key is named '{}', but the configuration's origin is '{}'; the two must match", name,
+                          config.origin));
 }
 
 void ServerKeyMonitor::add_status(boost::json::object& status) const {

@@ -56,7 +56,7 @@ Result<int> status(const ClientOptions& options, bool as_json) {
   const json::value parsed = json::parse(answer.body, wrong);
   if (wrong || !parsed.is_object()) {
     return fail(Code::corrupt, "cli.status.answer", client.server(),
-                "the answer is not JSON; is this a Holdfast server?");
+                "the response is not JSON; is this a Holdfast server?");
   }
   as_json ? print_json(parsed) : print_status(parsed.get_object());
   return exit_ok;

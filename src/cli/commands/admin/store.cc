@@ -35,7 +35,7 @@ Result<std::shared_ptr<const Key256>> read_cluster_key(const std::string& path) 
   if (raw) wipe(*raw);
   if (key) return std::make_shared<const Key256>(*std::move(key));
   return fail(Code::invalid, "cli.store.cluster_key", path,
-              "this is no cluster key; copy the file from another server");
+              "this is not a cluster key; copy the file from another server");
 }
 
 /// Tells apart servers whose machines have one name and one machine id, as containers and clones do.
@@ -100,8 +100,8 @@ Result<std::unique_ptr<storage::Store>> join_store(const server::Config& config,
   HF_TRY(const std::uint64_t entries, here->end(evidence::kJournal));
   if (entries > 0) {
     return fail(Code::invalid, "cli.store.place", config.data,
-                "a store of one machine lies here, and the configuration names one on Ceph. Take 'store: rados' out "
-                "again, and move it: holdfast store copy --to rados");
+                "this folder contains a single-machine store, but the configuration names one on Ceph. Remove 'store: "
+                "rados', then move the store with: holdfast store copy --to rados");
   }
   HF_TRY(const Bytes nonce, folder_nonce(*here, true));
   HF_TRY(const auto options, rados_options(config, RadosRole::follower, nonce));

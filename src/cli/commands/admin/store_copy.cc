@@ -47,14 +47,14 @@ Result<std::string> folder_for(const std::string& path, const server::Config& so
   const fs::path folder = resolved(path), present = resolved(source.data);
   if (lies_within(folder, present) || lies_within(present, folder)) {
     return fail(Code::invalid, "cli.store.place", path,
-                "the store that is copied lies here, and it has to stay as it is; name a folder beside it");
+                "this path overlaps the source store, which must stay unchanged; name a folder outside it");
   }
   std::error_code wrong;
   const bool is_there = fs::exists(folder, wrong);
   const bool is_free =
       !is_there || fs::exists(folder / "records") || (fs::is_directory(folder) && fs::is_empty(folder));
   if (is_free) return folder.string();
-  return fail(Code::invalid, "cli.store.place", path, "something else is there; name a folder that is new or empty");
+  return fail(Code::invalid, "cli.store.place", path, "this path is already in use; name a new or empty folder");
 }
 
 /// The configuration that the copy will be served with.
@@ -66,9 +66,9 @@ Result<server::Config> target_of(const StoreCopyOptions& options, const server::
     return out;
   }
   if (source.rados) {
-    return fail(
-        Code::invalid, "cli.store.place", "--to",
-        "the store is in a cluster already; --to takes a folder then, and from there it goes on to another one");
+    return fail(Code::invalid, "cli.store.place", "--to",
+                "the store is already on Ceph, so --to must be a folder; to move it to another cluster, copy it again "
+                "from that folder");
   }
   const std::string beside = resolved(source.data).string() + "-rados";
   HF_TRY(out.data, folder_for(options.data.empty() ? beside : options.data, source));
@@ -83,9 +83,10 @@ Result<std::unique_ptr<storage::Store>> open_target(const server::Config& target
   }
   auto store = open_unfinished_store(target);
   if (store || !target.rados || !storage::is_mixed(store.error())) return store;
-  return fail(Code::conflict, "storage.copy.target", store.error().where,
-              "another store is there; name another --namespace. If an unfinished copy is there, whose folder " +
-                  target.data + " is gone, remove it: rados purge");
+  return fail(
+      Code::conflict, "storage.copy.target", store.error().where,
+      "this namespace contains another store; choose another --namespace. If it is an unfinished copy whose folder " +
+          target.data + " no longer exists, remove it with: rados purge");
 }
 
 /// What is said of no file is said of the copy.
@@ -128,7 +129,7 @@ std::vector<std::string> lines_for(const server::Config& target, const std::stri
 
 void print_copied(const storage::StoreSum& sum, const server::Config& source, const server::Config& target,
                   const WorkDir& dir) {
-  print_line("copied, and everything compared on both sides: counts and SHA-256 are the same");
+  print_line("copied and verified: the counts and SHA-256 digests match on both sides");
   const auto row = [](const char* name, const storage::PartSum& part) {
     print_line(fmt::format("  {:8} {:>12}  {}", name, with_commas(part.count), to_hex(part.digest.view())));
   };
@@ -142,9 +143,8 @@ void print_copied(const storage::StoreSum& sum, const server::Config& source, co
   for (const std::string& line : lines_for(target, dir.path())) print_line("  " + line);
   if (source.rados) print_line("and remove the section 'rados' there.");
   print_line(
-      "Then start the server. Never serve the old store again: two servers would go on with one log. Delete it once "
-      "the "
-      "new one serves, for it has the keys of everybody, also of who is erased from now on.");
+      "Then start the server. Never serve the old store again, because two servers would fork the log. Delete it once "
+      "the new one is serving: it contains everyone's keys, including those of people who are erased later.");
 }
 
 json::object as_json(const storage::PartSum& part) {
@@ -155,7 +155,7 @@ Result<int> copy(const StoreCopyOptions& options, bool wants_json) {
   const WorkDir dir(options.from);
   HF_TRY(const server::Config source, server::load_config(dir.config()));
   HF_TRY(const bool is_made, find_store(source));
-  if (!is_made) return fail(Code::not_found, "storage.none", source.data, "nothing was ever written here");
+  if (!is_made) return fail(Code::not_found, "storage.none", source.data, "there is no store here to copy");
   HF_CHECK(require_owner(source.data, "holdfast store copy …"));
   HF_TRY(const server::Config target, target_of(options, source));
   // Each is open to be written, so that no server starts on it meanwhile.
@@ -175,11 +175,10 @@ Result<int> copy(const StoreCopyOptions& options, bool wants_json) {
   };
   HF_TRY(const storage::CopySize size, of_copy(storage::begin_copy(*from, *to, how), options.to));
   if (!wants_json) {
-    print_line(
-        fmt::format("{}{} and {} are to be copied to {}{}", counted(size.lockers, "locker", "lockers"),
-                    size.uploads == 0 ? "" : ", " + counted(size.uploads, "upload", "uploads"),
-                    counted(size.blobs, "file", "files"), options.to,
-                    size.there == 0 ? "" : fmt::format("; {} of them are there already", with_commas(size.there))));
+    print_line(fmt::format("{}{} and {} are to be copied to {}{}", counted(size.lockers, "locker", "lockers"),
+                           size.uploads == 0 ? "" : ", " + counted(size.uploads, "upload", "uploads"),
+                           counted(size.blobs, "file", "files"), options.to,
+                           size.there == 0 ? "" : fmt::format("; {} already copied", with_commas(size.there))));
     std::fflush(stdout);
   }
   HF_TRY(const storage::StoreSum sum, of_copy(storage::copy_store(*from, *to, size, how), options.to));

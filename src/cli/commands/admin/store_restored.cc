@@ -20,8 +20,8 @@ Result<int> mark_configured_store(const std::string& folder, bool as_json) {
     print_json(boost::json::object{{"marked", config.data}});
   } else {
     print_line(
-        "marked: the next start ends all tickets and emergencies, and old ETags stop applying to later writes. "
-        "Continue with 'After a restore' in backup.md");
+        "marked as restored: the next start ends all tickets and emergencies, and old ETags stop applying to later "
+        "writes. Continue with 'After a restore' in backup.md");
   }
   return exit_ok;
 }

@@ -34,7 +34,7 @@ Result<int> show_servers(const ServersOptions& options, bool forgets, bool wants
   HF_TRY(const server::Config config, server::load_config(dir.config()));
   if (!config.rados) {
     return fail(Code::invalid, "cli.store.place", dir.config(),
-                "this is a store of one machine; only one on Ceph has several servers");
+                "this is a single-machine store; only a store on Ceph has several servers");
   }
   HF_TRY(const auto store, observe_store(config));
   storage::SharedStore& shared = *storage::shared(*store);
@@ -45,7 +45,8 @@ Result<int> show_servers(const ServersOptions& options, bool forgets, bool wants
     print_json(boost::json::object{{"servers", storage::servers_json(servers)}});
     return exit_ok;
   }
-  if (forgets) print_line(options.id + " is forgotten. Wipe its disk: the keys there can undo erasures.\n");
+  if (forgets)
+    print_line(options.id + " was removed from the cluster. Wipe its disk: the keys on it can undo erasures.\n");
   print_line(fmt::format("{:12}  {:9}  {:8}  {:>11}  NAME", "ID", "STATE", "VERSION", "KEYS BEHIND"));
   for (const storage::ServerInfo& each : servers) {
     print_line(to_plain(fmt::format("{:12}  {:9}  {:8}  {:>11}  {}", each.id, each.state_text(), each.version,
@@ -53,9 +54,10 @@ Result<int> show_servers(const ServersOptions& options, bool forgets, bool wants
   }
   for (const storage::ServerInfo& each : servers) {
     if (each.state != storage::ServerInfo::State::away || each.keys_behind == 0) continue;
-    print_line(to_plain(fmt::format(
-        "The key on the disk of {0} can undo erasures. Start it, or wipe that disk and: holdfast store forget {0}",
-        each.id)));
+    print_line(
+        to_plain(fmt::format("The key on the disk of {0} can undo erasures. Start that server, or wipe its disk and "
+                             "run: holdfast store forget {0}",
+                             each.id)));
   }
   return exit_ok;
 }
