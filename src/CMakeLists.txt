@@ -25,6 +25,8 @@ holdfast_room(agreement FOLDERS syntax sections checks rules signing USES base L
 # Of every room that knows flow kinds and forms: where a new one was not thought of, the border might let it through.
 target_compile_options(agreement PUBLIC -Werror=switch)
 holdfast_room(analysis USES agreement base LIBS Boost::json fmt::fmt TESTS_USE disclosure)
+# Types for application code, from a compiled agreement.
+holdfast_room(typegen USES agreement base LIBS fmt::fmt)
 holdfast_room(evidence_formats DIR evidence/formats USES base LIBS Boost::json)
 # What is said of a module and its source, and who signed it.
 holdfast_room(provenance DIR sealed/provenance USES evidence_formats base LIBS Boost::json fmt::fmt)
@@ -95,7 +97,7 @@ if(NOT HOLDFAST_FUZZ)
   holdfast_room(cli_workdir PLAIN DIR cli/workdir USES pki config trustee vault agreement base LIBS Boost::json fmt::fmt)
   holdfast_room(cli_frame PLAIN DIR cli/frame USES pki cli_workdir config fetch base LIBS CLI11::CLI11 Boost::json fmt::fmt)
   holdfast_room(cli_evidence PLAIN DIR cli/evidence USES cli_frame cli_workdir verify ledger agreement evidence_formats base LIBS CLI11::CLI11 fmt::fmt)
-  holdfast_room(cli_commands PLAIN DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin USES pki keys pkcs11 workload workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_draft importer_postgres importer_table cli_workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
+  holdfast_room(cli_commands PLAIN DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin USES pki keys pkcs11 typegen workload workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_draft importer_postgres importer_table cli_workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
   holdfast_room(cli PLAIN USES cli_commands cli_frame importer_postgres base LIBS CLI11::CLI11 Boost::json fmt::fmt)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
     add_executable(holdfast cli/main.cc)

@@ -30,7 +30,7 @@ NOT_OVER_HTTP = re.compile(
     r"|src/trustee/upkeep/whole\.cc|src/storage/(memory|rules)\.cc|src/storage/local/disk\.cc storage\.part"
     r"|src/evidence/recovery\.cc|src/vault/keys/root_keys\.cc|src/sealed/provenance/source|src/trustee/jobs/job_runner\.cc job\.empty"
     r"|src/ledger/rules\.cc (job\.(product|size)|evidence\.time\.backwards)|src/storage/local/open_file\.cc"
-    r"|src/witness/(service|witness)\.cc|src/evidence/formats/add_checkpoint"
+    r"|src/witness/(service|witness)\.cc|src/pki/succession\.cc|src/evidence/formats/add_checkpoint"
     r"|src/storage/rocksdb/(format|history|instance|look|parts|restore)\.cc")
 # What these say is put together elsewhere in the sources than where the code stands.
 SAYS = {

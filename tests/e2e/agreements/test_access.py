@@ -57,6 +57,6 @@ def test_each_way_is_told_with_its_times_and_signatures(one):
     assert "by order of treasury" in shut["support"] and shut["desk"] and shut["rescue"] and not shut["account"]
     assert "the evidence ends at" in later["notes"][-1]
     before = asked(one, today - 2 * day)
-    assert before.returncode == 1 and "could leave for nobody" in before.stdout
-    assert "year-month-day" in asked(one, "3 March").stderr
+    assert before.returncode == 1 and "could be released to nobody" in before.stdout
+    assert "YYYY-MM-DD" in asked(one, "3 March").stderr
     assert "cli.access.evidence" in asked(one, today, signers=("oracle",)).stderr

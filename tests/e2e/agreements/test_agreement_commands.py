@@ -84,7 +84,7 @@ def test_values_that_go_are_told_before_and_after(holdfast):
     assert asked.returncode == 2 and "removes 7 of 10 values in profile.occupation" in asked.stderr and "--yes" in asked.stderr
     assert app.call("GET", "/v1/agreement").body.count(b"version: 1") == 1
     done = holdfast.cli("agreement", "adopt", removing, "--yes", profile="oracle")
-    assert "profile.occupation: of 10 values held 3 converted, 7 removed" in done.stdout
+    assert "profile.occupation: of 10 values stored, 3 converted, 7 removed" in done.stdout
     assert holdfast.verify().returncode == 0
 
 
@@ -107,7 +107,7 @@ def test_parties_sign_on_the_server(holdfast):
         assert "birth" in signed.stderr and name in signed.stdout, "who signs is told what it changes"
     assert "all who must sign have signed" in signed.stdout
     assert "adopted" in holdfast.cli("agreement", "proposals", "--adopt", profile="oracle").stdout
-    assert "no agreement waits" in holdfast.cli("agreement", "proposals", profile="oracle").stdout
+    assert "no agreement is waiting" in holdfast.cli("agreement", "proposals", profile="oracle").stdout
     holdfast.cli("agreement", "propose", holdfast.signed(3, signers=("oracle",)), profile="oracle")
     assert "withdrawn" in holdfast.cli("agreement", "proposals", "--withdraw", profile="oracle").stdout
     assert holdfast.cli("agreement", "proposals", "--withdraw", profile="oracle", check=False).returncode == 5

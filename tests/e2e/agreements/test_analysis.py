@@ -117,7 +117,7 @@ def test_diff_says_what_opens_and_ci_can_stop_on_it(document):
     closed = document(lambda text: text.replace(", language: clear}}\n    limit", "}}\n    limit"), "closed.yaml")
     code, told = diff(before, closed)
     assert code == 0 and told["opens"] is False and told["changes"][0]["kind"] == "closes"
-    assert "nothing opens" in run("agreement", "diff", before, closed).stdout
+    assert "none widens access" in run("agreement", "diff", before, closed).stdout
 
     fewer = document(lambda text: text.replace("[operator, trustee, overseer]", "[operator, trustee]"), "fewer.yaml")
     code, told = diff(before, fewer)
@@ -145,7 +145,7 @@ def test_diff_says_what_opens_and_ci_can_stop_on_it(document):
     code, told = diff(before, alone)
     assert code == 1 and [change["kind"] for change in told["changes"]] == ["signs"]
     assert "a module" in told["changes"][0]["text"] and "seen by overseer 'treasury'" in told["changes"][0]["text"]
-    assert "the same must sign" not in run("agreement", "diff", before, alone, check=False).stdout
+    assert "no change in what each party can learn" not in run("agreement", "diff", before, alone, check=False).stdout
 
     # Danger first, whatever the order in the document.
     both = document(lambda text: text.replace("[operator, trustee, overseer]", "[operator, trustee]")
@@ -199,7 +199,7 @@ def test_errors_name_the_file_and_what_to_do(document, tmp_path):
         done = run("agreement", *command, check=False)
         assert done.returncode == 2 and done.stderr.startswith("holdfast: " + place), done.stderr
         assert done.stderr.count("\n") == 1 and done.stderr.count("[agreement.") == 1
-        assert f"and one more, which holdfast agreement check {path} tells" in done.stderr
+        assert f"and one more, which 'holdfast agreement check {path}' lists" in done.stderr
     bare = document()
     done = run("agreement", "adopt", bare, check=False)
     assert done.returncode == 2 and f"{bare}: it is not signed" in done.stderr and "[cli.agreement.unsigned]" in done.stderr

@@ -172,7 +172,7 @@ def test_a_stolen_authority_is_replaced_at_once(talking, tmp_path):
     assert refused.returncode != 0 and "--overlap 0" in refused.stderr
     assert (talking.dir / "tls/ca.crt").read_bytes() == (old / "ca.crt").read_bytes()
     told = run("key", "authority", "--overlap", "0", "--dir", talking.dir).stdout
-    assert "is taken no more" in told and "kill -HUP" in told
+    assert "are no longer accepted" in told and "kill -HUP" in told
     reload(talking)
     assert disclose(talking.client("app-us"), "account", "a1").status == 200
     shutil.copy(talking.dir / "tls/ca.crt", old)  # it comes to know the server; the server does not know it
@@ -191,7 +191,7 @@ def test_an_authority_that_ended_is_followed_by_another(talking, tmp_path):
     doctor = run("doctor", "--dir", talking.dir, check=False)
     assert doctor.returncode == 1 and "holdfast key authority" in doctor.stdout
     told = run("key", "authority", "--dir", talking.dir).stdout
-    assert "clients/app-us.crt" in told and "is taken no more" in told
+    assert "clients/app-us.crt" in told and "are no longer accepted" in told
     reload(talking)
     assert talking.cli("status", profile="oracle").returncode == 0
     assert disclose(talking.client("app-us"), "account", "a1").status == 200

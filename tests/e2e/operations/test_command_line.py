@@ -295,7 +295,7 @@ def test_what_is_shown_tells_of_sizes(unserved, tmp_path):
     agreement.write_text(unserved.agreement(edit=lambda text: text.replace(
         "    limit: 200 subjects per day", "    limit: [200 subjects per day, 2KiB per release]")))
     text = run("agreement", "show", agreement).stdout
-    assert "at most 2,048 bytes a release" in text and "at most 16,384 bytes a release" in text
+    assert "at most 2,048 bytes per release" in text and "at most 16,384 bytes per release" in text
     flows = {flow["name"]: flow for flow in json.loads(run("agreement", "show", agreement, "--json").stdout)["flows"]}
     assert {name: flow.get("release_bytes_max") for name, flow in flows.items()} == {
         "account": None, "history": None, "support": 2048, "feed": 16384}
@@ -308,7 +308,7 @@ def test_an_agreement_is_shown_whole(tmp_path):
                          "  emergency: {signed-by: any 2, for-at-most: 4h}\n  suspend: {signed-by: overseer}\n")
     text = run("agreement", "show", agreement).stdout
     for part in ("shop version 1", "to maker for", "profile: email token", "at most 200 subjects per day", "kept 36 hours",
-                 "what module ranker makes", "by page: visits (count), time (sum of spent within 0s..600s)",
+                 "the output of module ranker", "by page: visits (count), time (sum of spent within 0s..600s)",
                  "operator 'maker', trustee 'keeper', overseer 'watcher'", "4 hours"):
         assert part in text, text
     shown = json.loads(run("agreement", "show", agreement, "--json").stdout)

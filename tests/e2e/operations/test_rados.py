@@ -127,7 +127,7 @@ def test_any_server_answers_and_a_kill_costs_one_retry(servers):
     metrics = other.client().call("GET", "/metrics").body
     assert b'holdfast_statistic{name="servers_away"} 1' in metrics and b'{name="servers_keys_behind"} 1' in metrics
     assert f'server="{dead}",state="away"'.encode() in metrics and b'state="leading"' in metrics
-    assert "1 of 3 away" in run("doctor", "--dir", other.dir, check=False).stdout
+    assert "1 of 3 unreachable" in run("doctor", "--dir", other.dir, check=False).stdout
     assert len(json.loads(run("store", "forget", dead, "--dir", other.dir, "--json").stdout)["servers"]) == 2
     assert follower.verify().returncode == other.verify().returncode == 0
     assert follower.stop() == other.stop() == 0 and not (follower.dir / "ready.json").exists()

@@ -36,7 +36,7 @@ def test_files_that_are_removed_under_the_server_are_put_back_and_a_restart_find
     holdfast.wait_for(lambda: all(file.exists() for file in gone if "MANIFEST" in file.name or file.parent.name == "journals"))
     holdfast.wait_for(lambda: status(holdfast)["storage"]["files_put_back"] >= 10)
     holdfast.wait_for(lambda: any("CURRENT" in event["what"] and event["level"] == "error" for event in events(holdfast, "storage.file.back")))
-    assert "files that the store lost were put back" in run("doctor", "--dir", holdfast.dir, check=False).stdout
+    assert "restored files that had disappeared from the store" in run("doctor", "--dir", holdfast.dir, check=False).stdout
     holdfast.wait_for(lambda: holdfast.client().call("GET", "/readyz").status == 200)
     assert holdfast.deposit(app, "later").status == 201
     holdfast.kill()

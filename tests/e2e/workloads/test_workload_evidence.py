@@ -66,4 +66,4 @@ def test_the_report_and_the_answer_on_access_name_the_destinations(logs):
     report = json.loads(check(logs, ["report"], "audit/log", "--json"))
     assert [(row["party"]["name"], row["abroad"]) for row in report["recipients"]] == [("bank", True), ("mailer", False)]
     answer = check(logs, ["agreement", "ask", "who could have had access on 2026-11-23?"], "audit/log")
-    assert "could leave for bank, mailer" in answer and "by destination mail of workload web" in answer and "OPEN, 2 connections" in answer
+    assert "could be released to bank, mailer" in answer and "by destination mail of workload web" in answer and "OPEN, 2 connections" in answer

@@ -93,7 +93,7 @@ Result<int> report_findings(const std::string& path, const agreement::Checked& c
   for (const auto& finding : findings) print_line(path + ":" + finding.text());
   print_rules(checked.rules);
   print_line(fmt::format("{}: {} {}", path,
-                         findings.size() == 1 ? "one thing" : fmt::format("{} things", findings.size()), verdict));
+                         findings.size() == 1 ? "one problem" : fmt::format("{} problems", findings.size()), verdict));
   print_newer_rules(path, newer);
   return exit_error;
 }
@@ -103,21 +103,20 @@ Result<int> report_lint(const std::string& path, const agreement::PlanPtr& plan,
   const auto findings = analysis::lint(analysis::analyse(plan));
   if (!findings.empty()) {
     return report_findings(path, {nullptr, findings, nullptr, {}}, as_json, {},
-                           "to look at before you sign; without --strict it passes");
+                           "to review before you sign; the check passes without --strict");
   }
   if (!as_json)
-    print_line(
-        path +
-        ": no idle, repeated or unused term was found, and none of the identifying combinations that --strict knows");
+    print_line(path +
+               ": found no ineffective, repeated or unused term, and none of the identifying combinations that "
+               "--strict checks for");
   return exit_ok;
 }
 
 void print_keys_needed(const std::string& path, const std::vector<agreement::Finding>& keys_needed) {
   if (keys_needed.empty()) return;
-  print_line(
-      path +
-      ": this is a draft. It still needs keys before anybody can sign it; 'holdfast key new NAME' makes one, and "
-      "'holdfast agreement add-keys' puts them in");
+  print_line(path +
+             ": this is a draft. It still needs keys before anybody can sign it; 'holdfast key new NAME' creates one, "
+             "and 'holdfast agreement add-keys' adds them");
   for (const auto& finding : keys_needed) print_line(fmt::format("  {}:{}", path, finding.text()));
 }
 
@@ -171,7 +170,7 @@ Result<void> take_signatures(const std::string& out, Note& note) {
   const auto known = Note::parse(there);
   if (!known || known->text != note.text) {
     return fail(Code::conflict, "cli.agreement.other", out,
-                "another document is there; name another file with -o, or remove it");
+                "this file contains a different document; name another file with -o, or remove it");
   }
   for (const NoteSignature& signature : known->signatures) {
     if (std::ranges::find(note.signatures, signature) == note.signatures.end()) note.signatures.push_back(signature);
@@ -193,7 +192,7 @@ std::string missing_text(const Plan& plan, const std::vector<agreement::PartyInd
   std::ranges::copy_if(quorum.all, std::back_inserter(missing),
                        [&](const auto party) { return std::ranges::find(signers, party) == signers.end(); });
   if (!missing.empty()) return fmt::format("still to sign: {}", fmt::join(names_of(plan, missing), ", "));
-  return fmt::format("signed so far by {}, and must be by {}", fmt::join(names_of(plan, signers), ", "),
+  return fmt::format("signed so far by {}; required: {}", fmt::join(names_of(plan, signers), ", "),
                      agreement::describe(plan, quorum));
 }
 
@@ -254,11 +253,12 @@ std::string kind_of(const Plan& plan, const agreement::Flow& flow) {
     case agreement::Flow::Kind::gives:
       return given_text(plan, flow);
     case agreement::Flow::Kind::run:
-      return "what module " + flow.module + " makes of what it reads" + (flow.with ? " and of " + *flow.with : "");
+      return "the output of module " + flow.module + " from the data that it reads" +
+             (flow.with ? " and from " + *flow.with : "");
     case agreement::Flow::Kind::aggregate:
       break;
   }
-  return "sums over " + flow.aggregate->text();
+  return "aggregates over " + flow.aggregate->text();
 }
 
 void print_head_and_parties(const Plan& plan, const std::vector<std::string>& signers) {
@@ -303,7 +303,7 @@ void show_as_text(const Plan& plan, const std::vector<std::string>& signers) {
   for (const auto& collection : plan.collections) {
     print_line(fmt::format("  {:16} {}, kept {}, {}", collection.name,
                            counted(collection.fields.size(), "field", "fields"), agreement::span_text(collection.keep),
-                           collection.key ? "many a subject by " + *collection.key : "one a subject"));
+                           collection.key ? "many per subject, keyed by " + *collection.key : "one per subject"));
     if (!collection.key_category.empty()) print_line(fmt::format("  {:16}   keys are {}", "", collection.key_category));
     for (const auto& field : collection.fields) {
       if (!field.find_by) continue;
@@ -325,20 +325,20 @@ void show_as_text(const Plan& plan, const std::vector<std::string>& signers) {
     if (flow.basis != agreement::Basis::unsaid) {
       print_line(fmt::format("  {:16}   {}", "", agreement::describe_basis(flow)));
     }
-    if (flow.witnessed) print_line(fmt::format("  {:16}   leaves once witnesses have seen its entry", ""));
+    if (flow.witnessed) print_line(fmt::format("  {:16}   released only after witnesses have cosigned its entry", ""));
     if (const std::string by = agreement::describe_by(plan, flow); !by.empty()) {
       print_line(fmt::format("  {:16}   {}", "", by));
     }
     if (flow.until) print_line(fmt::format("  {:16}   until {}", "", flow.until->text()));
     if (flow.erase_within) {
-      print_line(
-          fmt::format("  {:16}   copies of erased people go within {}", "", agreement::span_text(*flow.erase_within)));
+      print_line(fmt::format("  {:16}   copies of erased people's data must be deleted within {}", "",
+                             agreement::span_text(*flow.erase_within)));
     }
     for (const auto limit : flow.limits) {
       print_line(fmt::format("  {:16}   at most {} ({})", "", plan.limits[limit].text, plan.limits[limit].name));
     }
     if (flow.size_max_bytes) {
-      print_line(fmt::format("  {:16}   at most {} a release", "", counted(*flow.size_max_bytes, "byte", "bytes")));
+      print_line(fmt::format("  {:16}   at most {} per release", "", counted(*flow.size_max_bytes, "byte", "bytes")));
     }
   }
   print_agreed_workloads(plan);

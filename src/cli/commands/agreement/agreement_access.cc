@@ -113,7 +113,7 @@ void add_workload_notes(const report::Access& access, std::vector<std::string>& 
                                 access.trustee, name));
     if (workload.auditors.empty()) continue;
     notes.push_back(
-        fmt::format("auditors ({}) can read the byte counts and blocked attempts of workload {}, which can spell out "
+        fmt::format("auditors ({}) can read the byte counts and blocked attempts of workload {}, which can encode "
                     "anything that it holds",
                     fmt::join(workload.auditors, ", "), name));
   }
@@ -135,7 +135,7 @@ std::vector<std::string> access_notes(const report::Access& access, const report
   }
   if (const auto newest = access.evidence.newest_at; newest && *newest < day.until) {
     out.push_back(
-        fmt::format("the evidence ends at {}; what is said of later times holds unless something was signed since",
+        fmt::format("the evidence ends at {}; statements about later times assume that nothing has been signed since",
                     to_rfc3339(*newest)));
   }
   return out;
@@ -153,7 +153,7 @@ Result<int> answer_access(const std::string& question, const EvidenceSource& log
   if (!asked || log.parties.empty()) {
     return fail(
         Code::invalid, "cli.access.question", "",
-        "ask this of the evidence, with the day as year-month-day and the parties' public keys: holdfast agreement ask "
+        "this question needs the evidence, a date as YYYY-MM-DD and the parties' public keys: holdfast agreement ask "
         "'who could have had access on 2027-03-03?' https://hf.example/log --party A.vkey --party B.vkey");
   }
   const report::Period day{*asked * kAccessDayMs, (*asked + 1) * kAccessDayMs};
@@ -165,8 +165,9 @@ Result<int> answer_access(const std::string& question, const EvidenceSource& log
   HF_TRY(const report::Access access, report::find_access(std::move(wanted), day));
   progress.reset();
   if (access.evidence.verdict != verify::Verdict::good) {
-    return fail(Code::corrupt, "cli.access.evidence", log.log,
-                "the evidence does not hold, so it proves nothing about access; 'holdfast verify' names what is wrong");
+    return fail(
+        Code::corrupt, "cli.access.evidence", log.log,
+        "the evidence failed verification, so it proves nothing about access; 'holdfast verify' gives the details");
   }
   std::set<std::string> parties;
   for (const report::AccessSpan& span : access.spans) {
@@ -181,7 +182,7 @@ Result<int> answer_access(const std::string& question, const EvidenceSource& log
                             {"ways", std::move(ways)},
                             {"notes", json::value_from(access_notes(access, day))}});
   } else {
-    print_line(fmt::format("On {} (UTC) data could leave for {}.", date_from_days(*asked),
+    print_line(fmt::format("On {} (UTC) data could be released to {}.", date_from_days(*asked),
                            parties.empty() ? "nobody" : fmt::format("{}", fmt::join(parties, ", "))));
     print_spans(access.spans, day);
     print_line("");

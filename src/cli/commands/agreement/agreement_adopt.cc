@@ -29,11 +29,11 @@ Result<void> require_signed(const std::string& path, const std::string& bytes) {
   const auto note = Note::parse(bytes);
   if (note) return {};
   const bool has_signatures = bytes.find("\n\u2014 ") != std::string::npos;
-  return fail(Code::invalid, "cli.agreement.unsigned", path,
-              has_signatures ? "its signatures cannot be read: " + note.error().what
-                             : fmt::format("it is not signed; whoever must sign it does so with: holdfast agreement "
-                                           "sign {} --key KEY",
-                                           path));
+  return fail(
+      Code::invalid, "cli.agreement.unsigned", path,
+      has_signatures
+          ? "its signatures cannot be read: " + note.error().what
+          : fmt::format("it is not signed; each required signer must run: holdfast agreement sign {} --key KEY", path));
 }
 
 /// What becomes of the collections that an adoption drops. Nothing where one of the two cannot be read here: the server
@@ -113,9 +113,9 @@ Result<bool> confirm_consequences(Client& client, const std::string& path, const
     if (std::getline(std::cin, typed) && typed == "yes") return destroys;
   }
   return fail(Code::invalid, "cli.agreement.removes", path,
-              fmt::format("nothing was adopted: this agreement {}. Give --yes if that is meant{}",
+              fmt::format("nothing was adopted: this agreement {}. Use --yes if that is intended{}",
                           fmt::join(destroys ? losses : all, " and "),
-                          converts ? ", or say in 'convert' what becomes of the values" : ""));
+                          converts ? ", or specify in 'convert' how to convert the values" : ""));
 }
 
 struct UnfitOptions {
@@ -141,7 +141,7 @@ Result<Page> read_page(const std::string& answer) {
     if (const json::value* const next = members.if_contains("next")) out.next = std::string(next->as_string());
     return out;
   } catch (const std::exception&) {
-    return fail(Code::corrupt, "cli.answer", "", "the server's answer holds no list; is this a Holdfast server?");
+    return fail(Code::corrupt, "cli.answer", "", "the server's response contains no list; is this a Holdfast server?");
   }
 }
 
@@ -167,14 +167,15 @@ Result<int> list_unfit(const UnfitOptions& options, bool as_json) {
         {"subjects", json::value_from(all.subjects)}, {"unnamed", all.unnamed}, {"restricted", all.restricted}});
     return exit_ok;
   }
-  fmt::print(stderr, "{} with a value in {} that the agreement cannot take\n", counted(count, "subject", "subjects"),
-             options.collection);
+  fmt::print(stderr, "{} with a value in {} that the agreement does not accept\n",
+             counted(count, "subject", "subjects"), options.collection);
   if (all.unnamed > 0) {
-    fmt::print(stderr, "and {} whose id the server does not know: deposit their records again, and they are listed\n",
+    fmt::print(stderr, "and {} whose id the server does not know: deposit their records again to have them listed\n",
                with_commas(all.unnamed));
   }
   if (all.restricted > 0) {
-    fmt::print(stderr, "and {} whose data is restricted, so that they are not listed\n", with_commas(all.restricted));
+    fmt::print(stderr, "and {} whose data is restricted, and who are therefore not listed\n",
+               with_commas(all.restricted));
   }
   return exit_ok;
 }
@@ -191,8 +192,8 @@ std::vector<std::string> conversions_told(const std::string& answer) {
   std::vector<std::string> out;
   for (const Converted& each : read_converted(answer)) {
     const std::string replaced =
-        each.replaced == 0 ? "" : fmt::format(", {} replaced by what 'else' says", with_commas(each.replaced));
-    out.push_back(fmt::format("{}: of {} held {} converted{}, {} removed", each.field,
+        each.replaced == 0 ? "" : fmt::format(", {} replaced by the 'else' value", with_commas(each.replaced));
+    out.push_back(fmt::format("{}: of {} stored, {} converted{}, {} removed", each.field,
                               counted(each.held, "value", "values"),
                               with_commas(each.held - each.removed - std::min(each.replaced, each.held - each.removed)),
                               replaced, with_commas(each.removed)));

@@ -79,15 +79,16 @@ Result<int> diff(const std::string& before, const std::string& after, const std:
   for (const auto& change : changes) print_change(change, before, after);
   for (const auto& note : notes) print_line(fmt::format("{:8} {}", "note", note));
   if (changes.empty()) {
-    print_line("the same can be learnt by the same parties, and the same must sign");
+    print_line("no change in what each party can learn, or in who must sign");
   } else {
     print_line(fmt::format("{}: {}", counted(changes.size(), "change", "changes"),
-                           opening == 0 ? "nothing opens"
-                           : opening == 1
-                               ? "one opens or alters something, or changes who must sign"
-                               : fmt::format("{} open or alter something, or change who must sign", opening)));
+                           opening == 0   ? "none widens access"
+                           : opening == 1 ? "one widens or alters access, or changes who must sign"
+                                          : fmt::format("{} widen or alter access, or change who must sign", opening)));
     if (std::ranges::count(changes, analysis::Change::Kind::destroys, &analysis::Change::kind) > 0) {
-      print_line("this version can destroy data: 'holdfast agreement adopt' counts it and asks first");
+      print_line(
+          "this version can destroy data: 'holdfast agreement adopt' counts the affected data and asks for "
+          "confirmation");
     }
   }
   return code;

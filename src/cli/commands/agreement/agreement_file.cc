@@ -148,8 +148,8 @@ Result<std::string> signer_with(const agreement::Plan& plan, const SigningKey& k
     if (each.key && *each.key == key.verifier()) return each.name;
   }
   return fail(Code::invalid, "cli.agreement.signer", key_path,
-              fmt::format("no party of this agreement has the key {}, so its signature would count for nothing; put "
-                          "it under parties, or take another key",
+              fmt::format("no party in this agreement has the key {}, so its signature would not count; add the key "
+                          "under 'parties', or use another key",
                           key.verifier().text()));
 }
 
@@ -159,7 +159,7 @@ Error first_finding(const AgreementFile& file) {
   const agreement::Finding& first = findings.front();
   std::string what = first.message;
   if (findings.size() > 1) {
-    what += fmt::format("; and {} more, which holdfast agreement check {} tells",
+    what += fmt::format("; and {} more, which 'holdfast agreement check {}' lists",
                         findings.size() == 2 ? "one" : std::to_string(findings.size() - 1), file.path);
   }
   return {Code::invalid, first.slug, fmt::format("{}:{}:{}", file.path, first.line, first.column), std::move(what)};

@@ -26,7 +26,7 @@ Result<std::string> signed_with_old_key(const std::string& text, const agreement
   HF_TRY(const SigningKey key, load_key(path));
   if (party.key != key.verifier()) {
     return fail(Code::invalid, "cli.agreement.signer", path,
-                fmt::format("this is not the key that '{}' has in the agreement; if that is lost, leave --old-key out",
+                fmt::format("this is not the key that '{}' has in the agreement; if that key is lost, omit --old-key",
                             party.name));
   }
   HF_TRY(Note note, Note::create(text));
@@ -54,8 +54,8 @@ Result<int> replace_key(const ReplaceKeyOptions& options, bool as_json) {
     quorum = *others;
   } else if (std::erase(quorum.all, *party) > 0) {
     return fail(Code::refused, "agreement.key.needed", options.party,
-                "every change needs this party's signature, and 'changes: lost-key' lets no two others sign in its "
-                "place; give the key that it has until now with --old-key");
+                "every change needs this party's signature, and 'changes: lost-key' does not let two other parties "
+                "sign in its place; give its current key with --old-key");
   }
   HF_CHECK(write_output(options.out, next));
   const std::string needs = agreement::describe(plan, quorum);
@@ -65,8 +65,8 @@ Result<int> replace_key(const ReplaceKeyOptions& options, bool as_json) {
   }
   print_line(fmt::format("{}: version {}, in which '{}' has the key {}", options.out, plan.version + 1, options.party,
                          key.text()));
-  print_line(fmt::format("It needs {}; '{}' {}. Each compares the key with its owner first.", needs, options.party,
-                         options.old_key.empty() ? "does not count" : "has signed"));
+  print_line(fmt::format("It needs {}; '{}' {}. Each signer should first confirm the key with its owner.", needs,
+                         options.party, options.old_key.empty() ? "does not count" : "has signed"));
   print_line(fmt::format("Next: holdfast agreement propose {} --as PARTY", shell_word(options.out)));
   return exit_ok;
 }

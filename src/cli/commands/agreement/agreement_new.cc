@@ -167,7 +167,7 @@ void add_commands(Drafted& drafted, const NewOptions& options, const std::string
       drafted.source, drafted.proposal, caller, options.timezone.empty() ? "UTC" : options.timezone);
   if (commands.uses_zone && options.timezone.empty()) {
     drafted.proposal.doubts.push_back(
-        {"times", "some have no zone, and the commands take them as UTC. If they are local times, use --timezone"});
+        {"times", "some have no zone, and the commands treat them as UTC. If they are local times, use --timezone"});
   }
   if (!options.timezone.empty() && options.timezone != "UTC") {
     for (const std::string& column : commands.named_utc) {
@@ -246,7 +246,8 @@ void print_draft(const Drafted& drafted, const NewOptions& options) {
   for (const importer::draft::ProposedCollection& each : proposal.collections)
     print_line(to_plain(fmt::format("  {:{}}  {}", each.name, width, each.reason)));
   print_remarks(
-      "Unsure, so stored as 'user' and given by no flow. Edit the draft, or use --category TABLE.COLUMN=CATEGORY:",
+      "Unsure, so stored as 'user' and released by no flow. Edit the draft, or use --category "
+      "TABLE.COLUMN=CATEGORY:",
       proposal.unsure);
   print_remarks("To check:", proposal.doubts);
   print_remarks("Left out:", proposal.left_out);

@@ -84,7 +84,7 @@ Result<Proposal> read_proposal(const json::value& told) {
                     read_declines(members),
                     members.contains("blocked") && members.at("blocked").as_bool()};
   } catch (const std::exception&) {
-    return fail(Code::corrupt, "cli.answer", "", "the server's answer is no proposal; is this a Holdfast server?");
+    return fail(Code::corrupt, "cli.answer", "", "the server's response is not a proposal; is this a Holdfast server?");
   }
 }
 
@@ -92,7 +92,7 @@ Result<json::value> parse_answer(const std::string& body) {
   boost::system::error_code wrong;
   json::value out = json::parse(body, wrong);
   if (!wrong) return out;
-  return fail(Code::corrupt, "cli.answer", "", "the server's answer is not JSON; is this a Holdfast server?");
+  return fail(Code::corrupt, "cli.answer", "", "the server's response is not JSON; is this a Holdfast server?");
 }
 
 Result<std::vector<Proposal>> list(Client& client) {
@@ -115,11 +115,13 @@ Result<Proposal> choose(const std::vector<Proposal>& all, const std::string& id)
   if (found.size() == 1) return std::move(found.front());
   if (found.empty()) {
     return fail(Code::not_found, "cli.agreement.proposal", id,
-                all.empty() ? "no agreement waits for signatures; propose one: holdfast agreement propose FILE"
-                            : "no proposal has an id that begins so; 'holdfast agreement proposals' lists them");
+                all.empty()
+                    ? "no agreement is waiting for signatures; propose one with: holdfast agreement propose FILE"
+                    : "no proposal has an id with this prefix; 'holdfast agreement proposals' lists them");
   }
-  return fail(Code::invalid, "cli.agreement.proposal", id,
-              "several wait for signatures; say which by its id, as 'holdfast agreement proposals' lists them");
+  return fail(
+      Code::invalid, "cli.agreement.proposal", id,
+      "several proposals are waiting for signatures; give the id of one, as listed by 'holdfast agreement proposals'");
 }
 
 std::string decline_line(const ProposalDecline& decline) {
@@ -163,7 +165,7 @@ Result<int> tell_answer(const std::string& body, bool as_json) {
 void tell_changes(const agreement::PlanPtr& was, const agreement::PlanPtr& next) {
   const auto changes = analysis::compare(analysis::analyse(was), analysis::analyse(next));
   for (const auto& change : changes) fmt::print(stderr, "{:8} {}\n", to_string(change.kind), change.text);
-  if (changes.empty()) fmt::print(stderr, "the same can be learnt by the same parties, and the same must sign\n");
+  if (changes.empty()) fmt::print(stderr, "no change in what each party can learn, or in who must sign\n");
 }
 
 /// Shows what is about to be signed, and returns it with the signature.
@@ -232,8 +234,9 @@ Result<int> proposals(const ProposalOptions& options, bool as_json) {
   const int acts =
       int{options.sign || options.adopt} + int{options.withdraw} + int{options.decline} + int{!options.out.empty()};
   if (acts > 1) {
-    return fail(Code::invalid, "cli.usage", "holdfast agreement proposals",
-                "give one of --output, --sign, --decline, --adopt and --withdraw; only --sign and --adopt go together");
+    return fail(
+        Code::invalid, "cli.usage", "holdfast agreement proposals",
+        "give one of --output, --sign, --decline, --adopt and --withdraw; only --sign and --adopt can be combined");
   }
   HF_CHECK(require_output(options.out, files_of(options.client)));
   HF_TRY(Client client, Client::create(options.client));
@@ -245,7 +248,7 @@ Result<int> proposals(const ProposalOptions& options, bool as_json) {
     }
     HF_TRY(const std::vector<Proposal> all, list(client));
     for (const Proposal& each : all) tell(each);
-    if (all.empty()) print_line("no agreement waits for signatures");
+    if (all.empty()) print_line("no agreement is waiting for signatures");
     return exit_ok;
   }
   HF_TRY(const std::vector<Proposal> all, list(client));
@@ -253,7 +256,7 @@ Result<int> proposals(const ProposalOptions& options, bool as_json) {
   if (options.withdraw) {
     HF_CHECK(client.call("DELETE", "/v1/proposals/" + chosen.id));
     as_json ? print_json(json::object{{"withdrawn", chosen.id}})
-            : print_line(chosen.id.substr(0, kShortId) + " is withdrawn");
+            : print_line(chosen.id.substr(0, kShortId) + " was withdrawn");
     return exit_ok;
   }
   if (options.decline) return send_decline(client, chosen, options.reason, as_json);

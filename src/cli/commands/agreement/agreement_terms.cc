@@ -59,11 +59,11 @@ Result<int> show_terms(const std::string& word, bool json) {
       }
     }
     return fail(Code::not_found, "cli.agreement.term", word,
-                fmt::format("no term has this word{}; an agreement may add its own under 'categories' and 'uses'",
+                fmt::format("no term contains this word{}; an agreement may add its own under 'categories' and 'uses'",
                             did_you_mean(word, known)));
   }
-  print_terms("categories, of fields", categories);
-  print_terms("uses, of flows", uses);
+  print_terms("data categories (for fields)", categories);
+  print_terms("data uses (for flows)", uses);
   return exit_ok;
 }
 

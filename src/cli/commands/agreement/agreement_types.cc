@@ -19,7 +19,7 @@ struct TypesOptions {
 Result<int> write_types(const TypesOptions& options) {
   if (options.typescript == options.python) {
     return fail(Code::invalid, "cli.usage", "holdfast agreement types",
-                "say in which language: --ts for TypeScript, or --python");
+                "choose one language: --ts for TypeScript, or --python");
   }
   HF_TRY(const agreement::PlanPtr plan, read_plan_without_keys(options.file, options.rules));
   const std::string text = options.typescript ? typegen::typescript_types(*plan) : typegen::python_types(*plan);

@@ -61,8 +61,8 @@ class Interview {
     if (asks_ && !defaults_.keyed_parties.empty())
       fmt::print(stderr, "Found the keys of {}.\n", to_plain(importer::list_names(defaults_.keyed_parties)));
     HF_CHECK(add_signer(Role::operator_, flags_.operator_name, "company", "the company whose users these are"));
-    HF_CHECK(add_signer(Role::trustee, flags_.trustee, "custodian", "who runs Holdfast and holds the data"));
-    HF_CHECK(add_signer(Role::overseer, flags_.overseer, "auditor", "who checks the log"));
+    HF_CHECK(add_signer(Role::trustee, flags_.trustee, "custodian", "which runs Holdfast and holds the data"));
+    HF_CHECK(add_signer(Role::overseer, flags_.overseer, "auditor", "which checks the log"));
     HF_CHECK(add_depositor());
     HF_CHECK(require_known_parties("--party-country", flags_.countries));
     HF_CHECK(require_known_parties("--legal-name", flags_.legal_names));
@@ -74,8 +74,9 @@ class Interview {
   Result<std::string> answer(Question question) const {
     if (asks_ && question.given.empty()) return ask(question);
     if (question.given.empty() && !question.fallback) {
-      return fail(Code::invalid, "cli.draft.answer", question.option,
-                  fmt::format("this option is needed, or run the command on a terminal. {}", question.prompt));
+      return fail(
+          Code::invalid, "cli.draft.answer", question.option,
+          fmt::format("this option is required when the command is not run on a terminal. {}", question.prompt));
     }
     std::string text = question.given.empty() ? question.fallback.value_or("") : std::move(question.given);
     if (const std::string expected = question.check(text); !expected.empty()) {
@@ -128,7 +129,7 @@ class Interview {
         fmt::format("Short name of the {}, {}{}", to_string(role), who,
                     may_default ? "" : fmt::format(" ({})", to_plain(importer::list_names(unused))));
     const AnswerCheck check = [this](std::string& name) {
-      return has_party(name) ? "another name, because a party has one role" : check_party_name(name);
+      return has_party(name) ? "another name, because a party can have only one role" : check_party_name(name);
     };
     HF_TRY(const std::string name, answer({fmt::format("--{}", to_string(role)), prompt, given,
                                            may_default ? std::optional(placeholder) : std::nullopt, check}));

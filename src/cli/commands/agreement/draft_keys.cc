@@ -96,7 +96,7 @@ Result<std::optional<VerifierKey>> choose_key(const std::string& whose, const st
   if (own) {
     return fail(
         Code::invalid, "cli.draft.key", found->origin,
-        fmt::format("the draft has another key for {}. If this one is right, replace the draft's key by \"\" first",
+        fmt::format("the draft has another key for {}. If this one is right, replace the draft's key with \"\" first",
                     whose));
   }
   draft.added.push_back(fmt::format("{} from {}", whose, found->origin));
@@ -112,7 +112,7 @@ Result<int> add_keys(const AddKeysOptions& options, bool as_json) {
   HF_TRY(const AgreementFile file, read_agreement(options.file, options.rules));
   if (!file.note.signatures.empty()) {
     return fail(Code::invalid, "cli.draft.key", options.file,
-                "this is signed, so it cannot change; add the keys to the unsigned draft");
+                "this agreement is signed, so it cannot change; add the keys to the unsigned draft");
   }
   HF_CHECK(require_output(options.file));
   HF_TRY(const KeyedDraft draft, with_keys(file.note.text, options.file, options.sources, options.rules));
@@ -122,7 +122,7 @@ Result<int> add_keys(const AddKeysOptions& options, bool as_json) {
                                    {"added", boost::json::value_from(draft.added)},
                                    {"keys_needed", boost::json::value_from(draft.missing)}});
   } else {
-    if (draft.added.empty()) print_line(options.file + ": unchanged; found no key that it lacks");
+    if (draft.added.empty()) print_line(options.file + ": unchanged; found none of its missing keys");
     print_keys(draft, options.file);
   }
   return draft.missing.empty() ? exit_ok : exit_error;
@@ -159,9 +159,9 @@ Result<KeyedDraft> with_keys(const std::string& document, const std::string& pat
   for (const auto& [name, each] : found.parties) {
     const auto party = plan->find_party(name);
     if (each.is_named && (!party || plan->parties[*party].role == agreement::Role::recipient)) {
-      return fail(
-          Code::invalid, "cli.draft.key", each.origin,
-          fmt::format("this key is named '{}', and no operator, trustee or overseer of the draft is", to_plain(name)));
+      return fail(Code::invalid, "cli.draft.key", each.origin,
+                  fmt::format("this key is named '{}', but the draft has no operator, trustee or overseer of that name",
+                              to_plain(name)));
     }
   }
   KeyedDraft out;
@@ -196,10 +196,12 @@ void print_keys(const KeyedDraft& draft, const std::string& path) {
   const std::string file = shell_word(path);
   if (draft.missing.empty()) {
     if (!draft.has_log_key)
-      print_line(fmt::format(
-          "The log's key is optional, and missing. To pin it: holdfast agreement add-keys {} --dir DIR", file));
-    print_line("It has all signing keys. Each party compares its own before it signs: holdfast agreement sign " + file +
-               " --key FILE");
+      print_line(
+          fmt::format("The draft does not have the log's key, which is optional. To pin it: holdfast agreement "
+                      "add-keys {} --dir DIR",
+                      file));
+    print_line("It has all signing keys. Each party should check its own before signing: holdfast agreement sign " +
+               file + " --key FILE");
     return;
   }
   print_line(fmt::format(

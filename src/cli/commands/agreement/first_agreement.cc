@@ -21,7 +21,7 @@ Result<void> confirm_first_agreement(const agreement::Plan& plan, std::string_vi
   }
   if (is_confirmed) return {};
   if (::isatty(STDIN_FILENO) == 1) {
-    fmt::print(stderr, "Do they match, and do you sign? Type yes: ");
+    fmt::print(stderr, "Do they all match, and do you want to sign? Type yes: ");
     std::string typed;
     if (std::getline(std::cin, typed) && typed == "yes") return {};
   }

@@ -102,14 +102,15 @@ std::vector<NewerRules> find_newer_rules(const AgreementFile& file, const std::s
 
 void print_newer_rules(const std::string& path, const std::vector<NewerRules>& newer) {
   for (const NewerRules& each : newer) {
-    print_line(fmt::format("\n{}@{} is installed; this agreement adopts {}, and stays under it. Under the newer one:",
-                           each.newest.name, each.newest.version, each.adopted));
-    if (each.changes.empty() && each.findings.empty()) print_line("  every rule would stand as it does now");
+    print_line(fmt::format(
+        "\n{}@{} is installed; this agreement adopts {}, which continues to apply. Under the newer version:",
+        each.newest.name, each.newest.version, each.adopted));
+    if (each.changes.empty() && each.findings.empty()) print_line("  every rule would have the same result");
     for (const NewerRules::Change& change : each.changes) {
       print_line(fmt::format("  {:12} {}; now: {} ({})", change.rule, change.then, change.now, change.cite));
     }
     for (const agreement::Finding& finding : each.findings) print_line("  " + path + ":" + finding.text());
-    print_line("  To adopt it, write in the agreement's next version: " + each.entry);
+    print_line("  To adopt it, add this to the agreement's next version: " + each.entry);
   }
 }
 
@@ -140,10 +141,9 @@ std::vector<std::string> notes_of_newer_rules(const std::string& path, const agr
   for (const agreement::AdoptedPack& pack : plan.packs) {
     const auto newest = server::newest_pack_in(rules, pack.name);
     if (!newest || newest->version <= pack.version) continue;
-    out.push_back(
-        fmt::format("{}@{} is installed, and {} adopts {}: holdfast agreement check {} says what the newer one "
-                    "would change",
-                    newest->name, newest->version, path, pack.reference(), path));
+    out.push_back(fmt::format(
+        "{}@{} is installed, and {} adopts {}: 'holdfast agreement check {}' shows what the newer version would change",
+        newest->name, newest->version, path, pack.reference(), path));
   }
   return out;
 }
