@@ -1,4 +1,4 @@
-# One target for each parser that meets untrusted bytes: src/<room>/<name>_fuzz.cc, with its corpus in corpus/<name>.
+# Targets for parsers that meet untrusted bytes: src/<room>/<name>_fuzz.cc, with its corpus in corpus/<name>.
 # HOLDFAST_FUZZ_SECONDS says for how long ctest runs each.
 add_custom_target(fuzzers)
 
