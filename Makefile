@@ -28,7 +28,7 @@ help:
 	@echo 'make demo-cluster      three servers on a Ceph cluster on this machine; one server and one OSD are killed under load'
 	@echo 'make check             the unit tests and one smoke test: run it after each change'
 	@echo 'make test              install, build, and test every capability once (what CI runs)'
-	@echo 'make test-full         the same with large sizes and long campaigns, all linters, sanitizers for the server, packages, and fresh Debian systems; as root'
+	@echo 'make test-full         the same with large sizes and long campaigns, all sanitizers, packages and fresh Debian systems; resumes after a failure; as root'
 	@echo 'make test-packages     test-reproducible (compiles twice; CACHED=1 uses the compiler cache) and test-image (under runc); as root'
 	@echo 'make test SLOW_SYNC_MS=4   the same on a slow disk: every sync takes so much longer'
 	@echo 'make test-readme       make demo and make test in a minimal Debian 12 beneath build/; CACHED=1 uses the compiler cache; as root'
@@ -44,7 +44,7 @@ help:
 	@echo 'make bench AGAINST=COMMIT ONLY=read   those rows as ratios to the program of an earlier commit, which is built once'
 	@echo 'make soak RUNS=10000    the server under faults of disk, power, clock, memory and clients; SEED=n plays it again'
 	@echo 'make soak-cluster RUNS=200   three servers on Ceph, killed, stalled and cut off; as root'
-	@echo 'make lint              linters and format checks on new code (CI runs it too); ALL=1 includes unchanged C++'
+	@echo 'make lint              linters and format checks on new code (CI runs it too); ALL=1 includes C++ that has passed before'
 	@echo 'make format tidy clean'
 
 # Asks dpkg, so that a machine that has everything needs neither root nor a network.
@@ -107,21 +107,15 @@ check: deps
 	ctest --preset release -L 'unit|plain|smoke' -E '^storage_rados$$' -j $$(( 2 * $(JOBS) ))
 
 # Every capability once: the programs as they are shipped, then the libraries under clang's sanitizers, then each fuzzer briefly.
-test: deps-test everything
-	@$(MAKE) --no-print-directory -j 2 test-release sanitized-meanwhile
-	@$(MAKE) --no-print-directory test-sanitized
+test:
+	@MAKE='$(MAKE)' tests/stages.sh deps-test everything '-j 2 test-release sanitized-meanwhile' test-sanitized
 	@$(PYTHON) tests/skips.py build/release build/fuzz
 	@echo 'make test: no test failed'
 
 test-full: export HOLDFAST_FULL := 1
-test-full: FUZZ_SECONDS := 60
-test-full: test
-	@$(MAKE) --no-print-directory lint ALL=1
-	@$(MAKE) --no-print-directory soak RUNS=500 SEED=1
-	@$(MAKE) --no-print-directory test-server-sanitized
-	@$(MAKE) --no-print-directory test-packages
-	@$(MAKE) --no-print-directory test-readme
-	@$(MAKE) --no-print-directory test-debian13 HOLDFAST_FULL=
+test-full:
+	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full 'test FUZZ_SECONDS=60' 'lint ALL=1' 'soak RUNS=500 SEED=1' test-server-sanitized \
+	  tsan soak-cluster test-image test-reproducible test-readme test-debian13
 	@echo 'make test-full: no test failed'
 
 BUILD_SANITIZED := cmake --preset fuzz && cmake --build --preset fuzz --target all unit_tests
