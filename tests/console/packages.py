@@ -14,6 +14,8 @@ from tools import install_into  # noqa: E402
 
 SOURCES = ROOT / "console"
 FOLDER = ROOT / "build/console"
+#: The console imports the client's signed-note code by a relative path, so the copy needs this folder beside it.
+CLIENT = "sdk/typescript"
 LEFT_OUT = ("node_modules", "dist")
 OLDEST = (18, 20)
 
@@ -31,6 +33,7 @@ needs_node = pytest.mark.skipif(() < version() < OLDEST, reason="the console's t
 
 def copy() -> None:
     shutil.rmtree(FOLDER / "src", ignore_errors=True)
+    shutil.copytree(ROOT / CLIENT, FOLDER.parent / CLIENT, ignore=shutil.ignore_patterns(*LEFT_OUT), dirs_exist_ok=True)
     for path in SOURCES.iterdir():
         if path.name in LEFT_OUT:
             continue

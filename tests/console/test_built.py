@@ -9,6 +9,7 @@ import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/e2e"), str(pathlib.Path(__file__).parent)]
+import entry_kinds  # noqa: E402
 import packages  # noqa: E402
 from holdfast import BINARY  # noqa: E402
 
@@ -27,6 +28,11 @@ def test_the_built_files_are_what_the_sources_make():
     made, kept = files_of(home / "dist"), files_of(ROOT / "console/dist")
     assert made.keys() == kept.keys(), "run `npm run build` in console/, and commit console/dist"
     assert [name for name in made if made[name] != kept[name]] == []
+
+
+def test_the_tables_of_entry_kinds_are_what_the_servers_sources_make():
+    made = entry_kinds.generate(entry_kinds.HEADER.read_text(), entry_kinds.SOURCE.read_text())
+    assert entry_kinds.TABLES.read_text() == made, "run `python3 tests/console/entry_kinds.py --write`"
 
 
 def test_no_page_is_left_half_made():

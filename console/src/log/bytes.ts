@@ -1,3 +1,5 @@
+export { equal, toHex } from "../../../sdk/typescript/src/signed-note";
+
 export function fromBase64(text: string): Uint8Array | undefined {
   try {
     return Uint8Array.from(atob(text), (c) => c.charCodeAt(0));
@@ -19,17 +21,9 @@ export function fromBase64Url(text: string): Uint8Array | undefined {
   return fromBase64(text.replaceAll("-", "+").replaceAll("_", "/"));
 }
 
-export function toHex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
-}
-
 export function fromHex(text: string): Uint8Array | undefined {
   if (!/^([0-9a-f]{2})*$/i.test(text)) return undefined;
   return Uint8Array.from(text.match(/../g) ?? [], (pair) => parseInt(pair, 16));
-}
-
-export function equal(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, i) => byte === b[i]);
 }
 
 export const utf8 = new TextEncoder();

@@ -1,4 +1,4 @@
-import { fromBase64 } from "./bytes";
+import { parseCheckpoint } from "../../../sdk/typescript/src/signed-note";
 import { Fault } from "./fault";
 import { parseNote, signersOf, type VerifierKey } from "./note";
 
@@ -12,8 +12,7 @@ export interface Checkpoint {
 export async function openCheckpoint(whole: string, key: VerifierKey, where = "checkpoint"): Promise<Checkpoint> {
   const note = parseNote(whole, where);
   if ((await signersOf(note, [key], where)).length === 0) throw new Fault("signature", where);
-  const [origin, size, root] = note.text.split("\n");
-  const hash = fromBase64(root ?? "");
-  if (origin !== key.name || !/^(0|[1-9]\d{0,15})$/.test(size ?? "") || hash?.length !== 32) throw new Fault("malformed", where);
-  return { origin, size: Number(size), root: hash };
+  const tree = parseCheckpoint(note.text, key.name);
+  if (!tree || tree.size > Number.MAX_SAFE_INTEGER) throw new Fault("malformed", where);
+  return { origin: key.name, size: Number(tree.size), root: tree.root };
 }

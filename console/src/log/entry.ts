@@ -1,3 +1,7 @@
+import { type Kind, KINDS } from "./kinds";
+
+export type { Kind };
+
 /** One entry of the evidence (docs/evidence.md). The members that not every kind has may be missing. */
 export interface Entry {
   agreement: number;
@@ -63,16 +67,6 @@ export interface Entry {
   salt?: string;
   spent?: { delta: string; epsilon: string };
 }
-
-export const KINDS = [
-  "released", "aggregate.released", "refused", "deposited", "lookup.missed", "query.answered", "run.failed", "agreement.adopted", "order.given", "emergency.ended", "ticket.asked", "ticket.ended", "subject.exported",
-  "subject.restricted", "subject.unrestricted", "subject.objected", "subject.consented", "choice.withdrawn", "erasure.asked", "erasure.done",
-  "hold.placed", "notices.acknowledged", "record.corrected", "record.removed", "subjects.listed",
-  "retention.swept", "module.submitted", "module.shown", "module.released", "module.withdrawn", "module.log-read", "job.started",
-  "job.finished", "job.failed", "job.cancelled", "server.started", "session.opened", "root-key.rotated", "backup.taken",
-  "workload.started", "workload.stopped", "workload.connected", "workload.reserved", "workload.traffic", "workload.blocked", "workload.log-read",
-] as const;
-export type Kind = (typeof KINDS)[number];
 
 /** True for the first start after a restore. The entries made between the backup and this one are missing. */
 export const isRestore = ({ kind, software = "" }: Entry): boolean => kind === "server.started" && software.endsWith("restored from a backup");

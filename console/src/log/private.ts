@@ -1,13 +1,8 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { text, toBase64Url } from "./bytes";
 import type { Entry } from "./entry";
+import { PRIVATE_MEMBERS } from "./kinds";
 
-/** The members that a split entry has in its private part (src/evidence/formats/entry.cc). */
-export const PRIVATE_MEMBERS: readonly string[] = [
-  "attempts", "bytes", "connections", "counts", "devices", "notices", "received", "records", "returned", "salt", "sent", "size", "subject", "through", "ticket", "use",
-];
-/** The kinds that have private members although they name no subject. */
-export const ALWAYS_PRIVATE: readonly string[] = ["notices.acknowledged", "workload.connected", "workload.reserved", "workload.traffic", "workload.blocked", "workload.log-read"];
 /** The rules that need private parts, as in src/ledger/partial.h. */
 export const PRIVATE_CHECKS = ["limits", "restrictions", "choices", "tickets", "erasures", "notices"] as const;
 

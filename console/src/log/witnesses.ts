@@ -1,17 +1,14 @@
+import { cosignaturesBy, KEY_TYPE } from "../../../sdk/typescript/src/signed-note";
 import type { WitnessPolicy } from "../agreement/plan";
 import type { Witnessed } from "./api";
-import { equal, utf8 } from "./bytes";
+import { utf8 } from "./bytes";
 import { holds, type Note, parseKey, parseNote } from "./note";
 
-// c2sp.org/tlog-cosignature, "Ed25519 signed message".
-const COSIGNATURE = 4, TIME_BYTES = 8, SIGNATURE_BYTES = 64;
-
 async function hasCosigned(spelled: string, note: Note): Promise<boolean> {
-  const key = parseKey(spelled, COSIGNATURE);
-  for (const { name, id, bytes } of note.signatures) {
-    if (name !== key?.name || !equal(id, key.id) || bytes.length !== TIME_BYTES + SIGNATURE_BYTES) continue;
-    const time = new DataView(bytes.buffer, bytes.byteOffset).getBigInt64(0);
-    if (time >= 0 && (await holds(bytes.slice(TIME_BYTES), utf8.encode(`cosignature/v1\ntime ${time}\n${note.text}`), key.key))) return true;
+  const key = parseKey(spelled, KEY_TYPE.witness);
+  if (!key) return false;
+  for (const { message, signature } of cosignaturesBy(key, note)) {
+    if (await holds(signature, utf8.encode(message), key.key)) return true;
   }
   return false;
 }

@@ -3,7 +3,7 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 
 import type { Plan } from "../agreement/plan";
 import { ask } from "../log/client";
-import { type Entry, KINDS } from "../log/entry";
+import { type Entry, isKind } from "../log/entry";
 import { LongList } from "../parts/long-list";
 import { startOf } from "../parts/period";
 import { plain } from "../parts/plain";
@@ -62,7 +62,7 @@ function Filters({ log, values, go }: { log: Open; values: Values; go: (change: 
   const isFiltered = Object.values(values).some(Boolean);
   return (
     <form class="filters" aria-label={t.evidence.filters} onSubmit={(event) => { event.preventDefault(); if (receipt && !isMissing) go({ kind: "", party: "", flow: "", since: "", until: "", entry: receipt }); }}>
-      {choice("kind", t.evidence.kind, KINDS.map((kind) => [kind, kindOf({ kind }, words, plansOf(log))]))}
+      {choice("kind", t.evidence.kind, Object.keys(t.kinds).filter(isKind).map((kind) => [kind, kindOf({ kind }, words, plansOf(log))]))}
       {choice("party", t.evidence.party, parties.map((name) => [name, party(name)]))}
       {choice("flow", t.evidence.flow, flows.map((name) => [name, plain(name)]))}
       <label>{t.evidence.day}

@@ -562,18 +562,19 @@ export const en = {
     foot: "This page is your own copy and is not loaded from a server. For a more complete check, use",
   },
 
+  // In the order in which the evidence page offers them.
   kinds: {
-    "workload.started": "Workload started", "workload.stopped": "Workload stopped", "workload.connected": "Outbound connection", "workload.reserved": "Bytes reserved",
-    "workload.traffic": "Traffic totals", "workload.blocked": "Attempts blocked", "workload.log-read": "Workload output read",
     released: "Data released", "aggregate.released": "Aggregate released", refused: "Refused", deposited: "Data deposited", "lookup.missed": "Lookup without a match",
-    "query.answered": "Count or empty query", "hold.placed": "Legal hold placed",
+    "query.answered": "Count or empty query",
     "run.failed": "Sealed module failed", "agreement.adopted": "Agreement adopted", "order.given": "Order issued", "emergency.ended": "Emergency access ended", "ticket.asked": "Ticket requested", "ticket.ended": "Ticket ended", "subject.exported": "Personal data exported",
     "subject.restricted": "Use restricted", "subject.unrestricted": "Restriction lifted",
     "subject.objected": "Objection recorded", "subject.consented": "Consent recorded", "choice.withdrawn": "Choice withdrawn", "erasure.asked": "Erasure requested", "erasure.done": "Erasure completed",
-    "notices.acknowledged": "Erasures confirmed", "record.corrected": "Record corrected", "record.removed": "Record removed", "subjects.listed": "Subject ids listed", "retention.swept": "Expired data deleted",
+    "hold.placed": "Legal hold placed", "notices.acknowledged": "Erasures confirmed", "record.corrected": "Record corrected", "record.removed": "Record removed", "subjects.listed": "Subject ids listed", "retention.swept": "Expired data deleted",
     "module.submitted": "Module submitted", "module.shown": "Module viewed", "module.released": "Module released", "module.withdrawn": "Module withdrawn",
     "module.log-read": "Module log read", "job.started": "Job started", "job.finished": "Job finished", "job.failed": "Job failed",
     "job.cancelled": "Job cancelled", "server.started": "Server started", "session.opened": "Console sign-in", "root-key.rotated": "Root key rotated", "backup.taken": "Backup created",
+    "workload.started": "Workload started", "workload.stopped": "Workload stopped", "workload.connected": "Outbound connection", "workload.reserved": "Bytes reserved",
+    "workload.traffic": "Traffic totals", "workload.blocked": "Attempts blocked", "workload.log-read": "Workload output read",
   },
   says: {
     released: (to: string, count: number, records: string, flow: string) =>

@@ -556,17 +556,17 @@ const texts: Texts = {
   },
 
   kinds: {
-    "workload.started": "Service démarré", "workload.stopped": "Service arrêté", "workload.connected": "Connexion sortante", "workload.reserved": "Octets réservés",
-    "workload.traffic": "Totaux de trafic", "workload.blocked": "Tentatives bloquées", "workload.log-read": "Sortie d’un service lue",
     released: "Données envoyées", "aggregate.released": "Totaux envoyés", refused: "Refusé", deposited: "Mis en garde", "lookup.missed": "Aucune personne trouvée",
-    "query.answered": "Comptage ou requête vide", "hold.placed": "Conservation légale",
+    "query.answered": "Comptage ou requête vide",
     "run.failed": "Échec d’un programme scellé", "agreement.adopted": "Accord adopté", "order.given": "Ordre donné", "emergency.ended": "Urgence terminée", "ticket.asked": "Ticket demandé", "ticket.ended": "Ticket terminé", "subject.exported": "Propres données emportées",
     "subject.restricted": "Usage restreint", "subject.unrestricted": "Restriction levée",
     "subject.objected": "Opposition à un usage", "subject.consented": "Consentement à un usage", "choice.withdrawn": "Choix retiré", "erasure.asked": "Effacement demandé", "erasure.done": "Effacé",
-    "notices.acknowledged": "Effacements confirmés", "record.corrected": "Fiche corrigée", "record.removed": "Fiche retirée", "subjects.listed": "Liste de personnes", "retention.swept": "Vieilles données supprimées",
+    "hold.placed": "Conservation légale", "notices.acknowledged": "Effacements confirmés", "record.corrected": "Fiche corrigée", "record.removed": "Fiche retirée", "subjects.listed": "Liste de personnes", "retention.swept": "Vieilles données supprimées",
     "module.submitted": "Programme soumis", "module.shown": "Programme montré", "module.released": "Programme approuvé", "module.withdrawn": "Programme retiré",
     "module.log-read": "Journal d’un programme lu", "job.started": "Calcul commencé", "job.finished": "Calcul terminé", "job.failed": "Calcul échoué",
     "job.cancelled": "Calcul annulé", "server.started": "Serveur démarré", "session.opened": "Connexion à la console", "root-key.rotated": "Clé racine changée", "backup.taken": "Sauvegarde faite",
+    "workload.started": "Service démarré", "workload.stopped": "Service arrêté", "workload.connected": "Connexion sortante", "workload.reserved": "Octets réservés",
+    "workload.traffic": "Totaux de trafic", "workload.blocked": "Tentatives bloquées", "workload.log-read": "Sortie d’un service lue",
   },
   says: {
     released: (to, count, records, flow) => `${to} a reçu ${s(count, "une fiche", `${records} fiches`)} d’une personne, par « ${flow} »`,

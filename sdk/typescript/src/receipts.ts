@@ -1,5 +1,6 @@
 import { Forged, Invalid } from "./errors.js";
-import { KEY_TYPE, type Note, fromBase64, parseKey, parseNote, sha256, signaturesBy, verifies } from "./note.js";
+import { sha256, verifies } from "./note.js";
+import { KEY_TYPE, type Note, fromBase64, parseCheckpoint, parseKey, parseNote, signaturesBy } from "./signed-note.js";
 import { type Witnesses, readPolicy, requireQuorum } from "./witnesses.js";
 
 /** All that it takes to show later what came, and when. Plain JSON: keep it with the data. */
@@ -52,26 +53,23 @@ function forged(code: string, detail: string): Forged {
 }
 
 /** The size and root of a checkpoint (C2SP tlog-checkpoint) that bears the signature of `logKey`. */
-function openCheckpoint(note: Note, logKey: string): { size: bigint; root: Buffer } {
-  const log = parseKey(logKey, KEY_TYPE.log);
+function openCheckpoint(note: Note, logKey: string): { size: bigint; root: Uint8Array } {
+  const log = parseKey(logKey, KEY_TYPE.log, sha256);
   if (log === undefined) {
-    const detail = "the log's public key is one line, as name+1a2b3c4d+AQOhB7…: give the text of log.vkey, whole, and not its path";
+    const detail = "invalid log key: pass the whole text of log.vkey, one line such as name+1a2b3c4d+AQOhB7…, and not its path";
     throw new Invalid({ status: 0, code: "client.log-key", detail });
   }
   const signatures = signaturesBy(log, note);
   if (signatures.length === 0 || !signatures.every((one) => verifies(log, note.text, one))) {
-    throw forged("signature", `its checkpoint is not signed by the log ${log.name}, or was changed since`);
+    throw forged("signature", `the checkpoint is not signed by the log ${log.name}, or was changed after signing`);
   }
-  const [origin, size, root] = note.text.split("\n");
-  const hash = fromBase64(root ?? "");
-  if (origin !== log.name || !/^(0|[1-9]\d{0,18})$/.test(size ?? "") || hash?.length !== 32) {
-    throw forged("checkpoint", "its checkpoint is not one of this log");
-  }
-  return { size: BigInt(size as string), root: hash };
+  const tree = parseCheckpoint(note.text, log.name);
+  if (tree === undefined) throw forged("checkpoint", "the checkpoint is malformed, or belongs to another log");
+  return tree;
 }
 
 /** RFC 9162 §2.1.3.2: the root to which `path` leads from a leaf; undefined when it is too long or too short. */
-function rootOf(leaf: Buffer, index: bigint, size: bigint, path: Buffer[]): Buffer | undefined {
+function rootOf(leaf: Buffer, index: bigint, size: bigint, path: Uint8Array[]): Buffer | undefined {
   if (index >= size) return undefined;
   let [at, last, hash] = [index, size - 1n, leaf];
   const node = Buffer.from([1]);
@@ -90,9 +88,9 @@ function rootOf(leaf: Buffer, index: bigint, size: bigint, path: Buffer[]): Buff
 
 /** The digest covers salt and body joined, so a longer salt could take the beginning of the body. */
 function checkDigest(entry: Entry, salt: string, body: string): void {
-  if (!/^[0-9a-f]{32}$/i.test(salt)) throw forged("salt", "a salt is 16 bytes, written as 32 hex digits: give it as it came with the body");
+  if (!/^[0-9a-f]{32}$/i.test(salt)) throw forged("salt", "the salt must be 32 hex digits (16 bytes): pass it as it was received with the body");
   const digest = sha256(Buffer.from(salt, "hex"), Buffer.from(body)).toString("base64url");
-  if (digest !== entry.digest) throw forged("digest", "the entry is about another answer: the body or the salt was changed");
+  if (digest !== entry.digest) throw forged("digest", "the entry's digest does not match: the body or the salt was changed");
 }
 
 /** The entry with the members of its private part. Throws `Forged` unless the entry commits to this part. */
@@ -116,18 +114,18 @@ export function checkReceipt(receipt: Receipt, logKey: string, witnesses?: Witne
   const policy = witnesses === undefined ? undefined : readPolicy(witnesses);
   const blank = receipt.proof.indexOf("\n\n");
   const lines = receipt.proof.slice(0, blank).split("\n");
-  if (blank < 0 || lines.shift() !== "c2sp.org/tlog-proof@v1") throw forged("proof", "its proof is not a whole tlog-proof");
+  if (blank < 0 || lines.shift() !== "c2sp.org/tlog-proof@v1") throw forged("proof", "the proof is not a complete tlog-proof");
   if (lines[0]?.startsWith("extra ")) lines.shift();
   const index = /^index (0|[1-9]\d{0,18})$/.exec(lines.shift() ?? "")?.[1];
   const path = lines.map(fromBase64);
-  if (index === undefined || !path.every((hash): hash is Buffer => hash?.length === 32)) {
-    throw forged("proof", "its proof is not a whole tlog-proof");
+  if (index === undefined || !path.every((hash): hash is Uint8Array => hash?.length === 32)) {
+    throw forged("proof", "the proof is not a complete tlog-proof");
   }
   const note = parseNote(receipt.proof.slice(blank + 2));
   const tree = openCheckpoint(note, logKey);
   const leaf = sha256(Buffer.from([0]), Buffer.from(receipt.entry));
   if (index !== String(receipt.index) || !rootOf(leaf, BigInt(index), tree.size, path)?.equals(tree.root)) {
-    throw forged("entry", "this entry is not in the log at this place: it was changed, or belongs to another receipt");
+    throw forged("entry", "the entry is not in the log at this index: it was changed, or belongs to another receipt");
   }
   const entry = JSON.parse(receipt.entry) as Entry;
   // A receipt that Python stored has null for what it lacks.
@@ -145,8 +143,8 @@ export function checkReceipt(receipt: Receipt, logKey: string, witnesses?: Witne
 export function checkNotice(notice: Notice, logKey: string, witnesses?: Witnesses): Entry {
   const receipt = { index: notice.notice, entry: notice.entry ?? "", proof: notice.proof, ...(notice.private !== undefined && { private: notice.private }) };
   const entry = checkReceipt(receipt, logKey, witnesses);
-  if (entry.kind !== "erasure.done") throw forged("notice", "the entry of this notice records no erasure");
-  if (entry.subject === undefined) throw forged("private", "this notice lacks its private part, which alone proves the pseudonym");
+  if (entry.kind !== "erasure.done") throw forged("notice", "the notice's entry does not record an erasure");
+  if (entry.subject === undefined) throw forged("private", "the notice lacks its private part, which is needed to prove the pseudonym");
   if (entry.subject !== notice.pseudonym) throw forged("notice", "the entry records the erasure of another pseudonym");
   return entry;
 }

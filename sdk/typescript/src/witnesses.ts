@@ -1,7 +1,8 @@
 // Cosignatures of a checkpoint (https://c2sp.org/tlog-cosignature), and the quorum that they must meet (https://c2sp.org/tlog-policy).
 
 import { Forged, Invalid } from "./errors.js";
-import { KEY_TYPE, type Note, type VerifierKey, parseKey, signaturesBy, verifies } from "./note.js";
+import { sha256, verifies } from "./note.js";
+import { KEY_TYPE, type Note, type VerifierKey, cosignaturesBy, equal, parseKey } from "./signed-note.js";
 
 export interface WitnessGroup {
   need: number | "all" | "any";
@@ -20,9 +21,6 @@ export interface Witnesses {
 /** A witness, or a group of which `need` members must be satisfied. */
 export type Policy = { name: string; key: VerifierKey } | { need: number; members: Policy[] };
 
-const TIME_BYTES = 8;
-const SIGNATURE_BYTES = 64;
-
 const isObject = (value: unknown): boolean => typeof value === "object" && value !== null && !Array.isArray(value);
 
 function invalid(detail: string): Invalid {
@@ -32,9 +30,9 @@ function invalid(detail: string): Invalid {
 function readKeys(given: Record<string, unknown>): Map<string, VerifierKey> {
   const keys = new Map<string, VerifierKey>();
   for (const [name, text] of Object.entries(given)) {
-    const key = typeof text === "string" ? parseKey(text, KEY_TYPE.witness) : undefined;
-    if (key === undefined) throw invalid(`'${name}' has no witness key: give the whole line that 'holdfast witness' prints`);
-    if ([...keys.values()].some((other) => other.material.equals(key.material))) throw invalid(`'${name}' has the key of another witness`);
+    const key = typeof text === "string" ? parseKey(text, KEY_TYPE.witness, sha256) : undefined;
+    if (key === undefined) throw invalid(`'${name}' has no valid witness key: pass the whole line that 'holdfast witness' prints`);
+    if ([...keys.values()].some((other) => equal(other.key, key.key))) throw invalid(`'${name}' has the same key as another witness`);
     keys.set(name, key);
   }
   return keys;
@@ -43,7 +41,7 @@ function readKeys(given: Record<string, unknown>): Map<string, VerifierKey> {
 /** Throws `Invalid` for a policy that is malformed, needs no cosignature, or would count one twice. */
 export function readPolicy(given: Witnesses): Policy {
   if (!isObject(given) || !isObject(given.keys) || !isObject(given.groups ?? {})) {
-    throw invalid("give keys, quorum and optionally groups, as in the agreement's section 'witnesses'");
+    throw invalid("expected keys, quorum and optionally groups, as in the agreement's section 'witnesses'");
   }
   const [keys, groups, used] = [readKeys(given.keys), new Map(Object.entries(given.groups ?? {})), new Set<string>()];
 
@@ -58,7 +56,7 @@ export function readPolicy(given: Witnesses): Policy {
   function readGroup(name: string, group: WitnessGroup | undefined): Policy {
     if (!Array.isArray(group?.of) || group.of.length === 0) throw invalid(`'${name}' lacks 'of', a list of witnesses and groups`);
     const need = group.need === "all" ? group.of.length : group.need === "any" ? 1 : group.need;
-    if (!Number.isInteger(need) || need < 1 || need > group.of.length) throw invalid(`'need' of '${name}' is all, any, or 1 to ${group.of.length}`);
+    if (!Number.isInteger(need) || need < 1 || need > group.of.length) throw invalid(`'need' of '${name}' must be all, any, or 1 to ${group.of.length}`);
     return { need, members: group.of.map(readMember) };
   }
 
@@ -66,11 +64,7 @@ export function readPolicy(given: Witnesses): Policy {
 }
 
 function hasCosigned(key: VerifierKey, note: Note): boolean {
-  return signaturesBy(key, note).some((raw) => {
-    if (raw.length !== TIME_BYTES + SIGNATURE_BYTES) return false;
-    const time = raw.readBigInt64BE(); // The specification allows at most 2^63 - 1.
-    return time >= 0n && verifies(key, `cosignature/v1\ntime ${time}\n${note.text}`, raw.subarray(TIME_BYTES));
-  });
+  return cosignaturesBy(key, note).some(({ message, signature }) => verifies(key, message, signature));
 }
 
 /** The witnesses for lack of whom the policy is not met; empty if it is met. */
@@ -83,6 +77,6 @@ function missing(policy: Policy, note: Note): string[] {
 export function requireQuorum(policy: Policy, note: Note): void {
   const names = missing(policy, note);
   if (names.length === 0) return;
-  const detail = `its checkpoint lacks the quorum: no valid cosignature of ${names.join(", ")}. If a witness was unreachable, fetch the proof again`;
+  const detail = `the checkpoint lacks the quorum: no valid cosignature from ${names.join(", ")}. If a witness was unreachable, fetch the proof again`;
   throw new Forged({ status: 0, code: "client.receipt.witnesses", detail });
 }
