@@ -99,7 +99,7 @@ def test_whole_numbers_keep_all_their_digits(client):
 def test_half_a_character_is_told_with_its_field(client):
     me = f"half-{client.language}"
     error = refused(client.put, "profile", me, {"email": "x", "name": HALF})
-    assert (error.kind, error.where) == ("Invalid", "name") and "half a character" in error.detail
+    assert (error.kind, error.where) == ("Invalid", "name") and "unpaired surrogate" in error.detail
     assert refused(client.get, "account", HALF).kind == "Invalid"
     client.put("profile", me, ADA)
     odd, good = client.batch("account", [HALF, me])["lines"]
@@ -109,13 +109,13 @@ def test_half_a_character_is_told_with_its_field(client):
 def test_one_thing_is_no_list(client):
     for call, one in ((lambda one: client.batch("account", one), "u"), (lambda one: client.import_rows("profile", one), {"subject": "u", **ADA})):
         error = refused(call, one)
-        assert (error.kind, error.code) == ("Invalid", "client.list") and "give a list of" in error.detail
+        assert (error.kind, error.code) == ("Invalid", "client.list") and "expected a list of" in error.detail
 
 
 def test_an_id_as_databases_have_them(client):
     for odd, kind in [(42, "int"), ({"odd": "uuid"}, "UUID")] if client.language == "python" else [(42, "number")]:
         error = refused(client.get, "account", odd)
-        assert (error.kind, error.code) == ("Invalid", "client.path") and f"{kind}, not a text: give " in error.detail
+        assert (error.kind, error.code) == ("Invalid", "client.path") and f"{kind}, not a string: pass " in error.detail
     [line] = client.batch("account", [42])["lines"]
     assert line["error"]["class"] == "Invalid" and "(id)" in line["error"]["detail"]
 
@@ -150,4 +150,4 @@ def test_an_authority_that_was_not_given_is_asked_for(start, numbers):
     mine = {name: str(numbers.dir / f"clients/app-us.{end}") for name, end in (("cert", "crt"), ("key", "key"))}
     driver.open(server=numbers.url, **mine)
     error = refused(driver.get, "account", "u")
-    assert (error.kind, error.code) == ("Misconfigured", "client.authority") and "give `ca`" in error.detail
+    assert (error.kind, error.code) == ("Misconfigured", "client.authority") and "set `ca`" in error.detail

@@ -232,7 +232,7 @@ function downloadPath(flow: string, subject: string, collection: string, key: st
 }
 
 function requireTicket(ticket: number): void {
-  if (!Number.isSafeInteger(ticket)) throw new Invalid({ status: 0, code: "client.ticket", detail: "give the ticket's number, as `askTicket` answered it" });
+  if (!Number.isSafeInteger(ticket)) throw new Invalid({ status: 0, code: "client.ticket", detail: "expected the ticket's number, as returned by `askTicket`" });
 }
 
 /** null is left out too: a database or a URL answers it where there is no cursor or key yet. */
@@ -240,7 +240,7 @@ function query(parameters: Record<string, string | number | Date | null | undefi
   const given = Object.entries(parameters).flatMap(([name, value]) => {
     if (value === undefined || value === null) return [];
     if (value instanceof Date && Number.isNaN(value.getTime())) {
-      throw new Invalid({ status: 0, code: "client.value", detail: "this is an invalid date", where: name });
+      throw new Invalid({ status: 0, code: "client.value", detail: "the date is invalid", where: name });
     }
     return [`${name}=${encodeURIComponent(value instanceof Date ? value.toISOString() : value)}`];
   });
@@ -310,7 +310,7 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
         const body = left.map((subject) => idText(subject) + "\n").join("");
         const answer = await this.#transport.send({ method: "POST", path, body, headers: NDJSON_TYPE, partly: true }, options);
         const lines = answer.body.toString().split("\n").slice(0, -1);
-        if (lines.length === 0) throw errorOf({ status: 500, code: "client.answer", detail: "the server answered no line" });
+        if (lines.length === 0) throw errorOf({ status: 500, code: "client.answer", detail: "the server's response to the batch has no lines" });
         yield* lines.map((line, index) => batchLineOf<Flows[Flow]>(left[index] as string, line));
         left = left.slice(lines.length); // Of an answer that broke off, the others are asked for again.
       }
@@ -466,7 +466,7 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
       if (found?.state === "open") return found;
       if (found?.state !== "waiting") throw neverOpens(ticket, found);
       const left = end - performance.now();
-      if (!(left > 0)) throw new Refused({ status: 0, code: "ticket.waits", detail: `ticket ${ticket} waits for '${found.approver}' to approve it` });
+      if (!(left > 0)) throw new Refused({ status: 0, code: "ticket.waits", detail: `ticket ${ticket} is waiting for approval by '${found.approver}'` });
       await rest(Math.min(TICKET_LOOK_MS, left), options.signal);
     }
   }
@@ -753,7 +753,7 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
   async receipt(of: number | { receipt?: number; salt?: string; body?: string }, options?: ReceiptOptions): Promise<Receipt> {
     const { receipt: index, salt, body } = typeof of === "number" ? { receipt: of } : of;
     if (index === undefined) {
-      throw new Invalid({ status: 0, code: "client.receipt", detail: "this has no receipt: nothing was changed by it" });
+      throw new Invalid({ status: 0, code: "client.receipt", detail: "this result has no receipt, because the call changed nothing" });
     }
     const [entry, proof] = await Promise.all(
       ["entries", "receipts"].map(async (kind) => this.#transport.send({ method: "GET", path: `/v1/${kind}/${index}` }, options)),

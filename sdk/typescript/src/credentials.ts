@@ -52,7 +52,7 @@ function placeOf(given: Credentials, option: "cert" | "key" | "ca" | "folder"): 
   // Other bytes may be a key in DER, which no error may repeat as a path.
   const text = ArrayBuffer.isView(place) ? new TextDecoder().decode(place as Uint8Array) : "";
   if (isPem(text)) return text;
-  throw misconfigured("file", `\`${option}\` is a path or a file's URL${option === "folder" ? "" : ", or a PEM text"}`);
+  throw misconfigured("file", `\`${option}\` must be a path or a file URL${option === "folder" ? "" : ", or PEM text"}`);
 }
 
 /** What `holdfast enrol` saved there. A server's directory has the trustee's profile, which must not be a backend's default. */
@@ -64,7 +64,7 @@ function profileIn(folder: string): { name: string; server: string } | undefined
     text = new TextDecoder().decode(readFileSync(path));
   } catch (cause) {
     if (["ENOENT", "ENOTDIR"].includes((cause as NodeJS.ErrnoException).code ?? "")) return undefined;
-    throw misconfigured("file", "this file cannot be read; run as the user who enrolled", path, cause);
+    throw misconfigured("file", "this file cannot be read: run as the user who enrolled", path, cause);
   }
   if (!existsSync(join(folder, "clients"))) return undefined;
   try {
@@ -73,7 +73,7 @@ function profileIn(folder: string): { name: string; server: string } | undefined
   } catch {
     // Reported below.
   }
-  throw misconfigured("folder", "this profile is damaged: expected a JSON object with the texts `name` and `server`", path);
+  throw misconfigured("folder", "this profile is damaged: expected a JSON object with the strings `name` and `server`", path);
 }
 
 /** The folder that was named. If no certificate was named either, the one that `holdfast enrol` uses by default, if it has a profile. */
@@ -87,7 +87,7 @@ function folderOf(given: Credentials, environment: NodeJS.ProcessEnv): string | 
 
 function inFolder(folder: string, party: string | undefined): Places {
   if (!existsSync(folder)) {
-    throw misconfigured("folder", "there is no such folder; it should have your certificate, its key and ca.crt", folder);
+    throw misconfigured("folder", "the folder does not exist: specify one that contains your certificate, its key and ca.crt", folder);
   }
   const profile = profileIn(folder);
   // A profile or a working directory of `holdfast init` keeps them apart; what a trustee hands out lies side by side.
@@ -102,11 +102,11 @@ function inFolder(folder: string, party: string | undefined): Places {
   const name = party ?? profile?.name ?? (names.length === 1 ? names[0] : undefined);
   const key = name !== undefined && names.includes(name) ? keyOf(name) : undefined;
   if (key === undefined) {
-    const there = names.length ? `there are ${names.join(", ")}` : "there is none: a certificate NAME.crt lies beside its key NAME.key";
+    const there = names.length ? `available: ${names.join(", ")}` : "expected a certificate NAME.crt with its key NAME.key";
     const detail =
       name === undefined && names.length
-        ? "say whose certificate to use, with `party` or HOLDFAST_PARTY"
-        : `no certificate${name === undefined ? "" : ` of ${name}`} here`;
+        ? "choose a certificate with `party` or HOLDFAST_PARTY"
+        : `no certificate${name === undefined ? "" : ` for ${name}`} in this folder`;
     throw misconfigured("party", `${detail}; ${there}`, clients);
   }
   return { cert: join(clients, `${name}.crt`), key, ca };
@@ -118,13 +118,13 @@ function placesOf(given: Credentials, environment: NodeJS.ProcessEnv): Places {
   const key = placeOf(given, "key") ?? (alone ? environment.HOLDFAST_KEY : undefined);
   const ca = placeOf(given, "ca") ?? (alone ? environment.HOLDFAST_CA : undefined);
   if (cert && key) return { cert, key, ca };
-  if (cert || key) throw misconfigured("pair", "a certificate and its key go together: give both `cert` and `key`");
+  if (cert || key) throw misconfigured("pair", "the certificate or its key is missing: set both `cert` and `key`");
   const folder = folderOf(given, environment);
   if (!folder) {
     throw misconfigured(
       "certificate",
-      "say who calls: give `cert`, `key` and `ca`, the three files that the trustee issued, or a `folder` that has them, " +
-        "as `holdfast enrol` makes; or set HOLDFAST_CERT, HOLDFAST_KEY and HOLDFAST_CA, or HOLDFAST_DIR",
+      "no client certificate: set `cert`, `key` and `ca` to the files that the trustee issued, or set `folder` to their folder, " +
+        "such as the one from `holdfast enrol`; or set HOLDFAST_CERT, HOLDFAST_KEY and HOLDFAST_CA, or HOLDFAST_DIR",
     );
   }
   const found = inFolder(folder, given.party ?? environment.HOLDFAST_PARTY);
@@ -138,7 +138,7 @@ function urlOf(server: string): URL {
   } catch {
     // Told below.
   }
-  throw misconfigured("server", "a server's URL begins with https://, as https://holdfast.example:8443", server);
+  throw misconfigured("server", "the server's URL must begin with https://, as in https://holdfast.example:8443", server);
 }
 
 function textOf(path: string): string {
@@ -182,7 +182,7 @@ export class Files {
     }
     this.#folder = folder;
     if (!this.#folder || serverIn(this.#folder) === undefined) {
-      throw misconfigured("server", "say where the server is: give `server`, as https://holdfast.example:8443, or set HOLDFAST_SERVER");
+      throw misconfigured("server", "no server address: set `server` or HOLDFAST_SERVER to a URL such as https://holdfast.example:8443");
     }
     this.lookForServer();
   }
@@ -190,7 +190,7 @@ export class Files {
   logKey(): string {
     const text = this.#logKey && textOf(this.#logKey).trim();
     if (text) return text;
-    throw misconfigured("folder", "the log's key cannot be read; it is keys/log.vkey in the `folder` that `holdfast enrol` made", this.#logKey);
+    throw misconfigured("folder", "the log's key cannot be read: expected keys/log.vkey in the `folder` from `holdfast enrol`", this.#logKey);
   }
 
   /** One that starts anew may have another port. Answers whether it is elsewhere now. */
@@ -211,9 +211,9 @@ export class Files {
     try {
       belongs = new X509Certificate(identity.cert).checkPrivateKey(createPrivateKey(identity.key));
     } catch (cause) {
-      throw misconfigured("certificate", "certificate or key cannot be read; both are PEM files without a passphrase", this.#name(cert), cause);
+      throw misconfigured("certificate", "the certificate or key cannot be read: both must be PEM, without a passphrase", this.#name(cert), cause);
     }
-    if (!belongs) throw misconfigured("pair", "this certificate is not of the key that was given with it", this.#name(cert));
+    if (!belongs) throw misconfigured("pair", "the certificate does not match the private key", this.#name(cert));
     this.#state = state;
     return identity;
   }
@@ -237,9 +237,9 @@ export class Files {
     try {
       text = readFileSync(place, "utf8");
     } catch (cause) {
-      throw misconfigured("file", `the file of \`${option}\` cannot be read`, place, cause);
+      throw misconfigured("file", `the \`${option}\` file cannot be read`, place, cause);
     }
-    if (!isPem(text)) throw misconfigured("file", `the file of \`${option}\` is no PEM file: it has no line -----BEGIN …-----`, place);
+    if (!isPem(text)) throw misconfigured("file", `the \`${option}\` file is not in PEM format: it has no -----BEGIN …----- line`, place);
     return text;
   }
 }

@@ -52,7 +52,7 @@ export interface Archive extends Pick<FileEvidence, "receipt" | "salt"> {
 const ZIP_END = { signature: Buffer.from("PK\x05\x06", "latin1"), bytes: 22 };
 
 function truncated(cause?: unknown): Unavailable {
-  const detail = "the download broke off, so discard what came: the connection failed, or the file may no longer be read";
+  const detail = "the download is incomplete: the connection failed, or access to the file ended. Discard the data";
   return new Unavailable({ status: 0, code: "client.truncated", detail }, { cause });
 }
 
@@ -62,7 +62,7 @@ export function rangeHeaders({ range, ifRange }: DownloadOptions): Record<string
     const { start, end = start } = range;
     if (!Number.isSafeInteger(start) || !Number.isSafeInteger(end) || start < 0 || end < start) {
       // The server would ignore it and send the whole file.
-      throw new Invalid({ status: 0, code: "client.range", detail: "a range is { start, end } in whole bytes, with 0 <= start <= end" });
+      throw new Invalid({ status: 0, code: "client.range", detail: "a range must be { start, end } in whole bytes, with 0 <= start <= end" });
     }
   }
   return { Range: typeof range === "string" ? range : `bytes=${range.start}-${range.end ?? ""}`, ...(ifRange && { "If-Range": ifRange }) };
@@ -90,7 +90,7 @@ async function* checkedFile(pieces: AsyncIterable<Buffer>, length: number, sha25
   }
   if (received !== length) throw truncated();
   if (hash?.digest("hex") !== sha256) {
-    throw new Failed({ status: 0, code: "client.digest", detail: "the bytes that came do not have the file's SHA-256, so discard them" });
+    throw new Failed({ status: 0, code: "client.digest", detail: "the downloaded bytes do not match the file's SHA-256: discard them" });
   }
   if (last !== undefined) yield last;
 }

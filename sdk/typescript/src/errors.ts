@@ -59,13 +59,13 @@ export class Forged extends HoldfastError {}
 /** The error of the class that goes with its status, or with its code where the status says too little. */
 export function errorOf(problem: Problem): HoldfastError {
   if (problem.code === "request.path") {
-    const detail = "the server has nothing at this path: does `server` have one that should not be there, or is the server older than this client?";
+    const detail = "the server has no such route: check that `server` has no extra path, and that the server is not older than this client";
     return new Misconfigured({ ...problem, detail });
   }
   if (problem.code === "choice.use.unknown") return new Invalid(problem);
   if (problem.code === "client.answer" && (problem.status === 404 || problem.status < 400)) {
     // It says nothing of what is held, or was done.
-    return new Misconfigured({ ...problem, detail: `${problem.detail}: is \`server\` the address of Holdfast?` });
+    return new Misconfigured({ ...problem, detail: `${problem.detail}: check that \`server\` is the address of Holdfast` });
   }
   switch (problem.status) {
     case 401:
@@ -91,5 +91,5 @@ export function errorOf(problem: Problem): HoldfastError {
 
 /** Of an answer that Holdfast never gives, such as the page on which a proxy asks people to sign in. */
 export function noAnswer(status: number): HoldfastError {
-  return errorOf({ status, code: "client.answer", detail: `something before Holdfast answered with status ${status}, and not as Holdfast does` });
+  return errorOf({ status, code: "client.answer", detail: `the response (status ${status}) is not from Holdfast, and may be from a proxy` });
 }

@@ -15,15 +15,15 @@ function invalid(where: string, what: string, row?: number): Invalid {
 
 /** Why JSON would have another value than was given; undefined: it has the same. `made`: what toJSON answered. */
 function whyChanged(given: unknown, made: unknown): string | undefined {
-  const removed = "which JSON cannot write: give null to remove what is held";
+  const removed = "which JSON cannot represent: use null to remove the stored value";
   if (made === null && given !== null) return `this is ${given instanceof Date ? "an invalid date" : "a value"}, ${removed}`;
   if (typeof made === "string" && HALF_CHARACTER.test(made)) {
-    return "this text has half a character, such as an emoji that was cut; Array.from(text) has whole ones";
+    return "the string has an unpaired surrogate, such as half of an emoji: use Array.from(text) to split it into whole characters";
   }
   if (typeof made !== "number" || Number.isSafeInteger(made)) return undefined;
   if (!Number.isFinite(made)) return `this is ${made}, ${removed}`;
   if (!Number.isInteger(made) || Math.abs(made) >= BEYOND_INTEGERS) return undefined;
-  return "JavaScript rounds whole numbers as large as this one: give it as a text of digits, or as a BigInt";
+  return "JavaScript rounds integers this large: pass it as a string of digits or a BigInt";
 }
 
 /** As JSON.stringify, but throws `Invalid` for a value that would not come out as it went in, and writes a BigInt's digits. */
@@ -42,17 +42,17 @@ function writeWithCare(value: object, row?: number): string {
 /** A record's fields as a plain object. Throws `Invalid` where JSON would have an empty object, which would replace what is held. */
 export function recordFields(given: unknown, row?: number): Record<string, unknown> {
   const { then, toJSON } = (given ?? {}) as { then?: unknown; toJSON?: unknown };
-  if (typeof then === "function") throw invalid("", "this is a promise of a record: await it", row);
-  if (given === undefined || given === null) throw invalid("", "the record is missing: give an object with a member for each field", row);
+  if (typeof then === "function") throw invalid("", "the record is a promise: await it", row);
+  if (given === undefined || given === null) throw invalid("", "the record is missing: pass an object with a property for each field", row);
   const record: unknown = typeof toJSON === "function" ? toJSON.call(given, "") : given;
   if (typeof record !== "object" || record === null || Symbol.iterator in record) {
-    throw invalid("", `give an object with a member for each field${record instanceof Map ? ": Object.fromEntries(map)" : ""}`, row);
+    throw invalid("", `expected an object with a property for each field${record instanceof Map ? ": Object.fromEntries(map)" : ""}`, row);
   }
   const fields = fieldsOf(record);
-  if (fields === undefined) throw invalid("", "this object has no properties or getters: give one with a member for each field", row);
+  if (fields === undefined) throw invalid("", "this object has no properties or getters: pass one with a property for each field", row);
   for (const name in fields) {
     const kind = typeof fields[name];
-    if (kind === "function" || kind === "symbol") throw invalid(name, `this is a ${kind}, which JSON would leave out: give a value`, row);
+    if (kind === "function" || kind === "symbol") throw invalid(name, `this is a ${kind}, which JSON would omit: pass a value`, row);
   }
   return fields;
 }
@@ -75,7 +75,7 @@ export function selectionText(values: unknown): string {
   const fields = recordFields(values);
   const text = recordText(fields);
   const missing = Object.keys(fields).find((name) => fields[name] === undefined);
-  if (missing !== undefined) throw invalid(missing, "this is undefined: give a value, or leave the field out");
+  if (missing !== undefined) throw invalid(missing, "this is undefined: pass a value, or omit the field");
   return text;
 }
 
@@ -99,11 +99,11 @@ export function idText(id: string): string {
 /** Why this names nobody and nothing; undefined: it may. */
 export function whyNoText(name: string, value: unknown): string | undefined {
   if (value === "") return `the ${name} is empty`;
-  if (value === undefined || value === null) return `the ${name} is ${String(value)}, not a text`;
+  if (value === undefined || value === null) return `the ${name} is ${String(value)}, not a string`;
   if (value instanceof Promise) return `the ${name} is a promise: await it`;
-  if (typeof value === "object") return `the ${name} is an object, not a text: give String(id)`;
-  if (typeof value !== "string") return `the ${name} is a ${typeof value}, not a text: give String(id)`;
-  return HALF_CHARACTER.test(value) ? `the ${name} has half a character, such as an emoji that was cut` : undefined;
+  if (typeof value === "object") return `the ${name} is an object, not a string: pass String(id)`;
+  if (typeof value !== "string") return `the ${name} is a ${typeof value}, not a string: pass String(id)`;
+  return HALF_CHARACTER.test(value) ? `the ${name} has an unpaired surrogate, such as half of an emoji` : undefined;
 }
 
 export function requireText(name: string, value: unknown): asserts value is string {

@@ -27,6 +27,6 @@ export function requireOptions(kind: keyof typeof OPTIONS, given: object): void 
   const name = Object.keys(given).find((each) => !known.includes(each));
   if (name === undefined) return;
   const meant = known.find((each) => each.toLowerCase() === name.replace(/[_-]/g, "").toLowerCase());
-  const detail = `there is no option ${name}; ${meant ? `it is called ${meant}` : `this call takes ${known.join(", ")}`}`;
+  const detail = `there is no option ${name}; ${meant ? `use ${meant}` : `this call takes ${known.join(", ")}`}`;
   throw new Invalid({ status: 0, code: "client.option", detail });
 }

@@ -98,7 +98,7 @@ export class Route {
     this.#proxy = given ? proxyOf(given.trim()) : undefined;
     if (given && !this.#proxy && !this.#variable) {
       // The URL may hold a password, so it is not repeated.
-      const detail = "`proxy` is a URL such as http://proxy.example:3128, or null; percent-encode its password";
+      const detail = "`proxy` must be a URL such as http://proxy.example:3128, or null; percent-encode its password";
       throw new Misconfigured({ status: 0, code: "client.proxy", detail });
     }
     this.#noProxy = environment.no_proxy || environment.NO_PROXY || "";
@@ -111,9 +111,9 @@ export class Route {
       this.note = "";
       return secure();
     }
-    const advice = `list ${host} in NO_PROXY to use no proxy`;
+    const advice = `list ${host} in NO_PROXY to connect directly`;
     if (!this.#proxy) {
-      this.note = ` The proxy in ${this.#variable} was not used, since it is no http:// URL: correct it, or ${advice}.`;
+      this.note = ` The proxy in ${this.#variable} was not used, because it is not an http:// URL: correct it, or ${advice}.`;
       return secure();
     }
     if (performance.now() < this.#directUntil) {
@@ -137,7 +137,7 @@ export class Route {
     } catch (error) {
       tunnel?.destroy();
       if (!this.#variable) {
-        throw tunnel ? error : noTunnel(`the proxy ${name} opened no tunnel to ${target} (${reasonOf(error)}): correct \`proxy\`, or ${advice}`, error);
+        throw tunnel ? error : noTunnel(`the proxy ${name} did not open a tunnel to ${target} (${reasonOf(error)}): correct \`proxy\`, or ${advice}`, error);
       }
       // A proxy that inspects TLS fails in the handshake. No request was sent yet.
       this.note = ` The proxy ${name} in ${this.#variable} failed (${reasonOf(error)}), so the connection was direct: correct it, or ${advice}.`;

@@ -21,7 +21,7 @@ const unsent = new WeakMap<object, Opened>();
 /** A text is one too, of its letters. */
 export function requireSeveral(what: string, given: unknown): void {
   if (typeof given === "object" && given !== null && (Symbol.asyncIterator in given || Symbol.iterator in given)) return;
-  throw new Invalid({ status: 0, code: "client.list", detail: `give a list of ${what}, or a generator or stream of them` });
+  throw new Invalid({ status: 0, code: "client.list", detail: `expected a list of ${what}, or a generator or stream of them` });
 }
 
 /** `spent` is the iterator from which an earlier try took rows. */
@@ -46,7 +46,7 @@ function isRepeated(line: string, first: string[], index: number): boolean {
 
 function notRepeated(): Unavailable {
   const detail =
-    "the import was interrupted, and its source did not give the same rows again; some may have been deposited. Import all rows again: " +
+    "the import was interrupted, and its source did not yield the same rows again; some may have been deposited. Import all rows again: " +
     "an array, or a function that opens the source each time, can be retried";
   return new Unavailable({ status: 0, code: "client.connection", detail });
 }

@@ -31,7 +31,7 @@ export interface Ticket extends Required<TicketRequest> {
 
 /** Of a ticket that will never open: the error that a read by it would get. */
 export function neverOpens(number: number, ticket: Ticket | undefined): Refused {
-  if (!ticket) return new Refused({ status: 0, code: "ticket.unknown", detail: `nobody asked for ticket ${number}, or it ended long ago` });
-  const how = ticket.state === "refused" ? `was refused at ${ticket.until}: ${ticket.reason}` : `ended at ${ticket.until}; ask for another`;
+  if (!ticket) return new Refused({ status: 0, code: "ticket.unknown", detail: `ticket ${number} does not exist, or ended long ago` });
+  const how = ticket.state === "refused" ? `was refused at ${ticket.until}: ${ticket.reason}` : `ended at ${ticket.until}; request a new one`;
   return new Refused({ status: 0, code: `ticket.${ticket.state}`, detail: `ticket ${number} ${how}`, where: ticket.flow });
 }

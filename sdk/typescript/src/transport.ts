@@ -92,21 +92,21 @@ function connectionError(error: NodeJS.ErrnoException & { reason?: string }, ser
   if (error instanceof HoldfastError) return error;
   const code = error.code ?? "";
   if (/ALERT/.test(code)) {
-    const detail = `the server does not take this certificate (${error.reason ?? code}): ask the trustee for a new one${note && `.${note}`}`;
+    const detail = `the server rejected this certificate (${error.reason ?? code}): ask the trustee for a new one${note && `.${note}`}`;
     return new Unauthenticated({ status: 0, code: "client.certificate", detail }, { cause: error });
   }
   if (/CERT|ISSUER|SELF_SIGNED|ALTNAME/.test(code)) {
     const detail = hasAuthority
-      ? `${server.origin} is not known by \`ca\` (${error.message}): is this the right server, and the ca.crt that its trustee issues now?${note}`
-      : `nothing says by which authority to know ${server.origin} (${error.message}): give \`ca\`, the ca.crt that its trustee handed out${note && `.${note}`}`;
+      ? `the certificate of ${server.origin} cannot be verified with \`ca\` (${error.message}): check the address, and that \`ca\` is the trustee's current ca.crt${note && `.${note}`}`
+      : `the certificate of ${server.origin} cannot be verified (${error.message}): set \`ca\` to the ca.crt that its trustee issued${note && `.${note}`}`;
     return new Misconfigured({ status: 0, code: "client.authority", detail }, { cause: error });
   }
   if (code === "UND_ERR_INVALID_ARG") {
-    return new Invalid({ status: 0, code: "client.header", detail: `this cannot be sent: ${error.message}` }, { cause: error });
+    return new Invalid({ status: 0, code: "client.header", detail: `the request cannot be sent: ${error.message}` }, { cause: error });
   }
   // Nobody took the connection: the request was certainly not carried out.
   const kind = code === "ECONNREFUSED" ? "refused" : "connection";
-  return unavailable(kind, `no answer from ${server.origin} (${code || error.message}): does the server run, and is this its address?${note}`, error);
+  return unavailable(kind, `no response from ${server.origin} (${code || error.message}): check that the server is running at this address${note && `.${note}`}`, error);
 }
 
 function headersOf(call: Call, options: CallOptions): Record<string, string> {
@@ -133,7 +133,7 @@ function errorIn(answer: Answer): HoldfastError {
   } catch {
     // No problem document: told below.
   }
-  return errorOf({ ...common, code: "client.answer", detail: `something before Holdfast answered with status ${answer.status}` });
+  return errorOf({ ...common, code: "client.answer", detail: `a proxy or another server responded with status ${answer.status}` });
 }
 
 /** How long to wait before this is tried again; undefined: trying again is of no use. */
@@ -259,7 +259,7 @@ export class Transport {
 
   #sendOnce(call: Call, options: CallOptions): Promise<Answer> {
     const { server } = this.#files;
-    if (server === undefined) throw unavailable("refused", "the server of `folder` is not up: start it, or give the `server` that you mean");
+    if (server === undefined) throw unavailable("refused", "the server in `folder` is not running: start it, or set `server`");
     const pool = (this.#pool ??= this.#connect(server));
     const hasAuthority = this.#identity.ca !== undefined;
     const streams = typeof call.body === "function";
@@ -292,7 +292,7 @@ export class Transport {
       };
       const cancel = () => end(signal?.reason as Error);
       const route = this.#route;
-      const late = () => end(unavailable("timeout", `no answer within ${timeoutMs} ms: \`timeoutMs\` sets how long to wait${route.note && `.${route.note}`}`));
+      const late = () => end(unavailable("timeout", `no response within ${timeoutMs} ms: \`timeoutMs\` sets how long to wait${route.note && `.${route.note}`}`));
       const timer = streams ? undefined : setTimeout(late, timeoutMs);
       signal?.addEventListener("abort", cancel);
       pool.dispatch(

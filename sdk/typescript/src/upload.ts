@@ -75,9 +75,9 @@ export class UploadBody {
   constructor(source: FileSource, options: FileLabels & StreamOptions) {
     const isSource =
       typeof source === "object" && source !== null && (types.isUint8Array(source) || isBlob(source) || Symbol.asyncIterator in source);
-    if (!isSource) throw invalid("give a Buffer, a Blob, a stream or an async iterable of bytes; for a path, give createReadStream(path)");
+    if (!isSource) throw invalid("expected a Buffer, a Blob, a stream or an async iterable of bytes; for a path, pass createReadStream(path)");
     if (used.has(source) || (source instanceof Readable && (source.readableEnded || (source.destroyed && !source.errored)))) {
-      throw invalid("this stream has been read or closed already: open the file again");
+      throw invalid("this stream has already been read or closed: open the file again");
     }
     // An error before the first read, such as a missing file, would end the process. The first read throws it instead.
     if (source instanceof Readable) source.on("error", () => undefined);
@@ -134,7 +134,7 @@ export class UploadBody {
     if ("next" in source || "getReader" in source || source instanceof Readable) used.add(source);
     const chunks = types.isUint8Array(source) ? [source] : source instanceof Readable ? source.iterator({ destroyOnReturn: false }) : source;
     for await (const chunk of chunks as AsyncIterable<unknown>) {
-      if (!types.isUint8Array(chunk)) throw invalid("the source must give bytes, not text: open it without an encoding");
+      if (!types.isUint8Array(chunk)) throw invalid("the source must yield bytes, not text: open it without an encoding");
       for (let at = 0; at < chunk.length; at += PIECE_BYTES) yield chunk.subarray(at, at + PIECE_BYTES);
     }
   }

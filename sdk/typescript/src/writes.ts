@@ -49,8 +49,8 @@ export function preconditionOf(given: Conditions): { match?: string; noneMatch?:
   if ("ifVersion" in given && given.ifVersion === undefined) {
     // It would look like a guard, and guard nothing.
     const detail =
-      "this release has no version, since its flow gives more than the one record: change fields with `patch`, or read the record by " +
-      "a flow that gives it alone";
+      "this release has no version, because its flow gives more than one record: change fields with `patch`, or read the record through " +
+      "a flow that gives only that record";
     throw new Invalid({ status: 0, code: "client.version", detail });
   }
   return {
@@ -79,7 +79,7 @@ function writeText(write: UntypedWrite): string {
 
 export function writesText(writes: readonly UntypedWrite[]): string {
   if (!Array.isArray(writes) || !writes.every((write) => typeof write === "object" && write !== null)) {
-    throw new Invalid({ status: 0, code: "client.value", detail: 'give an array of writes, such as [{ op: "put", collection, key, fields }]' });
+    throw new Invalid({ status: 0, code: "client.value", detail: 'expected an array of writes, such as [{ op: "put", collection, key, fields }]' });
   }
   return `{"writes":[${writes.map(writeText).join(",")}]}`;
 }

@@ -48,7 +48,7 @@ PIECE_WAIT_S = 0.02
 EXACT_FLOATS = 2 ** 53
 #: Only a float or json field takes a number this large, so it cannot be stored as a rounded integer.
 BEYOND_INTEGERS = 2 ** 63
-NOT_FINITE = "this number is infinite or none (NaN): give None to remove what is held"
+NOT_FINITE = "the number is infinite or NaN: use None to remove the stored value"
 
 
 @dataclass(frozen=True)
@@ -167,7 +167,7 @@ def _fields(record: Record) -> Dict[str, Any]:
         return record
     found = {name: record[name] for name in record.keys()}
     if not found and isinstance(record, dict) and any(not name.startswith("_") for name in getattr(record, "__dict__", ())):
-        raise ValueError("this dict has attributes and no items: give vars(record)")
+        raise ValueError("this dict has attributes and no items: pass vars(record)")
     return found
 
 
@@ -177,7 +177,7 @@ def _plain(value: object) -> Union[str, float, Dict[Any, Any]]:
         return _fields(value)
     if isinstance(value, datetime.datetime):
         if value.tzinfo is None:
-            raise TypeError("a time without a time zone could mean several: give it a tzinfo")
+            raise TypeError("a time without a time zone is ambiguous: set its tzinfo")
         return value.isoformat()
     if isinstance(value, datetime.date):
         return value.isoformat()
@@ -188,9 +188,9 @@ def _plain(value: object) -> Union[str, float, Dict[Any, Any]]:
     if isinstance(value, (decimal.Decimal, uuid.UUID)):
         return format(value, "f") if isinstance(value, decimal.Decimal) else str(value)
     if isinstance(value, (bytes, bytearray, memoryview)):  # Which of the two is meant only the agreement says.
-        raise TypeError("bytes have no form in JSON: give value.decode() to a field of type text, and "
-                        "base64.b64encode(value).decode() to one of type bytes")
-    raise TypeError(f"{type(value).__name__} has no form in JSON")
+        raise TypeError("JSON cannot represent bytes: pass value.decode() for a field of type text, and "
+                        "base64.b64encode(value).decode() for one of type bytes")
+    raise TypeError(f"JSON cannot represent a value of type {type(value).__name__}")
 
 
 def _moment(value: Union[datetime.datetime, str, None]) -> object:
@@ -200,13 +200,13 @@ def _moment(value: Union[datetime.datetime, str, None]) -> object:
 def _json(record: Record) -> bytes:
     found = _fields(record)
     if any(isinstance(value, float) and EXACT_FLOATS <= abs(value) < BEYOND_INTEGERS for value in found.values()):
-        raise ValueError("a float rounds whole numbers as large as this one: give it as an int, a Decimal or a text of digits")
+        raise ValueError("a float rounds integers this large: pass it as an int, a Decimal or a string of digits")
     return json.dumps(found, default=_plain, ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode()
 
 
 def _why_not(error: Exception) -> str:
     if isinstance(error, UnicodeEncodeError):
-        return "this text has half a character, a surrogate, which UTF-8 cannot write"
+        return "the string has an unpaired surrogate, which UTF-8 cannot encode"
     if "not JSON compliant" in str(error):
         return NOT_FINITE
     return str(error)
@@ -216,7 +216,7 @@ def _record_json(record: object, row: Optional[int] = None) -> bytes:
     """Fields as JSON; says which cannot be written. `row`: of many, counted from 1."""
     if not isinstance(record, Mapping):
         found = "the record is missing" if record is None else f"this is {_kind(record)}"
-        raise Invalid(0, "client.value", f"{'' if row is None else f'row {row}: '}{found}: give a dict with a member for each field")
+        raise Invalid(0, "client.value", f"{'' if row is None else f'row {row}: '}{found}: pass a dict with a key for each field")
     try:
         return _json(record)
     except (TypeError, ValueError) as error:
@@ -236,7 +236,7 @@ def _record_json(record: object, row: Optional[int] = None) -> bytes:
 def _require_several(what: str, given: object, one: Tuple[type, ...]) -> None:
     """`one`: what can be iterated over too, a text by its letters and a record by its names."""
     if isinstance(given, one) or not hasattr(given, "__iter__"):
-        raise Invalid(0, "client.list", f"give a list of {what}, or a generator of them")
+        raise Invalid(0, "client.list", f"expected a list of {what}, or a generator of them")
 
 
 def _kind(value: object) -> str:
@@ -247,7 +247,7 @@ def _kind(value: object) -> str:
 
 def _why_no_text(name: str, value: object) -> Optional[str]:
     if not isinstance(value, str):
-        return f"the {name} is {_kind(value)}, not a text" + ("" if value is None else ": give str(id)")
+        return f"the {name} is {_kind(value)}, not a string" + ("" if value is None else ": pass str(id)")
     return None if value else f"the {name} is empty"
 
 
@@ -321,7 +321,7 @@ def _json_of(members: Record, **records: object) -> bytes:
 
 def _write_json(write: object) -> bytes:
     if not isinstance(write, Write):
-        raise Invalid(0, "client.value", f'this is {_kind(write)}: give a list of writes, such as [Write("put", collection, key, fields)]')
+        raise Invalid(0, "client.value", f'this is {_kind(write)}: pass a list of writes, such as [Write("put", collection, key, fields)]')
     why = _why_no_text("collection", write.collection) or (None if write.key is None else _why_no_text("key", write.key))
     if why:
         raise Invalid(0, "client.path", why)
@@ -436,7 +436,7 @@ class Holdfast:
                 answer = self._send(Call("POST", path, dict(NDJSON_TYPE), b"".join(left), partly=True))
                 lines = answer.body.split(b"\n")[:-1]
                 if not lines:
-                    raise Failed(500, "client.answer", "the server answered no line")
+                    raise Failed(500, "client.answer", "the server's response to the batch has no lines")
                 yield from map(_batch_line, left, lines)
                 left = left[len(lines):]  # Of an answer that broke off, the others are asked for again.
 
@@ -588,7 +588,7 @@ class Holdfast:
                 return found
             left = end - time.monotonic()
             if left <= 0:
-                raise Refused(0, "ticket.waits", f"ticket {ticket} waits for '{found.approver}' to approve it")
+                raise Refused(0, "ticket.waits", f"ticket {ticket} is waiting for approval by '{found.approver}'")
             time.sleep(min(TICKET_LOOK_S, left))
 
     def end_ticket(self, ticket: int) -> None:
@@ -836,7 +836,7 @@ class Holdfast:
         """
         index = of if isinstance(of, int) else of.receipt
         if index is None:
-            raise Invalid(0, "client.receipt", "this has no receipt: nothing was changed by it")
+            raise Invalid(0, "client.receipt", "this result has no receipt, because the call changed nothing")
         salt, body = (of.salt, of.body) if isinstance(of, (Release, BatchLine, Download, FileLink)) else (None, None)
         entry, proof = (self._send(Call("GET", f"/v1/{kind}/{index}")) for kind in ("entries", "receipts"))
         part = None

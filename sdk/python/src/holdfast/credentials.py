@@ -30,7 +30,7 @@ def _place(option: str, given: Optional[Place]) -> Optional[str]:
     # Other bytes may be a key in DER, which no error may repeat as a path.
     if isinstance(given, (str, os.PathLike)) or (isinstance(given, bytes) and b"-----BEGIN " in given):
         return os.fsdecode(given)
-    _misconfigured("file", f"`{option}` is a path" + ("" if option == "folder" else ", or a PEM text"))
+    _misconfigured("file", f"`{option}` must be a path" + ("" if option == "folder" else ", or PEM text"))
 
 
 class _Profile(NamedTuple):
@@ -48,7 +48,7 @@ def _profile_in(folder: pathlib.Path) -> Optional[_Profile]:
     except (FileNotFoundError, NotADirectoryError):
         return None
     except OSError as cause:
-        _misconfigured("file", "this file cannot be read; run as the user who enrolled", path, cause)
+        _misconfigured("file", "this file cannot be read: run as the user who enrolled", path, cause)
     if not (folder / "clients").is_dir():
         return None
     try:
@@ -58,7 +58,7 @@ def _profile_in(folder: pathlib.Path) -> Optional[_Profile]:
             return profile
     except (ValueError, LookupError, TypeError):
         pass  # Reported below.
-    _misconfigured("folder", "this profile is damaged: expected a JSON object with the texts `name` and `server`", path)
+    _misconfigured("folder", "this profile is damaged: expected a JSON object with the strings `name` and `server`", path)
 
 
 def _user_profile(environment: Mapping[str, str]) -> Optional[str]:
@@ -78,7 +78,7 @@ def _key_of(clients: pathlib.Path, name: str) -> Optional[pathlib.Path]:
 
 def _in_folder(folder: pathlib.Path, party: Optional[str]) -> Tuple[str, str, Optional[str]]:
     if not folder.is_dir():
-        _misconfigured("folder", "there is no such folder; it should have your certificate, its key and ca.crt", folder)
+        _misconfigured("folder", "the folder does not exist: specify one that contains your certificate, its key and ca.crt", folder)
     profile = _profile_in(folder)
     # A profile or a working directory of `holdfast init` keeps them apart; what a trustee hands out lies side by side.
     clients = folder / "clients" if (folder / "clients").is_dir() else folder
@@ -87,10 +87,10 @@ def _in_folder(folder: pathlib.Path, party: Optional[str]) -> Tuple[str, str, Op
                    if _key_of(clients, file.stem) and (clients != folder or file.stem not in ("ca", "server")))
     name = party or (profile.name if profile else names[0] if len(names) == 1 else None)
     if name is None and names:
-        _misconfigured("party", "say whose certificate to use, with `party` or HOLDFAST_PARTY; there are " + ", ".join(names), clients)
+        _misconfigured("party", "choose a certificate with `party` or HOLDFAST_PARTY; available: " + ", ".join(names), clients)
     if name is None or name not in names:
-        there = "there are " + ", ".join(names) if names else "there is none: a certificate NAME.crt lies beside its key NAME.key"
-        _misconfigured("party", f"no certificate{' of ' + name if name else ''} here; {there}", clients)
+        there = "available: " + ", ".join(names) if names else "expected a certificate NAME.crt with its key NAME.key"
+        _misconfigured("party", f"no certificate{' for ' + name if name else ''} in this folder; {there}", clients)
     return str(clients / f"{name}.crt"), str(_key_of(clients, name)), str(authorities[0]) if authorities else None
 
 
@@ -101,7 +101,7 @@ def _url(server: str) -> urllib.parse.SplitResult:
             return url
     except ValueError:
         pass  # Told below.
-    _misconfigured("server", "a server's URL begins with https://, as https://holdfast.example:8443", server)
+    _misconfigured("server", "the server's URL must begin with https://, as in https://holdfast.example:8443", server)
 
 
 def _text(path: pathlib.Path) -> str:
@@ -138,15 +138,16 @@ class Files:
             ca = ca or environment.get("HOLDFAST_CA")
             folder = environment.get("HOLDFAST_DIR") or (None if cert or key else _user_profile(environment))
         if bool(cert) != bool(key):
-            _misconfigured("pair", "a certificate and its key go together: give both `cert` and `key`")
+            _misconfigured("pair", "the certificate or its key is missing: set both `cert` and `key`")
         if cert and key:
             self._places = (cert, key, ca)
         elif folder:
             found = _in_folder(pathlib.Path(folder), party or environment.get("HOLDFAST_PARTY"))
             self._places = (found[0], found[1], ca or found[2])
         else:
-            _misconfigured("certificate", "say who calls: give `cert`, `key` and `ca`, the three files that the trustee issued, or a "
-                           "`folder` that has them, as `holdfast enrol` makes; or set HOLDFAST_CERT, HOLDFAST_KEY and HOLDFAST_CA, or HOLDFAST_DIR")
+            _misconfigured("certificate", "no client certificate: set `cert`, `key` and `ca` to the files that the trustee issued, or set "
+                           "`folder` to their folder, such as the one from `holdfast enrol`; "
+                           "or set HOLDFAST_CERT, HOLDFAST_KEY and HOLDFAST_CA, or HOLDFAST_DIR")
         self._log_key = pathlib.Path(folder, "keys/log.vkey") if folder else None
         self.has_authority = self._places[2] is not None
         #: None while the server of `folder` is not up and has no port yet.
@@ -159,7 +160,7 @@ class Files:
             self._folder = folder
             self.look_for_server()
         else:
-            _misconfigured("server", "say where the server is: give `server`, as https://holdfast.example:8443, or set HOLDFAST_SERVER")
+            _misconfigured("server", "no server address: set `server` or HOLDFAST_SERVER to a URL such as https://holdfast.example:8443")
         self._state: Optional[Tuple[object, ...]] = None
         self.context: ssl.SSLContext
         self.reload()
@@ -167,7 +168,7 @@ class Files:
     def log_key(self) -> str:
         text = _text(self._log_key).strip() if self._log_key else ""
         if not text:
-            _misconfigured("folder", "the log's key cannot be read; it is keys/log.vkey in the `folder` that `holdfast enrol` made", self._log_key)
+            _misconfigured("folder", "the log's key cannot be read: expected keys/log.vkey in the `folder` from `holdfast enrol`", self._log_key)
         return text
 
     def look_for_server(self) -> bool:
@@ -186,7 +187,7 @@ class Files:
             return False
         for option, place in (("cert", cert), ("key", key), ("ca", ca)):
             if place and not _is_pem(place) and not _is_pem(pathlib.Path(place).read_text(errors="replace")):
-                _misconfigured("file", f"the file of `{option}` is no PEM file: it has no line -----BEGIN …-----", place)
+                _misconfigured("file", f"the `{option}` file is not in PEM format: it has no -----BEGIN …----- line", place)
         try:
             if ca is None:
                 context = ssl.create_default_context()
@@ -198,8 +199,8 @@ class Files:
         except (ssl.SSLError, ValueError) as cause:
             where = None if _is_pem(cert) else cert
             if "MISMATCH" in str(cause):
-                _misconfigured("pair", "this certificate is not of the key that was given with it", where, cause)
-            _misconfigured("certificate", "certificate or key cannot be read; both are PEM files without a passphrase", where, cause)
+                _misconfigured("pair", "the certificate does not match the private key", where, cause)
+            _misconfigured("certificate", "the certificate or key cannot be read: both must be PEM, without a passphrase", where, cause)
         self.context = context
         self._state = state
         return True

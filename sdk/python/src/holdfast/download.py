@@ -136,14 +136,14 @@ def range_headers(wanted: Optional[Range], if_range: Optional[str]) -> Dict[str,
         start, end = wanted if isinstance(wanted, (tuple, list)) and len(wanted) == 2 else (-1, None)
         if type(start) is not int or start < 0 or not (end is None or (type(end) is int and end >= start)):
             # The server would ignore it and send the whole file.
-            raise Invalid(0, "client.range", "a range is (start, end) in whole bytes, with 0 <= start <= end, or (start, None)")
+            raise Invalid(0, "client.range", "a range must be (start, end) in whole bytes, with 0 <= start <= end, or (start, None)")
         wanted = f"bytes={start}-{'' if end is None else end}"
     return {"Range": wanted, **({"If-Range": if_range} if if_range else {})}
 
 
 def _truncated() -> Unavailable:
     return Unavailable(0, "client.truncated",
-                       "the download broke off, so discard what came: the connection failed, or the file may no longer be read")
+                       "the download is incomplete: the connection failed, or access to the file ended. Discard the data")
 
 
 def _pieces_of(body: OpenBody) -> Iterator[bytes]:
@@ -168,7 +168,7 @@ def _checked_file(pieces: Iterator[bytes], length: int, sha256: Optional[str]) -
     if received != length:  # http.client does not report this when it reads in pieces.
         raise _truncated()
     if sha256 is not None and digest.hexdigest() != sha256:
-        raise Failed(0, "client.digest", "the bytes that came do not have the file's SHA-256, so discard them")
+        raise Failed(0, "client.digest", "the downloaded bytes do not match the file's SHA-256: discard them")
     yield last
 
 

@@ -79,16 +79,16 @@ def error_of(status: int, code: str, detail: str, where: Optional[str] = None, t
     kind = _CLASSES.get(status, Failed if status >= 500 else Invalid)
     if code == "request.path":
         kind = Misconfigured
-        detail = ("the server has nothing at this path: does `server` have one that should not be there, or is the server older than "
-                  "this client?")
+        detail = ("the server has no such route: check that `server` has no extra path, and that the server is not older than "
+                  "this client")
     elif code == "choice.use.unknown":
         kind = Invalid
     elif code == "client.answer" and (status == 404 or status < 400):  # It says nothing of what is held, or was done.
         kind = Misconfigured
-        detail += ": is `server` the address of Holdfast?"
+        detail += ": check that `server` is the address of Holdfast"
     return kind(status, code, detail, where, traceparent, retry_after)
 
 
 def no_answer(status: int) -> HoldfastError:
     """Of an answer that Holdfast never gives, such as the page on which a proxy asks people to sign in."""
-    return error_of(status, "client.answer", f"something before Holdfast answered with status {status}, and not as Holdfast does")
+    return error_of(status, "client.answer", f"the response (status {status}) is not from Holdfast, and may be from a proxy")

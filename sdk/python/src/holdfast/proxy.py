@@ -109,7 +109,7 @@ class Route:
             given = str(proxy) if proxy and proxy != "none" else ""
         self._proxy = _proxy_url(given.strip()) if given else None
         if given and not self._proxy and not self._variable:  # The URL may hold a password, so it is not repeated.
-            raise Misconfigured(0, "client.proxy", "`proxy` is a URL such as http://proxy.example:3128, or None; percent-encode its password")
+            raise Misconfigured(0, "client.proxy", "`proxy` must be a URL such as http://proxy.example:3128, or None; percent-encode its password")
         self._no_proxy = environment.get("no_proxy") or environment.get("NO_PROXY") or ""
         self._direct_until = 0.0
         #: What an error adds about the proxy of the newest connection; empty if there was none.
@@ -129,9 +129,9 @@ class Route:
         if not (self._proxy or self._variable) or is_exempt(host, self._no_proxy):
             self.note = ""
             return direct()
-        advice = f"list {host} in NO_PROXY to use no proxy"
+        advice = f"list {host} in NO_PROXY to connect directly"
         if not self._proxy:
-            self.note = f" The proxy in {self._variable} was not used, since it is no http:// URL: correct it, or {advice}."
+            self.note = f" The proxy in {self._variable} was not used, because it is not an http:// URL: correct it, or {advice}."
             return direct()
         if time.monotonic() < self._direct_until:
             try:
@@ -146,7 +146,7 @@ class Route:
             try:
                 tunnel = _open_tunnel(self._proxy, target, timeout)
             except OSError as error:
-                raise _no_tunnel(f"the proxy {name} opened no tunnel to {target} ({error}): correct `proxy`, or {advice}", error) from error
+                raise _no_tunnel(f"the proxy {name} did not open a tunnel to {target} ({error}): correct `proxy`, or {advice}", error) from error
             return secure(tunnel)
         try:
             return secure(_open_tunnel(self._proxy, target, min(timeout / 2, TUNNEL_S)))

@@ -60,15 +60,15 @@ def _open_checkpoint(note: Note, log_key: str) -> Tuple[int, bytes]:
     """The size and root of a checkpoint (C2SP tlog-checkpoint) that bears the signature of `log_key`."""
     log = parse_key(log_key, LOG_KEY)
     if log is None:
-        raise Invalid(0, "client.log-key", "the log's public key is one line, as name+1a2b3c4d+AQOhB7…: give the text of log.vkey, whole, "
+        raise Invalid(0, "client.log-key", "invalid log key: pass the whole text of log.vkey, one line such as name+1a2b3c4d+AQOhB7…, "
                       "and not its path")
     signatures = signatures_by(log, note)
     if not signatures or not all(ed25519.verifies(log.material, note.text.encode(), one) for one in signatures):
-        raise _forged("signature", f"its checkpoint is not signed by the log {log.name}, or was changed since")
+        raise _forged("signature", f"the checkpoint is not signed by the log {log.name}, or was changed after signing")
     origin, size, root = (note.text.split("\n") + ["", ""])[:3]
     found = from_base64(root)
     if origin != log.name or not re.fullmatch(r"0|[1-9][0-9]{0,18}", size) or not found or len(found) != 32:
-        raise _forged("checkpoint", "its checkpoint is not one of this log")
+        raise _forged("checkpoint", "the checkpoint is malformed, or belongs to another log")
     return int(size), found
 
 
@@ -93,9 +93,9 @@ def _root_of(leaf: bytes, index: int, size: int, path: List[bytes]) -> Optional[
 def _check_digest(entry: Dict[str, Any], salt: str, body: str) -> None:
     """The digest covers salt and body joined, so a longer salt could take the beginning of the body."""
     if not re.fullmatch(r"[0-9a-fA-F]{32}", salt):
-        raise _forged("salt", "a salt is 16 bytes, written as 32 hex digits: give it as it came with the body")
+        raise _forged("salt", "the salt must be 32 hex digits (16 bytes): pass it as it was received with the body")
     if _digest(bytes.fromhex(salt), body.encode()) != entry.get("digest"):
-        raise _forged("digest", "the entry is about another answer: the body or the salt was changed")
+        raise _forged("digest", "the entry's digest does not match: the body or the salt was changed")
 
 
 def with_private(entry: Dict[str, Any], part: str) -> Dict[str, Any]:
@@ -122,12 +122,12 @@ def check_receipt(receipt: Receipt, log_key: str, witnesses: Optional[Witnesses]
     index = re.fullmatch(r"index (0|[1-9][0-9]{0,18})", lines[1]) if len(lines) > 1 else None
     path = [raw for raw in map(from_base64, lines[2:]) if raw and len(raw) == 32]
     if not blank or lines[0] != "c2sp.org/tlog-proof@v1" or not index or len(path) != len(lines) - 2:
-        raise _forged("proof", "its proof is not a whole tlog-proof")
+        raise _forged("proof", "the proof is not a complete tlog-proof")
     note = parse_note(checkpoint)
     size, root = _open_checkpoint(note, log_key)
     leaf = sha256(b"\0", receipt.entry.encode())
     if int(index[1]) != receipt.index or _root_of(leaf, receipt.index, size, path) != root:
-        raise _forged("entry", "this entry is not in the log at this place: it was changed, or belongs to another receipt")
+        raise _forged("entry", "the entry is not in the log at this index: it was changed, or belongs to another receipt")
     entry: Dict[str, Any] = json.loads(receipt.entry)
     if receipt.body is not None or receipt.salt is not None:
         _check_digest(entry, receipt.salt or "", receipt.body or "")
@@ -145,9 +145,9 @@ def check_notice(notice: Notice, log_key: str, witnesses: Optional[Witnesses] = 
     """
     entry = check_receipt(Receipt(notice.notice, notice.entry, notice.proof, private=notice.private), log_key, witnesses)
     if entry["kind"] != "erasure.done":
-        raise _forged("notice", "the entry of this notice records no erasure")
+        raise _forged("notice", "the notice's entry does not record an erasure")
     if "subject" not in entry:
-        raise _forged("private", "this notice lacks its private part, which alone proves the pseudonym")
+        raise _forged("private", "the notice lacks its private part, which is needed to prove the pseudonym")
     if entry["subject"] != notice.pseudonym:
         raise _forged("notice", "the entry records the erasure of another pseudonym")
     return entry

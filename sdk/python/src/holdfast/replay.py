@@ -52,5 +52,5 @@ def _is_repeated(line: bytes, first: List[bytes], index: int) -> bool:
 
 
 def _not_repeated() -> Unavailable:
-    return Unavailable(0, "client.connection", "the import was interrupted, and its source did not give the same rows again; some may have been "
+    return Unavailable(0, "client.connection", "the import was interrupted, and its source did not yield the same rows again; some may have been "
                        "deposited. Import all rows again: a list, or a function that opens the source each time, can be retried")

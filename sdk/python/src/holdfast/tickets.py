@@ -34,12 +34,12 @@ class Ticket:
 
 def require_ticket(ticket: object) -> None:
     if not isinstance(ticket, int) or isinstance(ticket, bool):
-        raise Invalid(0, "client.ticket", "give the ticket's number, as `ask_ticket` answered it")
+        raise Invalid(0, "client.ticket", "expected the ticket's number, as returned by `ask_ticket`")
 
 
 def never_opens(number: int, ticket: Optional[Ticket]) -> Refused:
     """Of a ticket that will never open: the error that a read by it would get."""
     if ticket is None:
-        return Refused(0, "ticket.unknown", f"nobody asked for ticket {number}, or it ended long ago")
-    how = f"was refused at {ticket.until}: {ticket.reason}" if ticket.state == "refused" else f"ended at {ticket.until}; ask for another"
+        return Refused(0, "ticket.unknown", f"ticket {number} does not exist, or ended long ago")
+    how = f"was refused at {ticket.until}: {ticket.reason}" if ticket.state == "refused" else f"ended at {ticket.until}; request a new one"
     return Refused(0, f"ticket.{ticket.state}", f"ticket {number} {how}", ticket.flow)

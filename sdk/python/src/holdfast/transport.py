@@ -139,7 +139,7 @@ def _error_in(answer: Answer) -> HoldfastError:
         where = problem.get("where")
         return error_of(answer.status, str(problem["code"]), str(problem.get("detail")), where and str(where), traceparent, seconds)
     except (ValueError, KeyError, AttributeError):
-        return error_of(answer.status, "client.answer", f"something before Holdfast answered with status {answer.status}",
+        return error_of(answer.status, "client.answer", f"a proxy or another server responded with status {answer.status}",
                         None, traceparent, seconds)
 
 
@@ -242,7 +242,7 @@ class Transport:
             timeout = max(timeout, STREAM_TIMEOUT_S)
         server = self._files.server
         if server is None:
-            raise Unavailable(0, "client.refused", "the server of `folder` is not up: start it, or give the `server` that you mean")
+            raise Unavailable(0, "client.refused", "the server in `folder` is not running: start it, or set `server`")
         connection = self._connect(server, timeout)
         try:
             answer, stays = self._exchange(connection, call, server.path.rstrip("/") + call.path)
@@ -251,7 +251,7 @@ class Transport:
             if isinstance(error, (OSError, http.client.HTTPException)):
                 raise self._with_proxy(self._connection_error(error, f"https://{server.netloc}", timeout)) from error
             if isinstance(error, ValueError):
-                raise Invalid(0, "client.header", f"this cannot be sent: {error}") from error
+                raise Invalid(0, "client.header", f"the request cannot be sent: {error}") from error
             raise
         if answer.stream:
             answer.stream.release = lambda reusable: self._release(connection, reusable)
@@ -301,25 +301,25 @@ class Transport:
 
     def _with_proxy(self, error: HoldfastError) -> HoldfastError:
         note = self._route.note
-        return type(error)(0, error.code, error.detail + ("" if error.detail.endswith("?") else ".") + note) if note else error
+        return type(error)(0, error.code, error.detail + "." + note) if note else error
 
     def _connection_error(self, error: Exception, origin: str, timeout: float) -> HoldfastError:
         """What Python says of a connection that failed, in words that help."""
         if isinstance(error, ssl.SSLCertVerificationError) and not self._files.has_authority:
-            return Misconfigured(0, "client.authority", f"nothing says by which authority to know {origin} ({error.verify_message}): give "
-                                 "`ca`, the ca.crt that its trustee handed out")
+            return Misconfigured(0, "client.authority", f"the certificate of {origin} cannot be verified ({error.verify_message}): set "
+                                 "`ca` to the ca.crt that its trustee issued")
         if isinstance(error, ssl.SSLCertVerificationError):
-            return Misconfigured(0, "client.authority", f"{origin} is not known by `ca` ({error.verify_message}): is this the right "
-                                 "server, and the ca.crt that its trustee issues now?")
+            return Misconfigured(0, "client.authority", f"the certificate of {origin} cannot be verified with `ca` ({error.verify_message}): "
+                                 "check the address, and that `ca` is the trustee's current ca.crt")
         if isinstance(error, ssl.SSLError) and "ALERT" in str(error):
-            return Unauthenticated(0, "client.certificate", f"the server does not take this certificate ({error.reason}): ask the "
+            return Unauthenticated(0, "client.certificate", f"the server rejected this certificate ({error.reason}): ask the "
                                    "trustee for a new one")
         if isinstance(error, TimeoutError) or "timed out" in str(error):
-            return Unavailable(0, "client.timeout", f"no answer within {timeout:g} s: `timeout` sets how long to wait")
+            return Unavailable(0, "client.timeout", f"no response within {timeout:g} s: `timeout` sets how long to wait")
         # Nobody took the connection: the request was certainly not carried out.
         kind = "refused" if isinstance(error, ConnectionRefusedError) else "connection"
-        return Unavailable(0, f"client.{kind}", f"no answer from {origin} ({error or type(error).__name__}): does the server run, and is "
-                           "this its address?")
+        return Unavailable(0, f"client.{kind}", f"no response from {origin} ({error or type(error).__name__}): check that the server is "
+                           "running at this address")
 
 
 def _watched(begin: Callable[[], Iterable[bytes]]) -> Iterator[bytes]:

@@ -51,11 +51,11 @@ class UploadBody:
         if isinstance(source, BYTES):
             own_size = memoryview(source).nbytes
         elif isinstance(source, io.TextIOBase):
-            raise _invalid("the source must give bytes, not text: open it with mode 'rb'")
+            raise _invalid("the source must yield bytes, not text: open it with mode 'rb'")
         elif not hasattr(source, "read") and not hasattr(source, "__iter__"):
-            raise _invalid("give bytes, a path, a binary file object or an iterable of bytes")
+            raise _invalid("expected bytes, a path, a binary file object or an iterable of bytes")
         elif id(source) in _used:
-            raise _invalid("this stream has been read already: open the file again")
+            raise _invalid("this stream has already been read: open the file again")
         elif getattr(source, "seekable", bool)():
             own_size = _size_of(cast("IO[bytes]", source))
         self.once = own_size is None
@@ -92,7 +92,7 @@ class UploadBody:
     def _read(self) -> Iterator[bytes]:
         for chunk in self._chunks():
             if not isinstance(chunk, BYTES):
-                raise _invalid(f"the source must give bytes, not {type(chunk).__name__}")
+                raise _invalid(f"the source must yield bytes, not {type(chunk).__name__}")
             view = memoryview(chunk)
             if view.nbytes:
                 view = view.cast("B")

@@ -32,9 +32,9 @@ def _read_keys(given: Mapping[str, object]) -> Dict[str, VerifierKey]:
     for name, text in given.items():
         key = parse_key(text, WITNESS_KEY) if isinstance(text, str) else None
         if key is None:
-            raise _invalid(f"'{name}' has no witness key: give the whole line that 'holdfast witness' prints")
+            raise _invalid(f"'{name}' has no valid witness key: pass the whole line that 'holdfast witness' prints")
         if any(other.material == key.material for other in keys.values()):
-            raise _invalid(f"'{name}' has the key of another witness")
+            raise _invalid(f"'{name}' has the same key as another witness")
         keys[name] = key
     return keys
 
@@ -42,7 +42,7 @@ def _read_keys(given: Mapping[str, object]) -> Dict[str, VerifierKey]:
 def read_policy(given: Witnesses) -> Group:
     """Raises Invalid for a policy that is malformed, needs no cosignature, or would count one twice."""
     if not isinstance(given, Mapping) or not isinstance(given.get("keys"), Mapping) or not isinstance(given.get("groups") or {}, Mapping):
-        raise _invalid("give keys, quorum and optionally groups, as in the agreement's section 'witnesses'")
+        raise _invalid("expected keys, quorum and optionally groups, as in the agreement's section 'witnesses'")
     keys, groups = _read_keys(given["keys"]), given.get("groups") or {}
     used: Set[str] = set()
 
@@ -61,7 +61,7 @@ def read_policy(given: Witnesses) -> Group:
         said = group.get("need")
         need = len(members) if said == "all" else 1 if said == "any" else said
         if isinstance(need, bool) or not isinstance(need, int) or not 1 <= need <= len(members):
-            raise _invalid(f"'need' of '{name}' is all, any, or 1 to {len(members)}")
+            raise _invalid(f"'need' of '{name}' must be all, any, or 1 to {len(members)}")
         return Group(need, [read_member(each) for each in members])
 
     return read_group("quorum", given.get("quorum"))
@@ -86,5 +86,5 @@ def _missing(policy: Union[Witness, Group], note: Note) -> List[str]:
 def require_quorum(policy: Group, note: Note) -> None:
     names = _missing(policy, note)
     if names:
-        raise Forged(0, "client.receipt.witnesses", f"its checkpoint lacks the quorum: no valid cosignature of {', '.join(names)}. "
+        raise Forged(0, "client.receipt.witnesses", f"the checkpoint lacks the quorum: no valid cosignature from {', '.join(names)}. "
                      "If a witness was unreachable, fetch the proof again")

@@ -54,8 +54,8 @@ class Written:
 def precondition_of(if_version: Union[Version, None, Unsaid], if_new: bool, if_exists: bool) -> Tuple[Optional[str], Optional[str]]:
     """The values of If-Match and If-None-Match."""
     if if_version is None:  # It would look like a guard, and guard nothing.
-        raise Invalid(0, "client.version", "this release has no version, since its flow gives more than the one record: change fields "
-                      "with `patch`, or read the record by a flow that gives it alone")
+        raise Invalid(0, "client.version", "this release has no version, because its flow gives more than one record: change fields "
+                      "with `patch`, or read the record through a flow that gives only that record")
     none_match = "*" if if_new else None
     if if_version is not UNSAID:  # A record that has the version exists.
         return f'"{if_version}"', none_match
