@@ -51,10 +51,18 @@ def install_into(folder: pathlib.Path, copy: Callable[[], None]) -> pathlib.Path
 
 
 def npm(*arguments: object, folder: pathlib.Path) -> str:
-    """Answers what npm printed."""
+    """Returns what npm printed.
+
+    The lock files have no URLs, so npm would ask the registry about each of several hundred packages, even those in its cache. The cache
+    is therefore tried first. If its list of a package's versions is too old (ETARGET), the command runs again.
+    """
     quiet = dict(os.environ, npm_config_audit="false", npm_config_fund="false", npm_config_update_notifier="false")
     command = ["npm", *map(str, arguments)]
-    ended = subprocess.run(command, cwd=folder, env=quiet, capture_output=True, text=True, timeout=900)
+    for prefer_offline in ("true", "false"):
+        environment = dict(quiet, npm_config_prefer_offline=prefer_offline)
+        ended = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, timeout=900)
+        if ended.returncode == 0 or "ETARGET" not in ended.stderr:
+            break
     if ended.returncode != 0:
         raise Missing(f"{' '.join(command)} failed. It needs npm's registry (`npm ping` asks for it) or a filled cache. It said:\n"
                       + ended.stderr[-2000:])

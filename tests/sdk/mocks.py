@@ -25,6 +25,7 @@ class Scripted:
 
         class Handler(http.server.BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
+            disable_nagle_algorithm = True  # Otherwise each body waits 40 ms for the acknowledgement of its headers.
 
             def setup(self):
                 super().setup()
@@ -48,7 +49,7 @@ class Scripted:
             def _body(self):
                 if self.headers.get("Transfer-Encoding") != "chunked":
                     return self.rfile.read(int(self.headers.get("Content-Length", 0)))
-                body, last, scripted.breaks_after = b"", scripted.breaks_after, None
+                body, last, scripted.breaks_after = bytearray(), scripted.breaks_after, None
                 for chunks in itertools.count():
                     if chunks == last:
                         raise ConnectionAbortedError
@@ -58,7 +59,7 @@ class Scripted:
                     scripted.coming = body
                     self.rfile.readline()
                 self.rfile.readline()
-                return body
+                return bytes(body)
 
             def log_message(self, *_):
                 pass
@@ -77,7 +78,7 @@ class Scripted:
         Server.context.load_cert_chain(holdfast_dir / "tls/server.crt", holdfast_dir / "tls/server.key")
         self._server = Server(("127.0.0.1", 0), Handler)
         self.url = f"https://127.0.0.1:{self._server.server_port}"
-        threading.Thread(target=self._server.serve_forever, args=(0.05,), daemon=True).start()
+        threading.Thread(target=self._server.serve_forever, args=(0.01,), daemon=True).start()
 
     def _play(self, handler, what, headers=None, body=b""):
         if what == "late":

@@ -1,4 +1,5 @@
 """Servers that are gone, busy or odd; certificates that are renewed or wrong."""
+import contextlib
 import json
 import shutil
 import threading
@@ -6,6 +7,7 @@ import time
 import urllib.parse
 
 import pytest
+from drivers import start_driver
 from mocks import Scripted, Way
 
 from conftest import Problem, harness
@@ -157,7 +159,7 @@ def test_certificates_as_the_language_names_and_reads_files(start, server, mock,
                   {"folder": {"file": str(server.dir), "as": "path"}, "party": "app-us"}):
         hf.open(server=mock.url, **given)
         assert hf.get("account", "u-1")["receipt"] == 7
-    with pytest.raises(Problem, match="`cert` is a path"):
+    with pytest.raises(Problem, match="`cert` must be a path"):
         hf.open(server=mock.url, cert=7, key=7)
 
 
@@ -204,22 +206,25 @@ def test_rows_are_sent_as_they_come(client, mock, tmp_path):
     assert client.end()["accepted"] == 2 and mock.seen[0][-1].count(b"subject") == 2
 
 
-def test_a_source_may_pause(start, tmp_path):
-    """For longer than the server waits for a connection of which nothing comes. Rows keep their numbers."""
+def test_a_source_may_pause(installed, tmp_path):
+    """For longer than the server waits for a connection of which nothing comes. Rows keep their numbers. Both clients share the pause."""
     one, go = harness.Holdfast(tmp_path), tmp_path / "go"
     with open(one.dir / "holdfast.yaml", "a") as config:
         config.write("\nbounds: {idle-seconds: 7}\n")
     one.start()
-    try:
-        hf = start()
-        hf.open(folder=str(one.dir), party="app-us")
-        hf.begin("import_rows", "profile", {"slow": [{"subject": "u-1", **ADA}, {"subject": "u-2", "birthdate": "soon"}], "until": str(go)})
+    with contextlib.ExitStack() as stack:
+        stack.callback(one.stop)
+        clients = [stack.enter_context(contextlib.closing(start_driver(language, installed))) for language in ("typescript", "python")]
+        stack.callback(go.touch)  # A driver that still waits could not end.
+        for hf in clients:
+            hf.open(folder=str(one.dir), party="app-us")
+            rows = [{"subject": hf.language, **ADA}, {"subject": "u-2", "birthdate": "soon"}]
+            hf.begin("import_rows", "profile", {"slow": rows, "until": str(go)})
         time.sleep(9)
         go.touch()
-        summary = hf.end()
-        assert (summary["accepted"], [error["line"] for error in summary["errors"]]) == (1, [2])
-    finally:
-        one.stop()
+        for hf in clients:
+            summary = hf.end()
+            assert (summary["accepted"], [error["line"] for error in summary["errors"]]) == (1, [2]), hf.language
 
 
 def test_an_import_that_was_aborted_reads_no_further(hf):
@@ -245,7 +250,7 @@ def test_a_proxy_that_answers_itself(client, mock, answer):
              lambda: client.find("account", {"profile.email": "ada@example.org"}), lambda: client.link("u-1"), lambda: client.receipt(1)]
     for call in calls[:1] if answer[2] == {"status": "up"} else calls[:5] if answer[2] == b"OK" else calls:
         mock.answers = [answer] * 2
-        with pytest.raises(Problem, match="is `server` the address of Holdfast") as caught:
+        with pytest.raises(Problem, match="`server` is the address of Holdfast") as caught:
             call()
         assert (caught.value.kind, caught.value.code) == ("Misconfigured", "client.answer")
 

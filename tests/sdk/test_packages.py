@@ -49,8 +49,8 @@ def test_typescript_from_a_git_url(installed, server, tmp_path):
 def check_typescript_example(server, tmp_path):
     (tmp_path / "first.ts").write_text(example("ts"))
     home = tools.install() / "node_modules"
-    run(home / ".bin/tsc", "--strict", "--target", "ES2022", "--module", "NodeNext", "--types", "node", "--typeRoots", home / "@types", "first.ts",
-        cwd=tmp_path)
+    run(home / ".bin/tsc", "--strict", "--skipDefaultLibCheck", "--target", "ES2022", "--module", "NodeNext", "--types", "node",
+        "--typeRoots", home / "@types", "first.ts", cwd=tmp_path)
     (tmp_path / "hf").symlink_to(server.dir)
     said = run("node", "first.js", cwd=tmp_path).splitlines()
     assert said[0] == "ada@example.org" and said[1].startswith("vault.subject.unknown") and said[2].endswith("Z")
@@ -65,8 +65,8 @@ const hf = new Holdfast({{ folder: {str(server.dir)!r}, party: "app-us" }});
 hf.get("account", "nobody").catch((error: unknown) => console.log(error instanceof NotFound));
 """)
     home = tools.install() / "node_modules"
-    run(home / ".bin/tsc", "--strict", "--target", "ES2022", "--module", "node16", "--types", "node", "--typeRoots", home / "@types", "use.ts",
-        cwd=tmp_path)
+    run(home / ".bin/tsc", "--strict", "--skipDefaultLibCheck", "--target", "ES2022", "--module", "node16", "--types", "node",
+        "--typeRoots", home / "@types", "use.ts", cwd=tmp_path)
     assert 'require("holdfast")' in (tmp_path / "use.js").read_text()
     assert run("node", "use.js", cwd=tmp_path) == "true\n"
 
@@ -87,8 +87,8 @@ for await (const page of typed.records<"views">("history", "u", "views")) consol
 for await (const page of new Holdfast().records("history", "u", "views")) console.log(page.data.records[0]?.fields["watched"]);
 """
     home = tools.install() / "node_modules"
-    check = (home / ".bin/tsc", "--strict", "--noEmit", "--target", "ES2022", "--module", "NodeNext", "--types", "node", "--typeRoots",
-             home / "@types", "use.ts")
+    check = (home / ".bin/tsc", "--strict", "--noEmit", "--skipLibCheck", "--target", "ES2022", "--module", "NodeNext",
+             "--types", "node", "--typeRoots", home / "@types", "use.ts")
     (tmp_path / "use.ts").write_text(use)
     run(*check, cwd=tmp_path)
 

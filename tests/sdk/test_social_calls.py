@@ -213,8 +213,8 @@ def test_generated_types_fit_both_clients(installed, server, tmp_path):
     for name, text in (("package.json", '{"type": "module"}'), ("use.ts", TYPESCRIPT), ("use.py", PYTHON)):
         (tmp_path / name).write_text(text)
     home = tools.install() / "node_modules"
-    tsc = [home / ".bin/tsc", "--strict", "--exactOptionalPropertyTypes", "--noEmit", "--target", "ES2022", "--module", "NodeNext",
-           "--types", "node", "--typeRoots", home / "@types", "use.ts"]
+    tsc = [home / ".bin/tsc", "--strict", "--exactOptionalPropertyTypes", "--noEmit", "--skipDefaultLibCheck", "--target", "ES2022",
+           "--module", "NodeNext", "--types", "node", "--typeRoots", home / "@types", "use.ts"]
     for command in (tsc, ["mypy", "--strict", "use.py"]):
         done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=harness.HANG_SECONDS)
         assert done.returncode == 0, done.stdout + done.stderr

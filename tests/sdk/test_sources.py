@@ -33,6 +33,15 @@ def source(tmp_path):
     return lambda kind: {"once": kind, "path": str(path)}
 
 
+@pytest.fixture(scope="module")
+def stamped(tmp_path_factory):
+    """Far more rows than a connection buffers, and the file that has them."""
+    rows = [{**ROWS[0], "at": f"2026-01-01T00:00:00.{number:06}Z"} for number in range(100_000)]
+    path = tmp_path_factory.mktemp("rows") / "stamped.ndjson"
+    path.write_text("".join(json.dumps(row) + "\n" for row in rows))
+    return rows, path
+
+
 def last_rows(mock):
     return [json.loads(line) for line in mock.seen[-1][-1].split()]
 
@@ -56,11 +65,9 @@ def test_a_retry_never_reports_success_for_a_part(start, server, source, read):
 
 
 @pytest.mark.parametrize("kind", ["function", "wrapped", "constant", "reopened"])
-def test_rows_that_differ_only_in_their_timestamp(client, mock, tmp_path, kind):
+def test_rows_that_differ_only_in_their_timestamp(client, mock, stamped, kind):
     """More rows are left than the first try read, so their count does not show the loss. Those of `constant` are all identical."""
-    rows = [{**ROWS[0], "at": f"2026-01-01T00:00:00.{number:06}Z"} for number in range(100_000)]
-    path = tmp_path / "stamped.ndjson"
-    path.write_text("".join(json.dumps(row) + "\n" for row in rows))
+    rows, path = stamped
     mock.answers, mock.breaks_after = [SUMMARY], 1
     if kind == "reopened":
         client.import_rows("views", {"once": kind, "path": str(path)})
