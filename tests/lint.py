@@ -7,9 +7,11 @@ Files are exempt from checks that were added after them. Files in lint-before.tx
 lint-basic.txt get flake8, mypy, eslint and the clang-tidy checks in BASIC_CHECKS. Every other file gets all checks of
 .clang-tidy, clang-format, prettier and shellcheck too.
 
-clang-tidy takes about ten seconds a file, so without --all it checks only the files that changed since the commit in
-lint-base.txt, and those that directly include a changed header.
+clang-tidy takes about ten seconds a run, most of it for the headers, so it checks the files of one folder together. This
+script records each file that passes in lint-clean.txt, by content. Without --all it skips the files that are recorded.
 """
+import collections
+import hashlib
 import os
 import pathlib
 import re
@@ -22,6 +24,8 @@ sys.path.append(str(ROOT / "tests/node"))
 import tools  # noqa: E402
 
 BASIC_CHECKS = "-*,bugprone-use-after-move,bugprone-dangling-handle,readability-function-size"
+CLEAN = ROOT / "tests/lint-clean.txt"
+FINDING = re.compile(r"^(?P<path>.+?):\d+:\d+: (?:fatal )?error: .*\[(?P<check>[^][,]+)[^][]*\]$", re.MULTILINE)
 
 
 def new_files() -> list[str]:
@@ -31,18 +35,13 @@ def new_files() -> list[str]:
     return [name for name in listed if name not in before and (ROOT / name).exists()]
 
 
-def changed_since_base() -> set[str] | None:
-    """None if every file has to be checked: the clone lacks the base commit, or the checks themselves changed."""
-    base = (ROOT / "tests/lint-base.txt").read_text().split()[-1]
-    diff = subprocess.run(["git", "diff", "--name-only", base, "--"], cwd=ROOT, capture_output=True, text=True)
-    untracked = subprocess.run(["git", "ls-files", "--others", "--exclude-standard"], cwd=ROOT, check=True, capture_output=True, text=True)
-    changed = set(diff.stdout.splitlines() + untracked.stdout.splitlines())
-    return None if diff.returncode != 0 or ".clang-tidy" in changed else changed
-
-
-def is_affected(name: str, changed: set[str]) -> bool:
-    included = re.findall(r'^#include "(.+)"', (ROOT / name).read_text(), re.MULTILINE)
-    return name in changed or any("src/" + header in changed or header in changed for header in included)
+def digest(name: str, is_basic: bool) -> str:
+    """Covers the checks, the file and the project's headers that it includes directly."""
+    text = (ROOT / name).read_text()
+    included = re.findall(r'^#include "(.+)"', text, re.MULTILINE)
+    headers = [path for header in included for path in (ROOT / "src" / header, ROOT / header) if path.exists()]
+    parts = [(ROOT / ".clang-tidy").read_text(), BASIC_CHECKS if is_basic else "", text, *(path.read_text() for path in headers)]
+    return hashlib.sha256("\0".join(parts).encode()).hexdigest()[:24]
 
 
 def run(command: list[str]) -> bool:
@@ -53,14 +52,53 @@ def run(command: list[str]) -> bool:
     return done.returncode == 0
 
 
-def tidy(name: str, build: str, basic: bool) -> bool:
+def tidy_command(name: str, build: str, is_basic: bool, *options: str) -> list[str]:
     # Fuzzers and preloaded libraries are in no build of g++'s that names them. A header gets the flags of a source file near it.
     is_built = name.startswith("src/") and not name.endswith("_fuzz.cc")
     flags = ["-p", build] if is_built else ["--", "-xc++", "-std=c++20", "-Isrc", "-I.", "-isystem/usr/include/p11-kit-1"]
-    checks = [f"--checks={BASIC_CHECKS}"] if basic else []
+    checks = [f"--checks={BASIC_CHECKS}"] if is_basic else []
     # libstdc++ 12's stable_sort calls a deprecated function, which clang reports in the caller. g++ checks our own calls.
     warnings = ["--extra-arg=-Wno-unknown-warning-option", "--extra-arg=-Wno-deprecated-declarations"]
-    return run(["clang-tidy-19", "--quiet", *warnings, *checks, name, *flags])
+    return ["clang-tidy-19", "--quiet", *warnings, *checks, *options, name, *flags]
+
+
+def suspects(names: list[str], build: str, basic: set[str]) -> list[str]:
+    """Checks the files as one translation unit, and returns those with a finding. If they do not compile together, it returns all."""
+    included = [f"--extra-arg=-include{ROOT / name}" for name in names[1:]]
+    shown = "--header-filter=(" + "|".join(map(re.escape, names)) + ")$"
+    command = tidy_command(names[0], build, basic.issuperset(names), shown, "--extra-arg=-w", *included)
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+    findings = [(found["path"], found["check"]) for found in FINDING.finditer(done.stdout)]
+    if (done.returncode != 0 and not findings) or done.returncode < 0 or any(check == "clang-diagnostic-error" for _, check in findings):
+        return names
+    return [name for name in names
+            if any(path.endswith(name) and (name not in basic or check in BASIC_CHECKS.split(",")) for path, check in findings)]
+
+
+def tidy(sources: list[str], build: str, basic: set[str], check_all: bool) -> list[bool]:
+    """Returns a result for each file that had to be checked."""
+    digests = {name: digest(name, name in basic) for name in sources}
+    recorded = set() if check_all else set(CLEAN.read_text().split())
+    clean = {name for name in sources if digests[name] in recorded}
+    groups = collections.defaultdict(list)
+    for name in sources:
+        if name not in clean:
+            is_library = name.startswith("src/") and not re.search(r"(_test|_fuzz|_bench|/main|/testing)\.(cc|h)$", name)
+            groups[os.path.dirname(name) if is_library else name].append(name)
+
+    def check(names: list[str]) -> list[bool]:
+        # Only a file's own run can fail it, because files that are joined can disturb each other.
+        alone = suspects(names, build, basic) if len(names) > 1 else names
+        return [name not in alone or run(tidy_command(name, build, name in basic)) for name in names]
+
+    results: list[bool] = []
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        for names, good in zip(groups.values(), pool.map(check, groups.values())):
+            results += good
+            clean.update(name for name, is_good in zip(names, good) if is_good)
+            # An interrupted run keeps what it has found.
+            CLEAN.write_text("".join(sorted({digests[name] + "\n" for name in clean})))
+    return results
 
 
 def ending(names: list[str], *suffixes: str) -> list[str]:
@@ -73,11 +111,8 @@ def main() -> int:
     basic = set((ROOT / "tests/lint-basic.txt").read_text().splitlines())
     strict = [name for name in files if name not in basic]
     sources = ending(files, ".cc") + ending(strict, ".h")
-    changed = None if "--all" in sys.argv else changed_since_base()
-    if changed is not None:
-        sources = [name for name in sources if is_affected(name, changed)]
-    with ThreadPoolExecutor(os.cpu_count()) as pool:
-        good = list(pool.map(lambda name: tidy(name, build, name in basic), sources))
+    good = tidy(sources, build, basic, "--all" in sys.argv)
+    tidied = len(good)
 
     home = tools.install()
     scripts, web = ending(files, ".py"), (".ts", ".tsx", ".mjs")
@@ -91,7 +126,7 @@ def main() -> int:
         ([str(home / "node_modules/.bin/prettier"), "--check"], ending(strict, *web)),
     ]
     good += [run(command + names) for command, names in linters if names]
-    print(f"clang-tidy on {len(sources)} files, and {len(good) - len(sources)} other linters: {good.count(False)} failed")
+    print(f"clang-tidy on {tidied} files, and {len(good) - tidied} other linters: {good.count(False)} failed")
     return 0 if all(good) else 1
 
 
