@@ -8,7 +8,7 @@ set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 
 set(HOLDFAST_SANITIZE "" CACHE STRING "Sanitizers to build with: address,undefined or thread")
 option(HOLDFAST_FUZZ "Build the fuzz targets (clang only)" OFF)
-option(HOLDFAST_UNITY "Compile a room's files a dozen at a time: a whole build takes a third, a changed file longer" OFF)
+option(HOLDFAST_UNITY "Compile a library's files together: a whole build is much faster, a changed file slower" OFF)
 option(HOLDFAST_HARDEN "Build with Debian's hardening flags" OFF)
 
 add_compile_options(-Wall -Wextra -Wshadow -Wconversion -Werror=unused-result)

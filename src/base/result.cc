@@ -5,6 +5,19 @@
 
 namespace holdfast {
 
+Error::Error() = default;
+Error::Error(Code kind, std::string_view literal, std::string place, std::string message, int retry_after)
+    : code(kind), slug(literal), where(std::move(place)), what(std::move(message)), retry_after_s(retry_after) {}
+Error::Error(const Error&) = default;
+Error::Error(Error&&) noexcept = default;
+Error& Error::operator=(const Error&) = default;
+Error& Error::operator=(Error&&) noexcept = default;
+Error::~Error() = default;
+
+tl::unexpected<Error> fail(Code code, std::string_view slug, std::string where, std::string what, int retry_after_s) {
+  return tl::unexpected<Error>(Error(code, slug, std::move(where), std::move(what), retry_after_s));
+}
+
 std::string Error::text() const {
   std::string out = where.empty() ? what : where + ": " + what;
   out += " [";
@@ -14,7 +27,7 @@ std::string Error::text() const {
 }
 
 void assertion_failed(const char* condition, const char* file, int line) {
-  std::fprintf(stderr, "holdfast: a promise inside the program is broken: %s at %s:%d\n", condition, file, line);
+  std::fprintf(stderr, "holdfast: internal error: the assertion %s failed at %s:%d; please report this bug\n", condition, file, line);
   std::abort();
 }
 

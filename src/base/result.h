@@ -29,6 +29,15 @@ struct Error {
   std::string what;       ///< one sentence: what is wrong and what to do about it
   int retry_after_s = 0;  ///< for exhausted and unavailable: seconds; 0 when unknown
 
+  // These are out of line, because each HF_TRY would otherwise compile its own copy of the code for both strings.
+  Error();
+  Error(Code kind, std::string_view literal, std::string place, std::string message, int retry_after = 0);
+  Error(const Error&);
+  Error(Error&&) noexcept;
+  Error& operator=(const Error&);
+  Error& operator=(Error&&) noexcept;
+  ~Error();
+
   /// "where: what [slug]", for terminals and logs.
   std::string text() const;
 };
@@ -42,10 +51,8 @@ class [[nodiscard]] Result : public tl::expected<T, Error> {
 
 /// Makes the failing side of a Result: `return fail(Code::invalid, "note.text.control", "", "…");`
 /// `slug` must be a string literal.
-inline tl::unexpected<Error> fail(Code code, std::string_view slug, std::string where, std::string what,
-                                  int retry_after_s = 0) {
-  return tl::unexpected<Error>(Error{code, slug, std::move(where), std::move(what), retry_after_s});
-}
+[[gnu::cold]] tl::unexpected<Error> fail(Code code, std::string_view slug, std::string where, std::string what,
+                                         int retry_after_s = 0);
 
 [[noreturn]] void assertion_failed(const char* condition, const char* file, int line);
 

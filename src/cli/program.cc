@@ -15,6 +15,7 @@
 #include "base/near.h"
 #include "cli/commands/groups.h"
 #include "cli/commands/orders/order.h"
+#include "cli/frame/command.h"
 #include "importer/postgres/url.h"
 
 namespace holdfast::cli {

@@ -1,15 +1,19 @@
 #pragma once
 
-#include <CLI/App.hpp>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
-#include "cli/frame/command.h"
+
+namespace CLI {
+class App;
+}
 
 namespace holdfast::cli {
+
+struct Session;
 
 /// The whole tree of commands, their actions writing to `session`, which must outlive it.
 std::unique_ptr<CLI::App> make_program(Session& session);

@@ -9,6 +9,7 @@
 #include "base/plain.h"
 #include "cli/commands/completion.h"
 #include "cli/commands/manual.h"
+#include "cli/frame/command.h"
 
 namespace holdfast::cli {
 namespace {
