@@ -9,6 +9,7 @@
 #include "trustee/handover.h"
 #include "trustee/impl.h"
 #include "trustee/replication.h"
+#include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
 
@@ -103,7 +104,7 @@ Result<void> Replication::follow_log(std::span<const ByteView> entries) {
     HF_CHECK(impl_->state->follow(impl_->role.follower().followed++, entry));
     if (const auto* const done = std::get_if<evidence::ErasureDone>(&entry.event)) erased.push_back(done->subject);
   }
-  if (!erased.empty()) impl_->vault->forget_keys(std::move(erased));
+  if (!erased.empty()) impl_->vault->lifecycle().forget_keys(std::move(erased));
   return {};
 }
 

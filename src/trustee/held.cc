@@ -4,6 +4,7 @@
 
 #include "disclosure/value.h"
 #include "disclosure/written/convert.h"
+#include "vault/records/records.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -50,13 +51,13 @@ Result<void> read_held(const vault::Vault& vault, const TrustedClock& clock, con
   vault::Record spare;
   if (holding.append_only) {
     Result<void> may;
-    HF_CHECK(vault.read_rows(subject, holding.retention, [&](const vault::StoredRow& row) {
+    HF_CHECK(vault.records().read_rows(subject, holding.retention, [&](const vault::StoredRow& row) {
       may = clock.may_leave(row.deposited, holding.retention.keep);
       return may && visit({row.key, std::nullopt, as_declared(holding.fields, row.record, spare), row.referenced});
     }));
     return may;
   }
-  const auto stored = vault.read(subject, holding.retention);
+  const auto stored = vault.records().read(subject, holding.retention);
   if (stored) {
     HF_CHECK(clock.may_leave(stored->deposited, holding.retention.keep));
     visit({std::to_string(stored->version), stored->version, as_declared(holding.fields, stored->record, spare),

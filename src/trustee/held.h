@@ -7,6 +7,7 @@
 #include "agreement/plan.h"
 #include "base/result.h"
 #include "trustee/upkeep/trusted_clock.h"
+#include "vault/records/record.h"
 #include "vault/vault.h"
 
 namespace holdfast::trustee {

@@ -137,7 +137,7 @@ struct Trustee::Impl {
   Result<void> refresh_lookups();
   /// The same for references and indexes. refresh_lookups() includes it.
   Result<void> refresh_schema(const agreement::Plan& plan);
-  /// Starts Vault::maintain_records on a thread that nothing waits for.
+  /// Starts Queries::maintain_records on a thread that nothing waits for.
   void maintain_records();
   /// Puts on record that a deposit was refused because somebody else has a value of it, since the depositor has learned
   /// that; passes over all other errors.

@@ -23,6 +23,7 @@
 #include "trustee/rights/rights.h"
 #include "trustee/upkeep/upkeep.h"
 #include "trustee/write/writes.h"
+#include "vault/records/drafts.h"
 
 namespace holdfast::trustee {
 namespace {

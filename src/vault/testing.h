@@ -8,6 +8,8 @@
 #include <random>
 
 #include "storage/memory.h"
+#include "vault/records/drafts.h"
+#include "vault/records/records.h"
 #include "vault/vault.h"
 
 namespace holdfast::vault {
@@ -56,33 +58,33 @@ class VaultTest : public ::testing::Test {
   }
 
   Subject subject(std::string_view id) { return std::move(*vault->open_or_create(id)); }
-  Draft draft(std::string_view id) { return std::move(*vault->begin(subject(id))); }
+  Draft draft(std::string_view id) { return std::move(*vault->drafts().begin(subject(id))); }
 
   Result<PutOutcome> put(std::string_view id, const Record& record, Expect expect = Expect::anything(),
                          CollectionId collection = kProfile) {
     HF_TRY(Subject opened, vault->open_or_create(id));
-    HF_TRY(Draft draft, vault->begin(std::move(opened)));
-    HF_TRY(const PutOutcome outcome, vault->put(draft, long_kept(collection), record, expect));
-    HF_CHECK(vault->commit(std::move(draft)));
+    HF_TRY(Draft draft, vault->drafts().begin(std::move(opened)));
+    HF_TRY(const PutOutcome outcome, vault->drafts().put(draft, long_kept(collection), record, expect));
+    HF_CHECK(vault->drafts().commit(std::move(draft)));
     return outcome;
   }
   Result<std::vector<AppendOutcome>> append(std::string_view id, const std::vector<Row>& rows,
                                             CollectionId collection = kViews) {
     HF_TRY(Subject opened, vault->open_or_create(id));
-    HF_TRY(Draft draft, vault->begin(std::move(opened)));
-    HF_TRY(auto outcomes, vault->append(draft, long_kept(collection), rows));
-    HF_CHECK(vault->commit(std::move(draft)));
+    HF_TRY(Draft draft, vault->drafts().begin(std::move(opened)));
+    HF_TRY(auto outcomes, vault->drafts().append(draft, long_kept(collection), rows));
+    HF_CHECK(vault->drafts().commit(std::move(draft)));
     return outcomes;
   }
   Result<StoredRecord> read(std::string_view id, CollectionId collection = kProfile) {
     HF_TRY(const Subject opened, vault->open(id));
-    return vault->read(opened, long_kept(collection));
+    return vault->records().read(opened, long_kept(collection));
   }
   /// Keys and records, oldest first.
   Result<std::vector<Row>> rows(std::string_view id, CollectionId collection = kViews) {
     HF_TRY(const Subject opened, vault->open(id));
     std::vector<Row> out;
-    HF_CHECK(vault->read_rows(opened, long_kept(collection), [&](const StoredRow& row) {
+    HF_CHECK(vault->records().read_rows(opened, long_kept(collection), [&](const StoredRow& row) {
       out.push_back({Bytes(row.key), row.record});
       return true;
     }));

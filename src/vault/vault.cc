@@ -28,8 +28,37 @@ tl::unexpected<Error> still_erasing() {
               "what was held on this subject is still being erased; try again when that is done", 1);
 }
 
-Vault::Vault(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+struct Vault::Facades {
+  Impl& impl;
+  Records records{impl};
+  Drafts drafts{impl};
+  Answers answers{impl};
+  LookupIndex lookups{impl};
+  Queries queries{impl};
+  Files files{impl};
+  Lifecycle lifecycle{impl};
+  KeyMaintenance keys{impl};
+};
+
+Vault::Vault(std::unique_ptr<Impl> impl) : impl_(std::move(impl)), facades_(new Facades{*impl_}) {}
 Vault::~Vault() = default;
+
+Records& Vault::records() { return facades_->records; }
+const Records& Vault::records() const { return facades_->records; }
+Drafts& Vault::drafts() { return facades_->drafts; }
+const Drafts& Vault::drafts() const { return facades_->drafts; }
+Answers& Vault::answers() { return facades_->answers; }
+const Answers& Vault::answers() const { return facades_->answers; }
+LookupIndex& Vault::lookups() { return facades_->lookups; }
+const LookupIndex& Vault::lookups() const { return facades_->lookups; }
+Queries& Vault::queries() { return facades_->queries; }
+const Queries& Vault::queries() const { return facades_->queries; }
+Files& Vault::files() { return facades_->files; }
+const Files& Vault::files() const { return facades_->files; }
+Lifecycle& Vault::lifecycle() { return facades_->lifecycle; }
+const Lifecycle& Vault::lifecycle() const { return facades_->lifecycle; }
+KeyMaintenance& Vault::keys() { return facades_->keys; }
+const KeyMaintenance& Vault::keys() const { return facades_->keys; }
 
 Result<std::unique_ptr<Vault>> Vault::create(storage::Store& store, RootKeys& roots, const Clock& clock) {
   auto impl = std::make_unique<Impl>(store, roots, clock);
@@ -73,9 +102,11 @@ Result<Key256> Vault::Impl::own_key() {
   return key;
 }
 
-Key256 Vault::derive_secret(std::string_view purpose) const {
-  return derive_key(impl_->vault_key, "holdfast vault secret: " + std::string(purpose));
+Key256 Vault::Impl::derive_secret(std::string_view purpose) const {
+  return derive_key(vault_key, "holdfast vault secret: " + std::string(purpose));
 }
+
+Key256 Vault::derive_secret(std::string_view purpose) const { return impl_->derive_secret(purpose); }
 
 Key256 Subject::derive_secret(std::string_view purpose) const {
   return derive_key(key_, "holdfast subject secret: " + std::string(purpose));
@@ -178,8 +209,12 @@ Result<Subject> Vault::open(std::string_view subject_id) const {
 }
 
 Result<std::vector<LockerId>> Vault::list(std::optional<LockerId> after, std::size_t count) const {
+  return impl_->list(after, count);
+}
+
+Result<std::vector<LockerId>> Vault::Impl::list(std::optional<LockerId> after, std::size_t count) const {
   for (;;) {
-    HF_TRY(auto lockers, impl_->store.list(storage::Shelf::records, after, count));
+    HF_TRY(auto lockers, store.list(storage::Shelf::records, after, count));
     if (lockers.empty()) return lockers;
     after = lockers.back();
     std::erase_if(lockers, [](const LockerId& each) { return each == kBatchLocker || each == kIndexLocker; });
@@ -265,9 +300,11 @@ std::vector<Result<Subject>> Vault::open_or_create(std::span<const std::string_v
   return out;
 }
 
-Result<void> Vault::migrate_keys(const std::function<bool()>& stop) { return impl_->wrapped_keys.migrate(stop); }
+Result<void> KeyMaintenance::migrate_keys(const std::function<bool()>& stop) {
+  return impl_->wrapped_keys.migrate(stop);
+}
 
-std::optional<unsigned> Vault::key_migration_percent() const {
+std::optional<unsigned> KeyMaintenance::key_migration_percent() const {
   if (impl_->wrapped_keys.is_migrated()) return std::nullopt;
   return impl_->wrapped_keys.percent_migrated();
 }

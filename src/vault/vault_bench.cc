@@ -4,6 +4,8 @@
 
 #include "storage/memory.h"
 #include "storage/rocksdb/store.h"
+#include "vault/records/drafts.h"
+#include "vault/records/records.h"
 #include "vault/vault.h"
 
 namespace holdfast::vault {
@@ -69,11 +71,11 @@ void append_rows(benchmark::State& state) {
     std::vector<Draft> drafts;
     auto subjects = bench.vault->open_or_create(ids);
     for (int i = 0; i < kSubjects; ++i) {
-      auto draft = bench.vault->begin(std::move(*subjects[static_cast<std::size_t>(i)]));
-      HF_ASSERT(bench.vault->append(*draft, kRetention, shares[static_cast<std::size_t>(i)]));
+      auto draft = bench.vault->drafts().begin(std::move(*subjects[static_cast<std::size_t>(i)]));
+      HF_ASSERT(bench.vault->drafts().append(*draft, kRetention, shares[static_cast<std::size_t>(i)]));
       drafts.push_back(std::move(*draft));
     }
-    for (const auto& done : bench.vault->commit(std::move(drafts))) HF_ASSERT(done);
+    for (const auto& done : bench.vault->drafts().commit(std::move(drafts))) HF_ASSERT(done);
   }
   state.SetItemsProcessed(state.iterations() * kSubjects * kRowsEach);
 }
@@ -84,15 +86,15 @@ void open_and_read_profile(benchmark::State& state) {
   constexpr int kSubjects = 3000;
   std::vector<Draft> drafts;
   for (int i = 0; i < kSubjects; ++i) {
-    auto draft = bench.vault->begin(std::move(*bench.vault->open_or_create("subject-" + std::to_string(i))));
-    HF_ASSERT(bench.vault->put(*draft, kRetention, profile()));
+    auto draft = bench.vault->drafts().begin(std::move(*bench.vault->open_or_create("subject-" + std::to_string(i))));
+    HF_ASSERT(bench.vault->drafts().put(*draft, kRetention, profile()));
     drafts.push_back(std::move(*draft));
   }
-  for (const auto& done : bench.vault->commit(std::move(drafts))) HF_ASSERT(done);
+  for (const auto& done : bench.vault->drafts().commit(std::move(drafts))) HF_ASSERT(done);
   int i = 0;
   for (auto _ : state) {
     const auto subject = bench.vault->open("subject-" + std::to_string(i++ % kSubjects));
-    benchmark::DoNotOptimize(bench.vault->read(*subject, kRetention));
+    benchmark::DoNotOptimize(bench.vault->records().read(*subject, kRetention));
   }
 }
 BENCHMARK(open_and_read_profile)->ArgName("rocksdb")->Arg(0)->Arg(1)->Unit(benchmark::kMicrosecond);
@@ -100,14 +102,14 @@ BENCHMARK(open_and_read_profile)->ArgName("rocksdb")->Arg(0)->Arg(1)->Unit(bench
 void read_thousand_rows(benchmark::State& state) {
   Bench bench(state.range(0));
   std::uint64_t number = 1;
-  auto draft = bench.vault->begin(std::move(*bench.vault->open_or_create("ada")));
-  HF_ASSERT(bench.vault->append(*draft, kRetention, views(number, 1000)));
-  HF_ASSERT(bench.vault->commit(std::move(*draft)));
+  auto draft = bench.vault->drafts().begin(std::move(*bench.vault->open_or_create("ada")));
+  HF_ASSERT(bench.vault->drafts().append(*draft, kRetention, views(number, 1000)));
+  HF_ASSERT(bench.vault->drafts().commit(std::move(*draft)));
   const auto subject = bench.vault->open("ada");
   for (auto _ : state) {
     std::size_t bytes = 0;
-    HF_ASSERT(bench.vault->read_rows(*subject, kRetention,
-                                     [&](const StoredRow& row) { return bytes += row.key.size(), true; }));
+    HF_ASSERT(bench.vault->records().read_rows(*subject, kRetention,
+                                               [&](const StoredRow& row) { return bytes += row.key.size(), true; }));
     benchmark::DoNotOptimize(bytes);
   }
   state.SetItemsProcessed(state.iterations() * 1000);

@@ -6,12 +6,20 @@
 #include <unordered_map>
 #include <unordered_set>
 
+#include "vault/files/uploads.h"
 #include "vault/gate.h"
+#include "vault/index/lookup_index.h"
+#include "vault/index/queries.h"
 #include "vault/index/record_entries.h"
 #include "vault/keys/key_cache.h"
+#include "vault/keys/key_maintenance.h"
 #include "vault/keys/wrapped_keys.h"
+#include "vault/lifecycle/lifecycle.h"
 #include "vault/lifecycle/migration.h"
+#include "vault/records/answers.h"
+#include "vault/records/drafts.h"
 #include "vault/records/items.h"
+#include "vault/records/records.h"
 #include "vault/vault.h"
 
 namespace holdfast::vault {
@@ -93,6 +101,7 @@ class Exclusive {
 };
 
 struct Vault::Impl {
+  using OnChanged = Queries::OnChanged;
   using Owner = record_entries::Owner;
   using RecordName = record_entries::RecordName;
 
@@ -116,6 +125,8 @@ struct Vault::Impl {
 
   Result<void> start();
   Result<Key256> own_key();
+  Key256 derive_secret(std::string_view purpose) const;
+  Result<std::vector<LockerId>> list(std::optional<LockerId> after, std::size_t count) const;
   bool is_erasing(const LockerId& locker) const;
   /// The erasures in the todo locker.
   Result<std::vector<Erasure>> stored_erasures() const;
@@ -285,9 +296,9 @@ struct Vault::Impl {
   Result<void> sync_owners(std::span<const LockerId> lockers);
   /// Notes whose references must be cleaned up once these erasures have finished.
   Result<void> schedule_cleanup(std::span<const LockerId> erased, std::uint64_t number);
-  Result<void> clean_references(Vault& vault, const std::function<bool()>& stop, const OnChanged& changed);
+  Result<void> clean_references(Drafts& writer, const std::function<bool()>& stop, const OnChanged& changed);
   /// False if it must be repeated, because a writer came first or `stop` ended it.
-  Result<bool> clean_references_to(Vault& vault, const LockerId& target, const std::function<bool()>& stop,
+  Result<bool> clean_references_to(Drafts& writer, const LockerId& target, const std::function<bool()>& stop,
                                    const OnChanged& changed);
   Result<void> drop_lost_references(Draft& draft, const RecordName& name) const;
 

@@ -8,6 +8,7 @@
 
 #include "base/hash.h"
 #include "vault/keys/key_tree.h"
+#include "vault/records/answers.h"
 #include "vault/records/items.h"
 #include "vault/testing.h"
 
@@ -97,12 +98,12 @@ TEST_F(VaultTest, PutsWithVersions) {
 
 TEST_F(VaultTest, WritesNothingBeforeCommit) {
   Draft pending = draft("ada");
-  ASSERT_TRUE(vault->put(pending, long_kept(kProfile), record_of({{1, "Ada"}})));
-  ASSERT_TRUE(vault->append(pending, long_kept(kViews), numbered(0, 3)));
+  ASSERT_TRUE(vault->drafts().put(pending, long_kept(kProfile), record_of({{1, "Ada"}})));
+  ASSERT_TRUE(vault->drafts().append(pending, long_kept(kViews), numbered(0, 3)));
   EXPECT_EQ(read("ada").error().code, Code::not_found);
   EXPECT_TRUE(rows("ada")->empty());
   const std::uint64_t before = faults.writes();
-  ASSERT_TRUE(vault->commit(std::move(pending)));
+  ASSERT_TRUE(vault->drafts().commit(std::move(pending)));
   EXPECT_EQ(faults.writes(), before + 1);
   EXPECT_TRUE(read("ada"));
   EXPECT_EQ(rows("ada")->size(), 3u);
@@ -110,14 +111,15 @@ TEST_F(VaultTest, WritesNothingBeforeCommit) {
 
 TEST_F(VaultTest, ADraftSeesItsOwnChanges) {
   Draft pending = draft("ada");
-  ASSERT_TRUE(vault->put(pending, long_kept(kProfile), record_of({{1, "one"}})));
-  const auto second = vault->put(pending, long_kept(kProfile), record_of({{1, "two"}}));
+  ASSERT_TRUE(vault->drafts().put(pending, long_kept(kProfile), record_of({{1, "one"}})));
+  const auto second = vault->drafts().put(pending, long_kept(kProfile), record_of({{1, "two"}}));
   EXPECT_EQ(second->kind, PutOutcome::Kind::replaced);
-  EXPECT_THAT(*vault->append(pending, long_kept(kViews), numbered(0, 1000)), ::testing::Each(appended));
-  EXPECT_THAT(*vault->append(pending, long_kept(kViews), numbered(998, 1002)),
+  EXPECT_THAT(*vault->drafts().append(pending, long_kept(kViews), numbered(0, 1000)), ::testing::Each(appended));
+  EXPECT_THAT(*vault->drafts().append(pending, long_kept(kViews), numbered(998, 1002)),
               ElementsAre(unchanged, unchanged, appended, appended));
-  EXPECT_THAT(*vault->append(pending, long_kept(kViews), numbered(3, 5, "other")), ElementsAre(exists, exists));
-  ASSERT_TRUE(vault->commit(std::move(pending)));
+  EXPECT_THAT(*vault->drafts().append(pending, long_kept(kViews), numbered(3, 5, "other")),
+              ElementsAre(exists, exists));
+  ASSERT_TRUE(vault->drafts().commit(std::move(pending)));
   EXPECT_EQ(read("ada")->record, record_of({{1, "two"}}));
   EXPECT_EQ(read("ada")->version, second->version);
   EXPECT_EQ(rows("ada")->size(), 1002u);
@@ -125,12 +127,12 @@ TEST_F(VaultTest, ADraftSeesItsOwnChanges) {
 
 TEST_F(VaultTest, TheSecondOfTwoDraftsIsStale) {
   Draft first = draft("ada"), second = draft("ada");
-  ASSERT_TRUE(vault->put(first, long_kept(kProfile), record_of({{1, "first"}})));
-  ASSERT_TRUE(vault->append(second, long_kept(kViews), numbered(0, 1)));
+  ASSERT_TRUE(vault->drafts().put(first, long_kept(kProfile), record_of({{1, "first"}})));
+  ASSERT_TRUE(vault->drafts().append(second, long_kept(kViews), numbered(0, 1)));
   std::vector<Draft> both;
   both.push_back(std::move(first));
   both.push_back(std::move(second));
-  const auto outcomes = vault->commit(std::move(both));
+  const auto outcomes = vault->drafts().commit(std::move(both));
   EXPECT_TRUE(outcomes[0]);
   EXPECT_EQ(outcomes[1].error().slug, "vault.draft.stale");
   EXPECT_TRUE(rows("ada")->empty());
@@ -138,9 +140,9 @@ TEST_F(VaultTest, TheSecondOfTwoDraftsIsStale) {
 
 TEST_F(VaultTest, AFailedCommitSaysSo) {
   Draft pending = draft("ada");
-  ASSERT_TRUE(vault->put(pending, long_kept(kProfile), record_of({{1, "Ada"}})));
+  ASSERT_TRUE(vault->drafts().put(pending, long_kept(kProfile), record_of({{1, "Ada"}})));
   faults.fail_write(1);
-  EXPECT_EQ(vault->commit(std::move(pending)).error().code, Code::unavailable);
+  EXPECT_EQ(vault->drafts().commit(std::move(pending)).error().code, Code::unavailable);
   restart();
   EXPECT_EQ(read("ada").error().code, Code::not_found);
 }
@@ -148,14 +150,14 @@ TEST_F(VaultTest, AFailedCommitSaysSo) {
 TEST_F(VaultTest, RefusesRowsThatAreNone) {
   Draft pending = draft("ada");
   const std::vector<Row> unnamed = {{"1", {}}, {"", {}}};
-  EXPECT_EQ(vault->append(pending, long_kept(kViews), unnamed).error().slug, "vault.row.key");
-  EXPECT_EQ(vault->append(pending, long_kept(kViews), unnamed).error().where, "row 1");
+  EXPECT_EQ(vault->drafts().append(pending, long_kept(kViews), unnamed).error().slug, "vault.row.key");
+  EXPECT_EQ(vault->drafts().append(pending, long_kept(kViews), unnamed).error().where, "row 1");
   const std::vector<Row> long_key = {{Bytes(513, 'k'), {}}};
-  EXPECT_EQ(vault->append(pending, long_kept(kViews), long_key).error().slug, "vault.row.key");
+  EXPECT_EQ(vault->drafts().append(pending, long_kept(kViews), long_key).error().slug, "vault.row.key");
   const std::vector<Row> large = {{"1", record_of({{1, Bytes(kRecordBytesMax, 'x')}})}};
-  EXPECT_EQ(vault->append(pending, long_kept(kViews), large).error().slug, "vault.record.large");
-  EXPECT_EQ(vault->put(pending, long_kept(kProfile), large.front().record).error().slug, "vault.record.large");
-  EXPECT_TRUE(vault->append(pending, long_kept(kViews), {})->empty());
+  EXPECT_EQ(vault->drafts().append(pending, long_kept(kViews), large).error().slug, "vault.record.large");
+  EXPECT_EQ(vault->drafts().put(pending, long_kept(kProfile), large.front().record).error().slug, "vault.record.large");
+  EXPECT_TRUE(vault->drafts().append(pending, long_kept(kViews), {})->empty());
   EXPECT_TRUE(pending.empty());
 }
 
@@ -204,7 +206,8 @@ TEST_F(VaultTest, AppendsLikeAMapThatKeepsTheFirst) {
 TEST_F(VaultTest, ReadersMayStopEarly) {
   ASSERT_TRUE(append("ada", numbered(0, 1000)));
   int seen = 0;
-  ASSERT_TRUE(vault->read_rows(*vault->open("ada"), long_kept(kViews), [&](const StoredRow&) { return ++seen < 7; }));
+  ASSERT_TRUE(
+      vault->records().read_rows(*vault->open("ada"), long_kept(kViews), [&](const StoredRow&) { return ++seen < 7; }));
   EXPECT_EQ(seen, 7);
 }
 
@@ -216,7 +219,7 @@ TEST_F(VaultTest, ReadsAllThatIsHeldOnOneSubject) {
   ASSERT_TRUE(append("ada", numbered(0, 2), 0));
   ASSERT_TRUE(put("bob", record_of({{1, "Bob"}})));
   std::map<CollectionId, int> records, counts;
-  ASSERT_TRUE(vault->read_all(
+  ASSERT_TRUE(vault->records().read_all(
       *vault->open("ada"), [&](CollectionId id, const StoredRecord&) { return ++records[id] > 0; },
       [&](CollectionId id, const StoredRow&) { return ++counts[id] > 0; }));
   EXPECT_EQ(records, (std::map<CollectionId, int>{{kProfile, 1}, {5, 1}}));
@@ -224,7 +227,7 @@ TEST_F(VaultTest, ReadsAllThatIsHeldOnOneSubject) {
 }
 
 TEST_F(VaultTest, GoesThroughAllWhoHaveRecords) {
-  ASSERT_TRUE(vault->remember_batch("k", {{}, "answer"}));
+  ASSERT_TRUE(vault->answers().remember_batch("k", {{}, "answer"}));
   subject("without records");
   std::set<Pseudonym> all, found;
   for (const char* id : {"a", "b", "c", "d", "e"}) {
@@ -252,7 +255,7 @@ TEST_F(VaultTest, TellsOnWhomACollectionHoldsSomething) {
   const auto ids = [&](CollectionId collection, std::size_t count) {
     std::set<std::string> found;
     for (std::optional<LockerId> after;;) {
-      const auto piece = vault->holders(long_kept(collection), after, count);
+      const auto piece = vault->records().holders(long_kept(collection), after, count);
       EXPECT_TRUE(piece) << piece.error().text();
       EXPECT_LE(piece->found.size(), count);
       for (const Holder& each : piece->found) {
@@ -271,7 +274,7 @@ TEST_F(VaultTest, TellsOnWhomACollectionHoldsSomething) {
   const storage::LockerChange without{
       storage::Shelf::records, vault->locker_of("a"), storage::kAnyVersion, {}, {name_item(kProfile)}};
   ASSERT_TRUE(store->apply({&without, 1}).front());
-  const auto unnamed = vault->holders(long_kept(kProfile), std::nullopt, 9);
+  const auto unnamed = vault->records().holders(long_kept(kProfile), std::nullopt, 9);
   EXPECT_EQ(std::ranges::count(unnamed->found, "", &Holder::id), 1);
   EXPECT_EQ(put("a", record_of({{1, "a"}}))->kind, PutOutcome::Kind::unchanged);
   EXPECT_TRUE(ids(kProfile, 9).contains("a"));
@@ -297,7 +300,7 @@ TEST_F(VaultTest, ReadsTheNewestRowsFirst) {
       last = at;
       return true;
     };
-    EXPECT_TRUE(vault->read_newest(ada, long_kept(kViews), range, visit));
+    EXPECT_TRUE(vault->records().read_newest(ada, long_kept(kViews), range, visit));
     return found;
   };
   const auto down = [](int from, int to) {
@@ -321,11 +324,11 @@ TEST_F(VaultTest, ChangesOneRowAndLeavesTheOthers) {
   ASSERT_TRUE(append("ada", numbered(0, 1000)));
   const auto change = [&](const char* key, std::optional<Record> to) -> Result<RowOutcome> {
     Draft pending = draft("ada");
-    HF_TRY(const RowOutcome out, vault->change_row(pending, long_kept(kViews), key, [&](const Record& held) {
+    HF_TRY(const RowOutcome out, vault->drafts().change_row(pending, long_kept(kViews), key, [&](const Record& held) {
       EXPECT_EQ(held.values.size(), 2u);
       return Result<std::optional<Record>>(to);
     }));
-    HF_CHECK(vault->commit(std::move(pending)));
+    HF_CHECK(vault->drafts().commit(std::move(pending)));
     return out;
   };
   EXPECT_EQ(change("7", record_of({{1, "new"}, {2, "x"}})), RowOutcome::replaced);
@@ -345,21 +348,22 @@ TEST_F(VaultTest, ChangesOneRowAndLeavesTheOthers) {
 
 TEST_F(VaultTest, RemembersAnswersWithTheirRecords) {
   Draft pending = draft("ada");
-  ASSERT_TRUE(vault->put(pending, long_kept(kProfile), record_of({{1, "Ada"}})));
-  ASSERT_TRUE(vault->remember(pending, "app/1", {kRequest, "201"}));
-  EXPECT_FALSE(*vault->recall(pending.subject(), "app/1"));
-  ASSERT_TRUE(vault->commit(std::move(pending)));
-  const auto answer = vault->recall(subject("ada"), "app/1");
+  ASSERT_TRUE(vault->drafts().put(pending, long_kept(kProfile), record_of({{1, "Ada"}})));
+  ASSERT_TRUE(vault->answers().remember(pending, "app/1", {kRequest, "201"}));
+  EXPECT_FALSE(*vault->answers().recall(pending.subject(), "app/1"));
+  ASSERT_TRUE(vault->drafts().commit(std::move(pending)));
+  const auto answer = vault->answers().recall(subject("ada"), "app/1");
   ASSERT_TRUE(answer && *answer);
   EXPECT_EQ((*answer)->request, kRequest);
   EXPECT_EQ((*answer)->answer, "201");
-  EXPECT_FALSE(*vault->recall(subject("ada"), "app/2"));
-  EXPECT_FALSE(*vault->recall(subject("bob"), "app/1"));
+  EXPECT_FALSE(*vault->answers().recall(subject("ada"), "app/2"));
+  EXPECT_FALSE(*vault->answers().recall(subject("bob"), "app/1"));
 
-  EXPECT_FALSE(*vault->recall_batch("app/1"));
-  ASSERT_TRUE(vault->remember_batch("app/1", {kRequest, "{}"}));
-  EXPECT_EQ((*vault->recall_batch("app/1"))->answer, "{}");
-  EXPECT_EQ(vault->remember_batch("k", {{}, Bytes(kAnswerBytesMax + 1, 'x')}).error().slug, "vault.answer.large");
+  EXPECT_FALSE(*vault->answers().recall_batch("app/1"));
+  ASSERT_TRUE(vault->answers().remember_batch("app/1", {kRequest, "{}"}));
+  EXPECT_EQ((*vault->answers().recall_batch("app/1"))->answer, "{}");
+  EXPECT_EQ(vault->answers().remember_batch("k", {{}, Bytes(kAnswerBytesMax + 1, 'x')}).error().slug,
+            "vault.answer.large");
 }
 
 // ---- what somebody with the files can try
@@ -374,9 +378,10 @@ TEST_F(VaultTest, NoticesEveryDamagedByte) {
       Bytes damaged = item.value;
       damaged[i] = static_cast<char>(damaged[i] ^ 0x10);
       overwrite(locker, item.key, damaged);
-      const Error error = name ? vault->holders(long_kept(profile ? kProfile : kViews), std::nullopt, 1).error()
-                          : item.key[0] == 'r' ? read("ada").error()
-                                               : rows("ada").error();
+      const Error error =
+          name ? vault->records().holders(long_kept(profile ? kProfile : kViews), std::nullopt, 1).error()
+          : item.key[0] == 'r' ? read("ada").error()
+                               : rows("ada").error();
       EXPECT_EQ(error.code, Code::corrupt) << "byte " << i;
       EXPECT_NE(error.where.find(to_hex(locker.view())), std::string::npos) << "names the place";
     }
@@ -435,7 +440,7 @@ TEST_F(VaultTest, NoticesChunksThatAreMissingOrStandTwice) {
 TEST_F(VaultTest, KeepsNothingReadable) {
   ASSERT_TRUE(put("ada@example.org", record_of({{1, "Lovelace-in-the-clear"}})));
   ASSERT_TRUE(append("ada@example.org", {{"view-in-the-clear", record_of({{1, "Lovelace-in-the-clear"}})}}));
-  ASSERT_TRUE(vault->remember_batch("key-in-the-clear", {{}, "answer-in-the-clear"}));
+  ASSERT_TRUE(vault->answers().remember_batch("key-in-the-clear", {{}, "answer-in-the-clear"}));
   for (const storage::Shelf shelf : {storage::Shelf::records, storage::Shelf::keys, storage::Shelf::key_tree}) {
     const auto lockers = store->list(shelf, std::nullopt, 100);
     ASSERT_FALSE(lockers->empty());

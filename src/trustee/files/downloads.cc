@@ -9,6 +9,8 @@
 #include "trustee/rights/export_records.h"
 #include "trustee/rights/rights.h"
 #include "trustee/write/rows.h"
+#include "vault/lifecycle/lifecycle.h"
+#include "vault/records/records.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -31,8 +33,8 @@ struct HeldFile {
 Result<std::optional<HeldFile>> read_held_file(const Trustee::Impl& self, const vault::Subject& subject,
                                                const FileAddress& address, std::chrono::seconds keep) {
   const vault::Retention retention{address.collection, keep};
-  auto stored = address.key.empty() ? self.vault->read(subject, retention)
-                                    : self.vault->read_row(subject, retention, address.key);
+  auto stored = address.key.empty() ? self.vault->records().read(subject, retention)
+                                    : self.vault->records().read_row(subject, retention, address.key);
   if (!stored && !vault::is_without_record(stored.error())) return tl::unexpected<Error>(stored.error());
   const Bytes* const value = stored ? stored->record.find(address.field) : nullptr;
   auto file = value ? StoredFile::decode(*value) : std::nullopt;
@@ -46,7 +48,7 @@ Result<HeldFile> read_again(const Trustee::Impl& self, const FileAddress& addres
   const auto subject = self.vault->open_locker(address.locker);
   if (!subject && !vault::is_unknown(subject.error())) return tl::unexpected<Error>(subject.error());
   if (!subject || subject->pseudonym() != address.owner) return link_ended();
-  if (subject->is_hold() && keep != kAnyAge && !self.vault->read_hold(*subject)) return link_ended();
+  if (subject->is_hold() && keep != kAnyAge && !self.vault->lifecycle().read_hold(*subject)) return link_ended();
   auto held = read_held_file(self, *subject, address, keep);
   if (!held && !vault::is_erased_since(held.error())) return tl::unexpected<Error>(held.error());
   std::optional<HeldFile> found = held ? *std::move(held) : std::nullopt;

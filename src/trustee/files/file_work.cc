@@ -3,6 +3,8 @@
 #include "base/pause.h"
 #include "storage/shared.h"
 #include "trustee/impl.h"
+#include "vault/files/uploads.h"
+#include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -48,15 +50,15 @@ Result<void> FileWork::drop_ended_uploads(bool after_erasure) {
   std::vector<StoredFileId> ended;
   std::vector<SubjectTurns::Turn> held;
   const auto drop = [&]() -> Result<void> {
-    HF_CHECK(self_.vault->drop_uploads(std::exchange(ended, {})));
+    HF_CHECK(self_.vault->files().drop_uploads(std::exchange(ended, {})));
     held.clear();
     return {};
   };
-  HF_CHECK(self_.vault->visit_uploads([&](const vault::UploadStatus& status) -> Result<void> {
+  HF_CHECK(self_.vault->files().visit_uploads([&](const vault::UploadStatus& status) -> Result<void> {
     if (status.is_finished && status.expires > now && !after_erasure) return {};
     SubjectTurns::Turn turn = turns_.try_take(turn_of(status.id));
     if (!turn) return note_upload(now), Result<void>();  // A request works on it, and may be about to be stopped.
-    HF_TRY(const auto upload, self_.vault->load_upload(status.id));
+    HF_TRY(const auto upload, self_.vault->files().load_upload(status.id));
     if (upload && !status.is_finished) note_upload(upload->expires);
     if (upload) return {};
     ended.push_back(status.id);
@@ -69,7 +71,7 @@ Result<void> FileWork::drop_ended_uploads(bool after_erasure) {
 // It keeps the usual priority, because it holds a lock that deposits wait for.
 void FileWork::collect(const std::stop_token& stop) {
   using std::chrono::steady_clock;
-  if (self_.vault->has_files().value_or(true)) has_files_ = true;
+  if (self_.vault->files().has_files().value_or(true)) has_files_ = true;
   std::uint64_t erasures = 0;
   steady_clock::time_point next_check;
   std::string last_failure;
@@ -77,15 +79,15 @@ void FileWork::collect(const std::stop_token& stop) {
     if (!has_files_) continue;
     Result<void> done;
     const auto begun = steady_clock::now();
-    const bool is_due = self_.clock.now() >= uploads_due_ || self_.vault->erasures() != erasures;
+    const bool is_due = self_.clock.now() >= uploads_due_ || self_.vault->lifecycle().erasures() != erasures;
     if (is_due && begun >= next_check && self_.clock.known()) {
-      const std::uint64_t now_erased = self_.vault->erasures();
+      const std::uint64_t now_erased = self_.vault->lifecycle().erasures();
       done = drop_ended_uploads(now_erased != erasures);
       if (done) erasures = now_erased;
       if (!done) uploads_due_ = 0;
       next_check = begun + kCheckShare * (steady_clock::now() - begun);
     }
-    if (auto freed = self_.vault->free_files([&stop] { return stop.stop_requested(); }); !freed)
+    if (auto freed = self_.vault->files().free_files([&stop] { return stop.stop_requested(); }); !freed)
       done = std::move(freed);
     const std::string failure = done ? "" : done.error().text();
     if (std::exchange(last_failure, failure) != failure && !done && self_.options.notice)

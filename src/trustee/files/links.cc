@@ -4,6 +4,7 @@
 
 #include "ledger/governance/interruptions.h"
 #include "trustee/read/cursor.h"
+#include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -12,7 +13,7 @@ constexpr std::string_view kLinkKeyPurpose = "links to files";
 
 Bytes link_context(const Trustee::Impl& self, LinkKind kind) {
   Bytes out(1, static_cast<char>(kind));
-  put_u64(out, static_cast<std::uint64_t>(self.vault->restored_at().value_or(0)));
+  put_u64(out, static_cast<std::uint64_t>(self.vault->lifecycle().restored_at().value_or(0)));
   return out;
 }
 

@@ -10,6 +10,10 @@
 #include "trustee/write/record_write.h"
 #include "trustee/write/rows.h"
 #include "vault/files/file_segments.h"
+#include "vault/files/uploads.h"
+#include "vault/records/answers.h"
+#include "vault/records/drafts.h"
+#include "vault/records/records.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -102,7 +106,7 @@ class RunningUpload final : public Upload {
     HF_CHECK(store());
     work_.note_upload(expires_);
     auto created = self_.store.files().create(file().id, state_.wanted.size_bytes.value_or(0));
-    if (!created) static_cast<void>(self_.vault->drop_uploads({&file().id, 1}));  // Otherwise it expires.
+    if (!created) static_cast<void>(self_.vault->files().drop_uploads({&file().id, 1}));  // Otherwise it expires.
     return created;
   }
 
@@ -192,7 +196,7 @@ class RunningUpload final : public Upload {
   Task<void> drop() override {
     const auto work = [&]() -> Result<void> {
       HF_TRY(const bool is_finished, is_deposited());
-      if (!is_finished) return self_.vault->drop_uploads({&file().id, 1});
+      if (!is_finished) return self_.vault->files().drop_uploads({&file().id, 1});
       return fail(Code::conflict, "file.upload.finished", "",
                   "the upload has finished and its file is in the record, so nothing was removed. To remove the file, "
                   "set its field to null or remove the record");
@@ -207,7 +211,7 @@ class RunningUpload final : public Upload {
   /// Blocks. A crash can come between the deposit and the note of it, but the deposit's key is stored with the record.
   Result<bool> is_deposited() const {
     if (state_.stage != Stage::received) return state_.stage == Stage::deposited;
-    HF_TRY(const auto answer, self_.vault->recall(owner_, state_.party + "\n" + own_idempotency_key()));
+    HF_TRY(const auto answer, self_.vault->answers().recall(owner_, state_.party + "\n" + own_idempotency_key()));
     return answer.has_value();
   }
 
@@ -216,13 +220,14 @@ class RunningUpload final : public Upload {
     saved_bytes_ = file().size_bytes;
     saved_at_ = std::chrono::steady_clock::now();
     Bytes encoded = state_.encode();
-    auto saved = self_.vault->save_upload(owner_, file().id, expires_, state_.stage == Stage::deposited, encoded);
+    auto saved =
+        self_.vault->files().save_upload(owner_, file().id, expires_, state_.stage == Stage::deposited, encoded);
     wipe(encoded);
     return saved;
   }
 
   Async<void> drop_or_let_expire() {
-    const auto work = [&] { return self_.vault->drop_uploads({&file().id, 1}); };
+    const auto work = [&] { return self_.vault->files().drop_uploads({&file().id, 1}); };
     const Result<void> dropped = co_await await_job(work_.upload_threads(), work);
     static_cast<void>(dropped);
   }
@@ -279,8 +284,8 @@ Result<vault::Subject> open_upload_owner(Trustee::Impl& self, const Caller& call
 Result<std::optional<std::uint64_t>> record_version(const Trustee::Impl& self, const vault::Subject& owner,
                                                     const agreement::Collection& collection,
                                                     const std::optional<std::string>& key) {
-  const auto record = key ? self.vault->read_row(owner, retention_of(collection), *key)
-                          : self.vault->read(owner, retention_of(collection));
+  const auto record = key ? self.vault->records().read_row(owner, retention_of(collection), *key)
+                          : self.vault->records().read(owner, retention_of(collection));
   if (!record && !vault::is_without_record(record.error())) return tl::unexpected<Error>(record.error());
   return record ? std::optional(record->version) : std::nullopt;
 }
@@ -349,7 +354,7 @@ Task<std::unique_ptr<Upload>> Uploads::resume(Caller caller, std::string token) 
   FileWork& work = impl_->role.leader().files;
   const auto wait = [&](auto granted) { work.turns().wait(FileWork::turn_of(id), std::move(granted)); };
   SubjectTurns::Turn turn = co_await await_callback<SubjectTurns::Turn>(wait);
-  const auto load = [&] { return impl_->vault->load_upload(id); };
+  const auto load = [&] { return impl_->vault->files().load_upload(id); };
   HF_CO_TRY(std::optional<vault::StoredUpload> stored, co_await await_job(work.upload_threads(), load));
   if (!stored) co_return link_ended();
   UploadState state = UploadState::decode(stored->state);

@@ -14,6 +14,7 @@
 #include "disclosure/value.h"
 #include "trustee/held.h"
 #include "trustee/impl.h"
+#include "vault/records/records.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -179,7 +180,7 @@ Result<Consequences> count_consequences(const Trustee::Impl& self, const agreeme
   };
   if (!tallies.empty() || retyped.has_work()) {
     HF_CHECK(visit_subjects(*self.vault, self.stopping, [&](const vault::Subject& subject) {
-      return self.vault->read_all(subject, count, count);
+      return self.vault->records().read_all(subject, count, count);
     }));
   }
   Consequences out{retyped.fields(), {}};

@@ -22,6 +22,8 @@
 #include "trustee/upkeep/whole.h"
 #include "trustee/write/lookup_index.h"
 #include "trustee/write/record_schema.h"
+#include "vault/index/lookup_index.h"
+#include "vault/index/queries.h"
 
 namespace holdfast::trustee {
 namespace json = boost::json;
@@ -204,10 +206,10 @@ Result<std::string> Trustee::status(const Caller& caller) const {
     dropped.push_back(json::object{{"collection", each.last.name}, {"held-until", to_rfc3339(each.ends())}});
   }
   if (!dropped.empty()) out["dropped"] = std::move(dropped);
-  if (json::array lookups = lookups_json(impl_->vault->index_status()); !lookups.empty()) {
+  if (json::array lookups = lookups_json(impl_->vault->lookups().index_status()); !lookups.empty()) {
     out["lookups"] = std::move(lookups);
   }
-  if (json::array indexes = indexes_json(impl_->vault->record_index_status()); !indexes.empty())
+  if (json::array indexes = indexes_json(impl_->vault->queries().record_index_status()); !indexes.empty())
     out["indexes"] = std::move(indexes);
   if (storage::shared(impl_->store)) out["servers"] = servers();
   json::object storage;
@@ -234,8 +236,8 @@ std::vector<std::pair<std::string, std::uint64_t>> Trustee::statistics() const {
   const std::uint32_t layers = modules ? sealed::own_jail_layers(modules->pool.program).value_or(0) : 0;
   out.emplace_back("sealed_unavailable", layers == 0 || (modules->pool.required_layers & ~layers) != 0 ? 1 : 0);
   out.emplace_back("sealed_layers_missing", std::popcount(sealed::ring::kAllLayers & ~layers));
-  add_index_statistics(impl_->vault->index_status(), out);
-  const vault::RecordIndexStatus records = impl_->vault->record_index_status();
+  add_index_statistics(impl_->vault->lookups().index_status(), out);
+  const vault::RecordIndexStatus records = impl_->vault->queries().record_index_status();
   out.emplace_back("record_indexes_pending",
                    std::ranges::count(records.indexes, false, &std::pair<std::string, bool>::second));
   out.emplace_back("record_indexes_failed", records.problem.empty() ? 0 : 1);

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "trustee/governance/governance.h"
 #include "trustee/impl.h"
+#include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -34,7 +35,7 @@ Result<std::string> only_of_signers(Note note, const evidence::OrderGiven& given
 
 /// A restored log has forgotten which emergencies were opened after the backup, so their orders would count twice.
 Result<void> require_signed_since_restore(const vault::Vault& vault, const Note& note) {
-  const auto restored = vault.restored_at();
+  const auto restored = vault.lifecycle().restored_at();
   HF_TRY(const ledger::Order order, ledger::Order::parse(note.text));
   if (!restored || order.does != ledger::Order::Does::open || order.signed_at >= *restored) return {};
   return fail(Code::refused, "order.old", order.says(),

@@ -9,6 +9,7 @@
 #include "disclosure/value.h"
 #include "disclosure/written/convert.h"
 #include "trustee/held.h"
+#include "vault/records/drafts.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -57,17 +58,17 @@ Result<void> convert_subject(vault::Vault& vault, vault::Subject subject,
                              std::span<const agreement::Collection* const> collections) {
   const LockerId locker = subject.locker();
   for (int tries = 0;; ++tries) {
-    HF_TRY(vault::Draft draft, vault.begin(std::move(subject)));
+    HF_TRY(vault::Draft draft, vault.drafts().begin(std::move(subject)));
     for (const agreement::Collection* collection : collections) {
       std::vector<agreement::Field> fields;
       std::ranges::copy_if(collection->fields, std::back_inserter(fields), is_converted);
       vault::Record spare;
-      HF_CHECK(vault.rewrite(draft, collection->tag, [&](const vault::Record& held) -> const vault::Record& {
+      HF_CHECK(vault.drafts().rewrite(draft, collection->tag, [&](const vault::Record& held) -> const vault::Record& {
         return as_declared(fields, held, spare);
       }));
     }
     if (draft.empty()) return {};
-    auto committed = vault.commit(std::move(draft));
+    auto committed = vault.drafts().commit(std::move(draft));
     if (committed || vault::is_being_erased(committed.error())) return {};
     if (!vault::is_overtaken(committed.error()) || tries == 8) return committed;
     auto again = vault.open_locker(locker);

@@ -6,6 +6,7 @@
 #include "base/result.h"
 #include "storage/store.h"
 #include "trustee/governance/declared.h"
+#include "vault/records/record.h"
 #include "vault/vault.h"
 
 namespace holdfast::trustee {

@@ -7,6 +7,7 @@
 #include "trustee/governance/orders.h"
 #include "trustee/impl.h"
 #include "trustee/read/release.h"
+#include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -96,7 +97,7 @@ Task<TicketOpened> Governance::ask_ticket(Caller caller, std::string wanted) {
       HF_TRY(auto ticket, read_asked(*active->plan, wanted));
       HF_CHECK(find_flow(*active->plan, party, ticket.flow));
       std::unique_lock numbering(numbering_tickets_, std::defer_lock);
-      if (impl_->vault->restored_at()) {
+      if (impl_->vault->lifecycle().restored_at()) {
         // The clock gives numbers that no lost history has used.
         numbering.lock();
         ticket.ticket = std::max(static_cast<std::uint64_t>(impl_->clock.now()),

@@ -8,6 +8,8 @@
 #include "trustee/impl.h"
 #include "trustee/read/cursor.h"
 #include "trustee/write/findable.h"
+#include "vault/index/lookup_index.h"
+#include "vault/records/records.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -31,14 +33,14 @@ Result<bool> is_unfit(const vault::Vault& vault, const vault::Subject& subject, 
     found = found || (id == collection && has_unfit(fields, stored.record));
     return !found;
   };
-  HF_CHECK(vault.read_all(subject, look, look));
+  HF_CHECK(vault.records().read_all(subject, look, look));
   return found;
 }
 
 /// Does the subject have a value by which nobody can be found, or share one that has to be unique?
 Result<bool> breaks_find_by(const vault::Vault& vault, const vault::Subject& subject,
                             const agreement::Collection& collection) {
-  const auto stored = vault.read(subject, retention_of(collection));
+  const auto stored = vault.records().read(subject, retention_of(collection));
   if (!stored && vault::is_without_record(stored.error())) return false;
   if (!stored) return tl::unexpected<Error>(stored.error());
   vault::Record spare;
@@ -47,7 +49,7 @@ Result<bool> breaks_find_by(const vault::Vault& vault, const vault::Subject& sub
   for (const UniqueValue& unique : unique_values(collection, record)) {
     if (unique.plain.empty()) continue;
     const vault::Wanted wanted{collection.tag, unique.field, *record.find(unique.field)};
-    HF_TRY(const bool is_shared, vault.is_shared(wanted, subject.locker()));
+    HF_TRY(const bool is_shared, vault.lookups().is_shared(wanted, subject.locker()));
     if (is_shared) return true;
   }
   return false;
@@ -81,7 +83,7 @@ Result<Unfit> find_unfit(const Trustee::Impl& self, const agreement::Collection&
         ++out.restricted;
         continue;
       }
-      HF_TRY(const vault::Holders named, self.vault->holders(retention_of(collection), before, 1));
+      HF_TRY(const vault::Holders named, self.vault->records().holders(retention_of(collection), before, 1));
       const bool has_id = !named.found.empty() && named.found.front().pseudonym == subject->pseudonym() &&
                           !named.found.front().id.empty();
       has_id ? out.ids.push_back(named.found.front().id) : void(++out.unnamed);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "vault/records/drafts.h"
+
 namespace holdfast::trustee {
 
 CommitQueue::CommitQueue(vault::Vault& vault) : vault_(vault), thread_([this] { run(); }) {}
@@ -43,7 +45,7 @@ void CommitQueue::run() {
 void CommitQueue::commit(Commit* chain) {
   std::vector<vault::Draft> drafts;
   for (Commit* each = chain; each; each = each->next) drafts.push_back(std::move(*each->draft));
-  auto results = vault_.commit(std::move(drafts));
+  auto results = vault_.drafts().commit(std::move(drafts));
   auto result = results.begin();
   for (Commit* each = chain; each; each = each->next) each->result = std::move(*result++);
   // What one caller appended lies together.

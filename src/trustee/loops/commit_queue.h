@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "base/chain.h"
+#include "vault/records/drafts.h"
 #include "vault/vault.h"
 
 namespace holdfast::trustee {

@@ -8,6 +8,7 @@
 #include "trustee/read/referenced_people.h"
 #include "trustee/read/release.h"
 #include "trustee/read/view.h"
+#include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
 
@@ -149,7 +150,8 @@ Result<Asked> ask(const Trustee::Impl& self, const Caller& caller, const std::st
   if (!plan.flows[index].request) ticket.reset();
   auto opened = self.vault->open(subject_id);
   if (opened && opened->is_hold()) {
-    const auto hold = plan.flows[index].legal_hold ? self.vault->read_hold(*opened) : vault::unknown_subject();
+    const auto hold =
+        plan.flows[index].legal_hold ? self.vault->lifecycle().read_hold(*opened) : vault::unknown_subject();
     if (!hold) opened = tl::unexpected<Error>(hold.error());
   }
   Result<void> allowed;

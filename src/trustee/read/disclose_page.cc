@@ -9,6 +9,7 @@
 #include "trustee/read/referenced_people.h"
 #include "trustee/read/release.h"
 #include "trustee/read/view.h"
+#include "vault/records/records.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -121,7 +122,7 @@ class PageFormer {
 Result<Disclosure> form_by_key(const Trustee::Impl& self, const Asked& asked, const std::string& key,
                                PageFormer& page) {
   HF_CHECK(page.require_known_keys());
-  const auto stored = self.vault->read_row(asked.subject, retention_of(page.collection()), key);
+  const auto stored = self.vault->records().read_row(asked.subject, retention_of(page.collection()), key);
   if (!stored && !vault::is_without_record(stored.error())) return tl::unexpected<Error>(stored.error());
   if (!stored || !page.allows({key, stored->deposited, stored->record, stored->referenced})) {
     HF_CHECK(self.require_known(asked.subject.locker(), asked.subject.pseudonym()));
@@ -156,7 +157,7 @@ Result<Disclosure> form_newest(const Trustee::Impl& self, const Asked& asked, co
     last_deposited = row.deposited;
     return formed.has_value();
   };
-  HF_CHECK(self.vault->read_newest(asked.subject, retention_of(page.collection()), range, visit));
+  HF_CHECK(self.vault->records().read_newest(asked.subject, retention_of(page.collection()), range, visit));
   HF_CHECK(std::move(formed));
   if (page.records() == 0) HF_CHECK(self.require_known(asked.subject.locker(), asked.subject.pseudonym()));
   json.push_back(']');

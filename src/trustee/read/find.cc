@@ -14,6 +14,7 @@
 #include "trustee/read/reads.h"
 #include "trustee/read/release.h"
 #include "trustee/write/lookup_index.h"
+#include "vault/index/lookup_index.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -142,8 +143,9 @@ Result<Hit> look(const Trustee::Impl& self, const Caller& caller, const Lookup& 
     wanted.push_back({collection.tag, collection.fields[each.finds.field].tag, each.value});
   }
   const auto lookups = [&plan] { return lookups_of(plan); };
-  HF_TRY(vault::Found found,
-         self.role.is_leader() ? self.vault->find(wanted) : self.vault->find_read_only(plan.version, lookups, wanted));
+  HF_TRY(vault::Found found, self.role.is_leader()
+                                 ? self.vault->lookups().find(wanted)
+                                 : self.vault->lookups().find_read_only(plan.version, lookups, wanted));
   there = true;
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     const auto keep = plan.collections[lookup.wanted[i].finds.collection].keep;
@@ -227,10 +229,10 @@ Result<void> Trustee::Impl::refresh_lookups() {
   const auto now = state->active();
   if (!now) return {};
   HF_CHECK(refresh_schema(*now->plan));
-  HF_CHECK(vault->find_by(lookups_of(*now->plan)));
+  HF_CHECK(vault->lookups().find_by(lookups_of(*now->plan)));
   boost::asio::post(long_jobs, [this] {
     give_way();
-    vault->maintain_index([this] { return stopping.load(); });  // the next sweep resumes what fails here
+    vault->lookups().maintain_index([this] { return stopping.load(); });  // the next sweep resumes what fails here
   });
   return {};
 }

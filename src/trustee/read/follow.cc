@@ -5,6 +5,8 @@
 #include "trustee/impl.h"
 #include "trustee/read/cursor.h"
 #include "trustee/read/reads.h"
+#include "vault/index/queries.h"
+#include "vault/records/records.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -68,11 +70,11 @@ namespace {
 /// What cannot be read is held: whoever keeps a copy is told of an erasure all the same.
 bool holds(const vault::Vault& vault, const vault::Subject& subject, const agreement::Collection& collection) {
   // The id stays stored when the last row is removed or expires. Followers may not have heard of that yet.
-  const auto id = vault.id_in(subject, collection.tag);
+  const auto id = vault.records().id_in(subject, collection.tag);
   if (!id || !id->empty()) return true;
   const vault::Retention retention = retention_of(collection);
   if (!collection.append_only()) {
-    const auto record = vault.read(subject, retention);
+    const auto record = vault.records().read(subject, retention);
     return record || !vault::is_without_record(record.error());
   }
   bool any = false;
@@ -80,7 +82,7 @@ bool holds(const vault::Vault& vault, const vault::Subject& subject, const agree
     any = true;
     return false;
   };
-  return !vault.read_newest(subject, retention, {}, first) || any;
+  return !vault.records().read_newest(subject, retention, {}, first) || any;
 }
 
 }  // namespace
@@ -99,7 +101,7 @@ void Trustee::Impl::note_subject(const vault::Subject& subject, Change::Kind kin
   };
   if (!changes.followed() || !now || std::ranges::none_of((*now)->plan->collections, is_affected)) return;
   // Other people's records that reference this person leave differently from now on.
-  const auto visited = vault->visit_referencing(subject, [&](const vault::FoundRecord& found) {
+  const auto visited = vault->queries().visit_referencing(subject, [&](const vault::FoundRecord& found) {
     if (changes.followed(found.collection) && readable(found.subject.pseudonym()))
       changes.add(found.collection, Change::Kind::changed, found.subject_id);
   });

@@ -5,6 +5,7 @@
 #include "trustee/impl.h"
 #include "trustee/read/cursor.h"
 #include "trustee/read/reads.h"
+#include "vault/records/records.h"
 
 namespace holdfast::trustee {
 
@@ -20,7 +21,7 @@ Task<Disclosure> Reads::list_subjects(Caller caller, SubjectsWanted wanted) {
       after = LockerId::from(place);
     }
     HF_TRY(const vault::Holders held,
-           impl_->vault->holders(retention_of(active->plan->collections[index]), after, wanted.limit));
+           impl_->vault->records().holders(retention_of(active->plan->collections[index]), after, wanted.limit));
 
     Disclosure out;
     out.payload = R"({"subjects":[)";

@@ -10,6 +10,8 @@
 #include "trustee/read/reads.h"
 #include "trustee/read/referenced_people.h"
 #include "trustee/read/view.h"
+#include "vault/index/queries.h"
+#include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -142,7 +144,8 @@ Result<PreparedResult> prepare_result(const Trustee::Impl& self, const Caller& c
     return prepare_without_fields(self, caller, read, std::move(found));
   PreparedResult out{{}, {}, std::move(found.position)};
   if (found.subject.is_hold()) {
-    HF_TRY(vault::Hold hold, flow.legal_hold ? self.vault->read_hold(found.subject) : vault::unknown_subject());
+    HF_TRY(vault::Hold hold,
+           flow.legal_hold ? self.vault->lifecycle().read_hold(found.subject) : vault::unknown_subject());
     out.result.held_until = hold.until;
     if (is_depositor) out.result.erased_subject = std::move(hold.subject_id);
   }
@@ -184,7 +187,7 @@ Result<PreparedPage> prepare_page(Trustee::Impl& self, const Caller& caller, con
   vault::Selection selection = selection_of(self, read, read.request.values);
   // prepare_result decides about referenced people then, and the log about the subject.
   if (read.is_existence_check()) selection.includes = [](const auto&, const auto&) { return true; };
-  HF_TRY(vault::QueryPage page, self.vault->query(selection, after, read.request.limit));
+  HF_TRY(vault::QueryPage page, self.vault->queries().query(selection, after, read.request.limit));
   PreparedPage out{{}, std::move(page.next)};
   for (vault::FoundRecord& found : page.records) {
     // A record of the other shape is left over from before the collection gained or lost its key.
@@ -287,7 +290,7 @@ Result<std::string> count_all(const Trustee::Impl& self, const IndexRead& read, 
       counts.push_back(*cached);
       continue;
     }
-    HF_TRY(counts.emplace_back(), self.vault->count(selection_of(self, read, {value}), kCountMax));
+    HF_TRY(counts.emplace_back(), self.vault->queries().count(selection_of(self, read, {value}), kCountMax));
     cache.keep(question, begun, counts.back());
   }
   const std::string_view capped = std::ranges::count(counts, kCountMax) > 0 ? R"(,"capped":true)" : "";

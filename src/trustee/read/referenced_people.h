@@ -5,6 +5,7 @@
 #include <span>
 
 #include "trustee/read/release.h"
+#include "vault/records/record.h"
 
 namespace holdfast::trustee {
 

@@ -8,6 +8,8 @@
 #include "trustee/rights/legal_holds.h"
 #include "trustee/rights/rights.h"
 #include "vault/files/files.h"
+#include "vault/lifecycle/lifecycle.h"
+#include "vault/records/answers.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -63,7 +65,7 @@ class Together {
   std::optional<vault::Erasure> interrupted(const std::string& id) {
     if (!unfinished_) {
       unfinished_.emplace();
-      for (const auto& each : self_.vault->unfinished_erasures()) unfinished_->emplace(each.locker, each);
+      for (const auto& each : self_.vault->lifecycle().unfinished_erasures()) unfinished_->emplace(each.locker, each);
     }
     const auto found = unfinished_->find(self_.vault->locker_of(id));
     return found == unfinished_->end() ? std::nullopt : std::optional(found->second);
@@ -108,10 +110,11 @@ class Together {
     }
     auto first_use = first_uses_.find(asked.request.get());
     if (first_use == first_uses_.end()) {
-      HF_TRY(const std::uint64_t count, self_.vault->begin_batch(self_.responses->slot_of(*asked.request).name));
+      HF_TRY(const std::uint64_t count,
+             self_.vault->answers().begin_batch(self_.responses->slot_of(*asked.request).name));
       first_use = first_uses_.emplace(asked.request.get(), count).first;
     }
-    HF_TRY(const auto last, self_.vault->last_erasure(self_.vault->locker_of(asked.subject)));
+    HF_TRY(const auto last, self_.vault->lifecycle().last_erasure(self_.vault->locker_of(asked.subject)));
     if (last && *last > first_use->second && self_.open_known(asked.subject)) return erased_since_first_request();
     return false;
   }
@@ -152,7 +155,7 @@ class Together {
       }
     }
     // Rows of theirs may be on their way in an import, which then leaves them out, or have come just now.
-    const auto noted = self_.vault->note_erasures(lockers);
+    const auto noted = self_.vault->lifecycle().note_erasures(lockers);
     for (const auto& [place, party] : unknown) {
       if (noted) {
         look(place, party);
@@ -166,7 +169,7 @@ class Together {
   void begin() {
     std::vector<vault::Erasure> erasures;
     for (const Leaving& each : leaving_) erasures.push_back(each.erasure);
-    const auto begun = self_.vault->begin_erasures(erasures);
+    const auto begun = self_.vault->lifecycle().begin_erasures(erasures);
     keep_good([&](std::size_t i) { return begun[i] ? nullptr : &begun[i].error(); });
   }
 
@@ -226,7 +229,8 @@ class Together {
     std::vector<vault::Erasure> erasures;
     for (const Leaving& each : leaving_) erasures.push_back(each.erasure);
     auto kept = place_holds(self_, erasures);
-    const auto finished = kept ? self_.vault->finish_erasures(erasures) : tl::unexpected<Error>(kept.error());
+    const auto finished =
+        kept ? self_.vault->lifecycle().finish_erasures(erasures) : tl::unexpected<Error>(kept.error());
     if (!finished) {
       self_.role.leader().key_upkeep.retry_erasures();
       return keep_good([&](std::size_t) { return &finished.error(); });
@@ -259,7 +263,7 @@ class Together {
   std::vector<Leaving> leaving_;
   std::optional<std::unordered_map<LockerId, vault::Erasure, FixedHasher>> unfinished_;  ///< read when first needed
   std::unordered_map<std::string, std::size_t> places_;  ///< of each subject in `leaving_`, while that grows
-  std::unordered_map<const RequestKey*, std::uint64_t> first_uses_;  ///< Vault::erasures() when each key first came
+  std::unordered_map<const RequestKey*, std::uint64_t> first_uses_;  ///< Lifecycle::erasures() when each key first came
 };
 
 bool is_in_log(const Trustee::Impl& self, const vault::Erasure& erasure) {
@@ -313,7 +317,7 @@ std::vector<Result<Erasure>> Trustee::Impl::erase_together(std::span<const Asked
 }
 
 Result<void> Trustee::Impl::record_begun_erasures() {
-  const auto begun = vault->unfinished_erasures();
+  const auto begun = vault->lifecycle().unfinished_erasures();
   std::vector<Said> said;
   for (const vault::Erasure& erasure : begun) {
     if (!is_in_log(*this, erasure)) said.push_back({own_name(), evidence::ErasureAsked{erasure.pseudonym}});
@@ -323,13 +327,13 @@ Result<void> Trustee::Impl::record_begun_erasures() {
 }
 
 Result<void> Trustee::Impl::finish_erasures() {
-  auto begun = vault->unfinished_erasures();
+  auto begun = vault->lifecycle().unfinished_erasures();
   // The request of any other has failed. Its retry or the next start logs it.
   std::erase_if(begun, [this](const vault::Erasure& erasure) { return !is_in_log(*this, erasure); });
   const auto logged = state->ledger([](const ledger::Ledger& l) { return l.erasures_unfinished(); });
   if (begun.empty() && logged.empty()) return {};
   HF_CHECK(place_holds(*this, begun));
-  HF_CHECK(vault->finish_erasures(begun));
+  HF_CHECK(vault->lifecycle().finish_erasures(begun));
   maintain_records();
   std::vector<Said> said;
   said.reserve(logged.size());
@@ -341,7 +345,7 @@ Result<void> Trustee::Impl::finish_erasures() {
 Result<void> Trustee::Impl::erase_again() {
   if (!state->ledger([](const ledger::Ledger& l) { return l.any_erased(); })) return {};
   std::vector<vault::Erasure> back;
-  HF_CHECK(vault->visit_keys([&](const vault::Erasure& one) {
+  HF_CHECK(vault->lifecycle().visit_keys([&](const vault::Erasure& one) {
     if (state->ledger([&](const ledger::Ledger& l) { return l.erased(one.pseudonym); })) back.push_back(one);
     return !stopping;
   }));
@@ -349,7 +353,7 @@ Result<void> Trustee::Impl::erase_again() {
     const auto batch = std::span(back).subspan(at, std::min(ErasureQueue::kBatchSizeMax, back.size() - at));
     // As ones that were asked for: begun in the vault, so that a crash does not forget them, and in turn with others.
     const auto erase = [&]() -> Result<void> {
-      for (const Result<void>& begun : vault->begin_erasures(batch)) {
+      for (const Result<void>& begun : vault->lifecycle().begin_erasures(batch)) {
         if (!begun && !vault::is_unknown(begun.error())) return begun;
       }
       return finish_erasures();

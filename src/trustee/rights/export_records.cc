@@ -10,6 +10,8 @@
 #include "base/json.h"
 #include "disclosure/value.h"
 #include "trustee/files/file_name.h"
+#include "vault/index/queries.h"
+#include "vault/records/records.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -173,8 +175,8 @@ Result<std::string> export_records(const vault::Vault& vault, const Declared& de
   const auto add_record = [&](vault::CollectionId id, const vault::StoredRecord& stored) {
     return add_row(id, {{}, stored.deposited, stored.record, stored.referenced});
   };
-  HF_CHECK(vault.read_all(subject, add_record, add_row));
-  HF_CHECK(vault.visit_referencing(subject, [&](const vault::FoundRecord& found) {
+  HF_CHECK(vault.records().read_all(subject, add_record, add_row));
+  HF_CHECK(vault.queries().visit_referencing(subject, [&](const vault::FoundRecord& found) {
     ExportedCollection& collection = others[found.collection];
     std::vector<std::string> roles;
     for (const vault::Referenced& each : found.stored.referenced) {

@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include "trustee/held.h"
+#include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -32,7 +33,7 @@ Result<std::vector<std::string>> place_holds(Trustee::Impl& self, std::span<cons
     };
     self.vault->wait_for_commits();
     for (std::size_t i = 0; i < erasures.size(); ++i) {
-      HF_TRY(const auto hold, self.vault->place_hold(erasures[i], hold_rule(collection, agreed), record));
+      HF_TRY(const auto hold, self.vault->lifecycle().place_hold(erasures[i], hold_rule(collection, agreed), record));
       if (!hold) continue;
       const boost::json::object kept{{"collection", collection.name},    {"records", hold->records},
                                      {"until", to_rfc3339(hold->until)}, {"basis", agreed.basis},
@@ -51,7 +52,7 @@ Result<void> end_holds(Trustee::Impl& self, std::span<const vault::Hold> holds) 
   }
   if (ending.empty()) return {};
   return self.role.leader().erasures.run_between_batches([&]() -> Result<void> {
-    const auto begun = self.vault->begin_erasures(ending);
+    const auto begun = self.vault->lifecycle().begin_erasures(ending);
     std::vector<Trustee::Impl::Said> asked;
     for (std::size_t i = 0; i < ending.size(); ++i) {
       if (!begun[i] && !vault::is_unknown(begun[i].error())) return begun[i];

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "trustee/impl.h"
+#include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
 

@@ -6,6 +6,7 @@
 
 #include "base/priority.h"
 #include "trustee/impl.h"
+#include "vault/keys/key_maintenance.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -55,22 +56,24 @@ Result<void> KeyUpkeep::finish_erasures() {
 }
 
 Result<void> KeyUpkeep::migrate() {
-  if (!self_.vault->key_migration_percent()) return {};
-  HF_CHECK(self_.vault->migrate_keys([this] {
-    const unsigned percent = self_.vault->key_migration_percent().value_or(0) / kPercentPerNotice * kPercentPerNotice;
+  if (!self_.vault->keys().key_migration_percent()) return {};
+  HF_CHECK(self_.vault->keys().migrate_keys([this] {
+    const unsigned percent =
+        self_.vault->keys().key_migration_percent().value_or(0) / kPercentPerNotice * kPercentPerNotice;
     report("keys.migrating", fmt::format("moving the subjects' keys into the key tree: {} % done. Requests are served "
                                          "meanwhile, and erasures are slower until it ends",
                                          percent));
     return self_.stopping || are_erasures_due();
   }));
-  if (!self_.vault->key_migration_percent()) report("keys.migrated", "all subjects' keys are in the key tree");
+  if (!self_.vault->keys().key_migration_percent()) report("keys.migrated", "all subjects' keys are in the key tree");
   return {};
 }
 
 void KeyUpkeep::scrub() {
   if (std::chrono::steady_clock::now() < scrub_due_) return;
   bool is_interrupted = false;
-  const auto scrubbed = self_.vault->scrub_keys([&] { return is_interrupted = self_.stopping || are_erasures_due(); });
+  const auto scrubbed =
+      self_.vault->keys().scrub_keys([&] { return is_interrupted = self_.stopping || are_erasures_due(); });
   if (!scrubbed) {
     report("keys.scrub_failed",
            "removing erased keys from the store's files failed and will be retried: " + scrubbed.error().text());
@@ -103,7 +106,7 @@ void KeyUpkeep::run() {
     scrub();
     lock.lock();
     if (self_.stopping) return;
-    const bool is_migrated = !self_.vault->key_migration_percent();
+    const bool is_migrated = !self_.vault->keys().key_migration_percent();
     const Time later = is_migrated ? scrub_due_ : std::chrono::steady_clock::now() + kKeyUpkeepRetry;
     changed_.wait_until(lock, std::min(erasures_due_.load(), later));
   }

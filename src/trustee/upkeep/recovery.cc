@@ -6,6 +6,7 @@
 
 #include "base/hash.h"
 #include "trustee/impl.h"
+#include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -16,7 +17,7 @@ constexpr std::size_t kRecoveredTogether = 8192;
 
 /// The name of the blob that says that a party has listed its notices since the last restore. Empty without a restore.
 std::string listed_mark(const Trustee::Impl& self, std::string_view party) {
-  const auto restored = self.vault->restored_at();
+  const auto restored = self.vault->lifecycle().restored_at();
   return restored ? fmt::format("restore/listed/{}/{}", *restored, to_hex(sha256(party).view())) : "";
 }
 
@@ -71,7 +72,7 @@ Result<std::size_t> complete_lost_erasures(Trustee::Impl& self) {
     });
   });
   std::vector<bool> is_intact(released.size(), false);
-  HF_TRY(const auto orphans, self.vault->find_orphans([&](const Pseudonym& who) {
+  HF_TRY(const auto orphans, self.vault->lifecycle().find_orphans([&](const Pseudonym& who) {
     if (const std::uint32_t number = released.find(who); number != ledger::Numbers::kNone) is_intact[number] = true;
   }));
   std::vector<Pseudonym> erased;
@@ -82,8 +83,8 @@ Result<std::size_t> complete_lost_erasures(Trustee::Impl& self) {
     HF_CHECK(record_erasures(self, std::span(erased).subspan(i, std::min(kRecoveredTogether, erased.size() - i))));
   }
   for (std::size_t i = 0; i < orphans.size(); i += kRecoveredTogether) {
-    HF_CHECK(
-        self.vault->finish_erasures(std::span(orphans).subspan(i, std::min(kRecoveredTogether, orphans.size() - i))));
+    HF_CHECK(self.vault->lifecycle().finish_erasures(
+        std::span(orphans).subspan(i, std::min(kRecoveredTogether, orphans.size() - i))));
   }
   self.maintain_records();
   return orphans.size();
@@ -106,7 +107,7 @@ Result<void> recover_from_restore(Trustee::Impl& self) {
   if (!is_marked) return {};
   HF_CHECK(note_reused_indices(self));
   if (self.state->active()) {
-    HF_CHECK(self.vault->note_restore());
+    HF_CHECK(self.vault->lifecycle().note_restore());
     HF_TRY(const std::size_t ended, end_temporary_access(self));
     HF_TRY(const std::size_t removed, complete_lost_erasures(self));
     if (self.options.notice) {

@@ -6,6 +6,7 @@
 
 #include "trustee/impl.h"
 #include "vault/lifecycle/hold_copies.h"
+#include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -13,7 +14,7 @@ namespace {
 /// The ledger counts each hold that it knows as restricted, until the hold is erased.
 Result<std::vector<vault::Erasure>> find_unlogged_holds(const Trustee::Impl& self) {
   std::vector<vault::Erasure> out;
-  HF_CHECK(self.vault->visit_keys([&](const vault::Erasure& key) {
+  HF_CHECK(self.vault->lifecycle().visit_keys([&](const vault::Erasure& key) {
     if (vault::is_hold_locker(key.locker) && self.readable(key.pseudonym)) out.push_back(key);
     return true;
   }));
@@ -23,7 +24,7 @@ Result<std::vector<vault::Erasure>> find_unlogged_holds(const Trustee::Impl& sel
 /// False if the hold is empty or over, or if the restored agreement does not allow it.
 Result<bool> log_restored_hold(Trustee::Impl& self, const LockerId& locker) {
   HF_TRY(const vault::Subject subject, self.vault->open_locker(locker));
-  const auto hold = self.vault->read_hold(subject);
+  const auto hold = self.vault->lifecycle().read_hold(subject);
   if (!hold) return vault::is_unknown(hold.error()) ? Result<bool>(false) : tl::unexpected<Error>(hold.error());
   HF_TRY(const auto active, self.active());
   const auto& collections = active->plan->collections;
@@ -58,7 +59,7 @@ Result<void> restore_holds(Trustee::Impl& self) {
                      incomplete, unlogged.size()),
          true});
   }
-  return unusable.empty() ? Result<void>() : self.vault->finish_erasures(unusable);
+  return unusable.empty() ? Result<void>() : self.vault->lifecycle().finish_erasures(unusable);
 }
 
 }  // namespace holdfast::trustee

@@ -6,6 +6,9 @@
 #include "trustee/impl.h"
 #include "trustee/rights/legal_holds.h"
 #include "trustee/upkeep/sweeper.h"
+#include "vault/lifecycle/lifecycle.h"
+#include "vault/records/drafts.h"
+#include "vault/records/records.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -49,7 +52,7 @@ std::vector<Expiry> followed_expiries(const vault::Vault& vault, const Changes& 
   for (std::size_t i = 0; i < piece.drafts.size(); ++i) {
     for (const vault::CollectionId collection : piece.expired_in[i]) {
       if (!changes.followed(collection)) continue;
-      auto id = vault.id_in(piece.drafts[i].subject(), collection);
+      auto id = vault.records().id_in(piece.drafts[i].subject(), collection);
       if (id && !id->empty()) out.push_back({i, collection, std::move(*id)});
     }
   }
@@ -74,14 +77,15 @@ Result<void> Sweeper::sweep() {
     const auto known = self_.declared();
     if (known->unread && !failed) failed = known->unread;
     const std::vector<agreement::Collection> held = held_collections(*now->plan, *known);
-    HF_TRY(vault::Sweep piece, self_.vault->prepare_sweep(retentions(held, self_.clock.look()), after, kLockersAtOnce));
+    HF_TRY(vault::Sweep piece,
+           self_.vault->lifecycle().prepare_sweep(retentions(held, self_.clock.look()), after, kLockersAtOnce));
     for (std::size_t i = 0; i < held.size(); ++i) {
       if (piece.expired[i] == 0) continue;
       HF_CHECK(self_.append_now(self_.own_name(),
                                 evidence::RetentionSwept{held[i].name, piece.expired[i], piece.drafts.size()}));
     }
     const std::vector<Expiry> expiries = followed_expiries(*self_.vault, self_.changes, piece);
-    const auto results = self_.vault->commit(std::move(piece.drafts));
+    const auto results = self_.vault->drafts().commit(std::move(piece.drafts));
     for (const Expiry& each : expiries) {
       if (results[each.draft]) self_.changes.add(each.collection, Change::Kind::changed, each.subject);
     }

@@ -2,13 +2,15 @@
 
 #include "trustee/impl.h"
 #include "vault/files/files.h"
+#include "vault/index/lookup_index.h"
+#include "vault/keys/key_maintenance.h"
 
 namespace holdfast::trustee {
 
 Task<std::uint64_t> Upkeep::rotate_root_key(Caller caller) {
   co_return co_await await_long_job(impl_->long_jobs, [&]() -> Result<std::uint64_t> {
     HF_CHECK(impl_->require_trustee(caller, "rotate"));
-    HF_TRY(const vault::Rotation done, impl_->vault->rotate_root_key());
+    HF_TRY(const vault::Rotation done, impl_->vault->keys().rotate_root_key());
     HF_CHECK(impl_->append_now(caller.name,
                                evidence::RootKeyRotated{to_hex(done.from.view()), to_hex(done.to.view()), done.keys}));
     return done.keys;
@@ -19,8 +21,8 @@ Task<void> Upkeep::backup(Caller caller, std::string directory, std::string keys
   co_return co_await await_long_job(impl_->long_jobs, [&]() -> Result<void> {
     HF_CHECK(impl_->require_trustee(caller, "backup"));
     HF_CHECK(impl_->store.prepare_backup(directory, keys_directory));
-    HF_CHECK(impl_->vault->scrub_index());
-    HF_CHECK(impl_->vault->scrub_keys([] { return false; }));
+    HF_CHECK(impl_->vault->lookups().scrub_index());
+    HF_CHECK(impl_->vault->keys().scrub_keys([] { return false; }));
     // Before the copy, so that none leaves that is not on record; the copy holds it too.
     HF_CHECK(impl_->append_now(caller.name, evidence::BackupTaken{impl_->log().size()}));
     HF_CHECK(impl_->store.backup(directory, keys_directory));

@@ -6,6 +6,8 @@
 #include "base/hash.h"
 #include "base/near.h"
 #include "trustee/write/record_write.h"
+#include "vault/records/answers.h"
+#include "vault/records/drafts.h"
 
 namespace holdfast::trustee {
 
@@ -36,7 +38,7 @@ Result<agreement::CollectionIndex> find_depositable(const Trustee::Impl& self, c
 }  // namespace
 
 Result<void> refuse_erased_retry(const Trustee::Impl& self, std::string_view subject, std::string_view key) {
-  HF_TRY(const bool is_erased, self.vault->answer_erased(subject, key));
+  HF_TRY(const bool is_erased, self.vault->answers().answer_erased(subject, key));
   if (!is_erased) return {};
   return fail(Code::conflict, "idempotency.erased", "Idempotency-Key",
               "what this request deposited was erased since, and a retry does not bring it back; to deposit again, use "
@@ -192,10 +194,10 @@ Result<Deposit> draft_writes(Trustee::Impl& self, const DepositRequest& request,
   std::vector<Result<vault::Subject>> one;
   one.emplace_back(std::move(subject));
   const agreement::Collection& first = request.writes.front().collection();
-  auto drafts = self.vault->begin(std::move(one), {first.tag, first.append_only()});
+  auto drafts = self.vault->drafts().begin(std::move(one), {first.tag, first.append_only()});
   HF_TRY(vault::Draft begun, std::move(drafts.front()));
   if (!request.key.empty()) {
-    HF_TRY(const auto known, self.vault->recall(begun.subject(), request.key));
+    HF_TRY(const auto known, self.vault->answers().recall(begun.subject(), request.key));
     if (known && known->request == request.digest) return decode_answer(known->answer);
     if (known)
       return fail(Code::conflict, "idempotency.reused", "Idempotency-Key",
@@ -265,7 +267,7 @@ Task<Deposit> deposit(Trustee::Impl& self, const DepositRequest& request) {
     }
     out.receipt = receipt;
     if (!request.key.empty())
-      HF_CO_CHECK(self.vault->remember(*draft, request.key, {request.digest, encode_answer(out)}));
+      HF_CO_CHECK(self.vault->answers().remember(*draft, request.key, {request.digest, encode_answer(out)}));
     const auto committed = co_await commit(self, *std::move(draft));
     if (committed && self.changes.followed()) co_await note_changes(self, request, out);
     if (committed) co_return out;

@@ -5,6 +5,7 @@
 
 #include "agreement/plan.h"
 #include "base/result.h"
+#include "vault/records/record.h"
 #include "vault/vault.h"
 
 namespace holdfast::trustee {

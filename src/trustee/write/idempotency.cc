@@ -4,6 +4,7 @@
 #include "trustee/impl.h"
 #include "trustee/write/writes.h"
 #include "vault/keys/cipher.h"
+#include "vault/records/answers.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -44,7 +45,7 @@ StoredResponses::Slot StoredResponses::slot_of(const RequestKey& request, std::s
 }
 
 Result<std::optional<Bytes>> StoredResponses::find(const Slot& slot, const vault::Subject* owner) const {
-  HF_TRY(const auto stored, vault_.recall_batch(slot.name));
+  HF_TRY(const auto stored, vault_.answers().recall_batch(slot.name));
   if (!stored) return std::optional<Bytes>();
   Bytes response;
   if (!vault::unseal(response_key(slot, owner), {}, stored->answer, response)) return erased_since_first_request();

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "trustee/write/request_key.h"
+#include "vault/records/answers.h"
 #include "vault/vault.h"
 
 namespace holdfast::trustee {
@@ -33,7 +34,7 @@ class StoredResponses {
   using Pending = std::vector<std::pair<std::string, vault::Remembered>>;
   /// Adds a response to those that store() will write. With an `owner` it is unreadable after that subject's erasure.
   static void add(Pending& pending, const Slot& slot, const vault::Subject* owner, ByteView response);
-  Result<void> store(const Pending& pending) { return vault_.remember_batches(pending); }
+  Result<void> store(const Pending& pending) { return vault_.answers().remember_batches(pending); }
 
   /// Marks the request as running until the result is dropped. unavailable "idempotency.running".
   Result<std::shared_ptr<void>> claim(const Slot& slot);

@@ -18,6 +18,9 @@
 #include "trustee/write/rows.h"
 #include "trustee/write/spelling.h"
 #include "trustee/write/writes.h"
+#include "vault/lifecycle/lifecycle.h"
+#include "vault/records/answers.h"
+#include "vault/records/drafts.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -93,7 +96,7 @@ class ImportStream final : public Import {
         party_(std::move(party)),
         key_(std::move(key)),
         terms_(terms),
-        begun_(terms.sync == Sync::skip_erased ? 0 : self.vault->erasures()),
+        begun_(terms.sync == Sync::skip_erased ? 0 : self.vault->lifecycle().erasures()),
         share_(self.import_bytes),
         report_(self, collection_, party_, terms.merge) {
     terms_.merge = terms_.merge && (!collection_.append_only() || terms_.sync != Sync::off);
@@ -140,7 +143,8 @@ class ImportStream final : public Import {
       if (terms_.references == ReferenceStep::check) summary_.deferred = report_.json();
       // The rows come again under the same key, which keeps out those who are erased meanwhile.
       const bool is_final = !summary_.deferred && terms_.references != ReferenceStep::declare;
-      if (!key_.empty() && is_final) HF_CHECK(self_.vault->remember_batch(key_, {request, encode_summary(summary_)}));
+      if (!key_.empty() && is_final)
+        HF_CHECK(self_.vault->answers().remember_batch(key_, {request, encode_summary(summary_)}));
       return std::move(summary_);
     });
   }
@@ -149,9 +153,9 @@ class ImportStream final : public Import {
   Result<void> look_up() {
     looked_up_ = true;
     if (key_.empty()) return {};
-    HF_TRY(known_, self_.vault->recall_batch(key_));
+    HF_TRY(known_, self_.vault->answers().recall_batch(key_));
     if (!known_) {
-      HF_TRY(begun_, self_.vault->begin_batch(key_));
+      HF_TRY(begun_, self_.vault->answers().begin_batch(key_));
     }
     return {};
   }
@@ -301,12 +305,12 @@ class ImportStream final : public Import {
       Result<vault::Draft>& draft = begun[i % kReadTogether];
       if (!draft) HF_CHECK(reject(groups[i], draft.error()));
       if (!draft) continue;
-      HF_CHECK(self_.vault->remember(*draft, "\ndeclared", {}));
+      HF_CHECK(self_.vault->answers().remember(*draft, "\ndeclared", {}));
       drafts.push_back(*std::move(draft));
       drafted.push_back(&groups[i]);
     }
     HF_CHECK(record(groups, 0, 0));
-    const auto results = self_.vault->commit(std::move(drafts));
+    const auto results = self_.vault->drafts().commit(std::move(drafts));
     for (std::size_t i = 0; i < results.size(); ++i) {
       if (!results[i]) HF_CHECK(reject(*drafted[i], results[i].error()));
       if (results[i]) count({.without_values = drafted[i]->rows.size(), .refused = {}});
@@ -317,11 +321,11 @@ class ImportStream final : public Import {
   /// What came for a subject before its erasure does not bring it back, nor does what a retry repeats. One result each.
   std::vector<Result<void>> require_not_erased(std::span<const Group> groups) const {
     std::vector<Result<void>> out(groups.size());
-    if (self_.vault->erasures() == begun_) return out;
+    if (self_.vault->lifecycle().erasures() == begun_) return out;
     std::vector<LockerId> lockers;
     lockers.reserve(groups.size());
     for (const Group& group : groups) lockers.push_back(group.locker);
-    const auto erased = self_.vault->last_erasures(lockers);
+    const auto erased = self_.vault->lifecycle().last_erasures(lockers);
     for (std::size_t i = 0; i < groups.size(); ++i) {
       if (!erased) {
         out[i] = tl::unexpected<Error>(erased.error());
@@ -492,7 +496,7 @@ class ImportStream final : public Import {
       subjects.push_back(std::move(opened[i]));
       if (!claims_.empty()) records.push_back(parts_of(groups[i].rows.front()).record);
     }
-    return self_.vault->begin(std::move(subjects), {collection_.tag, collection_.append_only()}, records);
+    return self_.vault->drafts().begin(std::move(subjects), {collection_.tag, collection_.append_only()}, records);
   }
 
   Result<void> draw_up(const Group& group, Result<vault::Draft> begun, Part& part) {
@@ -514,7 +518,7 @@ class ImportStream final : public Import {
   Result<void> commit(std::span<const Group> groups, Part part) {
     if (!part.compared) return {};
     HF_CHECK(record(groups, part.records, part.drafts.size()));
-    auto results = self_.vault->commit(std::move(part.drafts));
+    auto results = self_.vault->drafts().commit(std::move(part.drafts));
     for (std::size_t i = 0; i < results.size(); ++i) {
       Result<Filled> filled = std::move(part.drafted[i].filled);
       if (!results[i]) filled = tl::unexpected<Error>(std::move(results[i]).error());
@@ -535,9 +539,9 @@ class ImportStream final : public Import {
     HF_CHECK(require_not_erased(group.locker));
     HF_TRY(vault::Subject subject, self_.vault->open_or_create(group.subject));
     HF_CHECK(require_not_erased(group.locker));
-    HF_TRY(vault::Draft draft, self_.vault->begin(std::move(subject)));
+    HF_TRY(vault::Draft draft, self_.vault->drafts().begin(std::move(subject)));
     HF_TRY(Filled filled, fill(draft, group));
-    HF_CHECK(self_.vault->commit(std::move(draft)));
+    HF_CHECK(self_.vault->drafts().commit(std::move(draft)));
     return filled;
   }
 
@@ -613,7 +617,7 @@ class ImportStream final : public Import {
       }
       merged.clear();
       HF_CHECK(vault::encode_record(held, merged));
-      HF_TRY(const auto put, self_.vault->put_encoded(draft, retention_of(collection_), merged));
+      HF_TRY(const auto put, self_.vault->drafts().put_encoded(draft, retention_of(collection_), merged));
       count_put(put.kind, filled.accepted() > 0 && covers(row, before), filled);
       std::swap(before, row);
     }
@@ -641,7 +645,7 @@ class ImportStream final : public Import {
     if (terms_.merge) return fill_merged(draft, group);
     Filled filled;
     for (const std::uint32_t i : group.rows) {
-      HF_TRY(const auto put, self_.vault->put_encoded(draft, retention_of(collection_), parts_of(i).record));
+      HF_TRY(const auto put, self_.vault->drafts().put_encoded(draft, retention_of(collection_), parts_of(i).record));
       count_put(put.kind, filled.accepted() > 0, filled);
       filled.emptied += put.dropped;
     }
@@ -659,7 +663,7 @@ class ImportStream final : public Import {
       for (const vault::FieldValue& field : held.values) emptied += out.find(field.tag) == nullptr ? 1 : 0;
       return std::optional(std::move(out));
     };
-    HF_TRY(const auto outcome, self_.vault->change_row(draft, retention_of(collection_), row.key, change));
+    HF_TRY(const auto outcome, self_.vault->drafts().change_row(draft, retention_of(collection_), row.key, change));
     ++(outcome == vault::RowOutcome::unchanged ? filled.unchanged : filled.changed);
     filled.emptied += emptied;
     return {};
@@ -677,7 +681,8 @@ class ImportStream final : public Import {
       rows.back().record = stripped.emplace_front(std::move(values));
     }
     vault::RowErrors refusals;
-    HF_TRY(const auto outcomes, self_.vault->append_encoded(draft, retention_of(collection_), rows, &refusals));
+    HF_TRY(const auto outcomes,
+           self_.vault->drafts().append_encoded(draft, retention_of(collection_), rows, &refusals));
     auto refusal = refusals.begin();
     for (std::size_t i = 0; i < outcomes.size(); ++i) {
       if (outcomes[i] == vault::AppendOutcome::appended) ++filled.created;
@@ -726,7 +731,7 @@ class ImportStream final : public Import {
   const agreement::Collection& collection_;
   std::string party_, key_;
   ImportTerms terms_;
-  std::uint64_t begun_;  ///< what Vault::erasures was when this stream began, or the one that it repeats
+  std::uint64_t begun_;  ///< what Lifecycle::erasures was when this stream began, or the one that it repeats
   std::unique_ptr<RowReader> reader_;
   std::vector<HeldRow> rows_;
   std::vector<Claim> claims_;  ///< of rows_, in their order
@@ -765,8 +770,8 @@ Result<SyncBasis> Writes::sync_basis(const Caller& caller, const std::string& co
   HF_CHECK(depositable(*impl_, *active, caller, collection));
   const vault::Vault& vault = *impl_->vault;
   const UnixMillis now = impl_->clock.now();
-  return SyncBasis{vault.derive_secret("import state of " + caller.name), vault.erasures(), now,
-                   now - std::chrono::milliseconds(vault::kIdempotencyKept).count(), vault.restored_at()};
+  return SyncBasis{vault.derive_secret("import state of " + caller.name), vault.lifecycle().erasures(), now,
+                   now - std::chrono::milliseconds(vault::kIdempotencyKept).count(), vault.lifecycle().restored_at()};
 }
 
 }  // namespace holdfast::trustee

@@ -2,6 +2,8 @@
 
 #include <boost/json.hpp>
 
+#include "vault/records/answers.h"
+
 namespace holdfast::trustee {
 namespace {
 

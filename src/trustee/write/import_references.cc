@@ -9,6 +9,7 @@
 #include "trustee/impl.h"
 #include "trustee/write/findable.h"
 #include "trustee/write/spelling.h"
+#include "vault/records/drafts.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -122,8 +123,8 @@ void ReferenceReport::create_keys(std::span<const Row> rows) {
 /// Drafts the record, and drops the draft.
 Result<bool> ReferenceReport::is_value_taken(std::string_view subject, const vault::Record& record) {
   HF_TRY(vault::Subject opened, self_.vault->open(subject));
-  HF_TRY(vault::Draft draft, self_.vault->begin(std::move(opened)));
-  const auto put = self_.vault->put(draft, retention_of(collection_), record);
+  HF_TRY(vault::Draft draft, self_.vault->drafts().begin(std::move(opened)));
+  const auto put = self_.vault->drafts().put(draft, retention_of(collection_), record);
   if (!put) self_.note_taken(party_, put.error());
   return !put && vault::is_taken(put.error());
 }

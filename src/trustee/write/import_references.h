@@ -8,6 +8,7 @@
 
 #include "agreement/plan.h"
 #include "trustee/trustee.h"
+#include "vault/records/record.h"
 #include "vault/vault.h"
 
 namespace holdfast::trustee {

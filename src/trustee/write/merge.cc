@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "trustee/held.h"
+#include "vault/records/drafts.h"
 
 namespace holdfast::trustee {
 
@@ -47,7 +48,7 @@ std::uint64_t merge(const vault::Record& change, vault::Record& held) {
 
 Result<std::optional<vault::Record>> held_record(const vault::Vault& vault, const vault::Draft& draft,
                                                  const agreement::Collection& collection) {
-  auto held = vault.read(draft, retention_of(collection));
+  auto held = vault.drafts().read(draft, retention_of(collection));
   if (held) return std::optional(std::move(held->record));
   if (vault::is_without_record(held.error())) return std::optional<vault::Record>();
   return tl::unexpected<Error>(std::move(held).error());

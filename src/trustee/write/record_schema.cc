@@ -9,6 +9,8 @@
 #include "disclosure/written/convert.h"
 #include "trustee/held.h"
 #include "trustee/impl.h"
+#include "vault/index/queries.h"
+#include "vault/records/records.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -114,7 +116,7 @@ boost::json::array indexes_json(const vault::RecordIndexStatus& status) {
 }
 
 Result<void> Trustee::Impl::refresh_schema(const agreement::Plan& plan) {
-  HF_CHECK(vault->set_schema(schema_of(plan)));
+  HF_CHECK(vault->queries().set_schema(schema_of(plan)));
   schema_version = plan.version;
   maintain_records();
   return {};
@@ -127,10 +129,11 @@ void Trustee::Impl::maintain_records() {
     is_maintenance_queued = false;
     const auto changed = [this](vault::CollectionId collection, const vault::Subject& subject) {
       if (!changes.followed(collection) || !readable(subject.pseudonym())) return;
-      const auto id = vault->id_in(subject, collection);
+      const auto id = vault->records().id_in(subject, collection);
       if (id && !id->empty()) changes.add(collection, Change::Kind::changed, *id);
     };
-    vault->maintain_records([this] { return stopping.load(); }, changed);  // The next sweep resumes what fails here.
+    vault->queries().maintain_records([this] { return stopping.load(); },
+                                      changed);  // The next sweep resumes what fails here.
   });
 }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "agreement/plan.h"
+#include "vault/index/queries.h"
 #include "vault/vault.h"
 
 namespace holdfast::trustee {

@@ -8,6 +8,8 @@
 #include "trustee/write/increment.h"
 #include "trustee/write/merge.h"
 #include "trustee/write/rows.h"
+#include "vault/records/drafts.h"
+#include "vault/records/records.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -186,7 +188,7 @@ Result<vault::Record> RecordWrite::changed(const std::optional<vault::StoredReco
 
 Result<Deposit> RecordWrite::create_row(const vault::Vault& vault, vault::Draft& draft, vault::Record record) const {
   const vault::Row row{write_->key.value_or(""), std::move(record)};
-  HF_TRY(const auto outcomes, vault.append(draft, retention_of(collection()), std::span(&row, 1)));
+  HF_TRY(const auto outcomes, vault.drafts().append(draft, retention_of(collection()), std::span(&row, 1)));
   if (outcomes.front() == vault::AppendOutcome::exists) {
     return fail(Code::conflict, "vault.record.exists", collection().key.value_or(""),
                 "another record stands under this key; use PUT to replace it");
@@ -204,7 +206,7 @@ Result<Deposit> RecordWrite::apply_to_row(const vault::Vault& vault, vault::Draf
   }
   const vault::Retention retention = retention_of(collection());
   const std::string key = write_->key.value_or("");
-  HF_TRY(const auto held, if_held(vault.read_row(draft, retention, key)));
+  HF_TRY(const auto held, if_held(vault.drafts().read_row(draft, retention, key)));
   if (const auto& attachment = write_->attachment; !held && attachment && attachment->needs_record)
     return fail(Code::conflict, "file.record.removed", "",
                 "the record was removed during the upload, so the file was not stored");
@@ -218,17 +220,18 @@ Result<Deposit> RecordWrite::apply_to_row(const vault::Vault& vault, vault::Draf
     HF_TRY(Deposit out, create_row(vault, draft, std::move(record)));
     // The row is missing only if background work has overtaken the draft. Its commit then fails, and it is drafted
     // again.
-    HF_TRY(const auto created, if_held(vault.read_row(draft, retention, key)));
+    HF_TRY(const auto created, if_held(vault.drafts().read_row(draft, retention, key)));
     if (created) out.version = created->version;
     return out;
   }
   const auto replacement = write_->op == WriteOp::remove ? std::nullopt : std::optional(record);
   HF_TRY(const auto outcome,
-         vault.change_row(draft, retention, key,
-                          [&](const vault::Record&) -> Result<std::optional<vault::Record>> { return replacement; }));
+         vault.drafts().change_row(
+             draft, retention, key,
+             [&](const vault::Record&) -> Result<std::optional<vault::Record>> { return replacement; }));
   if (outcome == vault::RowOutcome::removed) return Deposit{Deposit::Outcome::removed};
   return Deposit{outcome == vault::RowOutcome::replaced ? Deposit::Outcome::replaced : Deposit::Outcome::unchanged,
-                 vault::Vault::row_version(draft.subject(), retention.collection, key, held->deposited, record)};
+                 vault::Records::row_version(draft.subject(), retention.collection, key, held->deposited, record)};
 }
 
 Result<Deposit> RecordWrite::apply(const vault::Vault& vault, vault::Draft& draft, const IsHidden& is_hidden) const {
@@ -238,11 +241,11 @@ Result<Deposit> RecordWrite::apply(const vault::Vault& vault, vault::Draft& draf
       write_->op == WriteOp::put && write_->precondition.expect.kind == Expected::anything && !collection().has_files();
   Result<vault::Record> record;
   if (!is_blind) {
-    HF_TRY(const auto held, if_held(vault.read(draft, retention)));
+    HF_TRY(const auto held, if_held(vault.drafts().read(draft, retention)));
     record = changed(held, is_hidden);
     HF_CHECK(record);
   }
-  HF_TRY(const auto outcome, vault.put(draft, retention, is_blind ? received_ : *record));
+  HF_TRY(const auto outcome, vault.drafts().put(draft, retention, is_blind ? received_ : *record));
   return Deposit{static_cast<Deposit::Outcome>(outcome.kind), outcome.version};
 }
 

@@ -3,6 +3,8 @@
 
 #include "trustee/impl.h"
 #include "trustee/write/writes.h"
+#include "vault/records/drafts.h"
+#include "vault/records/records.h"
 
 namespace holdfast::trustee {
 

@@ -12,6 +12,7 @@
 #include "trustee/trustee.h"
 #include "trustee/write/request_key.h"
 #include "trustee/write/whom.h"
+#include "vault/records/drafts.h"
 
 namespace holdfast::trustee {
 

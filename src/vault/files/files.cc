@@ -20,6 +20,7 @@ namespace holdfast::vault {
 namespace {
 
 constexpr std::string_view kUploadKeyPurpose = "state of uploads";
+constexpr std::string_view kOwnersKeyPurpose = "owners of uploads";
 constexpr std::size_t kFilesPerStep = 256;
 
 Bytes file_item(char kind, const StoredFileId& id) { return kind + Bytes(id.view()); }
@@ -38,8 +39,8 @@ Result<UploadStatus> open_status(const Key256& key, const storage::Item& item) {
   return out;
 }
 
-Bytes upload_owner_prefix(const Vault& vault, const Pseudonym& owner) {
-  return "o" + index_items::mac(vault.derive_secret("owners of uploads"), 'U', {owner.view()});
+Bytes upload_owner_prefix(const Key256& owners_key, const Pseudonym& owner) {
+  return "o" + index_items::mac(owners_key, 'U', {owner.view()});
 }
 
 /// Empty if the upload is gone, or was begun by an earlier release.
@@ -53,7 +54,8 @@ Result<Bytes> stored_owner_prefix(const storage::Store& store, const Key256& key
 }  // namespace
 
 Result<bool> has_upload(const Vault& vault, const storage::Store& store, const Pseudonym& owner) {
-  const storage::LockerRead read{kIndexLocker, std::nullopt, upload_owner_prefix(vault, owner), 1};
+  const storage::LockerRead read{kIndexLocker, std::nullopt,
+                                 upload_owner_prefix(vault.derive_secret(kOwnersKeyPurpose), owner), 1};
   HF_TRY(const storage::LockerContent content, std::move(store.fetch(storage::Shelf::records, {&read, 1}).front()));
   return !content.items.empty();
 }
@@ -65,12 +67,12 @@ Result<std::optional<UploadStatus>> Vault::Impl::upload_status(const StoredFileI
   return std::optional(status);
 }
 
-Result<void> Vault::save_upload(const Subject& owner, const StoredFileId& id, UnixMillis expires, bool is_finished,
+Result<void> Files::save_upload(const Subject& owner, const StoredFileId& id, UnixMillis expires, bool is_finished,
                                 ByteView state) {
   Bytes status(owner.locker().view()), sealed;
   put_u64(status, static_cast<std::uint64_t>(expires));
   status.push_back(is_finished ? '\1' : '\0');
-  const Bytes owner_prefix = upload_owner_prefix(*this, owner.pseudonym());
+  const Bytes owner_prefix = upload_owner_prefix(impl_->derive_secret(kOwnersKeyPurpose), owner.pseudonym());
   status += owner_prefix;
   seal(owner.derive_secret(kUploadKeyPurpose), file_item('v', id), state, sealed);
   storage::LockerChange change = index_items::index_change();
@@ -89,7 +91,7 @@ Result<void> Vault::save_upload(const Subject& owner, const StoredFileId& id, Un
   return index_items::write_entries(impl_->store, std::move(change));
 }
 
-Result<std::optional<StoredUpload>> Vault::load_upload(const StoredFileId& id) const {
+Result<std::optional<StoredUpload>> Files::load_upload(const StoredFileId& id) const {
   HF_TRY(const auto status, impl_->upload_status(id));
   if (!status || status->expires <= impl_->clock.now()) return std::optional<StoredUpload>();
   auto owner = impl_->open(status->locker);
@@ -102,7 +104,7 @@ Result<std::optional<StoredUpload>> Vault::load_upload(const StoredFileId& id) c
   return unseal(key, file_item('v', id), *sealed, out.state) ? std::optional(std::move(out)) : std::nullopt;
 }
 
-Result<void> Vault::drop_uploads(std::span<const StoredFileId> ids) {
+Result<void> Files::drop_uploads(std::span<const StoredFileId> ids) {
   storage::LockerChange change = index_items::index_change();
   for (const StoredFileId& id : ids) {
     HF_TRY(const Bytes owner_prefix, stored_owner_prefix(impl_->store, impl_->index_key, id));
@@ -115,7 +117,7 @@ Result<void> Vault::drop_uploads(std::span<const StoredFileId> ids) {
   return index_items::write_entries(impl_->store, std::move(change));
 }
 
-Result<void> Vault::visit_uploads(const std::function<Result<void>(const UploadStatus&)>& visit) const {
+Result<void> Files::visit_uploads(const std::function<Result<void>(const UploadStatus&)>& visit) const {
   return impl_->visit_index_items("u", [&](const storage::Item& item) -> Result<bool> {
     HF_TRY(const UploadStatus status, open_status(impl_->index_key, item));
     HF_CHECK(visit(status));
@@ -146,7 +148,7 @@ Result<std::vector<StoredFileId>> Vault::Impl::find_unneeded_files(bool& has_mor
   return out;
 }
 
-Result<void> Vault::free_files(const std::function<bool()>& stop) {
+Result<void> Files::free_files(const std::function<bool()>& stop) {
   Result<void> outcome;  // A file that cannot be removed does not hold up the others of its step.
   for (bool has_more = true; has_more && outcome && !stop();) {
     HF_TRY(const std::vector<StoredFileId> unneeded, impl_->find_unneeded_files(has_more));
@@ -162,7 +164,7 @@ Result<void> Vault::free_files(const std::function<bool()>& stop) {
   return outcome;
 }
 
-Result<bool> Vault::has_files() const {
+Result<bool> Files::has_files() const {
   for (const std::string_view prefix : {"k", "u", "g"}) {
     HF_TRY(const bool has_item, impl_->has_index_item(prefix));
     if (has_item) return true;

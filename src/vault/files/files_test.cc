@@ -1,4 +1,7 @@
 #include "vault/files/file_segments.h"
+#include "vault/files/uploads.h"
+#include "vault/index/queries.h"
+#include "vault/lifecycle/lifecycle.h"
 #include "vault/testing.h"
 
 namespace holdfast::vault {
@@ -6,19 +9,19 @@ namespace {
 
 class FilesTest : public VaultTest {
  protected:
-  Result<void> declare() { return vault->set_schema({{{long_kept(kProfile), {}, {}}}}); }
+  Result<void> declare() { return vault->queries().set_schema({{{long_kept(kProfile), {}, {}}}}); }
 
   /// Takes the steps of the trustee's upload into the field 1.
   Result<void> upload(std::string_view id, ByteView content) {
     FileWriter writer(store->files(), "video/mp4", "a.mp4");
     const StoredFileId file = writer.file().id;
     HF_TRY(const Subject owner, vault->open_or_create(id));
-    HF_CHECK(vault->save_upload(owner, file, clock.now() + 1000, false, writer.state()));
+    HF_CHECK(vault->files().save_upload(owner, file, clock.now() + 1000, false, writer.state()));
     HF_CHECK(store->files().create(file, content.size()));
     HF_CHECK(writer.append(content));
     HF_CHECK(writer.finish());
     HF_CHECK(put(id, record_of({{1, writer.file().encode()}})));
-    return vault->drop_uploads({&file, 1});
+    return vault->files().drop_uploads({&file, 1});
   }
 
   Result<Bytes> content_of(const StoredFile& file, std::uint64_t begin, std::uint64_t end) {
@@ -34,19 +37,21 @@ class FilesTest : public VaultTest {
   /// Does what the trustee's threads do after a start, once every upload has expired. Returns the files that are left.
   std::size_t collect() {
     const auto never = [] { return false; };
-    EXPECT_TRUE(vault->finish_erasures(vault->unfinished_erasures()));
-    vault->maintain_records(never, [](CollectionId, const Subject&) {});
-    EXPECT_TRUE(vault->visit_uploads([&](const UploadStatus& each) { return vault->drop_uploads({&each.id, 1}); }));
-    EXPECT_TRUE(vault->free_files(never));
+    EXPECT_TRUE(vault->lifecycle().finish_erasures(vault->lifecycle().unfinished_erasures()));
+    vault->queries().maintain_records(never, [](CollectionId, const Subject&) {});
+    EXPECT_TRUE(vault->files().visit_uploads([&](const UploadStatus& each) {
+      return vault->files().drop_uploads({&each.id, 1});
+    }));
+    EXPECT_TRUE(vault->files().free_files(never));
     return store->files().list(std::nullopt, 100)->size();
   }
 
   Result<void> replace_and_erase() {
     HF_CHECK(upload("ann", "second"));
-    HF_CHECK(vault->free_files([] { return false; }));
-    HF_TRY(const Erasure erasure, vault->begin_erasure(subject("bob")));
-    HF_CHECK(vault->finish_erasures({&erasure, 1}));
-    return vault->free_files([] { return false; });
+    HF_CHECK(vault->files().free_files([] { return false; }));
+    HF_TRY(const Erasure erasure, vault->lifecycle().begin_erasure(subject("bob")));
+    HF_CHECK(vault->lifecycle().finish_erasures({&erasure, 1}));
+    return vault->files().free_files([] { return false; });
   }
 
   std::size_t count_readable() {
@@ -104,13 +109,13 @@ TEST_F(FilesTest, a_crash_at_any_write_neither_loses_nor_leaks_a_file) {
 TEST_F(FilesTest, a_file_is_freed_with_its_record_after_the_agreement_has_dropped_the_field) {
   ASSERT_TRUE(declare());
   ASSERT_TRUE(upload("ann", "first"));
-  ASSERT_TRUE(vault->set_schema({}));
+  ASSERT_TRUE(vault->queries().set_schema({}));
   ASSERT_TRUE(put("ann", record_of({{1, *read("ann")->record.find(1)}, {2, "more"}})));
   EXPECT_EQ(collect(), 1u);
   EXPECT_EQ(count_readable(), 1u);
   ASSERT_TRUE(put("ann", record_of({{2, "more"}})));
   EXPECT_EQ(collect(), 0u);
-  EXPECT_EQ(vault->has_files(), false);
+  EXPECT_EQ(vault->files().has_files(), false);
 }
 
 }  // namespace

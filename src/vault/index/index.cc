@@ -262,13 +262,13 @@ Result<PlainWanted> normalised(const Lookups* lookups, const Wanted& wanted) {
 
 }  // namespace
 
-Result<bool> Vault::is_shared(const Wanted& wanted, const LockerId& holder) const {
+Result<bool> LookupIndex::is_shared(const Wanted& wanted, const LockerId& holder) const {
   const auto now = impl_->lookups.load();
   HF_TRY(const PlainWanted plain, normalised(now.get(), wanted));
   return finds_somebody(plain.plain) ? impl_->is_taken(plain, holder) : Result<bool>(false);
 }
 
-Result<Found> Vault::find(std::span<const Wanted> wanted) const {
+Result<Found> LookupIndex::find(std::span<const Wanted> wanted) const {
   return impl_->find(impl_->lookups.load().get(), wanted);
 }
 

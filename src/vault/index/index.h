@@ -27,7 +27,7 @@ struct Lookups {
     std::vector<Bytes> ids() const;
   };
   std::vector<std::unique_ptr<const Each>> all;
-  std::uint64_t edition = 0;  ///< as Vault::find_read_only got it
+  std::uint64_t edition = 0;  ///< as LookupIndex::find_read_only got it
 
   /// Null when nobody is found by that field.
   const Each* find(CollectionId collection, FieldTag field) const;

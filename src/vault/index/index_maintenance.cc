@@ -100,7 +100,7 @@ struct ValueGroup {
 
 }  // namespace
 
-Result<void> Vault::find_by(std::vector<Lookup> lookups) {
+Result<void> LookupIndex::find_by(std::vector<Lookup> lookups) {
   std::vector<std::unique_ptr<Lookups::Each>> wanted;
   for (Lookup& lookup : lookups) wanted.push_back(identified(impl_->index_key, std::move(lookup)));
   {
@@ -134,8 +134,8 @@ Result<void> Vault::find_by(std::vector<Lookup> lookups) {
 }
 
 /// Only complete lookups are used. During a migration, the writer may drop the earlier entries at any moment.
-Result<Found> Vault::find_read_only(std::uint64_t edition, const std::function<std::vector<Lookup>()>& lookups,
-                                    std::span<const Wanted> wanted) const {
+Result<Found> LookupIndex::find_read_only(std::uint64_t edition, const std::function<std::vector<Lookup>()>& lookups,
+                                          std::span<const Wanted> wanted) const {
   std::shared_ptr<const Lookups> now = impl_->lookups.load();
   if (!now || now->edition != edition || !now->complete()) {
     HF_TRY(const auto saved, saved_states(impl_->store));
@@ -152,12 +152,12 @@ Result<Found> Vault::find_read_only(std::uint64_t edition, const std::function<s
   return impl_->find(now.get(), wanted);
 }
 
-bool Vault::index_complete() const {
+bool LookupIndex::index_complete() const {
   const auto now = impl_->lookups.load();
   return impl_->index_tidy && (!now || now->complete());
 }
 
-Result<void> Vault::complete_index(const std::function<bool()>& stop) {
+Result<void> LookupIndex::complete_index(const std::function<bool()>& stop) {
   while (!index_complete() && !stop()) {
     // The thread that is at work checks again after it has let go, so it also serves lookups that changed meanwhile.
     const Exclusive turn(impl_->index_completing);
@@ -258,7 +258,7 @@ Result<std::optional<Bytes>> Vault::Impl::drop_unused(const std::shared_ptr<cons
   return next;
 }
 
-Result<void> Vault::scrub_index() {
+Result<void> LookupIndex::scrub_index() {
   const std::lock_guard lock(impl_->scrub_mutex);
   // An erasure is counted after its entries were deleted, so the scrub below covers all that are counted here.
   const std::uint64_t erasures = impl_->erasures;
@@ -329,7 +329,7 @@ Result<void> Vault::Impl::survey_index(const Lookups::Each& each, const std::fun
   return {};
 }
 
-void Vault::maintain_index(const std::function<bool()>& stop) {
+void LookupIndex::maintain_index(const std::function<bool()>& stop) {
   if (stop()) return;
   std::string problem;
   const auto note = [&problem](const Result<void>& result) {
@@ -347,7 +347,7 @@ void Vault::maintain_index(const std::function<bool()>& stop) {
   impl_->index_problem = std::move(problem);
 }
 
-IndexStatus Vault::index_status() const {
+IndexStatus LookupIndex::index_status() const {
   using State = LookupStatus::State;
   IndexStatus out;
   out.subjects_done = impl_->index_migration.lockers_done();

@@ -5,6 +5,8 @@
 
 #include "storage/rocksdb/store.h"
 #include "storage/scratch_test.h"
+#include "vault/index/lookup_index.h"
+#include "vault/lifecycle/lifecycle.h"
 #include "vault/testing.h"
 
 namespace holdfast::vault {
@@ -25,18 +27,18 @@ class IndexTest : public VaultTest {
   static Lookup by(FieldTag field, bool unique = false, std::string how = "lower") {
     return {kKept, field, field == kEmail ? "profile.email" : "profile.handle", unique, std::move(how), lower};
   }
-  void find_by(std::vector<Lookup> lookups) { ASSERT_TRUE(vault->find_by(std::move(lookups))); }
+  void find_by(std::vector<Lookup> lookups) { ASSERT_TRUE(vault->lookups().find_by(std::move(lookups))); }
 
   Result<PutOutcome> deposit(std::string_view id, const Record& record) {
     HF_TRY(Subject opened, vault->open_or_create(id));
-    HF_TRY(Draft draft, vault->begin(std::move(opened)));
-    HF_TRY(const PutOutcome outcome, vault->put(draft, kKept, record));
-    HF_CHECK(vault->commit(std::move(draft)));
+    HF_TRY(Draft draft, vault->drafts().begin(std::move(opened)));
+    HF_TRY(const PutOutcome outcome, vault->drafts().put(draft, kKept, record));
+    HF_CHECK(vault->drafts().commit(std::move(draft)));
     return outcome;
   }
   Result<Found> find(FieldTag field, std::string_view value) {
     const Wanted wanted{kProfile, field, value};
-    return vault->find({&wanted, 1});
+    return vault->lookups().find({&wanted, 1});
   }
   /// The id that is found, or the error's slug.
   std::string who(FieldTag field, std::string_view value) {
@@ -44,14 +46,14 @@ class IndexTest : public VaultTest {
     return found ? found->id : std::string(found.error().slug);
   }
   void erase(std::string_view id) {
-    const auto begun = vault->begin_erasure(*vault->open(id));
+    const auto begun = vault->lifecycle().begin_erasure(*vault->open(id));
     ASSERT_TRUE(begun);
-    ASSERT_TRUE(vault->finish_erasures({&*begun, 1}));
+    ASSERT_TRUE(vault->lifecycle().finish_erasures({&*begun, 1}));
   }
   void sweep() {
-    auto piece = vault->prepare_sweep({&kKept, 1}, {}, 1000);
+    auto piece = vault->lifecycle().prepare_sweep({&kKept, 1}, {}, 1000);
     ASSERT_TRUE(piece);
-    for (const auto& done : vault->commit(std::move(piece->drafts))) ASSERT_TRUE(done) << done.error().text();
+    for (const auto& done : vault->drafts().commit(std::move(piece->drafts))) ASSERT_TRUE(done) << done.error().text();
   }
   /// Entries of the index, beside what says that it is whole.
   std::size_t entries() {
@@ -82,7 +84,7 @@ TEST_F(IndexTest, SeveralWithTheSameAreToldApartByAnotherField) {
   ASSERT_TRUE(deposit("bob", record_of({{kEmail, "BOTH@example.com"}, {kHandle, "bob"}})));
   EXPECT_EQ(who(kEmail, "both@example.com"), "vault.find.several");
   const std::vector<Wanted> both{{kProfile, kEmail, "both@example.com"}, {kProfile, kHandle, "bob"}};
-  const auto found = vault->find(both);
+  const auto found = vault->lookups().find(both);
   ASSERT_TRUE(found);
   EXPECT_EQ(found->id, "bob");
   EXPECT_EQ(found->deposited.size(), 2u);
@@ -111,19 +113,19 @@ TEST_F(IndexTest, DraftsBegunTogetherKeepUniqueValuesUnique) {
     ASSERT_TRUE(encode_record(record_of({{kEmail, Bytes(values[i])}}), encoded[i]));
   }
   const std::vector<ByteView> records(encoded.begin(), encoded.end());
-  auto drafts = vault->begin(vault->open_or_create(ids), {kProfile, false}, records);
+  auto drafts = vault->drafts().begin(vault->open_or_create(ids), {kProfile, false}, records);
   ASSERT_EQ(drafts.size(), ids.size());
-  EXPECT_EQ(vault->read(*drafts[0], kKept)->record, record_of({{kEmail, "ada"}}));
-  EXPECT_EQ(vault->put_encoded(*drafts[0], kKept, records[0])->kind, PutOutcome::Kind::unchanged);
+  EXPECT_EQ(vault->records().read(*drafts[0], kKept)->record, record_of({{kEmail, "ada"}}));
+  EXPECT_EQ(vault->drafts().put_encoded(*drafts[0], kKept, records[0])->kind, PutOutcome::Kind::unchanged);
   EXPECT_EQ(drafts[1].error().slug, "vault.subject.id");
-  EXPECT_TRUE(is_taken(vault->put_encoded(*drafts[2], kKept, records[2]).error()));
+  EXPECT_TRUE(is_taken(vault->drafts().put_encoded(*drafts[2], kKept, records[2]).error()));
   ASSERT_TRUE(deposit("first", record_of({{kEmail, "late"}})));
   std::vector<Draft> ready;
   for (const std::size_t i : {3u, 4u}) {
-    ASSERT_TRUE(vault->put_encoded(*drafts[i], kKept, records[i]));
+    ASSERT_TRUE(vault->drafts().put_encoded(*drafts[i], kKept, records[i]));
     ready.push_back(std::move(*drafts[i]));
   }
-  const auto results = vault->commit(std::move(ready));
+  const auto results = vault->drafts().commit(std::move(ready));
   EXPECT_TRUE(is_taken(results[0].error())) << "the value was free when the draft began";
   EXPECT_TRUE(results[1]);
   EXPECT_EQ(who(kEmail, "late"), "first");
@@ -136,7 +138,7 @@ TEST_F(IndexTest, AServerThatOnlyReadsUsesCompleteLookupsOfItsEdition) {
   const auto found_by = [&](std::uint64_t edition, const std::string& how) {
     const Wanted wanted{kProfile, kEmail, "ADA"};
     const auto found =
-        follower->find_read_only(edition, [&] { return std::vector{by(kEmail, false, how)}; }, {&wanted, 1});
+        follower->lookups().find_read_only(edition, [&] { return std::vector{by(kEmail, false, how)}; }, {&wanted, 1});
     return found ? found->subject.locker() == vault->locker_of("ada") ? "ada" : "" : std::string(found.error().slug);
   };
   EXPECT_EQ(found_by(1, "lower"), "vault.find.incomplete");
@@ -172,14 +174,14 @@ TEST_F(IndexTest, TakesInWhoWasThereBeforeAndDropsWhatIsNotNeeded) {
   }
   EXPECT_EQ(who(kEmail, "s1@example.com"), "vault.find.incomplete");
   find_by({by(kEmail)});
-  ASSERT_TRUE(vault->complete_index([] { return false; }));
-  ASSERT_TRUE(vault->index_complete());
+  ASSERT_TRUE(vault->lookups().complete_index([] { return false; }));
+  ASSERT_TRUE(vault->lookups().index_complete());
   const auto found = find(kEmail, "S599@example.com");
   ASSERT_TRUE(found);
   EXPECT_EQ(found->subject.locker(), vault->locker_of("s599"));
   EXPECT_EQ(found->id, "s599");
   find_by({});
-  ASSERT_TRUE(vault->complete_index([] { return false; }));
+  ASSERT_TRUE(vault->lookups().complete_index([] { return false; }));
   EXPECT_EQ(entries(), 0u);
   EXPECT_EQ(who(kEmail, "s1@example.com"), "vault.find.incomplete");
 }
@@ -235,10 +237,10 @@ class IndexMigrationTest : public IndexTest {
     ASSERT_EQ(state(), LookupStatus::State::migrating);
   }
   void finish() {
-    vault->maintain_index([] { return false; });
-    ASSERT_EQ(state(), LookupStatus::State::ready) << vault->index_status().problem;
+    vault->lookups().maintain_index([] { return false; });
+    ASSERT_EQ(state(), LookupStatus::State::ready) << vault->lookups().index_status().problem;
   }
-  LookupStatus::State state() { return vault->index_status().lookups.front().state; }
+  LookupStatus::State state() { return vault->lookups().index_status().lookups.front().state; }
   void expect_all_found(int from = 0) {
     for (int i = from; i < kPeople; ++i) ASSERT_EQ(who(kEmail, address(i)), "s" + std::to_string(i));
   }
@@ -247,11 +249,11 @@ class IndexMigrationTest : public IndexTest {
 
 TEST_F(IndexMigrationTest, ContinuesAfterARestartWhereItStopped) {
   start_migration();
-  const IndexStatus before = vault->index_status();
+  const IndexStatus before = vault->lookups().index_status();
   EXPECT_GT(before.percent_done, 0u);
   restart();
   start_migration();
-  EXPECT_EQ(vault->index_status().subjects_done, 2 * before.subjects_done);
+  EXPECT_EQ(vault->lookups().index_status().subjects_done, 2 * before.subjects_done);
   finish();
   EXPECT_EQ(indexed, kPeople) << "each subject is visited once";
   EXPECT_EQ(entries(), 2u * kPeople) << "the earlier entries are dropped";
@@ -299,14 +301,16 @@ TEST_F(IndexMigrationTest, TwoWhoBecomeEqualKeepTheirOwnSpellingAndAreCounted) {
     EXPECT_EQ(who(kEmail, "S.1@x"), "s1");
   }
   EXPECT_EQ(who(kEmail, "s..1@x"), "vault.find.several");
-  EXPECT_EQ(vault->index_status().lookups.front().shared, 2u);
-  EXPECT_EQ(vault->index_status().lookups.front().unfindable, 1u);
+  EXPECT_EQ(vault->lookups().index_status().lookups.front().shared, 2u);
+  EXPECT_EQ(vault->lookups().index_status().lookups.front().unfindable, 1u);
   EXPECT_TRUE(deposit("twin", record_of({{kEmail, "S1@x"}}))) << "their own spelling";
   EXPECT_FALSE(deposit("twin", record_of({{kEmail, "s.1@x"}}))) << "the other's spelling";
   ASSERT_TRUE(deposit("twin", record_of({{kEmail, "twin@x"}})));
   ASSERT_TRUE(deposit("odd", record_of({{kEmail, "odd@x"}})));
   finish();
-  EXPECT_EQ(vault->index_status().lookups.front().shared + vault->index_status().lookups.front().unfindable, 0u);
+  EXPECT_EQ(vault->lookups().index_status().lookups.front().shared +
+                vault->lookups().index_status().lookups.front().unfindable,
+            0u);
 }
 
 TEST_F(IndexTest, AScrubLeavesNoHashOfAnErasedSubjectInAnyFile) {
@@ -327,11 +331,11 @@ TEST_F(IndexTest, AScrubLeavesNoHashOfAnErasedSubjectInAnyFile) {
   erase("ada");
   ASSERT_EQ(hashes.size(), 4u);
   for (const Bytes& hash : hashes) ASSERT_FALSE(storage::grep(folder.file("store"), hash).empty());
-  ASSERT_TRUE(vault->scrub_index());
+  ASSERT_TRUE(vault->lookups().scrub_index());
   for (const Bytes& hash : hashes) EXPECT_EQ(storage::grep(folder.file("store"), hash), std::vector<std::string>());
   EXPECT_EQ(who(kEmail, "bob@example.com"), "bob");
   const auto version = *store->version(storage::Shelf::records, kIndex);
-  ASSERT_TRUE(vault->scrub_index());
+  ASSERT_TRUE(vault->lookups().scrub_index());
   EXPECT_EQ(*store->version(storage::Shelf::records, kIndex), version) << "nothing to do without a new erasure";
 }
 
@@ -384,9 +388,9 @@ TEST_F(IndexTest, AgreesWithAPlainModel) {
     } else {  // turned off for a while, as an agreement may
       find_by({by(kEmail)});
       const bool stop = pick(2) == 0;
-      ASSERT_TRUE(vault->complete_index([stop] { return stop; }));
+      ASSERT_TRUE(vault->lookups().complete_index([stop] { return stop; }));
       find_by(lookups());
-      ASSERT_TRUE(vault->complete_index([] { return false; }));
+      ASSERT_TRUE(vault->lookups().complete_index([] { return false; }));
     }
     for (const auto& [field, value] :
          {std::pair{kEmail, "e" + std::to_string(pick(10))}, std::pair{kHandle, "H" + std::to_string(pick(15))}}) {

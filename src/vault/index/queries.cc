@@ -166,8 +166,8 @@ Result<std::optional<FoundRecord>> Vault::Impl::check_entry(const Schema& now, c
   });
 }
 
-Result<QueryPage> Vault::query(const Selection& selection, ByteView after, std::size_t limit) const {
-  HF_TRY(Impl::Candidates candidates, Impl::Candidates::create(*impl_, selection, after));
+Result<QueryPage> Queries::query(const Selection& selection, ByteView after, std::size_t limit) const {
+  HF_TRY(Vault::Impl::Candidates candidates, Vault::Impl::Candidates::create(*impl_, selection, after));
   QueryPage out;
   const std::size_t most = std::max(limit + 1, kEntriesPerRound / std::max<std::size_t>(selection.values.size(), 1));
   std::size_t count = limit + 1;  // One more shows whether another page follows.
@@ -191,9 +191,9 @@ Result<QueryPage> Vault::query(const Selection& selection, ByteView after, std::
   return out;
 }
 
-Result<std::uint64_t> Vault::count(const Selection& selection, std::uint64_t most) {
+Result<std::uint64_t> Queries::count(const Selection& selection, std::uint64_t most) {
   HF_CHECK(impl_->settle());
-  HF_TRY(Impl::Candidates candidates, Impl::Candidates::create(*impl_, selection, {}));
+  HF_TRY(Vault::Impl::Candidates candidates, Vault::Impl::Candidates::create(*impl_, selection, {}));
   std::uint64_t out = 0;
   while (!candidates.is_exhausted() && out < most) {
     HF_TRY(const auto next, candidates.next(std::min<std::uint64_t>(most, 1024)));
@@ -202,8 +202,8 @@ Result<std::uint64_t> Vault::count(const Selection& selection, std::uint64_t mos
   return std::min(out, most);
 }
 
-Result<void> Vault::visit_referencing(const Subject& subject,
-                                      const std::function<void(const FoundRecord&)>& visit) const {
+Result<void> Queries::visit_referencing(const Subject& subject,
+                                        const std::function<void(const FoundRecord&)>& visit) const {
   if (!impl_->has_entries) return {};
   const auto references_subject = [&](const Subject&, const OpenedRecord& opened) -> Result<bool> {
     return std::ranges::any_of(opened.links,

@@ -47,7 +47,7 @@ State parse_state_of_indexes(ByteView item) {
 
 }  // namespace
 
-Result<void> Vault::set_schema(Schema schema) {
+Result<void> Queries::set_schema(Schema schema) {
   std::set<Bytes> declared;
   for (CollectionSchema& collection : schema.collections) {
     for (RecordIndex& index : collection.indexes) {
@@ -64,11 +64,11 @@ Result<void> Vault::set_schema(Schema schema) {
       HF_TRY(const auto item, impl_->store.get(storage::Shelf::records, kIndexLocker, kIndexStateItem));
       const std::lock_guard entries(impl_->entries_mutex);
       HF_CHECK(impl_->load_unsettled());
-      impl_->index_state = parse_state_of_indexes<Impl::IndexState>(item.value_or(Bytes()));
+      impl_->index_state = parse_state_of_indexes<Vault::Impl::IndexState>(item.value_or(Bytes()));
     }
-    if (const auto state = impl_->index_state.value_or(Impl::IndexState()); state.declared != declared) {
+    if (const auto state = impl_->index_state.value_or(Vault::Impl::IndexState()); state.declared != declared) {
       // An index that is no longer kept up must be marked so on disk before anything is written without it.
-      Impl::IndexState next{random_bytes(kPassIdBytes), declared, {}};
+      Vault::Impl::IndexState next{random_bytes(kPassIdBytes), declared, {}};
       std::ranges::set_intersection(state.complete, declared, std::inserter(next.complete, next.complete.end()));
       storage::LockerChange change = index_items::index_change();
       change.puts.push_back(state_of_indexes(next));
@@ -160,7 +160,7 @@ Result<void> Vault::Impl::schedule_cleanup(std::span<const LockerId> erased, std
   return index_items::write_entries(store, std::move(change));
 }
 
-Result<bool> Vault::Impl::clean_references_to(Vault& vault, const LockerId& target, const std::function<bool()>& stop,
+Result<bool> Vault::Impl::clean_references_to(Drafts& writer, const LockerId& target, const std::function<bool()>& stop,
                                               const OnChanged& changed) {
   bool is_complete = true;
   std::map<LockerId, Draft> drafts;
@@ -174,7 +174,7 @@ Result<bool> Vault::Impl::clean_references_to(Vault& vault, const LockerId& targ
       all.push_back(std::move(draft));
     }
     affected.clear();
-    const auto results = vault.commit(std::move(all));
+    const auto results = writer.commit(std::move(all));
     for (std::size_t i = 0; i < results.size(); ++i) {
       if (!results[i] && !is_overtaken(results[i].error()) && !is_being_erased(results[i].error())) return results[i];
       is_complete = is_complete && results[i].has_value();
@@ -193,7 +193,7 @@ Result<bool> Vault::Impl::clean_references_to(Vault& vault, const LockerId& targ
                            if (!drafts.contains(entry.locker)) {
                              HF_TRY(auto subject, open_owner(entry));
                              if (!subject) return true;
-                             HF_TRY(Draft draft, vault.begin(*std::move(subject)));
+                             HF_TRY(Draft draft, writer.begin(*std::move(subject)));
                              drafts.emplace(entry.locker, std::move(draft));
                            }
                            affected[entry.locker].insert(entry.collection);
@@ -206,7 +206,8 @@ Result<bool> Vault::Impl::clean_references_to(Vault& vault, const LockerId& targ
   return is_complete;
 }
 
-Result<void> Vault::Impl::clean_references(Vault& vault, const std::function<bool()>& stop, const OnChanged& changed) {
+Result<void> Vault::Impl::clean_references(Drafts& writer, const std::function<bool()>& stop,
+                                           const OnChanged& changed) {
   const storage::LockerRead due{kIndexLocker, std::nullopt, "e"};
   HF_TRY(const storage::LockerContent tasks, std::move(store.fetch(storage::Shelf::records, {&due, 1}).front()));
   storage::LockerChange done = index_items::index_change();
@@ -217,7 +218,7 @@ Result<void> Vault::Impl::clean_references(Vault& vault, const std::function<boo
     const LockerId target = LockerId::from(lockers.substr(LockerId::kSize)).value_or(LockerId());
     bool is_complete = false;
     for (int pass = 0; pass < kCleanupPassesMax && !is_complete && !stop(); ++pass) {
-      HF_TRY(is_complete, clean_references_to(vault, target, stop, changed));
+      HF_TRY(is_complete, clean_references_to(writer, target, stop, changed));
     }
     if (is_complete) done.deletes.push_back(item_key);
   }
@@ -228,26 +229,27 @@ Result<void> Vault::Impl::clean_references(Vault& vault, const std::function<boo
   return index_items::write_entries(store, std::move(done));
 }
 
-void Vault::maintain_records(const std::function<bool()>& stop, const OnChanged& changed) {
+void Queries::maintain_records(const std::function<bool()>& stop, const OnChanged& changed) {
+  Drafts writer(*impl_);
   Result<void> outcome = impl_->settle();
   impl_->cleanup_due = true;
   while (impl_->cleanup_due && impl_->has_entries && !stop()) {
     const Exclusive turn(impl_->records_cleaning);
     if (!turn.owns()) break;
     impl_->cleanup_due = false;
-    if (auto cleaned = impl_->clean_references(*this, stop, changed); !cleaned) outcome = std::move(cleaned);
+    if (auto cleaned = impl_->clean_references(writer, stop, changed); !cleaned) outcome = std::move(cleaned);
   }
   if (auto built = impl_->build_indexes(stop); !built) outcome = std::move(built);
   const std::lock_guard lock(impl_->schema_mutex);
   impl_->record_problem = outcome ? "" : outcome.error().text();
 }
 
-RecordIndexStatus Vault::record_index_status() const {
+RecordIndexStatus Queries::record_index_status() const {
   const std::lock_guard lock(impl_->schema_mutex);
   RecordIndexStatus out{{}, impl_->record_migration.percent_done(), impl_->record_problem};
   const auto now = impl_->schema.load();
   if (!now || !impl_->index_state) return out;
-  const std::set<Bytes> complete = impl_->index_state.value_or(Impl::IndexState()).complete;
+  const std::set<Bytes> complete = impl_->index_state.value_or(Vault::Impl::IndexState()).complete;
   for (const CollectionSchema& collection : now->collections) {
     for (const RecordIndex& index : collection.indexes) {
       if (out.indexes.empty() || out.indexes.back().first != index.name) out.indexes.emplace_back(index.name, true);

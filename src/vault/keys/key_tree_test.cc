@@ -9,7 +9,9 @@
 
 #include "storage/memory.h"
 #include "vault/keys/cipher.h"
+#include "vault/keys/key_maintenance.h"
 #include "vault/keys/wrapped_keys.h"
+#include "vault/lifecycle/lifecycle.h"
 #include "vault/testing.h"
 
 namespace holdfast::vault {
@@ -243,11 +245,11 @@ class KeyMigration : public VaultTest {
     restart();
   }
   Result<void> migrate(int steps = 100) {
-    return vault->migrate_keys([&] { return steps-- <= 0; });
+    return vault->keys().migrate_keys([&] { return steps-- <= 0; });
   }
   void erase(int n) {
-    const auto erasure = vault->begin_erasure(*vault->open(name(n)));
-    ASSERT_TRUE(erasure && vault->finish_erasures({&*erasure, 1}));
+    const auto erasure = vault->lifecycle().begin_erasure(*vault->open(name(n)));
+    ASSERT_TRUE(erasure && vault->lifecycle().finish_erasures({&*erasure, 1}));
   }
   void expect_all_from(int first) {
     restart();
@@ -262,25 +264,25 @@ class KeyMigration : public VaultTest {
 };
 
 TEST_F(KeyMigration, ServesErasesAndRotatesHalfWay) {
-  EXPECT_EQ(vault->key_migration_percent(), 0u);
+  EXPECT_EQ(vault->keys().key_migration_percent(), 0u);
   EXPECT_TRUE(Vault::holdings(*store)->subject_keys);
   erase(0);
   ASSERT_TRUE(migrate(1));
-  EXPECT_GT(vault->key_migration_percent(), 30u);
+  EXPECT_GT(vault->keys().key_migration_percent(), 30u);
   for (int n = 1; n < 10; ++n) erase(n);
   ASSERT_TRUE(put("new", record_of({{1, "new"}})));
-  EXPECT_EQ(vault->rotate_root_key()->keys, kSubjects - 10 + 2);
+  EXPECT_EQ(vault->keys().rotate_root_key()->keys, kSubjects - 10 + 2);
   expect_all_from(10);
   ASSERT_TRUE(migrate());
   expect_all_from(10);
-  EXPECT_EQ(vault->key_migration_percent(), std::nullopt);
+  EXPECT_EQ(vault->keys().key_migration_percent(), std::nullopt);
   EXPECT_TRUE(read("new"));
   EXPECT_LE(store->list(storage::Shelf::keys, std::nullopt, 10)->size(), 2u) << "the vault's own key and the root";
 }
 
 TEST_F(KeyMigration, ContinuesAfterACrashAtAnyWrite) {
   std::mt19937_64 random(printed_seed());
-  while (vault->key_migration_percent()) {
+  while (vault->keys().key_migration_percent()) {
     const Mode mode = random() % 2 == 0 ? Mode::before : Mode::after;
     faults.fail_write(1 + random() % 5, mode, 1000);
     static_cast<void>(migrate());
@@ -293,7 +295,7 @@ TEST_F(KeyMigration, ContinuesAfterACrashAtAnyWrite) {
 TEST_F(KeyMigration, RunsBesideErasuresRotationsAndDeposits) {
   {
     const std::jthread migration([&] { EXPECT_TRUE(migrate()); });
-    const std::jthread rotation([&] { EXPECT_TRUE(vault->rotate_root_key()); });
+    const std::jthread rotation([&] { EXPECT_TRUE(vault->keys().rotate_root_key()); });
     const std::jthread deposits([&] {
       for (int n = 100; n < kSubjects; ++n) EXPECT_TRUE(put(name(n), record_of({{1, "again"}})));
     });

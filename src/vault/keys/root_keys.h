@@ -45,7 +45,7 @@ class RootKeys {
 
   /// Makes a new key, which wraps from the return on; durable.
   virtual Result<void> add_new() = 0;
-  /// Forgets all but the newest. Only Vault::rotate_root_key knows when nothing is left under the others.
+  /// Forgets all but the newest. Only KeyMaintenance::rotate_root_key knows when nothing is left under the others.
   virtual Result<void> drop_old() = 0;
 };
 

@@ -18,13 +18,13 @@ constexpr std::size_t kRemovedTogether = 64;
 // The todo links a locker with a pseudonym, which an erasure must end as well: so it lies on the shelf that is
 // shredded, and goes the same way once the last erasure under way is through.
 
-Result<Erasure> Vault::begin_erasure(const Subject& subject) {
+Result<Erasure> Lifecycle::begin_erasure(const Subject& subject) {
   const Erasure erasure{subject.locker(), subject.pseudonym()};
   HF_CHECK(begin_erasures({&erasure, 1}).front());
   return erasure;
 }
 
-std::vector<Result<void>> Vault::begin_erasures(std::span<const Erasure> erasures) {
+std::vector<Result<void>> Lifecycle::begin_erasures(std::span<const Erasure> erasures) {
   std::vector<Result<void>> out(erasures.size());
   LockerChange change{Shelf::keys, kTodoLocker, storage::kAnyVersion, {}, {}};
   std::vector<std::size_t> begun;
@@ -56,7 +56,7 @@ std::vector<Result<void>> Vault::begin_erasures(std::span<const Erasure> erasure
   return out;
 }
 
-Result<void> Vault::visit_keys(const std::function<bool(const Erasure&)>& visit) const {
+Result<void> Lifecycle::visit_keys(const std::function<bool(const Erasure&)>& visit) const {
   return impl_->wrapped_keys.visit([&](const LockerId& locker, ByteView wrapped) {
     // Not by open(), which would remember all of them in place of those who are asked for.
     auto raw = impl_->unwrap(locker, wrapped);
@@ -69,7 +69,7 @@ Result<void> Vault::visit_keys(const std::function<bool(const Erasure&)>& visit)
 }
 
 // Memory has more than the todo locker after a failure in writing or shredding that locker.
-std::vector<Erasure> Vault::unfinished_erasures() const {
+std::vector<Erasure> Lifecycle::unfinished_erasures() const {
   std::vector<Erasure> out;
   const std::lock_guard lock(impl_->erasing_mutex);
   out.reserve(impl_->erasing.size());
@@ -92,7 +92,7 @@ Result<std::vector<Erasure>> Vault::Impl::stored_erasures() const {
               "the list of unfinished erasures is damaged; restore the keys from a backup");
 }
 
-Result<void> Vault::finish_erasures(std::span<const Erasure> erasures) {
+Result<void> Lifecycle::finish_erasures(std::span<const Erasure> erasures) {
   const std::lock_guard one_at_a_time(impl_->finishing_mutex);
   if (erasures.empty()) {
     // A crash may have interrupted the last step.
@@ -132,13 +132,13 @@ Result<void> Vault::finish_erasures(std::span<const Erasure> erasures) {
 }
 
 // An erasure is counted after its key was deleted, so the scrub covers all that are counted here.
-Result<void> Vault::scrub_keys(const std::function<bool()>& stop) {
+Result<void> KeyMaintenance::scrub_keys(const std::function<bool()>& stop) {
   return impl_->wrapped_keys.scrub(impl_->erasures, stop);
 }
 
-std::uint64_t Vault::erasures() const { return impl_->erasures; }
+std::uint64_t Lifecycle::erasures() const { return impl_->erasures; }
 
-void Vault::forget_keys(std::vector<Pseudonym> erased) {
+void Lifecycle::forget_keys(std::vector<Pseudonym> erased) {
   std::ranges::sort(erased);
   {
     const std::lock_guard lock(impl_->erasing_mutex);

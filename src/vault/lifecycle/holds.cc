@@ -82,7 +82,7 @@ Result<std::optional<StoredHold>> Vault::Impl::find_hold(const Pseudonym& subjec
   return hold ? stored_hold(*hold) : std::optional<StoredHold>();
 }
 
-Result<Hold> Vault::read_hold(const Subject& hold) const {
+Result<Hold> Lifecycle::read_hold(const Subject& hold) const {
   HF_TRY(auto stored, impl_->stored_hold(hold));
   if (!stored || stored->hold.until <= impl_->clock.now()) return unknown_subject();
   return std::move(stored->hold);
@@ -137,8 +137,8 @@ Result<std::vector<KeptRecord>> Vault::Impl::records_to_keep(const Subject& subj
   return out;
 }
 
-Result<std::optional<Hold>> Vault::place_hold(const Erasure& erasure, const HoldRule& rule,
-                                              const std::function<Result<void>(const Hold&)>& record) {
+Result<std::optional<Hold>> Lifecycle::place_hold(const Erasure& erasure, const HoldRule& rule,
+                                                  const std::function<Result<void>(const Hold&)>& record) {
   const CollectionId collection = rule.retention.collection;
   if (is_hold_locker(erasure.locker)) return std::optional<Hold>();
   HF_TRY(auto placed, impl_->find_hold(erasure.pseudonym, collection));
@@ -154,11 +154,11 @@ Result<std::optional<Hold>> Vault::place_hold(const Erasure& erasure, const Hold
       {impl_->hold_id(erasure.pseudonym, collection), {}, {}, collection, {}, records.size() + references},
       erasure.locker,
       {}};
-  stored.hold.locker = locker_of(stored.hold.id);
+  stored.hold.locker = impl_->locker_of(stored.hold.id);
   stored.hold.until = impl_->clock.now() + std::chrono::milliseconds(rule.duration).count();
   HF_TRY(stored.hold.subject_id, impl_->id_in(*subject, collection));
   for (const FieldTag field : rule.kept_references)
-    stored.secrets.emplace_back(field, Impl::reference_secret(*subject, collection, field));
+    stored.secrets.emplace_back(field, Vault::Impl::reference_secret(*subject, collection, field));
   for (int tries = 0;; ++tries) {
     HF_TRY(Subject hold, [&] {
       const Gate::Pass pass(impl_->gate);
@@ -166,12 +166,12 @@ Result<std::optional<Hold>> Vault::place_hold(const Erasure& erasure, const Hold
     }());
     hold.id_ = stored.hold.id;
     stored.hold.pseudonym = hold.pseudonym();
-    HF_TRY(Draft draft, begin(std::move(hold)));
-    Impl::put(draft, Bytes(kHoldItem), seal_hold(draft.subject().key_, stored));
+    HF_TRY(Draft draft, Drafts(*impl_).begin(std::move(hold)));
+    Vault::Impl::put(draft, Bytes(kHoldItem), seal_hold(draft.subject().key_, stored));
     HF_CHECK(impl_->fill_hold(draft, records, collection));
     if (tries == 0) HF_CHECK(record(stored.hold));
     HF_CHECK(copy_hold(impl_->store, draft.subject().key_, stored, !records.empty(), references));
-    const auto committed = commit(std::move(draft));
+    const auto committed = Drafts(*impl_).commit(std::move(draft));
     if (committed) return std::optional(std::move(stored.hold));
     if (!is_overtaken(committed.error()) || tries == 3) return tl::unexpected<Error>(committed.error());
   }

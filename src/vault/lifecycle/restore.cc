@@ -68,7 +68,7 @@ Result<void> Vault::Impl::raise_version_floor(std::span<const LockerId> erased) 
   return store_version_floor(version_floor + std::bit_ceil(highest), restored_at);
 }
 
-Result<void> Vault::note_restore() {
+Result<void> Lifecycle::note_restore() {
   HF_CHECK(impl_->doubt_unknown_files());
   const std::lock_guard one_at_a_time(impl_->finishing_mutex);
   const UnixMillis now = std::max<UnixMillis>(impl_->clock.now(), 1);
@@ -77,16 +77,16 @@ Result<void> Vault::note_restore() {
                                     now);
 }
 
-std::optional<UnixMillis> Vault::restored_at() const {
+std::optional<UnixMillis> Lifecycle::restored_at() const {
   const UnixMillis at = impl_->restored_at;
   return at == 0 ? std::nullopt : std::optional(at);
 }
 
-Result<std::vector<Erasure>> Vault::find_orphans(const std::function<void(const Pseudonym&)>& visit_intact) const {
+Result<std::vector<Erasure>> Lifecycle::find_orphans(const std::function<void(const Pseudonym&)>& visit_intact) const {
   constexpr std::size_t kLockersPerListing = 256;
   std::vector<Erasure> orphans;
   for (std::optional<LockerId> after;;) {
-    HF_TRY(const auto lockers, list(after, kLockersPerListing));
+    HF_TRY(const auto lockers, impl_->list(after, kLockersPerListing));
     if (lockers.empty()) return orphans;
     after = lockers.back();
     for (const LockerId& locker : lockers) {

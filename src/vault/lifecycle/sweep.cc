@@ -162,8 +162,8 @@ Result<Draft> Vault::Impl::draft_expiry(const LockerId& locker, std::span<const 
   return draft;
 }
 
-Result<Sweep> Vault::prepare_sweep(std::span<const Retention> rules, std::optional<LockerId> after,
-                                   std::size_t lockers) const {
+Result<Sweep> Lifecycle::prepare_sweep(std::span<const Retention> rules, std::optional<LockerId> after,
+                                       std::size_t lockers) const {
   HF_TRY(const auto listed, impl_->store.list(Shelf::records, after, lockers));
   Sweep sweep;
   sweep.expired.resize(rules.size());

@@ -63,29 +63,29 @@ Result<std::optional<Remembered>> Vault::Impl::recall(const Key256& key, const L
   return std::optional(Remembered{*request, plaintext.substr(Hash::kSize)});
 }
 
-Result<std::optional<Remembered>> Vault::recall(const Subject& subject, std::string_view key) const {
+Result<std::optional<Remembered>> Answers::recall(const Subject& subject, std::string_view key) const {
   return impl_->judged(subject, impl_->recall(subject.key_, subject.locker(), key));
 }
 
-Result<std::optional<Remembered>> Vault::recall_batch(std::string_view key) const {
+Result<std::optional<Remembered>> Answers::recall_batch(std::string_view key) const {
   return impl_->recall(impl_->batch_key, kBatchLocker, key);
 }
 
-Result<void> Vault::remember(Draft& draft, std::string_view key, const Remembered& remembered) const {
+Result<void> Answers::remember(Draft& draft, std::string_view key, const Remembered& remembered) const {
   HF_TRY(const Bytes plaintext, plain_answer(remembered));
   const Subject& subject = draft.subject();
   Bytes item_key = answer_item(key);
   Bytes sealed = seal_answer(subject.key_, subject.locker(), item_key, impl_->clock.now(), plaintext);
-  Impl::put(draft, std::move(item_key), std::move(sealed));
+  Vault::Impl::put(draft, std::move(item_key), std::move(sealed));
   return {};
 }
 
-Result<void> Vault::remember_batch(std::string_view key, const Remembered& remembered) {
+Result<void> Answers::remember_batch(std::string_view key, const Remembered& remembered) {
   const std::pair one(std::string(key), remembered);
   return remember_batches({&one, 1});
 }
 
-Result<void> Vault::remember_batches(std::span<const std::pair<std::string, Remembered>> answers) {
+Result<void> Answers::remember_batches(std::span<const std::pair<std::string, Remembered>> answers) {
   if (answers.empty()) return {};
   storage::LockerChange change{Shelf::records, kBatchLocker, storage::kAnyVersion, {}, {}};
   for (const auto& [key, remembered] : answers) {
@@ -112,11 +112,11 @@ Result<std::optional<std::uint64_t>> Vault::Impl::kept_count(ByteView item_key) 
   return unseal_count(batch_key, item_key, *value);
 }
 
-Result<std::optional<std::uint64_t>> Vault::last_erasure(const LockerId& locker) const {
+Result<std::optional<std::uint64_t>> Lifecycle::last_erasure(const LockerId& locker) const {
   return impl_->kept_count(erased_item(impl_->batch_key, locker));
 }
 
-Result<std::vector<std::optional<std::uint64_t>>> Vault::last_erasures(std::span<const LockerId> lockers) const {
+Result<std::vector<std::optional<std::uint64_t>>> Lifecycle::last_erasures(std::span<const LockerId> lockers) const {
   std::vector<Bytes> keys;
   keys.reserve(lockers.size());
   for (const LockerId& locker : lockers) keys.push_back(erased_item(impl_->batch_key, locker));
@@ -132,7 +132,7 @@ Result<std::vector<std::optional<std::uint64_t>>> Vault::last_erasures(std::span
   return out;
 }
 
-Result<std::uint64_t> Vault::begin_batch(std::string_view key) {
+Result<std::uint64_t> Answers::begin_batch(std::string_view key) {
   Bytes item_key = begun_item(key);
   HF_TRY(const auto begun, impl_->kept_count(item_key));
   if (begun) return *begun;
@@ -150,7 +150,7 @@ void Vault::Impl::add_erased(storage::LockerChange& change, const LockerId& eras
   change.puts.push_back({std::move(last), std::move(when)});
 }
 
-Result<void> Vault::note_erasures(std::span<const LockerId> lockers) {
+Result<void> Lifecycle::note_erasures(std::span<const LockerId> lockers) {
   if (lockers.empty()) return {};
   const std::lock_guard one_at_a_time(impl_->finishing_mutex);
   const std::uint64_t number = impl_->erasures + 1;
@@ -185,8 +185,8 @@ Result<void> Vault::Impl::keep_erased(std::span<const LockerId> lockers, std::ui
   return {};
 }
 
-Result<bool> Vault::answer_erased(std::string_view subject_id, std::string_view key) const {
-  const Bytes item = erased_item(impl_->batch_key, locker_of(subject_id), answer_item(key));
+Result<bool> Answers::answer_erased(std::string_view subject_id, std::string_view key) const {
+  const Bytes item = erased_item(impl_->batch_key, impl_->locker_of(subject_id), answer_item(key));
   HF_TRY(const auto value, impl_->store.get(Shelf::records, kBatchLocker, item));
   if (!value) return false;
   HF_CHECK(unseal_answer(impl_->batch_key, kBatchLocker, item, *value));

@@ -82,8 +82,8 @@ Result<void> Vault::Impl::Appender::finish() {
   return has_added_ || was_stored_ ? vault_.keep_name(draft_, collection_) : Result<void>();
 }
 
-Result<std::vector<AppendOutcome>> Vault::append(Draft& draft, const Retention& retention,
-                                                 std::span<const Row> rows) const {
+Result<std::vector<AppendOutcome>> Drafts::append(Draft& draft, const Retention& retention,
+                                                  std::span<const Row> rows) const {
   std::vector<Bytes> records(rows.size());
   std::vector<EncodedRow> encoded(rows.size());
   for (std::size_t i = 0; i < rows.size(); ++i) {
@@ -96,12 +96,12 @@ Result<std::vector<AppendOutcome>> Vault::append(Draft& draft, const Retention& 
   return append_encoded(draft, retention, encoded);
 }
 
-Result<std::vector<AppendOutcome>> Vault::append_encoded(Draft& draft, const Retention& retention,
-                                                         std::span<const EncodedRow> rows, RowErrors* refusals) const {
+Result<std::vector<AppendOutcome>> Drafts::append_encoded(Draft& draft, const Retention& retention,
+                                                          std::span<const EncodedRow> rows, RowErrors* refusals) const {
   HF_CHECK(check_rows(rows));
   if (draft.subject().is_hold()) return hold_closed();
   const CollectionId collection = retention.collection;
-  Impl::Appender appender(*impl_, draft, collection);
+  Vault::Impl::Appender appender(*impl_, draft, collection);
   HF_CHECK(appender.load_tail());
   std::vector<AppendOutcome> outcomes(rows.size(), AppendOutcome::appended);
   const bool may_repeat = !ascend_from(appender.tail().running_max(), rows);

@@ -38,8 +38,8 @@ Result<void> Vault::Impl::replace_row(Draft& draft, CollectionId collection, con
   return {};
 }
 
-Result<RowOutcome> Vault::change_row(Draft& draft, const Retention& retention, ByteView key,
-                                     const RowChange& change) const {
+Result<RowOutcome> Drafts::change_row(Draft& draft, const Retention& retention, ByteView key,
+                                      const RowChange& change) const {
   HF_CHECK(check_row_key(key));
   const CollectionId collection = retention.collection;
   const auto unknown = [] {
@@ -62,11 +62,11 @@ Result<RowOutcome> Vault::change_row(Draft& draft, const Retention& retention, B
   return RowOutcome::replaced;
 }
 
-Result<void> Vault::rewrite(Draft& draft, CollectionId collection,
-                            const std::function<const Record&(const Record& held)>& change) const {
+Result<void> Drafts::rewrite(Draft& draft, CollectionId collection,
+                             const std::function<const Record&(const Record& held)>& change) const {
   const Subject& subject = draft.subject();
   // Returns the new stored form, or nothing if the record stays as it is.
-  const auto rewritten = [&](const Impl::RecordName& name, Record stored) -> Result<std::optional<Bytes>> {
+  const auto rewritten = [&](const Vault::Impl::RecordName& name, Record stored) -> Result<std::optional<Bytes>> {
     HF_TRY(const OpenedRecord held, impl_->open_stored(collection, std::move(stored)));
     const Record& after = held.is_removed ? held.record : change(held.record);
     if (held.is_removed || (after == held.record && has_current_policies(held, draft.schema_.get(), collection)))
@@ -83,11 +83,12 @@ Result<void> Vault::rewrite(Draft& draft, CollectionId collection,
       Bytes before;
       HF_CHECK(encode_record(stored.record, before));
       if (draft.lookups_) HF_CHECK(impl_->note_lookups(draft, collection, before, true, *after));
-      Impl::put(draft, item_key,
-                seal_record(subject.key_, subject.locker(), collection, {stored.version, stored.deposited}, *after));
+      Vault::Impl::put(
+          draft, item_key,
+          seal_record(subject.key_, subject.locker(), collection, {stored.version, stored.deposited}, *after));
     }
   }
-  Impl::ChunksBack chunks(*impl_, subject, &draft, collection);
+  Vault::Impl::ChunksBack chunks(*impl_, subject, &draft, collection);
   while (true) {
     HF_TRY(const bool more, chunks.next());
     if (!more) return {};
@@ -105,7 +106,7 @@ Result<void> Vault::rewrite(Draft& draft, CollectionId collection,
       return replacement ? ByteView(*replacement) : record;
     }));
     HF_TRY(Bytes sealed, seal_changed_chunk(subject.key_, subject.locker(), collection, changed));
-    Impl::put(draft, chunks.item_key(), std::move(sealed));
+    Vault::Impl::put(draft, chunks.item_key(), std::move(sealed));
   }
 }
 

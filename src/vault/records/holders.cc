@@ -52,15 +52,15 @@ Result<std::string> Vault::Impl::id_in(const Subject& subject, CollectionId coll
   return judged(subject, unseal_name(subject.key_, subject.locker(), collection, *name));
 }
 
-Result<std::string> Vault::id_in(const Subject& subject, CollectionId collection) const {
+Result<std::string> Records::id_in(const Subject& subject, CollectionId collection) const {
   return impl_->id_in(subject, collection);
 }
 
-Result<Holders> Vault::holders(const Retention& retention, std::optional<LockerId> after, std::size_t count) const {
+Result<Holders> Records::holders(const Retention& retention, std::optional<LockerId> after, std::size_t count) const {
   constexpr std::size_t kLockersAtOnce = 256, kLockersMax = 16'384;
   Holders out;
   for (std::size_t looked = 0; looked < kLockersMax; looked += kLockersAtOnce) {
-    HF_TRY(const auto lockers, list(after, kLockersAtOnce));
+    HF_TRY(const auto lockers, impl_->list(after, kLockersAtOnce));
     if (lockers.empty()) return out;
     for (const LockerId& locker : lockers) {
       if (out.found.size() == count) {

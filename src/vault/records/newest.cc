@@ -35,11 +35,11 @@ Result<std::vector<RowAtHand>> rows_of(const LockerId& locker, const Chunk& chun
 
 }  // namespace
 
-Result<void> Vault::read_newest(const Subject& subject, const Retention& retention, const RowRange& range,
-                                const NewestVisitor& visit) const {
+Result<void> Records::read_newest(const Subject& subject, const Retention& retention, const RowRange& range,
+                                  const NewestVisitor& visit) const {
   const UnixMillis since =
       std::max(impl_->expired_until(retention.keep) + 1, range.since.value_or(std::numeric_limits<UnixMillis>::min()));
-  Impl::ChunksBack chunks(*impl_, subject, nullptr, retention.collection);
+  Vault::Impl::ChunksBack chunks(*impl_, subject, nullptr, retention.collection);
   HF_TRY(bool more, range.older_than ? chunks.begin_at(range.older_than->chunk) : chunks.next());
   if (more && range.until && chunks.header().first >= *range.until) {
     HF_TRY(more, chunks.skip_to_before(*range.until));

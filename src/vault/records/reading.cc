@@ -146,19 +146,19 @@ Result<StoredRecord> Vault::Impl::kept_record(const Subject& subject, const Rete
   return stored;
 }
 
-Result<StoredRecord> Vault::read(const Subject& subject, const Retention& retention) const {
+Result<StoredRecord> Records::read(const Subject& subject, const Retention& retention) const {
   const Bytes item_key = record_item(retention.collection);
   HF_TRY(const auto value, impl_->store.get(Shelf::records, subject.locker(), item_key));
   return impl_->kept_record(subject, retention, item_key, value);
 }
 
-Result<StoredRecord> Vault::read(const Draft& draft, const Retention& retention) const {
+Result<StoredRecord> Drafts::read(const Draft& draft, const Retention& retention) const {
   const Bytes item_key = record_item(retention.collection);
   HF_TRY(const auto value, impl_->load(draft, item_key));
   return impl_->kept_record(draft.subject(), retention, item_key, value);
 }
 
-Result<void> Vault::read_rows(const Subject& subject, const Retention& retention, const RowVisitor& visit) const {
+Result<void> Records::read_rows(const Subject& subject, const Retention& retention, const RowVisitor& visit) const {
   const UnixMillis expired = impl_->expired_until(retention.keep);
   Record record;
   return impl_->chunks(subject, nullptr, retention.collection, [&](const Chunk& chunk) {
@@ -198,10 +198,11 @@ Result<void> Vault::Impl::visit_stored(const Subject& subject, const StoredVisit
   return {};
 }
 
-Result<void> Vault::read_all(const Subject& subject,
-                             const std::function<bool(CollectionId, const StoredRecord&)>& visit_record,
-                             const std::function<bool(CollectionId, const StoredRow&)>& visit_row) const {
-  return impl_->visit_stored(subject, [&](const Impl::RecordName& name, std::uint64_t version, const Record& stored) {
+Result<void> Records::read_all(const Subject& subject,
+                               const std::function<bool(CollectionId, const StoredRecord&)>& visit_record,
+                               const std::function<bool(CollectionId, const StoredRow&)>& visit_row) const {
+  return impl_->visit_stored(subject, [&](const Vault::Impl::RecordName& name, std::uint64_t version,
+                                          const Record& stored) {
     const auto visit = [&](const StoredRow& row) {
       if (!name.key.empty()) return visit_row(name.collection, row);
       return visit_record(name.collection,

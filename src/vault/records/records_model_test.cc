@@ -2,6 +2,8 @@
 #include <map>
 #include <set>
 
+#include "vault/index/queries.h"
+#include "vault/lifecycle/lifecycle.h"
 #include "vault/testing.h"
 
 namespace holdfast::vault {
@@ -23,12 +25,12 @@ class RecordsModel : public VaultTest {
                       "topic",
                       {{IndexTerm::Kind::field, kTopic, [](ByteView value) { return std::vector{Bytes(value)}; }}}};
     index.sort = [](const Record&) { return std::int64_t{0}; };
-    ASSERT_TRUE(vault->set_schema({{{kPosts, {{kOther, OnErasure::remove, "other"}}, {index}}}}));
+    ASSERT_TRUE(vault->queries().set_schema({{{kPosts, {{kOther, OnErasure::remove, "other"}}, {index}}}}));
     maintain();
   }
   void maintain() {
-    vault->maintain_records([] { return false; }, [](CollectionId, const Subject&) {});
-    ASSERT_EQ(vault->record_index_status().problem, "");
+    vault->queries().maintain_records([] { return false; }, [](CollectionId, const Subject&) {});
+    ASSERT_EQ(vault->queries().record_index_status().problem, "");
   }
   static Record record_for(const Post& post) {
     Record out = record_of({{kTopic, post.topic}, {kPadding, Bytes(900, 'x')}});
@@ -38,29 +40,29 @@ class RecordsModel : public VaultTest {
   /// Creates, replaces or, without `post`, removes.
   Result<void> write(const std::string& id, const std::string& key, const std::optional<Post>& post) {
     HF_TRY(Subject owner, vault->open_or_create(id));
-    HF_TRY(Draft change, vault->begin(std::move(owner)));
+    HF_TRY(Draft change, vault->drafts().begin(std::move(owner)));
     const auto record = post ? std::optional(record_for(*post)) : std::nullopt;
-    const auto changed =
-        vault->change_row(change, kPosts, key, [&](const Record&) -> Result<std::optional<Record>> { return record; });
+    const auto changed = vault->drafts().change_row(
+        change, kPosts, key, [&](const Record&) -> Result<std::optional<Record>> { return record; });
     if (!changed && (!record || !is_without_record(changed.error()))) return tl::unexpected<Error>(changed.error());
-    if (!changed && record) HF_CHECK(vault->append(change, kPosts, std::vector<Row>{{key, *record}}));
-    return vault->commit(std::move(change));
+    if (!changed && record) HF_CHECK(vault->drafts().append(change, kPosts, std::vector<Row>{{key, *record}}));
+    return vault->drafts().commit(std::move(change));
   }
   std::optional<Post> stored(const std::string& id, const std::string& key) {
-    const auto row = vault->read_row(subject(id), kPosts, key);
+    const auto row = vault->records().read_row(subject(id), kPosts, key);
     if (!row) return std::nullopt;
     const Bytes* const other = row->record.find(kOther);
     return Post{*row->record.find(kTopic), other ? other->substr(1) : "", row->deposited};
   }
   void erase_person(const std::string& id, Posts& model) {
-    const auto erasure = vault->begin_erasure(subject(id));
-    ASSERT_TRUE(erasure && vault->finish_erasures({&*erasure, 1}));
+    const auto erasure = vault->lifecycle().begin_erasure(subject(id));
+    ASSERT_TRUE(erasure && vault->lifecycle().finish_erasures({&*erasure, 1}));
     std::erase_if(model, [&](const auto& each) { return each.first.first == id || each.second.other == id; });
   }
   void sweep_all() {
-    auto piece = vault->prepare_sweep({&kPosts, 1}, std::nullopt, 100);
+    auto piece = vault->lifecycle().prepare_sweep({&kPosts, 1}, std::nullopt, 100);
     ASSERT_TRUE(piece && piece->failed.empty());
-    for (const auto& result : vault->commit(std::move(piece->drafts))) ASSERT_TRUE(result);
+    for (const auto& result : vault->drafts().commit(std::move(piece->drafts))) ASSERT_TRUE(result);
   }
   void expect_equal(const Posts& model) {
     for (const auto& [name, post] : model) ASSERT_EQ(stored(name.first, name.second), post) << name.second;
@@ -72,14 +74,14 @@ class RecordsModel : public VaultTest {
         if (post.topic == topic) expected.insert(name);
       }
       for (std::optional<Bytes> after = Bytes(); after;) {
-        const auto page = vault->query(selection, *after, 7);
+        const auto page = vault->queries().query(selection, *after, 7);
         ASSERT_TRUE(page) << page.error().text();
         for (const FoundRecord& each : page->records) found.emplace(each.subject_id, each.key);
         after = page->next;
       }
       ASSERT_EQ(found, expected);
       maintain();  // The filter here does not know who is erased, so the count needs the cleanup.
-      ASSERT_EQ(vault->count(selection, 10'000).value(), expected.size());
+      ASSERT_EQ(vault->queries().count(selection, 10'000).value(), expected.size());
     }
   }
   std::size_t items_with(const LockerId& locker, ByteView prefix) {
@@ -150,9 +152,9 @@ TEST_F(RecordsModel, rows_of_an_earlier_release_are_found_before_and_after_a_swe
 }
 
 TEST_F(RecordsModel, a_hold_keeps_a_reference_until_it_is_erased) {
-  ASSERT_TRUE(vault->set_schema({{{kPosts, {{kOther, OnErasure::keep, "other"}}, {}}}}));
+  ASSERT_TRUE(vault->queries().set_schema({{{kPosts, {{kOther, OnErasure::keep, "other"}}, {}}}}));
   ASSERT_TRUE(write("accused", "own", Post{"a", ""}) && write("reporter", "report", Post{"b", "accused"}));
-  const Erasure erasure = vault->begin_erasure(subject("accused")).value();
+  const Erasure erasure = vault->lifecycle().begin_erasure(subject("accused")).value();
   int recorded = 0;
   const auto place = [&] {
     return vault
@@ -164,15 +166,15 @@ TEST_F(RecordsModel, a_hold_keeps_a_reference_until_it_is_erased) {
   EXPECT_EQ(place().value_or(Hold()).id, hold.id);
   EXPECT_EQ(recorded, 1);
   EXPECT_EQ(hold.records, 2u);
-  ASSERT_TRUE(vault->finish_erasures({&erasure, 1}));
+  ASSERT_TRUE(vault->lifecycle().finish_erasures({&erasure, 1}));
   maintain();
   EXPECT_EQ(stored("reporter", "report"), (Post{"b", "accused"}));
   const Subject opened = std::move(vault->open(hold.id).value());
-  EXPECT_TRUE(vault->read_row(opened, kPosts, "own") && vault->read_hold(opened));
+  EXPECT_TRUE(vault->records().read_row(opened, kPosts, "own") && vault->lifecycle().read_hold(opened));
   clock.advance(std::chrono::hours(2));
-  EXPECT_FALSE(vault->read_hold(opened));
-  const Erasure end = vault->begin_erasure(opened).value();
-  ASSERT_TRUE(vault->finish_erasures({&end, 1}));
+  EXPECT_FALSE(vault->lifecycle().read_hold(opened));
+  const Erasure end = vault->lifecycle().begin_erasure(opened).value();
+  ASSERT_TRUE(vault->lifecycle().finish_erasures({&end, 1}));
   EXPECT_EQ(stored("reporter", "report"), std::nullopt);
   maintain();
   EXPECT_EQ(items_with(kEntries, "r"), 0u);

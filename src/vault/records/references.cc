@@ -143,7 +143,7 @@ Result<std::optional<OpenedRecord>> Vault::Impl::open_named(const Subject& subje
   }
   HF_TRY(OpenedRecord opened, open_stored(name.collection, std::move(stored)));
   if (version && !name.key.empty())
-    *version = row_version(subject, name.collection, name.key, name.deposited, opened.record);
+    *version = Records::row_version(subject, name.collection, name.key, name.deposited, opened.record);
   return std::optional(std::move(opened));
 }
 

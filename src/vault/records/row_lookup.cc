@@ -108,21 +108,21 @@ Result<StoredRecord> Vault::Impl::kept_row(const Subject& subject, const Draft* 
   if (!row) return unknown_record();
   HF_TRY(OpenedRecord opened, open_stored(retention.collection, std::move(row->stored)));
   if (opened.is_removed) return unknown_record();
-  const std::uint64_t version = row_version(subject, retention.collection, key, row->deposited, opened.record);
+  const std::uint64_t version = Records::row_version(subject, retention.collection, key, row->deposited, opened.record);
   auto referenced = opened.referenced();
   return StoredRecord{version, row->deposited, std::move(opened.record), std::move(referenced)};
 }
 
-Result<StoredRecord> Vault::read_row(const Subject& subject, const Retention& retention, ByteView key) const {
+Result<StoredRecord> Records::read_row(const Subject& subject, const Retention& retention, ByteView key) const {
   return impl_->kept_row(subject, nullptr, retention, key);
 }
 
-Result<StoredRecord> Vault::read_row(const Draft& draft, const Retention& retention, ByteView key) const {
+Result<StoredRecord> Drafts::read_row(const Draft& draft, const Retention& retention, ByteView key) const {
   return impl_->kept_row(draft.subject(), &draft, retention, key);
 }
 
-std::uint64_t Vault::row_version(const Subject& subject, CollectionId collection, ByteView key, UnixMillis deposited,
-                                 const Record& record) {
+std::uint64_t Records::row_version(const Subject& subject, CollectionId collection, ByteView key, UnixMillis deposited,
+                                   const Record& record) {
   Bytes message = "holdfast vault row version";
   put_u32(message, collection);
   put_sized(message, key);

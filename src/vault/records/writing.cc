@@ -73,13 +73,13 @@ Draft Vault::Impl::new_draft(Subject subject, storage::Version version) const {
   return draft;
 }
 
-Result<Draft> Vault::begin(Subject subject) const {
+Result<Draft> Drafts::begin(Subject subject) const {
   HF_TRY(const storage::Version version, impl_->store.version(Shelf::records, subject.locker()));
   return impl_->new_draft(std::move(subject), version);
 }
 
-std::vector<Result<Draft>> Vault::begin(std::vector<Result<Subject>> subjects, const Target& target,
-                                        std::span<const ByteView> records) const {
+std::vector<Result<Draft>> Drafts::begin(std::vector<Result<Subject>> subjects, const Target& target,
+                                         std::span<const ByteView> records) const {
   HF_ASSERT(records.empty() || records.size() == subjects.size());
   const std::vector<Bytes> keys{target.has_rows ? chunk_item(target.collection, kTail) : record_item(target.collection),
                                 name_item(target.collection)};
@@ -125,14 +125,14 @@ void Vault::Impl::put(Draft& draft, Bytes item_key, Bytes value) {
   draft.change_.puts.push_back({std::move(item_key), std::move(value)});
 }
 
-Result<PutOutcome> Vault::put(Draft& draft, const Retention& retention, const Record& record, Expect expect) const {
+Result<PutOutcome> Drafts::put(Draft& draft, const Retention& retention, const Record& record, Expect expect) const {
   Bytes plaintext;
   HF_CHECK(encode_record(record, plaintext));
   return put_encoded(draft, retention, plaintext, expect);
 }
 
-Result<PutOutcome> Vault::put_encoded(Draft& draft, const Retention& retention, ByteView plaintext,
-                                      Expect expect) const {
+Result<PutOutcome> Drafts::put_encoded(Draft& draft, const Retention& retention, ByteView plaintext,
+                                       Expect expect) const {
   HF_CHECK(check_encoded(plaintext));
   const Subject& subject = draft.subject();
   const Bytes item_key = record_item(retention.collection);
@@ -183,12 +183,13 @@ Result<PutOutcome> Vault::put_encoded(Draft& draft, const Retention& retention, 
   if (draft.lookups_ && !subject.is_hold())
     HF_CHECK(impl_->note_lookups(draft, retention.collection, before, present.has_value(), plaintext));
   HF_CHECK(impl_->keep_name(draft, retention.collection));
-  Impl::put(draft, item_key,
-            seal_record(subject.key_, subject.locker(), retention.collection, {outcome.version, now}, plaintext));
+  Vault::Impl::put(
+      draft, item_key,
+      seal_record(subject.key_, subject.locker(), retention.collection, {outcome.version, now}, plaintext));
   return outcome;
 }
 
-std::vector<Result<void>> Vault::commit(std::vector<Draft> drafts) {
+std::vector<Result<void>> Drafts::commit(std::vector<Draft> drafts) {
   std::vector<Result<void>> out(drafts.size());
   std::vector<storage::LockerChange> changes;
   std::vector<std::size_t> of;  // of each change, its draft
@@ -247,7 +248,7 @@ std::vector<Result<void>> Vault::commit(std::vector<Draft> drafts) {
   return out;
 }
 
-Result<void> Vault::commit(Draft draft) {
+Result<void> Drafts::commit(Draft draft) {
   std::vector<Draft> one;
   one.push_back(std::move(draft));
   return std::move(commit(std::move(one)).front());

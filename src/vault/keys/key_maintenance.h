@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "vault/keys/root_keys.h"
+#include "vault/vault.h"
+
+namespace holdfast::vault {
+
+/// A rotation that is through.
+struct Rotation {
+  RootKeyId from, to;
+  std::uint64_t keys = 0;  ///< wrapped by `to`
+};
+
+/// Maintains the stored keys: scrubbing, migration and root key rotation.
+class KeyMaintenance {
+ public:
+  explicit KeyMaintenance(Vault::Impl& impl) : impl_(&impl) {}
+
+  /// Removes the encrypted keys of erased subjects from the engine's files, until `stop` returns true. Quick if nobody
+  /// was erased since. Otherwise the cost follows the number of subjects.
+  Result<void> scrub_keys(const std::function<bool()>& stop);
+
+  // ---- stores of earlier releases
+  /// Moves the subjects' keys into the key tree until `stop` returns true; a later call continues. Until it has
+  /// finished, an erasure costs as much as the store is large.
+  Result<void> migrate_keys(const std::function<bool()>& stop);
+  /// An estimate of its progress, or nothing if there is nothing to move.
+  std::optional<unsigned> key_migration_percent() const;
+
+  // ---- rotation
+  /// Makes a new root key (unless an earlier rotation was interrupted: then that one goes on), wraps every data key
+  /// anew, and drops the old root key when nothing is left under it. Records are not touched; readers and writers go
+  /// on. One at a time; others wait. Backups made before need the old root key: keep the key file with them.
+  Result<Rotation> rotate_root_key();
+
+ private:
+  Vault::Impl* impl_;
+};
+
+}  // namespace holdfast::vault

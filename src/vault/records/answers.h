@@ -1,0 +1,50 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "vault/vault.h"
+
+namespace holdfast::vault {
+
+inline constexpr std::size_t kAnswerBytesMax = 64u << 10;
+/// How long an idempotency key is remembered at least.
+inline constexpr std::chrono::hours kIdempotencyKept{24};
+
+/// What was answered to a request that carried an idempotency key.
+struct Remembered {
+  Hash request;  ///< a retry with another digest is another request under the same key
+  Bytes answer;
+};
+
+class Draft;
+
+/// Stores the responses to requests that have an idempotency key.
+class Answers {
+ public:
+  explicit Answers(Vault::Impl& impl) : impl_(&impl) {}
+
+  // ---- idempotency keys; `key` should name the caller too, so that two never share one
+  Result<std::optional<Remembered>> recall(const Subject&, std::string_view key) const;
+  /// Goes to disk together with the draft's other changes.
+  Result<void> remember(Draft&, std::string_view key, const Remembered&) const;
+  /// Was what this request deposited erased since, within the time that it would be remembered? Of an erased subject's
+  /// requests only a keyed hash is kept, in which neither the subject nor the key can be found.
+  Result<bool> answer_erased(std::string_view subject_id, std::string_view key) const;
+  /// For requests that touch many subjects. `begin_batch` answers what erasures() was when this key first came.
+  Result<std::uint64_t> begin_batch(std::string_view key);
+  Result<std::optional<Remembered>> recall_batch(std::string_view key) const;
+  Result<void> remember_batch(std::string_view key, const Remembered&);
+  /// Several keys with one sync.
+  Result<void> remember_batches(std::span<const std::pair<std::string, Remembered>> answers);
+
+ private:
+  Vault::Impl* impl_;
+};
+
+}  // namespace holdfast::vault
