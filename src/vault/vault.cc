@@ -65,7 +65,7 @@ Result<std::unique_ptr<Vault>> Vault::create(storage::Store& store, RootKeys& ro
   HF_CHECK(impl->start());
   std::unique_ptr<Vault> vault(new Vault(std::move(impl)));
   HF_TRY(const auto unfinished, vault->impl_->stored_erasures());
-  for (const Erasure& erasure : unfinished) vault->impl_->erasing.emplace(erasure.locker, erasure.pseudonym);
+  for (const Erasure& erasure : unfinished) vault->impl_->erasing.subjects.emplace(erasure.locker, erasure.pseudonym);
   return vault;
 }
 
@@ -75,7 +75,7 @@ Result<void> Vault::Impl::start() {
   locator_key = derive_key(vault_key, "holdfast vault locator");
   batch_key = derive_key(vault_key, "holdfast vault batch answers");
   index_key = derive_key(vault_key, "holdfast vault index");
-  HF_TRY(erasures, erasures_so_far());
+  HF_TRY(finished.erasures, erasures_so_far());
   return load_version_floor();
 }
 
@@ -115,8 +115,8 @@ Key256 Subject::derive_secret(std::string_view purpose) const {
 LockerId Vault::locker_of(std::string_view subject_id) const { return impl_->locker_of(subject_id); }
 
 bool Vault::Impl::is_erasing(const LockerId& locker) const {
-  const std::lock_guard lock(erasing_mutex);
-  return erasing.contains(locker);
+  const std::lock_guard lock(erasing.mutex);
+  return erasing.subjects.contains(locker);
 }
 
 Result<Bytes> Vault::Impl::unwrap(const LockerId& locker, ByteView wrapped) const {
@@ -145,7 +145,7 @@ Result<Bytes> Vault::Impl::data_key(const LockerId& locker) const {
 
 std::optional<Subject> Vault::Impl::open_cached(const LockerId& locker) const {
   Subject subject;
-  subject.erasures_ = erasures;  // before the read: an erasure that ends between the two is noticed at commit
+  subject.erasures_ = finished.erasures;  // before the read: an erasure that ends between the two is noticed at commit
   subject.locker_ = locker;
   const bool kept = keys.find(locker, [&subject](const KeyCache::Key& key) {
     std::ranges::copy(key.key, subject.key_.data());
@@ -180,7 +180,7 @@ Result<Subject> Vault::Impl::open(const LockerId& locker) const {
 /// than made.
 Result<std::pair<Subject, Bytes>> Vault::Impl::make_subject(const LockerId& locker) const {
   Subject subject;
-  subject.erasures_ = erasures;
+  subject.erasures_ = finished.erasures;
   subject.locker_ = locker;
   subject.key_ = Key256::random();
   const Key256 naming_key = derive_key(subject.key_, "holdfast vault pseudonym");
@@ -196,7 +196,7 @@ Result<std::pair<Subject, Bytes>> Vault::Impl::make_subject(const LockerId& lock
 }
 
 bool Vault::Impl::still_stands(const Subject& subject) const {
-  if (subject.erasures_ == erasures) return true;
+  if (subject.erasures_ == finished.erasures) return true;
   const auto now = open(subject.locker());
   return now && now->pseudonym() == subject.pseudonym();
 }

@@ -1,9 +1,9 @@
 #pragma once
 
 #include <atomic>
+#include <map>
 #include <mutex>
 #include <set>
-#include <unordered_map>
 #include <unordered_set>
 
 #include "vault/files/uploads.h"
@@ -15,11 +15,11 @@
 #include "vault/keys/key_maintenance.h"
 #include "vault/keys/wrapped_keys.h"
 #include "vault/lifecycle/lifecycle.h"
-#include "vault/lifecycle/migration.h"
 #include "vault/records/answers.h"
 #include "vault/records/drafts.h"
 #include "vault/records/items.h"
 #include "vault/records/records.h"
+#include "vault/state.h"
 #include "vault/vault.h"
 
 namespace holdfast::vault {
@@ -114,12 +114,13 @@ struct Vault::Impl {
 
   /// Passed by whoever writes under a key it read or wrapped before: after drain() no such write is under way.
   Gate gate;
-  mutable std::mutex erasing_mutex;
-  std::unordered_map<LockerId, Pseudonym, FixedHasher> erasing;  ///< begun or tried to, not finished
-  std::atomic<std::uint64_t> erasures{0};                        ///< finished, over all starts
-  std::mutex finishing_mutex;                                    ///< one call finishes erasures at a time
-  std::mutex todo_mutex;  ///< guards the todo locker against being shredded while it fills
-  std::mutex rotation_mutex;
+  ErasingState erasing;
+  FinishedState finished;
+  EntryState entry_state;
+  SchemaState schema_state{store, kIndexLocker};
+  LookupState lookup_state{store, kIndexLocker};
+  LookupProblem lookup_problem;
+  StoreLocks locks;
   mutable KeyCache keys;
   mutable WrappedKeys wrapped_keys{store};
 
@@ -138,7 +139,7 @@ struct Vault::Impl {
   struct BeforeRead {
     std::uint64_t erasures, cache_generation;
   };
-  BeforeRead before_read() const { return {erasures, keys.generation()}; }
+  BeforeRead before_read() const { return {finished.erasures, keys.generation()}; }
   /// Wipes `raw`, the subject's unwrapped key.
   Subject open_with(const LockerId& locker, Bytes& raw, const BeforeRead& before) const;
   /// The lockers must be distinct. The caller holds a pass of the gate.
@@ -225,7 +226,6 @@ struct Vault::Impl {
   static void drop_directory(Draft& draft, CollectionId collection);
 
   // ---- references.cc
-  std::atomic<std::shared_ptr<const Schema>> schema;  ///< null: no collection has references or indexes
   static Key256 reference_secret(const Subject& target, CollectionId collection, FieldTag field);
   Result<std::optional<Link>> follow(CollectionId collection, const Referenced& target) const;
   Result<OpenedRecord> open_stored(CollectionId collection, Record stored) const;
@@ -244,11 +244,6 @@ struct Vault::Impl {
   Result<std::optional<Subject>> open_owner(const record_entries::EntryPayload& entry) const;
 
   // ---- record_index.cc
-  /// Held from the first entry that a commit writes to the last that it deletes, and by whatever else changes entries.
-  std::mutex entries_mutex;
-  std::set<LockerId> unsettled;  ///< owners whose entries may be wrong; guarded by entries_mutex
-  std::atomic<bool> has_unsettled = false, has_entries = false;
-  mutable std::atomic<UnixMillis> last_stamp = 0;
   /// The visitor may call the store, and returns false to stop.
   using EntryVisitor = std::function<Result<bool>(const storage::Item&, const record_entries::EntryPayload&)>;
   Result<void> visit_index_items(ByteView prefix, const std::function<Result<bool>(const storage::Item&)>& visit) const;
@@ -263,7 +258,7 @@ struct Vault::Impl {
   /// True if the collection's records of this draft's subject may have entries.
   Result<bool> may_have_entries(const Draft& draft, CollectionId collection) const;
   Result<bool> is_value_taken(const Draft& draft, const RecordIndex& index, ByteView prefix, ByteView record) const;
-  /// These and all of the following need entries_mutex. The first runs before the records are written.
+  /// These and all of the following need entry_state.mutex. The first runs before the records are written.
   void write_new_entries(std::span<const Draft> drafts, std::span<const std::size_t> which,
                          std::vector<Result<void>>& out);
   void delete_old_entries(std::span<const Draft> drafts, std::span<const std::size_t> which,
@@ -277,21 +272,11 @@ struct Vault::Impl {
   /// Makes all of an owner's entries agree with its records.
   Result<void> sync_owner(const LockerId& locker, storage::LockerChange& change) const;
   Result<void> load_unsettled();
-  /// These two take entries_mutex themselves.
+  /// These two take entry_state.mutex themselves.
   Result<void> settle();
   Result<void> delete_owned_entries(std::span<const LockerId> lockers);
 
   // ---- record_maintenance.cc
-  struct IndexState {
-    Bytes run;                 ///< of the pass that is due; empty: there is none
-    std::set<Bytes> declared;  ///< index ids
-    std::set<Bytes> complete;
-  };
-  mutable std::mutex schema_mutex;
-  std::optional<IndexState> index_state;  ///< guarded by schema_mutex; nothing before the first set_schema
-  std::string record_problem;             ///< guarded by schema_mutex
-  Migration record_migration{store, kIndexLocker, "y"};
-  std::atomic<bool> records_building = false, records_cleaning = false, cleanup_due = true;
   Result<void> build_indexes(const std::function<bool()>& stop);
   Result<void> sync_owners(std::span<const LockerId> lockers);
   /// Notes whose references must be cleaned up once these erasures have finished.
@@ -331,12 +316,8 @@ struct Vault::Impl {
   Result<void> note_hold(const LockerId& locker, std::span<const Retention> rules, Sweep& sweep) const;
 
   // ---- restore.cc
-  /// A record's version is this floor plus its locker's version. Erasures and restores raise the floor, because both
-  /// reset a locker's version, and an ETag from before them must not match again.
-  std::atomic<std::uint64_t> version_floor{0};
-  std::atomic<UnixMillis> restored_at{0};  ///< 0: never
   Result<void> load_version_floor();
-  /// Raises the floor above every version that these lockers have issued. The caller holds finishing_mutex.
+  /// Raises the floor above every version that these lockers have issued. The caller holds finished.mutex.
   Result<void> raise_version_floor(std::span<const LockerId> erased);
   Result<void> store_version_floor(std::uint64_t floor, UnixMillis restored);
 
@@ -348,16 +329,6 @@ struct Vault::Impl {
   /// Looks at headers only.
   Result<bool> holds_any(const LockerId& locker, const Retention& retention) const;
   // ---- index.cc
-  std::atomic<std::shared_ptr<const Lookups>> lookups;  ///< null: nobody is found but by their id
-  std::mutex lookups_mutex;  ///< one change of them at a time, and of what says they are whole
-  std::mutex unique_mutex;   ///< held from the look at who has a value until the record that takes it is on disk
-  std::atomic<bool> index_tidy = false;  ///< it has nothing but what `lookups` need
-  Migration index_migration{store, kIndexLocker, "mcursor"};
-  std::atomic<bool> index_completing = false, index_surveying = false;  ///< set by the one thread that does it
-  std::mutex scrub_mutex;
-  std::mutex index_problem_mutex;
-  std::string index_problem;  ///< guarded by index_problem_mutex
-
   /// The draft's record of `collection` goes from `before` to `after`; both encoded, or empty for none. `held` says
   /// that `before` is within its keep.
   Result<void> note_lookups(Draft& draft, CollectionId collection, ByteView before, bool held, ByteView after) const;

@@ -263,13 +263,13 @@ Result<PlainWanted> normalised(const Lookups* lookups, const Wanted& wanted) {
 }  // namespace
 
 Result<bool> LookupIndex::is_shared(const Wanted& wanted, const LockerId& holder) const {
-  const auto now = impl_->lookups.load();
+  const auto now = impl_->lookup_state.current.load();
   HF_TRY(const PlainWanted plain, normalised(now.get(), wanted));
   return finds_somebody(plain.plain) ? impl_->is_taken(plain, holder) : Result<bool>(false);
 }
 
 Result<Found> LookupIndex::find(std::span<const Wanted> wanted) const {
-  return impl_->find(impl_->lookups.load().get(), wanted);
+  return impl_->find(impl_->lookup_state.current.load().get(), wanted);
 }
 
 Result<Found> Vault::Impl::find(const Lookups* now, std::span<const Wanted> wanted) const {

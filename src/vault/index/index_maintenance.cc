@@ -104,9 +104,9 @@ Result<void> LookupIndex::find_by(std::vector<Lookup> lookups) {
   std::vector<std::unique_ptr<Lookups::Each>> wanted;
   for (Lookup& lookup : lookups) wanted.push_back(identified(impl_->index_key, std::move(lookup)));
   {
-    const std::lock_guard lock(impl_->lookups_mutex);
-    const auto before = impl_->lookups.load();
-    if (before ? same_lookups(*before, wanted) : wanted.empty() && impl_->index_tidy) return {};
+    const std::lock_guard lock(impl_->lookup_state.mutex);
+    const auto before = impl_->lookup_state.current.load();
+    if (before ? same_lookups(*before, wanted) : wanted.empty() && impl_->lookup_state.tidy) return {};
     HF_TRY(auto saved, saved_states(impl_->store));
     // What is not kept up from now on is whole no more. That is on disk before anything is written without it.
     LockerChange change = index_change();
@@ -118,12 +118,12 @@ Result<void> LookupIndex::find_by(std::vector<Lookup> lookups) {
       if (!known || known.mapped() != state.value) change.puts.push_back(std::move(state));
       next->all.push_back(std::move(each));
     }
-    if (!next->complete()) saved.erase(impl_->index_migration.cursor_item());
+    if (!next->complete()) saved.erase(impl_->lookup_state.migration.cursor_item());
     for (const auto& unused : saved) change.deletes.push_back(unused.first);
-    HF_CHECK(impl_->index_migration.load(run_of(*next)));
+    HF_CHECK(impl_->lookup_state.migration.load(run_of(*next)));
     HF_CHECK(write_entries(impl_->store, std::move(change)));
-    impl_->index_tidy = false;
-    impl_->lookups = next->all.empty() ? nullptr : std::shared_ptr<const Lookups>(std::move(next));
+    impl_->lookup_state.tidy = false;
+    impl_->lookup_state.current = next->all.empty() ? nullptr : std::shared_ptr<const Lookups>(std::move(next));
     impl_->gate.drain();  // what was drawn up before is written, or will be drawn up anew
   }
   // Few people are taken in at once, so that nobody has to wait for that to be seen to.
@@ -136,7 +136,7 @@ Result<void> LookupIndex::find_by(std::vector<Lookup> lookups) {
 /// Only complete lookups are used. During a migration, the writer may drop the earlier entries at any moment.
 Result<Found> LookupIndex::find_read_only(std::uint64_t edition, const std::function<std::vector<Lookup>()>& lookups,
                                           std::span<const Wanted> wanted) const {
-  std::shared_ptr<const Lookups> now = impl_->lookups.load();
+  std::shared_ptr<const Lookups> now = impl_->lookup_state.current.load();
   if (!now || now->edition != edition || !now->complete()) {
     HF_TRY(const auto saved, saved_states(impl_->store));
     auto next = std::make_shared<Lookups>();
@@ -147,25 +147,25 @@ Result<Found> LookupIndex::find_read_only(std::uint64_t edition, const std::func
       each->covered = false;
       next->all.push_back(std::move(each));
     }
-    impl_->lookups = now = std::move(next);
+    impl_->lookup_state.current = now = std::move(next);
   }
   return impl_->find(now.get(), wanted);
 }
 
 bool LookupIndex::index_complete() const {
-  const auto now = impl_->lookups.load();
-  return impl_->index_tidy && (!now || now->complete());
+  const auto now = impl_->lookup_state.current.load();
+  return impl_->lookup_state.tidy && (!now || now->complete());
 }
 
 Result<void> LookupIndex::complete_index(const std::function<bool()>& stop) {
   while (!index_complete() && !stop()) {
     // The thread that is at work checks again after it has let go, so it also serves lookups that changed meanwhile.
-    const Exclusive turn(impl_->index_completing);
+    const Exclusive turn(impl_->lookup_state.completing);
     if (!turn.owns()) break;
     std::shared_ptr<const Lookups> now;
     {
-      const std::lock_guard lock(impl_->lookups_mutex);  // waits until drafts of the previous lookups are written
-      now = impl_->lookups.load();
+      const std::lock_guard lock(impl_->lookup_state.mutex);  // waits until drafts of the previous lookups are written
+      now = impl_->lookup_state.current.load();
     }
     HF_CHECK(impl_->migrate_index(now, stop));
   }
@@ -183,13 +183,13 @@ Result<void> Vault::Impl::migrate_index(const std::shared_ptr<const Lookups>& no
       if (stop()) return {};
       // An erasure waits for this pass, so that no entry is written for a subject who was just erased.
       const Gate::Pass pass(gate);
-      if (lookups.load() != now) return {};
-      HF_TRY(more, index_migration.step(run, visit));
+      if (lookup_state.current.load() != now) return {};
+      HF_TRY(more, lookup_state.migration.step(run, visit));
     }
-    const std::lock_guard lock(lookups_mutex);
-    if (lookups.load() != now) return {};
+    const std::lock_guard lock(lookup_state.mutex);
+    if (lookup_state.current.load() != now) return {};
     LockerChange change = index_change();
-    index_migration.finish(change);
+    lookup_state.migration.finish(change);
     for (const auto& each : now->all) change.puts.push_back({state_item(*each), encode_state(*each, true)});
     HF_CHECK(write_entries(store, std::move(change)));
     for (const auto& each : now->all) each->complete = true;
@@ -198,8 +198,8 @@ Result<void> Vault::Impl::migrate_index(const std::shared_ptr<const Lookups>& no
     if (stop()) return {};
     HF_TRY(from, drop_unused(now, *from));
   }
-  const std::lock_guard lock(lookups_mutex);
-  if (lookups.load() == now) index_tidy = true;
+  const std::lock_guard lock(lookup_state.mutex);
+  if (lookup_state.current.load() == now) lookup_state.tidy = true;
   return {};
 }
 
@@ -235,7 +235,7 @@ Result<void> Vault::Impl::index_subject(const Lookups& now, const LockerId& lock
 
 Result<std::optional<Bytes>> Vault::Impl::drop_unused(const std::shared_ptr<const Lookups>& now, Bytes from) {
   const Gate::Pass pass(gate);
-  if (lookups.load() != now) return std::optional<Bytes>();
+  if (lookup_state.current.load() != now) return std::optional<Bytes>();
   LockerChange change = index_change();
   Result<void> outcome;
   std::optional<Bytes> next;
@@ -259,9 +259,9 @@ Result<std::optional<Bytes>> Vault::Impl::drop_unused(const std::shared_ptr<cons
 }
 
 Result<void> LookupIndex::scrub_index() {
-  const std::lock_guard lock(impl_->scrub_mutex);
+  const std::lock_guard lock(impl_->locks.scrub);
   // An erasure is counted after its entries were deleted, so the scrub below covers all that are counted here.
-  const std::uint64_t erasures = impl_->erasures;
+  const std::uint64_t erasures = impl_->finished.erasures;
   HF_TRY(const storage::Version version, impl_->store.version(Shelf::records, kIndexLocker));
   if (erasures == 0 || version == 0) return {};
   Bytes count;
@@ -337,29 +337,29 @@ void LookupIndex::maintain_index(const std::function<bool()>& stop) {
   };
   note(scrub_index());
   note(complete_index(stop));
-  for (std::shared_ptr<const Lookups> surveyed; index_complete() && surveyed != impl_->lookups.load();) {
-    const Exclusive turn(impl_->index_surveying);
-    surveyed = impl_->lookups.load();
+  for (std::shared_ptr<const Lookups> surveyed; index_complete() && surveyed != impl_->lookup_state.current.load();) {
+    const Exclusive turn(impl_->lookup_state.surveying);
+    surveyed = impl_->lookup_state.current.load();
     if (!turn.owns() || !surveyed) break;
     for (const auto& each : surveyed->all) note(impl_->survey_index(*each, stop));
   }
-  const std::lock_guard lock(impl_->index_problem_mutex);
-  impl_->index_problem = std::move(problem);
+  const std::lock_guard lock(impl_->lookup_problem.mutex);
+  impl_->lookup_problem.text = std::move(problem);
 }
 
 IndexStatus LookupIndex::index_status() const {
   using State = LookupStatus::State;
   IndexStatus out;
-  out.subjects_done = impl_->index_migration.lockers_done();
-  out.percent_done = impl_->index_migration.percent_done();
-  if (const auto now = impl_->lookups.load()) {
+  out.subjects_done = impl_->lookup_state.migration.lockers_done();
+  out.percent_done = impl_->lookup_state.migration.percent_done();
+  if (const auto now = impl_->lookup_state.current.load()) {
     for (const auto& each : now->all) {
       const State state = each->complete ? State::ready : each->covered ? State::migrating : State::building;
       out.lookups.push_back({each->lookup.name, state, each->shared, each->unfindable});
     }
   }
-  const std::lock_guard lock(impl_->index_problem_mutex);
-  out.problem = impl_->index_problem;
+  const std::lock_guard lock(impl_->lookup_problem.mutex);
+  out.problem = impl_->lookup_problem.text;
   return out;
 }
 

@@ -26,8 +26,8 @@ class Vault::Impl::Candidates {
   /// Borrows both.
   static Result<Candidates> create(const Vault::Impl& vault, const Selection& selection, ByteView after) {
     Candidates out(vault, selection, after);
-    const std::lock_guard lock(vault.schema_mutex);
-    out.schema_ = vault.schema.load();
+    const std::lock_guard lock(vault.schema_state.mutex);
+    out.schema_ = vault.schema_state.current.load();
     for (std::size_t i = 0; out.schema_ && i < out.schema_->collections.size(); ++i) {
       for (const RecordIndex& index : out.schema_->collections[i].indexes) {
         if (index.name != selection.index || index.oldest_first != selection.oldest_first) continue;
@@ -35,7 +35,7 @@ class Vault::Impl::Candidates {
         out.expired_ = vault.expired_until(out.schema_->collections[i].retention.keep);
       }
     }
-    if (!out.index_ || !vault.index_state || !vault.index_state->complete.contains(out.index_->id)) {
+    if (!out.index_ || !vault.schema_state.indexes || !vault.schema_state.indexes->complete.contains(out.index_->id)) {
       return fail(Code::unavailable, "vault.index.incomplete", std::string(selection.index),
                   "this index is still being built for the existing records; try again later. 'holdfast status' shows "
                   "the progress",
@@ -204,7 +204,7 @@ Result<std::uint64_t> Queries::count(const Selection& selection, std::uint64_t m
 
 Result<void> Queries::visit_referencing(const Subject& subject,
                                         const std::function<void(const FoundRecord&)>& visit) const {
-  if (!impl_->has_entries) return {};
+  if (!impl_->entry_state.has_entries) return {};
   const auto references_subject = [&](const Subject&, const OpenedRecord& opened) -> Result<bool> {
     return std::ranges::any_of(opened.links,
                                [&](const Link& link) { return link.current.pseudonym == subject.pseudonym(); });

@@ -66,9 +66,9 @@ UnixMillis Vault::Impl::stamp(const Draft& draft, CollectionId collection) const
   if (!declared ||
       std::ranges::all_of(declared->indexes, [](const RecordIndex& index) { return index.sort != nullptr; }))
     return now;
-  for (UnixMillis last = last_stamp;;) {
+  for (UnixMillis last = entry_state.last_stamp;;) {
     const UnixMillis next = std::clamp(last + 1, now, now + kStampLeadMax);
-    if (last_stamp.compare_exchange_weak(last, next)) return next;
+    if (entry_state.last_stamp.compare_exchange_weak(last, next)) return next;
   }
 }
 
@@ -122,8 +122,9 @@ void Vault::Impl::note_removal(Draft& draft, const RecordName& name) const {
 
 Result<bool> Vault::Impl::may_have_entries(const Draft& draft, CollectionId collection) const {
   if (draft.schema_ && draft.schema_->find(collection)) return true;
-  return has_entries ? has_index_item(record_entries::owned_prefix(index_key, draft.subject().locker(), collection))
-                     : false;
+  return entry_state.has_entries
+             ? has_index_item(record_entries::owned_prefix(index_key, draft.subject().locker(), collection))
+             : false;
 }
 
 Result<bool> Vault::Impl::is_value_taken(const Draft& draft, const RecordIndex& index, ByteView prefix,
@@ -168,8 +169,8 @@ void Vault::Impl::write_new_entries(std::span<const Draft> drafts, std::span<con
     return {};
   };
   for (const std::size_t i : which) out[i] = check(drafts[i]);
-  owners.insert(unsettled.begin(), unsettled.end());
-  has_entries = true;
+  owners.insert(entry_state.unsettled.begin(), entry_state.unsettled.end());
+  entry_state.has_entries = true;
   const auto write = [&]() -> Result<void> {
     storage::LockerChange change = index_items::index_change();
     change.puts.push_back(unsettled_item(index_key, owners));
@@ -185,8 +186,8 @@ void Vault::Impl::write_new_entries(std::span<const Draft> drafts, std::span<con
   const Result<void> written = write();
   if (written) return;
   for (const std::size_t i : which) out[i] = written;
-  unsettled = std::move(owners);
-  has_unsettled = true;
+  entry_state.unsettled = std::move(owners);
+  entry_state.has_unsettled = true;
 }
 
 Result<void> Vault::Impl::undo_entries(const Draft& draft, storage::LockerChange& change) const {
@@ -222,8 +223,8 @@ void Vault::Impl::delete_old_entries(std::span<const Draft> drafts, std::span<co
     return index_items::write_entries(store, std::move(change));
   };
   if (tidy()) return;
-  for (const std::size_t i : which) unsettled.insert(drafts[i].subject().locker());
-  has_unsettled = true;
+  for (const std::size_t i : which) entry_state.unsettled.insert(drafts[i].subject().locker());
+  entry_state.has_unsettled = true;
 }
 
 // ---- Repairs
@@ -257,7 +258,7 @@ Result<void> Vault::Impl::sync_entries(ByteView prefix, WantedEntries wanted, st
 
 Result<void> Vault::Impl::sync_owner(const LockerId& locker, storage::LockerChange& change) const {
   if (is_erasing(locker)) return {};  // The erasure deletes all of them.
-  const auto now = schema.load();
+  const auto now = schema_state.current.load();
   WantedEntries wanted;
   const auto subject = open(locker);
   const Result<Owner> owner = subject ? owner_of(*subject) : Result<Owner>(tl::unexpected<Error>(subject.error()));
@@ -275,38 +276,38 @@ Result<void> Vault::Impl::sync_owner(const LockerId& locker, storage::LockerChan
 }
 
 Result<void> Vault::Impl::load_unsettled() {
-  HF_TRY(has_entries, has_index_item("p"));
+  HF_TRY(entry_state.has_entries, has_index_item("p"));
   HF_TRY(const auto item, store.get(storage::Shelf::records, kIndexLocker, kUnsettledItem));
   if (!item) return {};
   HF_TRY(const Bytes list, index_items::opened(index_key, kUnsettledItem, *item));
   for (ByteReader in(list); in.left() >= LockerId::kSize;)
-    unsettled.insert(LockerId::from(in.take(LockerId::kSize)).value_or(LockerId()));
-  has_unsettled = !unsettled.empty();
+    entry_state.unsettled.insert(LockerId::from(in.take(LockerId::kSize)).value_or(LockerId()));
+  entry_state.has_unsettled = !entry_state.unsettled.empty();
   return {};
 }
 
 Result<void> Vault::Impl::settle() {
-  if (!has_unsettled) return {};
+  if (!entry_state.has_unsettled) return {};
   const Gate::Pass pass(gate);
-  const std::lock_guard lock(entries_mutex);
+  const std::lock_guard lock(entry_state.mutex);
   storage::LockerChange change = index_items::index_change();
-  for (const LockerId& locker : unsettled) HF_CHECK(sync_owner(locker, change));
+  for (const LockerId& locker : entry_state.unsettled) HF_CHECK(sync_owner(locker, change));
   change.deletes.emplace_back(kUnsettledItem);
   HF_CHECK(index_items::write_entries(store, std::move(change)));
-  unsettled.clear();
-  has_unsettled = false;
+  entry_state.unsettled.clear();
+  entry_state.has_unsettled = false;
   return {};
 }
 
 Result<void> Vault::Impl::delete_owned_entries(std::span<const LockerId> lockers) {
-  if (!has_entries) return {};
-  const std::lock_guard lock(entries_mutex);
+  if (!entry_state.has_entries) return {};
+  const std::lock_guard lock(entry_state.mutex);
   storage::LockerChange change = index_items::index_change();
   for (const LockerId& locker : lockers) {
     HF_CHECK(sync_entries(record_entries::owned_prefix(index_key, locker), {}, change));
-    unsettled.erase(locker);
+    entry_state.unsettled.erase(locker);
   }
-  change.puts.push_back(unsettled_item(index_key, unsettled));  // It may name an erased subject.
+  change.puts.push_back(unsettled_item(index_key, entry_state.unsettled));  // It may name an erased subject.
   return index_items::write_entries(store, std::move(change));
 }
 

@@ -24,18 +24,16 @@ bool is_same_schema(const Schema& a, const Schema& b) {
 }
 
 /// The id of the pass, sized; then each declared index's id, and 1 if it is complete.
-template <class State>
-storage::Item state_of_indexes(const State& state) {
+storage::Item state_of_indexes(const IndexState& state) {
   Bytes out;
   put_sized(out, state.run);
   for (const Bytes& id : state.declared) out.append(id).push_back(state.complete.contains(id) ? '\1' : '\0');
   return {Bytes(kIndexStateItem), std::move(out)};
 }
 
-template <class State>
-State parse_state_of_indexes(ByteView item) {
+IndexState parse_state_of_indexes(ByteView item) {
   ByteReader in(item);
-  State out;
+  IndexState out;
   if (!item.empty()) out.run = in.sized();
   while (in.ok() && in.left() > record_entries::kIndexIdBytes) {
     const Bytes id(in.take(record_entries::kIndexIdBytes));
@@ -59,27 +57,28 @@ Result<void> Queries::set_schema(Schema schema) {
   }
   bool is_changed = false;
   {
-    const std::lock_guard lock(impl_->schema_mutex);
-    if (!impl_->index_state) {
+    const std::lock_guard lock(impl_->schema_state.mutex);
+    if (!impl_->schema_state.indexes) {
       HF_TRY(const auto item, impl_->store.get(storage::Shelf::records, kIndexLocker, kIndexStateItem));
-      const std::lock_guard entries(impl_->entries_mutex);
+      const std::lock_guard entries(impl_->entry_state.mutex);
       HF_CHECK(impl_->load_unsettled());
-      impl_->index_state = parse_state_of_indexes<Vault::Impl::IndexState>(item.value_or(Bytes()));
+      impl_->schema_state.indexes = parse_state_of_indexes(item.value_or(Bytes()));
     }
-    if (const auto state = impl_->index_state.value_or(Vault::Impl::IndexState()); state.declared != declared) {
+    if (const auto state = impl_->schema_state.indexes.value_or(IndexState()); state.declared != declared) {
       // An index that is no longer kept up must be marked so on disk before anything is written without it.
-      Vault::Impl::IndexState next{random_bytes(kPassIdBytes), declared, {}};
+      IndexState next{random_bytes(kPassIdBytes), declared, {}};
       std::ranges::set_intersection(state.complete, declared, std::inserter(next.complete, next.complete.end()));
       storage::LockerChange change = index_items::index_change();
       change.puts.push_back(state_of_indexes(next));
       HF_CHECK(index_items::write_entries(impl_->store, std::move(change)));
-      impl_->index_state = std::move(next);
+      impl_->schema_state.indexes = std::move(next);
     }
-    const auto before = impl_->schema.load();
+    const auto before = impl_->schema_state.current.load();
     is_changed = before ? !is_same_schema(*before, schema) : !schema.collections.empty();
     if (is_changed) {
-      if (!declared.empty()) impl_->has_entries = true;
-      impl_->schema = schema.collections.empty() ? nullptr : std::make_shared<const Schema>(std::move(schema));
+      if (!declared.empty()) impl_->entry_state.has_entries = true;
+      impl_->schema_state.current =
+          schema.collections.empty() ? nullptr : std::make_shared<const Schema>(std::move(schema));
       impl_->gate.drain();  // Earlier drafts are written by now, or will be stale.
     }
   }
@@ -96,7 +95,7 @@ Result<void> Vault::Impl::sync_owners(std::span<const LockerId> lockers) {
   while (!lockers.empty()) {
     {
       const Gate::Pass pass(gate);
-      const std::lock_guard lock(entries_mutex);
+      const std::lock_guard lock(entry_state.mutex);
       const auto until = std::chrono::steady_clock::now() + kLockedFor;
       storage::LockerChange change = index_items::index_change();
       for (; !lockers.empty() && std::chrono::steady_clock::now() < until; lockers = lockers.subspan(1)) {
@@ -112,26 +111,26 @@ Result<void> Vault::Impl::sync_owners(std::span<const LockerId> lockers) {
 
 Result<void> Vault::Impl::build_indexes(const std::function<bool()>& stop) {
   const auto due_run = [this] {
-    const std::lock_guard lock(schema_mutex);
-    return index_state ? index_state->run : Bytes();
+    const std::lock_guard lock(schema_state.mutex);
+    return schema_state.indexes ? schema_state.indexes->run : Bytes();
   };
   // The thread that is at work checks again after it has let go, so it also serves a schema that changed meanwhile.
   for (Bytes run = due_run(); !run.empty() && !stop(); run = due_run()) {
-    const Exclusive turn(records_building);
+    const Exclusive turn(schema_state.building);
     if (!turn.owns()) break;
-    HF_TRY(const bool more,
-           record_migration.step_batch(run, [this](std::span<const LockerId> lockers, storage::LockerChange& change) {
-             index_items::add_bounds(change);
-             return sync_owners(lockers);
-           }));
-    const std::lock_guard lock(schema_mutex);
-    if (more || !index_state || index_state->run != run) continue;
-    IndexState done{{}, index_state->declared, index_state->declared};
+    HF_TRY(const bool more, schema_state.migration.step_batch(
+                                run, [this](std::span<const LockerId> lockers, storage::LockerChange& change) {
+                                  index_items::add_bounds(change);
+                                  return sync_owners(lockers);
+                                }));
+    const std::lock_guard lock(schema_state.mutex);
+    if (more || !schema_state.indexes || schema_state.indexes->run != run) continue;
+    IndexState done{{}, schema_state.indexes->declared, schema_state.indexes->declared};
     storage::LockerChange change = index_items::index_change();
-    record_migration.finish(change);
+    schema_state.migration.finish(change);
     change.puts.push_back(state_of_indexes(done));
     HF_CHECK(index_items::write_entries(store, std::move(change)));
-    index_state = std::move(done);
+    schema_state.indexes = std::move(done);
   }
   return {};
 }
@@ -139,7 +138,7 @@ Result<void> Vault::Impl::build_indexes(const std::function<bool()>& stop) {
 // ---- After an erasure
 
 Result<void> Vault::Impl::schedule_cleanup(std::span<const LockerId> erased, std::uint64_t number) {
-  if (!has_entries) return {};
+  if (!entry_state.has_entries) return {};
   storage::LockerChange change = index_items::index_change();
   for (const LockerId& locker : erased) {
     LockerId target = locker;
@@ -224,7 +223,7 @@ Result<void> Vault::Impl::clean_references(Drafts& writer, const std::function<b
   }
   if (done.deletes.empty()) return {};
   // The entries that were deleted just now came after the last scrub of the engine's files.
-  const std::lock_guard lock(scrub_mutex);
+  const std::lock_guard lock(locks.scrub);
   done.deletes.emplace_back(index_items::kScrubbedItem);
   return index_items::write_entries(store, std::move(done));
 }
@@ -232,24 +231,24 @@ Result<void> Vault::Impl::clean_references(Drafts& writer, const std::function<b
 void Queries::maintain_records(const std::function<bool()>& stop, const OnChanged& changed) {
   Drafts writer(*impl_);
   Result<void> outcome = impl_->settle();
-  impl_->cleanup_due = true;
-  while (impl_->cleanup_due && impl_->has_entries && !stop()) {
-    const Exclusive turn(impl_->records_cleaning);
+  impl_->schema_state.cleanup_due = true;
+  while (impl_->schema_state.cleanup_due && impl_->entry_state.has_entries && !stop()) {
+    const Exclusive turn(impl_->schema_state.cleaning);
     if (!turn.owns()) break;
-    impl_->cleanup_due = false;
+    impl_->schema_state.cleanup_due = false;
     if (auto cleaned = impl_->clean_references(writer, stop, changed); !cleaned) outcome = std::move(cleaned);
   }
   if (auto built = impl_->build_indexes(stop); !built) outcome = std::move(built);
-  const std::lock_guard lock(impl_->schema_mutex);
-  impl_->record_problem = outcome ? "" : outcome.error().text();
+  const std::lock_guard lock(impl_->schema_state.mutex);
+  impl_->schema_state.problem = outcome ? "" : outcome.error().text();
 }
 
 RecordIndexStatus Queries::record_index_status() const {
-  const std::lock_guard lock(impl_->schema_mutex);
-  RecordIndexStatus out{{}, impl_->record_migration.percent_done(), impl_->record_problem};
-  const auto now = impl_->schema.load();
-  if (!now || !impl_->index_state) return out;
-  const std::set<Bytes> complete = impl_->index_state.value_or(Vault::Impl::IndexState()).complete;
+  const std::lock_guard lock(impl_->schema_state.mutex);
+  RecordIndexStatus out{{}, impl_->schema_state.migration.percent_done(), impl_->schema_state.problem};
+  const auto now = impl_->schema_state.current.load();
+  if (!now || !impl_->schema_state.indexes) return out;
+  const std::set<Bytes> complete = impl_->schema_state.indexes.value_or(IndexState()).complete;
   for (const CollectionSchema& collection : now->collections) {
     for (const RecordIndex& index : collection.indexes) {
       if (out.indexes.empty() || out.indexes.back().first != index.name) out.indexes.emplace_back(index.name, true);

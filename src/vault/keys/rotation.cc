@@ -12,7 +12,7 @@ constexpr std::size_t kTurn = 32;
 }  // namespace
 
 Result<Rotation> KeyMaintenance::rotate_root_key() {
-  const std::lock_guard one_at_a_time(impl_->rotation_mutex);
+  const std::lock_guard one_at_a_time(impl_->locks.rotation);
   if (impl_->roots.ids().size() == 1) HF_CHECK(impl_->roots.add_new());
   const auto ids = impl_->roots.ids();
   Rotation out{ids.front(), ids.back(), 0};

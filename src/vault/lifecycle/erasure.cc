@@ -28,7 +28,7 @@ std::vector<Result<void>> Lifecycle::begin_erasures(std::span<const Erasure> era
   std::vector<Result<void>> out(erasures.size());
   LockerChange change{Shelf::keys, kTodoLocker, storage::kAnyVersion, {}, {}};
   std::vector<std::size_t> begun;
-  const std::lock_guard lock(impl_->todo_mutex);
+  const std::lock_guard lock(impl_->locks.todo);
   for (std::size_t i = 0; i < erasures.size(); ++i) {
     const Erasure& erasure = erasures[i];
     const auto now = impl_->open(erasure.locker);
@@ -47,8 +47,8 @@ std::vector<Result<void>> Lifecycle::begin_erasures(std::span<const Erasure> era
   {
     // Before the write: one that fails may be on disk all the same, and then a restart finishes the erasure. Until it
     // does, nothing may be acknowledged that would go along with it.
-    const std::lock_guard erasing_lock(impl_->erasing_mutex);
-    for (const std::size_t i : begun) impl_->erasing.emplace(erasures[i].locker, erasures[i].pseudonym);
+    const std::lock_guard erasing_lock(impl_->erasing.mutex);
+    for (const std::size_t i : begun) impl_->erasing.subjects.emplace(erasures[i].locker, erasures[i].pseudonym);
   }
   const auto applied = impl_->store.apply({&change, 1});
   if (applied.front()) return out;
@@ -71,9 +71,9 @@ Result<void> Lifecycle::visit_keys(const std::function<bool(const Erasure&)>& vi
 // Memory has more than the todo locker after a failure in writing or shredding that locker.
 std::vector<Erasure> Lifecycle::unfinished_erasures() const {
   std::vector<Erasure> out;
-  const std::lock_guard lock(impl_->erasing_mutex);
-  out.reserve(impl_->erasing.size());
-  for (const auto& [locker, pseudonym] : impl_->erasing) out.push_back({locker, pseudonym});
+  const std::lock_guard lock(impl_->erasing.mutex);
+  out.reserve(impl_->erasing.subjects.size());
+  for (const auto& [locker, pseudonym] : impl_->erasing.subjects) out.push_back({locker, pseudonym});
   return out;
 }
 
@@ -93,14 +93,14 @@ Result<std::vector<Erasure>> Vault::Impl::stored_erasures() const {
 }
 
 Result<void> Lifecycle::finish_erasures(std::span<const Erasure> erasures) {
-  const std::lock_guard one_at_a_time(impl_->finishing_mutex);
+  const std::lock_guard one_at_a_time(impl_->finished.mutex);
   if (erasures.empty()) {
     // A crash may have interrupted the last step.
-    const std::lock_guard lock(impl_->todo_mutex);
+    const std::lock_guard lock(impl_->locks.todo);
     HF_TRY(const auto left, impl_->stored_erasures());
     return left.empty() ? impl_->store.shred(Shelf::keys, std::span(&kTodoLocker, 1)) : Result<void>();
   }
-  const std::uint64_t number = impl_->erasures + 1;
+  const std::uint64_t number = impl_->finished.erasures + 1;
   // Whoever comes from now on sees that these are being erased; those under way may still write, and are waited for.
   impl_->gate.drain();
   std::vector<LockerId> lockers;
@@ -121,28 +121,30 @@ Result<void> Lifecycle::finish_erasures(std::span<const Erasure> erasures) {
   HF_CHECK(impl_->unindex(lockers));
   HF_CHECK(impl_->delete_owned_entries(lockers));
 
-  const std::lock_guard lock(impl_->todo_mutex);
+  const std::lock_guard lock(impl_->locks.todo);
   HF_CHECK(impl_->store.apply({&done, 1}).front());
   HF_TRY(const auto left, impl_->stored_erasures());
   if (left.empty()) HF_CHECK(impl_->store.shred(Shelf::keys, std::span(&kTodoLocker, 1)));
-  impl_->erasures = number;  // before they may come back: who opened one of them earlier is asked to look again
-  const std::lock_guard erasing_lock(impl_->erasing_mutex);
-  for (const LockerId& locker : lockers) impl_->erasing.erase(locker);
+  impl_->finished.erasures =
+      number;  // before they may come back: who opened one of them earlier is asked to look again
+  const std::lock_guard erasing_lock(impl_->erasing.mutex);
+  for (const LockerId& locker : lockers) impl_->erasing.subjects.erase(locker);
   return {};
 }
 
 // An erasure is counted after its key was deleted, so the scrub covers all that are counted here.
 Result<void> KeyMaintenance::scrub_keys(const std::function<bool()>& stop) {
-  return impl_->wrapped_keys.scrub(impl_->erasures, stop);
+  return impl_->wrapped_keys.scrub(impl_->finished.erasures, stop);
 }
 
-std::uint64_t Lifecycle::erasures() const { return impl_->erasures; }
+std::uint64_t Lifecycle::erasures() const { return impl_->finished.erasures; }
 
 void Lifecycle::forget_keys(std::vector<Pseudonym> erased) {
   std::ranges::sort(erased);
   {
-    const std::lock_guard lock(impl_->erasing_mutex);
-    std::erase_if(impl_->erasing, [&](const auto& each) { return std::ranges::binary_search(erased, each.second); });
+    const std::lock_guard lock(impl_->erasing.mutex);
+    std::erase_if(impl_->erasing.subjects,
+                  [&](const auto& each) { return std::ranges::binary_search(erased, each.second); });
   }
   impl_->wrapped_keys.forget();
   impl_->keys.forget(std::move(erased));

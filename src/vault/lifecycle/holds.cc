@@ -118,7 +118,7 @@ Result<void> Vault::Impl::fill_hold(Draft& draft, const std::vector<KeptRecord>&
       continue;
     }
     put(draft, record_item(collection),
-        seal_record(hold.key_, hold.locker(), collection, {version_floor + 1, deposited}, stored));
+        seal_record(hold.key_, hold.locker(), collection, {finished.version_floor + 1, deposited}, stored));
     HF_CHECK(keep_name(draft, collection));
   }
   return appender.finish();

@@ -32,12 +32,12 @@ bool opens_with(const Key256& key, const LockerId& locker, ByteView item_key, By
 Result<void> Vault::Impl::load_version_floor() {
   HF_TRY(const auto stored, store.get(storage::Shelf::records, kBatchLocker, kVersionsItem));
   if (!stored) {
-    version_floor = erasures > 0 ? kFloorAfterUncountedErasures : 0;
+    finished.version_floor = finished.erasures > 0 ? kFloorAfterUncountedErasures : 0;
     return {};
   }
   ByteReader reader(*stored);
-  version_floor = reader.u64();
-  restored_at = static_cast<UnixMillis>(reader.u64());
+  finished.version_floor = reader.u64();
+  finished.restored_at = static_cast<UnixMillis>(reader.u64());
   if (reader.done()) return {};
   return fail(Code::corrupt, "vault.item.malformed", place(kBatchLocker, kVersionsItem),
               "the floor of record versions is damaged; restore a backup");
@@ -51,8 +51,8 @@ Result<void> Vault::Impl::store_version_floor(std::uint64_t floor, UnixMillis re
       storage::Shelf::records, kBatchLocker, storage::kAnyVersion, {{Bytes(kVersionsItem), std::move(value)}}, {}};
   HF_CHECK(store.apply({&change, 1}).front());
   // Versions use the new floor only once it is durable, or a restart could issue them again.
-  version_floor = floor;
-  restored_at = restored;
+  finished.version_floor = floor;
+  finished.restored_at = restored;
   return {};
 }
 
@@ -65,20 +65,20 @@ Result<void> Vault::Impl::raise_version_floor(std::span<const LockerId> erased) 
     HF_CHECK(content);
     highest = std::max(highest, content->version);
   }
-  return store_version_floor(version_floor + std::bit_ceil(highest), restored_at);
+  return store_version_floor(finished.version_floor + std::bit_ceil(highest), finished.restored_at);
 }
 
 Result<void> Lifecycle::note_restore() {
   HF_CHECK(impl_->doubt_unknown_files());
-  const std::lock_guard one_at_a_time(impl_->finishing_mutex);
+  const std::lock_guard one_at_a_time(impl_->finished.mutex);
   const UnixMillis now = std::max<UnixMillis>(impl_->clock.now(), 1);
   const std::uint64_t by_clock = static_cast<std::uint64_t>(now) * kVersionsPerMillisecond;
-  return impl_->store_version_floor(by_clock > impl_->version_floor ? by_clock : impl_->version_floor + kRestoreStepMin,
-                                    now);
+  return impl_->store_version_floor(
+      by_clock > impl_->finished.version_floor ? by_clock : impl_->finished.version_floor + kRestoreStepMin, now);
 }
 
 std::optional<UnixMillis> Lifecycle::restored_at() const {
-  const UnixMillis at = impl_->restored_at;
+  const UnixMillis at = impl_->finished.restored_at;
   return at == 0 ? std::nullopt : std::optional(at);
 }
 

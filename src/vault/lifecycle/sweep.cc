@@ -143,7 +143,7 @@ Result<std::uint64_t> Vault::Impl::expire_answers(Draft& draft) const {
 Result<Draft> Vault::Impl::draft_expiry(const LockerId& locker, std::span<const Retention> rules, Sweep& counts) const {
   Subject subject;
   subject.locker_ = locker;
-  subject.erasures_ = erasures;
+  subject.erasures_ = finished.erasures;
   storage::Version version = storage::kAnyVersion;  // an answer is dropped whatever else is remembered meanwhile
   if (locker != kBatchLocker) {
     HF_TRY(subject, open(locker));

@@ -136,7 +136,7 @@ Result<std::uint64_t> Answers::begin_batch(std::string_view key) {
   Bytes item_key = begun_item(key);
   HF_TRY(const auto begun, impl_->kept_count(item_key));
   if (begun) return *begun;
-  const std::uint64_t now = impl_->erasures;
+  const std::uint64_t now = impl_->finished.erasures;
   Bytes sealed = seal_answer(impl_->batch_key, kBatchLocker, item_key, impl_->clock.now(), encode_count(now));
   storage::LockerChange change{Shelf::records, kBatchLocker, storage::kAnyVersion, {}, {}};
   change.puts.push_back({std::move(item_key), std::move(sealed)});
@@ -152,13 +152,13 @@ void Vault::Impl::add_erased(storage::LockerChange& change, const LockerId& eras
 
 Result<void> Lifecycle::note_erasures(std::span<const LockerId> lockers) {
   if (lockers.empty()) return {};
-  const std::lock_guard one_at_a_time(impl_->finishing_mutex);
-  const std::uint64_t number = impl_->erasures + 1;
+  const std::lock_guard one_at_a_time(impl_->finished.mutex);
+  const std::uint64_t number = impl_->finished.erasures + 1;
   storage::LockerChange change{Shelf::records, kBatchLocker, storage::kAnyVersion, {}, {}};
   change.puts.push_back({Bytes(kErasuresItem), encode_count(number)});
   for (const LockerId& locker : lockers) impl_->add_erased(change, locker, number);
   HF_CHECK(impl_->store.apply({&change, 1}).front());
-  impl_->erasures = number;
+  impl_->finished.erasures = number;
   return {};
 }
 

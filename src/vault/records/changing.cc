@@ -123,7 +123,7 @@ Result<void> Vault::Impl::drop_lost_references(Draft& draft, const RecordName& n
     return row ? replace_row(draft, name.collection, *row, name.key, stored) : Result<void>();
   }
   if (stored) {
-    const RecordHeader header{version_floor + draft.change_.expected + 1, name.deposited};
+    const RecordHeader header{finished.version_floor + draft.change_.expected + 1, name.deposited};
     put(draft, record_item(name.collection),
         seal_record(subject.key_, subject.locker(), name.collection, header, *stored));
     return {};

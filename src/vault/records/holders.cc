@@ -35,7 +35,7 @@ Result<bool> Vault::Impl::holds_any(const LockerId& locker, const Retention& ret
 
 Result<Holder> Vault::Impl::holder(const LockerId& locker, CollectionId collection) const {
   Subject subject;
-  subject.erasures_ = erasures;
+  subject.erasures_ = finished.erasures;
   subject.locker_ = locker;
   // Not by open(), which would remember all of them in place of those who are asked for.
   HF_TRY(Bytes raw, data_key(locker));

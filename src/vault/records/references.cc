@@ -63,7 +63,7 @@ Result<OpenedRecord> Vault::Impl::open_stored(CollectionId collection, Record st
          open_references(std::move(stored), [&](const Referenced& target) { return follow(collection, target); }));
   if (out.lost.empty() || out.is_removed) return out;
   // A stricter policy applies from its adoption, also to a record that has not been rewritten with it yet.
-  const auto now = schema.load();
+  const auto now = schema_state.current.load();
   const CollectionSchema* const declared = now ? now->find(collection) : nullptr;
   const auto removes = [&](const ReferenceField& field) {
     return field.on_erasure != OnErasure::blank && std::ranges::count(out.lost, field.field, &Referenced::field) > 0;
@@ -118,7 +118,7 @@ Result<Bytes> Vault::Impl::prepare_record(Draft& draft, const RecordName& name, 
 bool Vault::Impl::are_targets_alive(const Draft& draft) const {
   return std::ranges::all_of(draft.targets_, [&](const Referenced& target) {
     if (is_erasing(target.locker)) return false;
-    if (draft.subject().erasures_ == erasures) return true;
+    if (draft.subject().erasures_ == finished.erasures) return true;
     const auto subject = open(target.locker);
     return subject && subject->pseudonym() == target.pseudonym;
   });

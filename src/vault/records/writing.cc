@@ -68,8 +68,8 @@ Draft Vault::Impl::new_draft(Subject subject, storage::Version version) const {
   Draft draft(std::move(subject));
   draft.change_.locker = draft.subject_.locker();
   draft.change_.expected = version;
-  draft.lookups_ = lookups;
-  draft.schema_ = schema;
+  draft.lookups_ = lookup_state.current;
+  draft.schema_ = schema_state.current;
   return draft;
 }
 
@@ -161,7 +161,7 @@ Result<PutOutcome> Drafts::put_encoded(Draft& draft, const Retention& retention,
   PutOutcome outcome{same      ? PutOutcome::Kind::unchanged
                      : present ? PutOutcome::Kind::replaced
                                : PutOutcome::Kind::created,
-                     same ? present->version : impl_->version_floor + draft.change_.expected + 1,
+                     same ? present->version : impl_->finished.version_floor + draft.change_.expected + 1,
                      present && !same ? count_dropped(held_plaintext, plaintext) : 0};
   if (same && impl_->clock.now() - present->deposited < renewed_after(retention.keep).count()) {
     HF_CHECK(impl_->keep_name(draft, retention.collection));
@@ -196,8 +196,8 @@ std::vector<Result<void>> Drafts::commit(std::vector<Draft> drafts) {
   changes.reserve(drafts.size());
   of.reserve(drafts.size());
   const Gate::Pass pass(impl_->gate);
-  const auto lookups = impl_->lookups.load();
-  const auto schema = impl_->schema.load();
+  const auto lookups = impl_->lookup_state.current.load();
+  const auto schema = impl_->schema_state.current.load();
   for (std::size_t i = 0; i < drafts.size(); ++i) {
     if (drafts[i].empty()) continue;
     const Subject& subject = drafts[i].subject();
@@ -213,14 +213,14 @@ std::vector<Result<void>> Drafts::commit(std::vector<Draft> drafts) {
     }
     of.push_back(i);
   }
-  std::unique_lock unique(impl_->unique_mutex, std::defer_lock);
+  std::unique_lock unique(impl_->locks.unique, std::defer_lock);
   if (lookups) {
     impl_->index_before(drafts, of, out, unique);
     std::erase_if(of, [&out](std::size_t i) { return !out[i]; });
   }
   std::vector<std::size_t> indexed;
   std::ranges::copy_if(of, std::back_inserter(indexed), [&](std::size_t i) { return !drafts[i].indexed_.empty(); });
-  std::unique_lock entries(impl_->entries_mutex, std::defer_lock);
+  std::unique_lock entries(impl_->entry_state.mutex, std::defer_lock);
   if (!indexed.empty()) {
     entries.lock();
     impl_->write_new_entries(drafts, indexed, out);
