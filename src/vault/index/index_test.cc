@@ -115,7 +115,7 @@ TEST_F(IndexTest, DraftsBegunTogetherKeepUniqueValuesUnique) {
   const std::vector<ByteView> records(encoded.begin(), encoded.end());
   auto drafts = vault->drafts().begin(vault->open_or_create(ids), {kProfile, false}, records);
   ASSERT_EQ(drafts.size(), ids.size());
-  EXPECT_EQ(vault->records().read(*drafts[0], kKept)->record, record_of({{kEmail, "ada"}}));
+  EXPECT_EQ(vault->drafts().read(*drafts[0], kKept)->record, record_of({{kEmail, "ada"}}));
   EXPECT_EQ(vault->drafts().put_encoded(*drafts[0], kKept, records[0])->kind, PutOutcome::Kind::unchanged);
   EXPECT_EQ(drafts[1].error().slug, "vault.subject.id");
   EXPECT_TRUE(is_taken(vault->drafts().put_encoded(*drafts[2], kKept, records[2]).error()));

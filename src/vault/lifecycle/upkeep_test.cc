@@ -519,7 +519,7 @@ TEST(UpkeepOnDisk, AnErasedKeyAndItsNameAreInNoFile) {
   const Record record = record_of({{1, "a long enough value in the clear"}});
   std::vector<Bytes> gone;  // what must not be found after, and is before
   for (const char* id : {"ada", "bob"}) {
-    auto draft = vault->get()->begin(std::move(*(*vault)->open_or_create(id)));
+    auto draft = vault->get()->drafts().begin(std::move(*(*vault)->open_or_create(id)));
     ASSERT_TRUE((*vault)->drafts().put(*draft, {1, 24h}, record));
     ASSERT_TRUE((*vault)->drafts().commit(std::move(*draft)));
   }

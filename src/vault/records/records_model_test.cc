@@ -157,9 +157,9 @@ TEST_F(RecordsModel, a_hold_keeps_a_reference_until_it_is_erased) {
   const Erasure erasure = vault->lifecycle().begin_erasure(subject("accused")).value();
   int recorded = 0;
   const auto place = [&] {
-    return vault
-        ->place_hold(erasure, {kPosts, std::chrono::hours(2), {kOther}},
-                     [&](const Hold&) { return ++recorded, Result<void>(); })
+    return vault->lifecycle()
+        .place_hold(erasure, {kPosts, std::chrono::hours(2), {kOther}},
+                    [&](const Hold&) { return ++recorded, Result<void>(); })
         .value();
   };
   const Hold hold = place().value_or(Hold());
