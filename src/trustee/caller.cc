@@ -71,7 +71,7 @@ Result<Caller> Caller::from_spiffe(std::string_view uri, std::string_view trust_
   if (!rest.starts_with(kScheme)) return unknown("the certificate's URI does not begin with spiffe://");
   rest.remove_prefix(kScheme.size());
   if (!rest.starts_with(trust_domain) || rest.substr(trust_domain.size(), 1) != "/") {
-    return unknown("the certificate's URI is not of this server's trust domain");
+    return unknown("the certificate's URI is not in this server's trust domain");
   }
   rest.remove_prefix(trust_domain.size() + 1);
   const std::size_t slash = rest.find('/');
@@ -82,7 +82,7 @@ Result<Caller> Caller::from_spiffe(std::string_view uri, std::string_view trust_
   const bool encoded = kind == "subject" && written.starts_with(kEncoded);
   auto name = encoded ? from_base64url(written.substr(kEncoded.size())) : decode_segment(written);
   if (!name || name->empty() || !is_text(*name))
-    return unknown("the name in the certificate's URI is empty or not well encoded");
+    return unknown("the name in the certificate's URI is empty or incorrectly encoded");
   if (kind == "party") return Caller{Kind::party, std::move(*name)};
   if (kind == "gateway") return Caller{Kind::party, std::move(*name), true};
   if (kind == "subject") return Caller{Kind::subject, std::move(*name)};

@@ -213,7 +213,7 @@ Result<std::shared_ptr<const Active>> Trustee::Impl::active() const {
 
 Result<agreement::PartyIndex> Trustee::Impl::party(const Active& active, const Caller& caller) const {
   if (caller.kind == Caller::Kind::nobody) {
-    return fail(Code::unauthenticated, "caller.unknown", "", "come with a client certificate that names a party");
+    return fail(Code::unauthenticated, "caller.unknown", "", "a client certificate that names a party is required");
   }
   if (caller.kind != Caller::Kind::party) {
     return fail(Code::refused, "caller.party", "", "only a party of the agreement may ask for this, not a subject");

@@ -25,7 +25,7 @@ tl::unexpected<Error> unknown_subject() {
 
 tl::unexpected<Error> still_erasing() {
   return fail(Code::unavailable, "vault.subject.erasing", "",
-              "what was held on this subject is still being erased; try again when that is done", 1);
+              "this subject is still being erased; try again when the erasure has finished", 1);
 }
 
 struct Vault::Facades {
@@ -128,7 +128,7 @@ Result<Bytes> Vault::Impl::unwrap(const LockerId& locker, ByteView wrapped) cons
   if (raw->size() == kSubjectKeyBytes || locker == kVaultLocker) return raw;
   wipe(*raw);
   return fail(Code::corrupt, "vault.wrapped.damaged", place(locker, kKeyItem),
-              "a wrapped key is not of this version; restore the keys from a backup");
+              "a wrapped key has an unsupported format; restore the keys from a backup");
 }
 
 /// The unwrapped key of a subject; the caller wipes it.

@@ -57,7 +57,7 @@ Result<std::string> Trustee::Impl::find_pack(const agreement::PackReference& pac
 Task<Adoption> Governance::adopt(Caller caller, std::string text, bool confirmed) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<Adoption> {
     if (caller.kind != Caller::Kind::party) {
-      return fail(Code::refused, "caller.party", "", "an agreement is brought by a party, not by a subject");
+      return fail(Code::refused, "caller.party", "", "only a party can submit an agreement, not a subject");
     }
     HF_TRY(const Note note, Note::parse(text));
     const agreement::PackReader packs = [this](const auto& pack) { return impl_->find_pack(pack); };

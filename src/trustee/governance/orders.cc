@@ -67,7 +67,7 @@ json::array suspensions_json(const ledger::Ledger& ledger, UnixMillis now) {
 Task<OrderTaken> Governance::give_order(Caller caller, std::string text) {
   co_return co_await await_job(impl_->role.leader().giving_orders, [&]() -> Result<OrderTaken> {
     if (text.size() > kOrderNoteBytesMax) {
-      return fail(Code::invalid, "order.malformed", "", "an order with its signatures has at most 16 KiB");
+      return fail(Code::invalid, "order.malformed", "", "an order with its signatures must not exceed 16 KiB");
     }
     HF_TRY(const Note note, Note::parse(text));
     HF_TRY(const auto active, impl_->active());
@@ -133,7 +133,7 @@ Result<std::string> Governance::order_note(std::string_view hash_hex) const {
     HF_TRY(auto note, impl_->store.get_blob(ledger::document_path(DocumentKind::order, *hash)));
     if (note) return std::move(*note);
   }
-  return fail(Code::not_found, "order.unknown", "", "no order of this hash was given here");
+  return fail(Code::not_found, "order.unknown", "", "no order with this hash exists on this server");
 }
 
 std::uint64_t Trustee::orders_taken() const { return impl_->state->orders_taken(); }

@@ -95,7 +95,8 @@ Result<Proposal> read_proposal(const std::string& name, const std::string& bytes
   const json::object* const members = wrong ? nullptr : parsed.if_object();
   const std::size_t slash = name.rfind('/');
   if (!members || slash <= kPrefix.size()) {
-    return fail(Code::corrupt, "proposal.damaged", name, "what lies here is no proposal; withdraw it and propose anew");
+    return fail(Code::corrupt, "proposal.damaged", name,
+                "the stored proposal is damaged; withdraw it and propose it again");
   }
   const auto text = [members](std::string_view key) { return stored_text(*members, key); };
   Proposal out{name.substr(kPrefix.size(), slash - kPrefix.size()), text("by"), text("at"), 0, {}};
@@ -342,7 +343,7 @@ Task<std::string> Governance::propose(Caller caller, std::string text) {
     const auto own = static_cast<std::size_t>(std::ranges::count(there, caller.name, &Proposal::by));
     if (there.size() >= kProposalsMax || (!adopted && own >= kProposalsMax / 8)) {
       return fail(Code::exhausted, "proposal.many", "",
-                  "as many proposals wait as are kept; withdraw those that nobody wants any more");
+                  "too many proposals are pending; withdraw those that are no longer needed");
     }
     const storage::Blob blob{made.blob(), made.bytes()};
     HF_CHECK(impl_->store.put_blobs(std::span(&blob, 1)));

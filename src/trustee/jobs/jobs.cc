@@ -102,7 +102,7 @@ Result<void> may_look(const Trustee::Impl& self, const Caller& caller) {
   HF_TRY(const auto who, self.party(*active, caller));
   const agreement::Role role = active->plan->parties[who].role;
   if (role == agreement::Role::trustee || role == agreement::Role::overseer) return {};
-  return fail(Code::refused, "caller.role", caller.name, "jobs are for the trustee and the overseer to look at");
+  return fail(Code::refused, "caller.role", caller.name, "only the trustee and the overseer can view jobs");
 }
 
 }  // namespace
@@ -116,7 +116,7 @@ Task<std::uint64_t> Modules::start_job(Caller caller, std::string flow_name) {
       const agreement::Flow& flow = active->plan->flows[index];
       if (!impl_->runs) {
         return fail(Code::unsupported, "flow.kind.unavailable", flow.name,
-                    "this server runs no sealed modules: the program for their workers is not beside it");
+                    "this server runs no sealed modules: the worker program is not installed beside it");
       }
       HF_TRY(auto run, impl_->state->ledger([&](const ledger::Ledger& ledger) { return run_of(ledger, flow); }));
       run.started = impl_->clock.now();

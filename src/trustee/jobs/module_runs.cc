@@ -65,7 +65,7 @@ Task<Disclosure> Modules::module_log(Caller caller, std::string module) {
   HF_CO_TRY(const auto who, impl_->party(*active, caller));
   const agreement::Plan& plan = *active->plan;
   if (!plan.reads_module_logs(who)) {
-    Error error{Code::refused, "caller.role", caller.name, "what modules write is for the trustee and the overseer"};
+    Error error{Code::refused, "caller.role", caller.name, "only the trustee and the overseer can read module logs"};
     impl_->refuse(caller, "module-log", {}, error);
     co_return tl::unexpected<Error>(std::move(error));
   }

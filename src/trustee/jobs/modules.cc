@@ -90,7 +90,8 @@ Result<Hash> parse_module_hash(std::string_view hex) {
 }
 
 tl::unexpected<Error> unknown_module() {
-  return fail(Code::not_found, "module.unknown", "", "no module of this hash is submitted, or it was withdrawn");
+  return fail(Code::not_found, "module.unknown", "",
+              "no module with this hash has been submitted, or it was withdrawn");
 }
 
 std::string hex(const Hash& hash) { return to_hex(hash.view()); }
@@ -159,7 +160,7 @@ Result<std::uint64_t> submit(Trustee::Impl& self, std::mutex& admitting, std::mu
   }
   if (!self.options.sealed) {
     return fail(Code::unsupported, "flow.kind.unavailable", "",
-                "this server runs no sealed modules: the program for their workers is not beside it");
+                "this server runs no sealed modules: the worker program is not installed beside it");
   }
   const bool declared =
       std::ranges::any_of(plan.flows, [&](const agreement::Flow& flow) { return flow.runs(said.statement.name); });
@@ -170,7 +171,7 @@ Result<std::uint64_t> submit(Trustee::Impl& self, std::mutex& admitting, std::mu
   // Not waited for: job threads serve subjects' erasures too.
   const std::unique_lock turn(admitting, std::try_to_lock);
   if (!turn) {
-    return fail(Code::unavailable, "module.busy", "", "another module is being tried just now; send this one again", 5);
+    return fail(Code::unavailable, "module.busy", "", "another module is being tested; submit this one again later", 5);
   }
   const auto before = find_known(self, hash);
   if (before && before->module.said == sha256(said.envelope.payload)) {
@@ -316,7 +317,7 @@ Task<std::string> Modules::show_module(Caller caller, std::string hash_hex) {
     HF_TRY(const auto report, impl_->store.get_blob(report_blob(known->module.statement)));
     if (!envelope || !report) {
       return fail(Code::corrupt, "module.statement.missing", hex(statement),
-                  "the statement or the report of this module is not here; restore it from the backup");
+                  "this module's statement or report is missing; restore it from a backup");
     }
     HF_TRY(const Said said, read_envelope(*envelope, plan));
     HF_TRY(const auto signed_by, signers(plan, said.envelope));

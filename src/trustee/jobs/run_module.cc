@@ -14,9 +14,8 @@ namespace {
 tl::unexpected<Error> contained(std::string_view slug, const agreement::Flow& flow, const std::string& how) {
   return fail(Code::internal, slug, flow.name,
               "the sealed module '" + flow.module + "' " + how +
-                  "; nothing of it left, and the evidence says so. The module's log says more, to trustee and "
-                  "overseer: holdfast "
-                  "module log " +
+                  "; no output was released, and the failure is in the audit log. The trustee and the overseer can see "
+                  "details with: holdfast module log " +
                   flow.module);
 }
 
@@ -27,13 +26,13 @@ Result<Bytes> output_of(const agreement::Flow& flow, Result<sealed::Answer>& ans
     if (!end) return tl::unexpected<Error>(answer.error());
     switch (*end) {
       case sealed::WorkerEnd::died:
-        return contained("sealed.run.died", flow, "broke its worker");
+        return contained("sealed.run.died", flow, "crashed its worker");
       case sealed::WorkerEnd::overstayed:
         return contained("sealed.run.overstayed", flow, "could not be stopped");
       case sealed::WorkerEnd::lied:
         break;
     }
-    return contained("sealed.run.lied", flow, "wrote where it may not");
+    return contained("sealed.run.lied", flow, "violated the worker protocol");
   }
   if (answer->good()) return std::move(answer->output);
   const std::string how = "ended badly: " + answer->text();
@@ -75,7 +74,7 @@ Result<std::string> form_output(const Trustee::Impl& self, const RunInput& input
   sealed::append_json(json, *frame);
   if (json.size() > most) {
     return contained("sealed.run.output", flow,
-                     "put out what takes more than the " + std::to_string(most) + " bytes the agreement allows");
+                     "produced output larger than the " + std::to_string(most) + " bytes the agreement allows");
   }
 
   // 6. inspect
@@ -102,7 +101,7 @@ sealed::Request request_of(const Trustee::Impl& self, const agreement::Flow& flo
 Result<Loadable> in_force(const Trustee::Impl& self, const agreement::Flow& flow) {
   if (!self.runs) {
     return fail(Code::unsupported, "flow.kind.unavailable", flow.name,
-                "this server runs no sealed modules: the program for their workers is not beside it");
+                "this server runs no sealed modules: the worker program is not installed beside it");
   }
   return self.state->ledger([&](const ledger::Ledger& ledger) { return loadable_of(ledger, flow); });
 }

@@ -24,7 +24,7 @@ Result<Bytes> ModuleFiles::get(const Hash& module) const {
   Bytes out;
   if (!blob || !vault::unseal(key_, context_of(module), *blob, out)) {
     return fail(Code::corrupt, "module.missing", name,
-                "the file of this sealed module is not in custody, or is damaged; restore it from a backup");
+                "this sealed module's file is missing or damaged; restore it from a backup");
   }
   return out;
 }

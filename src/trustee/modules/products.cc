@@ -81,7 +81,7 @@ Result<Bytes> Products::get(std::uint64_t job, const Hash& digest) const {
     const std::string name = name_of(job, piece);
     HF_TRY(const auto blob, store_.get_blob(name));
     if (!blob && piece == 0) {
-      return fail(Code::not_found, "product.missing", name, "the product of this job is not in custody any more");
+      return fail(Code::not_found, "product.missing", name, "this job's product is no longer stored");
     }
     if (!blob) return damaged(name);
     bool last = false;

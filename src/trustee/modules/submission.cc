@@ -51,7 +51,7 @@ Result<ModuleSubmission> parse_submission(std::string_view body) {
   if (!module || !module->is_string()) return wrong("the module is a string");
   auto file = from_base64({module->get_string().data(), module->get_string().size()});
   if (!file) return wrong("the module is not in base64 (RFC 4648, padded)");
-  if (json_members(body) != 2 + json_members(json::serialize(*envelope))) return wrong("a member is there twice");
+  if (json_members(body) != 2 + json_members(json::serialize(*envelope))) return wrong("a member is given twice");
   return ModuleSubmission{json::serialize(texts_of(*envelope)), std::move(*file)};
 }
 

@@ -37,7 +37,7 @@ Result<AggregateTables::Table> AggregateTables::get(std::string_view flow, const
   Bytes plain;
   if (!blob || !vault::unseal(key_, context_of(name), *blob, plain)) {
     return fail(Code::corrupt, "aggregate.missing", std::string(flow),
-                "what this flow released within the window of its budget is not in custody, or is damaged; restore it "
+                "the result that this flow released in its current budget window is missing or damaged; restore it "
                 "from a backup, or wait until the window ends");
   }
   ByteReader in(plain);

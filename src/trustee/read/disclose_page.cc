@@ -36,7 +36,7 @@ Result<std::size_t> find_given(const agreement::Plan& plan, const agreement::Flo
   }
   if (!plan.collections[found->collection].append_only()) {
     return fail(Code::invalid, "collection.single", collection,
-                "this collection holds one record a subject; ask for it without /records");
+                "this collection holds one record per subject; request it without /records");
   }
   return static_cast<std::size_t>(found - flow.gives.begin());
 }
@@ -44,10 +44,9 @@ Result<std::size_t> find_given(const agreement::Plan& plan, const agreement::Flo
 Result<vault::RowRange> range_of(const RecordsWanted& wanted, const Key256& key, bool depositor) {
   vault::RowRange out{wanted.since, wanted.until, wanted.after, wanted.before, {}};
   if (!depositor && (out.since || out.until || out.after || out.before)) {
-    return fail(
-        Code::refused, "flow.range", wanted.collection,
-        "only who may deposit into this collection knows its records by key and time; ask for the newest, page by "
-        "page");
+    return fail(Code::refused, "flow.range", wanted.collection,
+                "only a party that may deposit into this collection can select records by key or time; read the newest "
+                "records page by page");
   }
   if (wanted.cursor.empty()) return out;
   HF_TRY(const Bytes place, unseal_cursor(key, wanted.collection, wanted.cursor));

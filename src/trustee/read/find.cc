@@ -96,10 +96,9 @@ Result<Lookup> judge(const Trustee::Impl& self, const Caller& caller, const std:
   HF_TRY(const auto index, find_flow(plan, party, flow_name));
   const agreement::Flow& flow = plan.flows[index];
   if (flow.finds.empty()) {
-    return fail(
-        Code::refused, "flow.finds", flow_name,
-        "this flow finds nobody: it gives what is held of a subject whose id is known. An agreement that lets it "
-        "find people names the fields under its 'finds'");
+    return fail(Code::refused, "flow.finds", flow_name,
+                "this flow does not support lookups, so it needs a subject id. To allow lookups, list the fields under "
+                "the flow's 'finds' in the agreement");
   }
   Lookup out{active, index, {}, {}, 0, {}};
   if (flow.request) out.ticket = ticket;
@@ -166,7 +165,7 @@ Result<Hit> look(const Trustee::Impl& self, const Caller& caller, const Lookup& 
 /// What a miss is answered with, once it is on record.
 Error answer_to_miss(const Error& why) {
   const bool hidden = why.code == Code::not_found || why.code == Code::refused || vault::is_erased_since(why);
-  return hidden ? Error{Code::not_found, "vault.find.none", "", "nobody is found by this"} : why;
+  return hidden ? Error{Code::not_found, "vault.find.none", "", "no subject matches these values"} : why;
 }
 
 }  // namespace

@@ -109,7 +109,8 @@ Task<std::vector<Result<Objection>>> Rights::object_batch(Caller caller, std::ve
                                                           std::optional<RequestKey> request) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<std::vector<Result<Objection>>> {
     if (caller.kind == Caller::Kind::subject) {
-      return fail(Code::refused, "caller.party", "", "a list of objections comes from a party that serves subjects");
+      return fail(Code::refused, "caller.party", "",
+                  "only a party that serves subjects can submit a list of objections");
     }
     HF_TRY(const std::string party, impl_->speaks_for(caller, "choose", {}));
     HF_CHECK(impl_->state->ledger([&](const ledger::Ledger& ledger) { return ledger.may_choose(use); }));

@@ -144,7 +144,7 @@ void Sweeper::report_clock() {
     if (!known) self_.options.notice(notice);
   }
   if (now.empty() && !reported_.empty()) {
-    self_.options.notice({"clock.right", "the clock and the evidence agree again", false});
+    self_.options.notice({"clock.right", "the clock is consistent with the audit log again", false});
   }
   reported_ = std::move(now);
 }

@@ -44,7 +44,7 @@ Result<void> check_whole(const storage::Store& store) {
   }
   if (!held.own_key) {
     return fail(Code::corrupt, "vault.keys.missing", "",
-                "there is evidence, but the vault's own key is gone; restore the keys part of the backup too");
+                "the evidence log exists, but the vault's own key is missing; restore the keys part of the backup too");
   }
   if (held.keys_history && !held.records_history && !held.records) {
     return fail(Code::corrupt, "vault.records.missing", "",

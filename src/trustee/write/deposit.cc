@@ -41,8 +41,8 @@ Result<void> refuse_erased_retry(const Trustee::Impl& self, std::string_view sub
   HF_TRY(const bool is_erased, self.vault->answers().answer_erased(subject, key));
   if (!is_erased) return {};
   return fail(Code::conflict, "idempotency.erased", "Idempotency-Key",
-              "what this request deposited was erased since, and a retry does not bring it back; to deposit again, use "
-              "a new key");
+              "the data that this request deposited has since been erased, and a retry does not restore it; to deposit "
+              "again, use a new key");
 }
 
 Result<agreement::CollectionIndex> depositable(Trustee::Impl& self, const Active& active, const Caller& caller,
@@ -201,7 +201,7 @@ Result<Deposit> draft_writes(Trustee::Impl& self, const DepositRequest& request,
     if (known && known->request == request.digest) return decode_answer(known->answer);
     if (known)
       return fail(Code::conflict, "idempotency.reused", "Idempotency-Key",
-                  "this key came with another request before; use a new one");
+                  "this idempotency key was already used for a different request; use a new one");
   }
   Deposit out;
   for (std::size_t i = 0; i < request.writes.size(); ++i) {

@@ -331,8 +331,8 @@ class ImportStream final : public Import {
         out[i] = tl::unexpected<Error>(erased.error());
       } else if ((*erased)[i].value_or(0) > begun_) {
         out[i] = fail(Code::conflict, "subject.erased", "subject",
-                      "this subject was erased since this import began, and it does not bring them back; to deposit "
-                      "anew, begin another one");
+                      "this subject was erased after the import began, and the import does not recreate them; to "
+                      "deposit again, start a new import");
       }
     }
     return out;
@@ -701,7 +701,7 @@ class ImportStream final : public Import {
       }
       filled.refused.emplace_back(group.rows[i],
                                   Error{Code::conflict, "vault.record.exists", *collection_.key,
-                                        "another record stands under this key, and an import never replaces one"});
+                                        "a different record already has this key, and an import never replaces one"});
     }
     return filled;
   }

@@ -191,7 +191,7 @@ Result<Deposit> RecordWrite::create_row(const vault::Vault& vault, vault::Draft&
   HF_TRY(const auto outcomes, vault.drafts().append(draft, retention_of(collection()), std::span(&row, 1)));
   if (outcomes.front() == vault::AppendOutcome::exists) {
     return fail(Code::conflict, "vault.record.exists", collection().key.value_or(""),
-                "another record stands under this key; use PUT to replace it");
+                "a different record already has this key; use PUT to replace it");
   }
   return Deposit{outcomes.front() == vault::AppendOutcome::appended ? Deposit::Outcome::created
                                                                     : Deposit::Outcome::unchanged};

@@ -145,7 +145,7 @@ Result<void> check_each_once(std::string_view text, const json::object& object) 
 }
 
 Result<void> check_names(const agreement::Collection& collection, const IncomingRow& row) {
-  if (row.subject.empty()) return fail(Code::invalid, "record.subject", "subject", "a row names its subject");
+  if (row.subject.empty()) return fail(Code::invalid, "record.subject", "subject", "a row must name its subject");
   HF_CHECK(vault::check_subject_id(row.subject));
   if (!collection.key) return {};
   if (row.key.empty()) {
@@ -319,7 +319,7 @@ class CsvReader final : public RowReader {
 
   tl::unexpected<Error> malformed() const {
     return fail(Code::invalid, "record.csv", std::to_string(line_ + 1),
-                "not CSV as RFC 4180 has it: a quote stands where none may, or one is not closed");
+                "invalid CSV (RFC 4180): a quote is misplaced or not closed");
   }
 
   void take_cell(std::string_view text) {
@@ -359,7 +359,7 @@ class CsvReader final : public RowReader {
     }
     for (std::size_t i = 0; failed_ && i + 1 < columns_.size(); ++i) {
       if (columns_[i] == columns_.back()) {
-        failed_ = fail(Code::invalid, "record.header", std::string(name), "this column stands twice in the header");
+        failed_ = fail(Code::invalid, "record.header", std::string(name), "this column appears twice in the header");
       }
     }
   }
@@ -422,7 +422,7 @@ Result<void> check_addressing(const agreement::Collection& collection, const std
   }
   if (!collection.key && key) {
     return fail(Code::invalid, "collection.single", collection.name,
-                "this collection holds one record a subject; name it without a key");
+                "this collection holds one record per subject; address it without a key");
   }
   return key ? check_key(collection, *key) : Result<void>();
 }

@@ -92,7 +92,8 @@ Result<std::vector<std::string>> find_spellings(const vault::Vault& vault, std::
   }
   if (!held.empty()) return held;
   held.push_back(disclosure::visible_id(id));
-  if (held[0].empty()) return fail(Code::invalid, "vault.subject.id", "subject", "a subject id has more than spaces");
+  if (held[0].empty())
+    return fail(Code::invalid, "vault.subject.id", "subject", "a subject id must not consist only of spaces");
   return held;
 }
 

@@ -253,9 +253,7 @@ Result<PlainWanted> normalised(const Lookups* lookups, const Wanted& wanted) {
   const Lookups::Each* const lookup = lookups ? lookups->find(wanted.collection, wanted.field) : nullptr;
   if (!lookup || !(lookup->complete || lookup->covered)) {
     return fail(Code::unavailable, "vault.find.incomplete", lookup ? lookup->lookup.name : "",
-                "people who were in custody before they could be found by this are still being taken into the index; "
-                "try again later",
-                5);
+                "existing subjects are still being added to the index for this field; try again later", 5);
   }
   return PlainWanted{lookup, lookup->lookup.plain(wanted.value), wanted.value};
 }
@@ -275,7 +273,7 @@ Result<Found> LookupIndex::find(std::span<const Wanted> wanted) const {
 Result<Found> Vault::Impl::find(const Lookups* now, std::span<const Wanted> wanted) const {
   std::vector<PlainWanted> plain;
   std::optional<std::vector<LockerId>> fewest;
-  const auto none = [] { return fail(Code::not_found, "vault.find.none", "", "nobody is found by this"); };
+  const auto none = [] { return fail(Code::not_found, "vault.find.none", "", "no subject matches these values"); };
   for (const Wanted& each : wanted) {
     HF_TRY(plain.emplace_back(), normalised(now, each));
     if (!finds_somebody(plain.back().plain)) return none();
@@ -286,7 +284,7 @@ Result<Found> Vault::Impl::find(const Lookups* now, std::span<const Wanted> want
   }
   const auto several = [] {
     return fail(Code::conflict, "vault.find.several", "",
-                "several people have this; ask with another field of theirs too");
+                "several subjects match; add another field to the lookup");
   };
   if (!fewest) return none();
   if (fewest->size() > kSameMax) return several();

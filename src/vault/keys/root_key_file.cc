@@ -62,7 +62,8 @@ Result<RootKeyFile> RootKeyFile::read(const std::string& path) {
   const bool is_valid = parse_root_keys(text, out);
   wipe(text);
   if (is_valid) return out;
-  return fail(Code::invalid, "vault.root_key.malformed", path, "this is no root key file; restore it from its copy");
+  return fail(Code::invalid, "vault.root_key.malformed", path,
+              "this is not a valid root key file; restore it from its copy");
 }
 
 Result<void> RootKeyFile::write(const std::string& path) const {

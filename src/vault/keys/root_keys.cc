@@ -23,7 +23,7 @@ Bytes associated(const RootKeyId& id, ByteView context) {
 
 Result<RootKeyId> RootKeys::wrapped_by(ByteView wrapped) {
   const auto id = RootKeyId::from(wrapped.substr(0, RootKeyId::kSize));
-  if (!id) return fail(Code::corrupt, "vault.wrapped.damaged", "", "a wrapped key is too short to be one");
+  if (!id) return fail(Code::corrupt, "vault.wrapped.damaged", "", "a wrapped key is too short");
   return *id;
 }
 
@@ -44,7 +44,7 @@ Result<std::unique_ptr<FileRootKeys>> FileRootKeys::create(std::string path) {
   std::error_code ignored;
   if (std::filesystem::exists(path, ignored)) {
     return fail(Code::conflict, "vault.root_key.exists", path,
-                "a file is there already; it is not overwritten, since what it wraps would be lost");
+                "the file already exists; it is not overwritten, because the keys that it wraps would be lost");
   }
   std::unique_ptr<FileRootKeys> out(new FileRootKeys(std::move(path)));
   HF_CHECK(out->add_new());
@@ -108,7 +108,7 @@ Result<Bytes> LoadedRootKeys::unwrap(ByteView wrapped, ByteView context) const {
   Bytes out;
   if (!unseal(found->key, associated(id, context), wrapped.substr(RootKeyId::kSize), out)) {
     return fail(Code::corrupt, "vault.wrapped.damaged", "root key " + to_hex(id.view()),
-                "a wrapped key is damaged, or stands where another belongs; restore the keys from a backup");
+                "a wrapped key is damaged or misplaced; restore the keys from a backup");
   }
   return out;
 }

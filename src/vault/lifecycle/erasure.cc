@@ -37,7 +37,7 @@ std::vector<Result<void>> Lifecycle::begin_erasures(std::span<const Erasure> era
     if (!now && !is_resumed) {
       out[i] = tl::unexpected<Error>(now.error());
     } else if (now && now->pseudonym() != erasure.pseudonym) {
-      out[i] = fail(Code::not_found, "vault.subject.unknown", "", "what was held on this subject is erased already");
+      out[i] = fail(Code::not_found, "vault.subject.unknown", "", "this subject has already been erased");
     } else {
       begun.push_back(i);
       change.puts.push_back({Bytes(erasure.locker.view()), Bytes(erasure.pseudonym.view())});

@@ -12,7 +12,7 @@ Result<std::optional<Hash>> history_of(const storage::Store& store, Shelf shelf,
   const auto first = Hash::from(*stored);
   if (first) return first;
   return fail(Code::corrupt, "vault.item.malformed", place(locker, kHistoryItem),
-              "what says which evidence this belongs to is cut short; restore a backup");
+              "the stored id of the evidence log is truncated; restore a backup");
 }
 
 /// Is there a locker of records beside the vault's own, and the index, which is nothing without others?

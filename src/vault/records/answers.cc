@@ -38,7 +38,7 @@ std::optional<std::uint64_t> decode_count(ByteView bytes) {
 
 tl::unexpected<Error> malformed(ByteView item_key) {
   return fail(Code::corrupt, "vault.item.malformed", place(kBatchLocker, item_key),
-              "a count of erasures is cut short; restore a backup");
+              "a stored erasure count is truncated; restore a backup");
 }
 
 Result<std::optional<std::uint64_t>> unseal_count(const Key256& key, ByteView item_key, ByteView value) {
@@ -58,7 +58,7 @@ Result<std::optional<Remembered>> Vault::Impl::recall(const Key256& key, const L
   HF_TRY(const Bytes plaintext, unseal_answer(key, locker, item_key, *value));
   const auto request = Hash::from(ByteView(plaintext).substr(0, Hash::kSize));
   if (!request) {
-    return fail(Code::corrupt, "vault.item.malformed", place(locker, item_key), "a stored answer is cut short");
+    return fail(Code::corrupt, "vault.item.malformed", place(locker, item_key), "a stored response is truncated");
   }
   return std::optional(Remembered{*request, plaintext.substr(Hash::kSize)});
 }

@@ -11,7 +11,7 @@ Result<Bytes> seal_changed_chunk(const Key256& key, const LockerId& locker, Coll
   Bytes sealed = seal_chunk(key, locker, collection, chunk);
   if (sealed.size() <= storage::kItemBytesMax) return sealed;
   return fail(Code::invalid, "vault.record.large", "",
-              "together with the records that were deposited around it this one would be too large to be stored");
+              "this record would make the chunk that stores it and its neighbouring records too large");
 }
 
 /// True if the stored form agrees with what `schema` says of the references.

@@ -10,7 +10,7 @@ namespace {
 constexpr std::size_t kRowsReserved = kChunkBytes + kChunkBytes / 8;
 
 tl::unexpected<Error> malformed() {
-  return fail(Code::corrupt, "vault.chunk.malformed", "", "stored rows do not have the form of rows");
+  return fail(Code::corrupt, "vault.chunk.malformed", "", "stored rows are malformed");
 }
 
 }  // namespace

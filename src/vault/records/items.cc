@@ -32,14 +32,14 @@ Result<Bytes> unseal_item(const Key256& key, const LockerId& locker, ByteView it
   if (value.size() < header_bytes ||
       !unseal(key, associated(locker, item_key, value.substr(0, header_bytes)), value.substr(header_bytes), out)) {
     return fail(Code::corrupt, "vault.sealed.damaged", place(locker, item_key),
-                "a stored value is damaged, or is not the one that belongs here; restore it from a backup");
+                "a stored value is damaged or misplaced; restore it from a backup");
   }
   return out;
 }
 
 tl::unexpected<Error> no_header(const LockerId& locker, ByteView item_key) {
   return fail(Code::corrupt, "vault.item.malformed", place(locker, item_key),
-              "a stored value does not start as this version writes it; restore it from a backup");
+              "a stored value has an unrecognised header; restore it from a backup");
 }
 
 Bytes chunk_header(const ChunkHeader& header) {
@@ -125,7 +125,7 @@ Result<ChunkHeader> read_chunk_header(const LockerId& locker, ByteView item_key,
   if (!known || !reader.ok() || !slot.done()) return no_header(locker, item_key);
   if (number != kTail && number != out.number) {
     return fail(Code::corrupt, "vault.chunk.misplaced", place(locker, item_key),
-                "stored rows lie where others belong; restore them from a backup");
+                "stored rows are misplaced; restore them from a backup");
   }
   return out;
 }

@@ -32,13 +32,13 @@ tl::unexpected<Error> confirm_gap(const storage::Store& store, const LockerId& l
 
 tl::unexpected<Error> chunks_missing(const LockerId& locker, ByteView item_key) {
   return fail(Code::corrupt, "vault.chunk.gap", place(locker, item_key),
-              "stored rows are missing before these, or stand twice; restore them from a backup");
+              "stored rows are missing or duplicated; restore them from a backup");
 }
 
 tl::unexpected<Error> rows_malformed(const LockerId& locker, const Chunk& chunk) {
   return fail(Code::corrupt, "vault.chunk.malformed",
               "locker " + to_hex(locker.view()) + ", chunk " + std::to_string(chunk.header().number),
-              "stored rows do not have the form of rows; restore them from a backup");
+              "stored rows are malformed; restore them from a backup");
 }
 
 tl::unexpected<Error> unknown_record() {

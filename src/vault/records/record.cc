@@ -8,7 +8,7 @@ namespace {
 constexpr std::uint8_t kRecordFormat = 1;
 
 tl::unexpected<Error> malformed_record() {
-  return fail(Code::corrupt, "vault.record.malformed", "", "a stored record does not have the form of one");
+  return fail(Code::corrupt, "vault.record.malformed", "", "a stored record is malformed");
 }
 
 tl::unexpected<Error> too_large() {
