@@ -56,13 +56,13 @@ Task<evidence::Appended> Replication::take_entry(evidence::Entry entry) {
       release || failure ? active->plan->find_flow(release ? release->flow : failure->flow) : std::nullopt;
   if (!index || entry.agreement != active->plan->version) {
     co_return fail(Code::refused, "cluster.entry", "",
-                   "a follower hands in entries of flows in force, and no others; the leader answers this request");
+                   "a follower can submit entries only for flows in force; the leader handles this request");
   }
   // A follower that has stalled holds records against a time that is long past.
   std::chrono::microseconds lag_max = std::chrono::seconds(2);
   if (impl_->runs && release && release->run) lag_max += impl_->runs->options().run_max;
   if (release && std::chrono::milliseconds(std::abs(impl_->clock.now() - entry.at)) > lag_max) {
-    co_return fail(Code::refused, "cluster.entry", "", "this entry is too old; the leader answers this request");
+    co_return fail(Code::refused, "cluster.entry", "", "this entry is too old; the leader handles this request");
   }
   // While the clock is in doubt, each record is held against two times, and a follower has only one.
   HF_CO_CHECK(TrustedClock::judge(impl_->clock.look()));

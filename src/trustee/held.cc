@@ -35,7 +35,7 @@ Result<void> visit_subjects(const vault::Vault& vault, const std::atomic<bool>& 
     HF_TRY(const auto lockers, vault.list(after, kSubjectsAtOnce));
     if (lockers.empty()) return {};
     after = lockers.back();
-    if (stopping) return fail(Code::unavailable, "server.stopping", "", "the server stops; ask again", 5);
+    if (stopping) return fail(Code::unavailable, "server.stopping", "", "the server is stopping; try again", 5);
     for (const LockerId& locker : lockers) {
       auto subject = vault.open_locker(locker);
       if (!subject && subject.error().code == Code::not_found) continue;

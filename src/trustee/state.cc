@@ -38,7 +38,8 @@ ledger::DocumentReader documents_in(const storage::Store& store) {
     const std::string name = ledger::document_path(kind, hash);
     HF_TRY(auto document, store.get_blob(name));
     if (document) return std::move(*document);
-    constexpr const char* kWhat = "the evidence names a document that is not here; restore it from the log's mirror";
+    constexpr const char* kWhat =
+        "a document that the evidence log refers to is missing; restore it from the log's mirror";
     if (kind == ledger::DocumentKind::agreement) return fail(Code::corrupt, "agreement.document.missing", name, kWhat);
     if (kind == ledger::DocumentKind::order) return fail(Code::corrupt, "order.missing", name, kWhat);
     return fail(Code::corrupt, "module.statement.missing", name, kWhat);

@@ -132,7 +132,7 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
   log_options.on_snapshot_failure = [notice = impl->options.notice](const Error& error) {
     if (!notice) return;
     notice({"snapshot.failed",
-            "a snapshot could not be written, so starts take longer until a later one succeeds: " + error.text(),
+            "a snapshot could not be written, so startup takes longer until a later one succeeds: " + error.text(),
             false});
   };
   HF_TRY(leader.log, evidence::Log::open(store, std::move(log_key), impl->clock, *impl->state, std::move(log_options),
@@ -289,7 +289,7 @@ Result<std::string> Trustee::Impl::serves(const Active& active, const Caller& ca
   }
   if (caller.kind == Caller::Kind::subject) {
     if (!equal_in_constant_time(caller.name, subject)) {
-      return fail(Code::refused, "caller.subject", "", "a subject may ask for its own data only");
+      return fail(Code::refused, "caller.subject", "", "a subject may request only their own data");
     }
     return std::string(kSubjectItself);
   }
@@ -297,7 +297,8 @@ Result<std::string> Trustee::Impl::serves(const Active& active, const Caller& ca
   const auto& served_by = active.plan->served_by;
   if (std::find(served_by.begin(), served_by.end(), who) == served_by.end()) {
     return fail(Code::refused, "caller.serves", caller.name,
-                "this party does not pass on subjects' requests; the agreement's subjects.served-by says who does");
+                "this party does not pass on subjects' requests; the agreement's subjects.served-by names the parties "
+                "that do");
   }
   return caller.name;
 }
@@ -401,7 +402,8 @@ Result<std::string> Evidence::agreement_note(std::string_view hash_hex) const {
   const auto raw = from_hex(hash_hex);
   const auto hash = raw ? Hash::from(*raw) : std::nullopt;
   if (!hash || to_hex(hash->view()) != hash_hex) {
-    return fail(Code::not_found, "agreement.document.unknown", "", "an agreement is named by 64 lower-case hex digits");
+    return fail(Code::not_found, "agreement.document.unknown", "",
+                "an agreement is identified by 64 lower-case hex digits");
   }
   HF_TRY(auto note, impl_->store.get_blob(agreement_blob(*hash)));
   if (!note) return fail(Code::not_found, "agreement.document.unknown", "", "no such agreement was adopted here");

@@ -14,12 +14,12 @@ bool is_name(std::string_view text, std::size_t bytes_max) {
 Result<void> check_subject_id(std::string_view id) {
   if (is_name(id, kSubjectIdBytesMax)) return {};
   return fail(Code::invalid, "vault.subject.id", "subject",
-              "a subject id has 1 to 512 bytes of UTF-8, none of them NUL");
+              "a subject id must be 1 to 512 bytes of UTF-8, without NUL");
 }
 
 Result<void> check_row_key(std::string_view key) {
   if (is_name(key, kRowKeyBytesMax)) return {};
-  return fail(Code::invalid, "vault.row.key", "", "a record's key has 1 to 512 bytes of UTF-8, none of them NUL");
+  return fail(Code::invalid, "vault.row.key", "", "a record's key must be 1 to 512 bytes of UTF-8, without NUL");
 }
 
 bool is_hold_id(std::string_view id) {

@@ -19,8 +19,7 @@ constexpr std::size_t kSubjectKeyBytes = Key256::kSize + Pseudonym::kSize;
 Bytes key_context(const LockerId& locker) { return "key of locker " + Bytes(locker.view()); }
 
 tl::unexpected<Error> unknown_subject() {
-  return fail(Code::not_found, "vault.subject.unknown", "",
-              "nothing is held under this id: it was erased, or never here");
+  return fail(Code::not_found, "vault.subject.unknown", "", "no subject has this id: it was erased or never existed");
 }
 
 tl::unexpected<Error> still_erasing() {
@@ -88,7 +87,7 @@ Result<Key256> Vault::Impl::own_key() {
     HF_TRY(const bool has_subject_keys, WrappedKeys::exist_in(store));
     if (!records.empty() || !others.empty() || has_subject_keys) {
       return fail(Code::corrupt, "vault.keys.missing", "",
-                  "there are records, but the vault's own key is gone; restore the keys part of the backup too");
+                  "records exist, but the vault's own key is missing; restore the keys part of the backup too");
     }
     const Key256 fresh = Key256::random();
     HF_TRY(wrapped, roots.wrap(fresh.view(), key_context(kVaultLocker)));

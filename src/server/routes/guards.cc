@@ -63,7 +63,7 @@ Task<void> replay(Exchange& exchange, StoredResponse stored) {
     if (!body && !is_body_too_large(body.error())) co_return tl::unexpected<Error>(body.error());
     if (!body || sha256(*body) != stored.request->digest) {
       co_return fail(Code::conflict, "idempotency.reused", "Idempotency-Key",
-                     "this key was already used for a different request; use a new one");
+                     "this idempotency key was already used for a different request; use a new one");
     }
   }
   exchange.restore_fields(std::move(stored.fields));

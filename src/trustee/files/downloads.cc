@@ -109,7 +109,7 @@ Result<agreement::Datum> find_requested(const agreement::Plan& plan, const agree
     for (const agreement::Datum& each : given_files(plan, flow))
       names += (names.empty() ? "" : ", ") + name_of(plan, each);
     return fail(Code::refused, "flow.file", flow.name,
-                "this flow gives no file of that name (it gives: " + (names.empty() ? "none" : names) + ")");
+                "this flow releases no file with that name (available: " + (names.empty() ? "none" : names) + ")");
   }
   const agreement::Collection& collection = plan.collections[datum->collection];
   HF_CHECK(check_addressing(collection, place.key));
@@ -118,7 +118,7 @@ Result<agreement::Datum> find_requested(const agreement::Plan& plan, const agree
   if (!request.is_link || (flow.links && request.lifetime <= flow.links)) return *datum;
   return fail(Code::refused, "flow.links", flow.name,
               flow.links ? "this flow makes only " + describe_links(plan, flow)
-                         : "this flow makes no links; the agreement must say so, as with 'links: 15m'");
+                         : "this flow makes no links; the agreement must allow them, as with 'links: 15m'");
 }
 
 /// Steps 1 to 6.

@@ -91,7 +91,8 @@ void FileWork::collect(const std::stop_token& stop) {
       done = std::move(freed);
     const std::string failure = done ? "" : done.error().text();
     if (std::exchange(last_failure, failure) != failure && !done && self_.options.notice)
-      self_.options.notice({"files.unfreed", "deleted files still take up space, and are retried: " + failure, false});
+      self_.options.notice(
+          {"files.unfreed", "deleted files still take up space, and their removal will be retried: " + failure, false});
   }
 }
 

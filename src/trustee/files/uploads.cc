@@ -332,7 +332,7 @@ Task<std::unique_ptr<Upload>> Uploads::begin(Caller caller, NewUpload wanted) {
   HF_CO_CHECK(check_place(collection, wanted.place));
   HF_CO_CHECK(check_file_size(wanted.size_bytes.value_or(0)));
   if (wanted.name.size() > kFileNameBytesMax || !is_utf8(wanted.name))
-    co_return fail(Code::invalid, "file.name", "", "a file's name is at most 1024 bytes of UTF-8");
+    co_return fail(Code::invalid, "file.name", "", "a file name must be at most 1024 bytes of UTF-8");
   const auto create = [&]() -> Result<std::unique_ptr<Upload>> {
     HF_TRY(vault::Subject owner, open_upload_owner(*impl_, caller, wanted));
     HF_TRY(const auto version, record_version(*impl_, owner, collection, wanted.place.key));

@@ -107,7 +107,7 @@ class CollectionTally {
       const std::string name = name_of(*each.field), people = counted(each.held, "person", "people");
       const std::string advice = "'holdfast agreement unfit " + next_.name + "' lists them once it is in force";
       add_if_any({ConsequenceKind::unfindable, name, each.unfindable, each.held,
-                  fmt::format("cannot find {} of {} by {}, since their value is no valid {}; {}",
+                  fmt::format("cannot find {} of {} by {}, since their value is not a valid {}; {}",
                               with_commas(each.unfindable), people, name, to_string(each.field->find_by->as), advice)});
       const std::uint64_t shared = each.count_shared();
       add_if_any({ConsequenceKind::shared, name, shared, each.held,
@@ -158,7 +158,7 @@ void report_conversions(const std::vector<HeldField>& converted, std::vector<Con
                                  each.field)});
     };
     add_if_any(ConsequenceKind::removed, "removes", each.removed);
-    add_if_any(ConsequenceKind::replaced, "puts what 'else' says in the place of", each.replaced);
+    add_if_any(ConsequenceKind::replaced, "substitutes the 'else' value for", each.replaced);
   }
 }
 

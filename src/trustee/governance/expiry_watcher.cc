@@ -55,7 +55,7 @@ void ExpiryWatcher::check_emergencies(const Lived& lived) {
     if (!said) continue;  // the next look says it
     tell("emergency.ended", false, each,
          fmt::format(
-             "is shut again, after {} releases. The emergency waits for its review (holdfast emergency review {})",
+             "is closed again, after {} releases. The emergency is awaiting review (holdfast emergency review {})",
              each.releases, each.flow()));
   }
 }

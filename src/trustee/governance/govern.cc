@@ -64,9 +64,8 @@ Task<Adoption> Governance::adopt(Caller caller, std::string text, bool confirmed
     HF_TRY(const agreement::PlanPtr proposed, agreement::compile(note.text, packs));
     // Whoever verifies holds the log against the key that its agreement names, for as long as its entry stands.
     if (proposed->log && *proposed->log != impl_->log().key()) {
-      return fail(
-          Code::invalid, "agreement.log.other", "log",
-          "the agreement names another key for the log than this server's, which is " + impl_->log().key().text());
+      return fail(Code::invalid, "agreement.log.other", "log",
+                  "the log key in the agreement differs from this server's, which is " + impl_->log().key().text());
     }
     Migrations& migrations = impl_->role.leader().migrations;
     const auto adopting = migrations.begin_adoption();
@@ -79,7 +78,7 @@ Task<Adoption> Governance::adopt(Caller caller, std::string text, bool confirmed
       }
     }
     if (now && now->plan->hash == proposed->hash) {
-      return fail(Code::conflict, "agreement.version.stale", proposed->agreement, "this agreement is in force already");
+      return fail(Code::conflict, "agreement.version.stale", proposed->agreement, "this agreement is already in force");
     }
     const auto judged = of_caller(agreement::check_quorum(in_force, *proposed, note));
     if (!judged) {

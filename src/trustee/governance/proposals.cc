@@ -211,7 +211,7 @@ Result<void> check_may_decline(const Proposal& proposal, agreement::PartyIndex w
                                bool is_adopted, const agreement::PackReader& packs) {
   HF_TRY(const agreement::PlanPtr plan, agreement::compile(proposal.note.text, packs));
   if (is_adopted && plan->hash == in_force.hash) {
-    return fail(Code::conflict, "agreement.version.stale", plan->agreement, "this agreement is in force already");
+    return fail(Code::conflict, "agreement.version.stale", plan->agreement, "this agreement is already in force");
   }
   HF_CHECK(agreement::check_next(in_force, *plan));
   HF_TRY(const Parties signed_by, agreement::signers(in_force, proposal.note));
@@ -279,8 +279,9 @@ Result<std::vector<NoteSignature>> good_signatures(const Note& from, const agree
     if (known) out.push_back(signature);
   }
   if (out.empty() && !from.signatures.empty()) {
-    return fail(Code::invalid, "proposal.signature", "",
-                "none of the signatures is by the key of a party; sign with the key that the agreement names for you");
+    return fail(
+        Code::invalid, "proposal.signature", "",
+        "none of the signatures was made with a party's key; sign with the key that the agreement names for you");
   }
   return out;
 }
@@ -329,7 +330,7 @@ Task<std::string> Governance::propose(Caller caller, std::string text) {
       return fail(Code::refused, "caller.party", "", "only a party that the first agreement names can propose it");
     }
     if (adopted && plan->hash == in_force.hash) {
-      return fail(Code::conflict, "agreement.version.stale", plan->agreement, "this agreement is in force already");
+      return fail(Code::conflict, "agreement.version.stale", plan->agreement, "this agreement is already in force");
     }
     HF_CHECK(agreement::check_next(in_force, *plan));
     HF_TRY(note.signatures, good_signatures(note, in_force, *plan));
@@ -339,7 +340,8 @@ Task<std::string> Governance::propose(Caller caller, std::string text) {
     HF_TRY(const std::vector<Proposal> there, read_proposals(impl_->store, ""));
     const auto same = std::ranges::find(there, made.id, &Proposal::id);
     if (same != there.end()) return json::serialize(describe(*same, in_force, packs));
-    // Before the first agreement, the trustee cannot withdraw a draft that does not name it, so no party may fill the list.
+    // Before the first agreement, the trustee cannot withdraw a draft that does not name it, so no party may fill the
+    // list.
     const auto own = static_cast<std::size_t>(std::ranges::count(there, caller.name, &Proposal::by));
     if (there.size() >= kProposalsMax || (!adopted && own >= kProposalsMax / 8)) {
       return fail(Code::exhausted, "proposal.many", "",
@@ -394,14 +396,14 @@ Task<std::string> Governance::sign_proposal(Caller caller, std::string id, std::
     const auto given = Note::parse(text);
     if (!given) {
       return fail(Code::invalid, "proposal.signature", "",
-                  "there is no signature under this text: fetch the proposal, have 'holdfast agreement sign' write the "
-                  "signed file, and send that as it is (curl: --data-binary)");
+                  "this text has no signature; fetch the proposal, sign it with 'holdfast agreement sign', and send "
+                  "the signed file unchanged (curl: --data-binary)");
     }
     const std::lock_guard lock(proposing_);
     HF_TRY(Proposal proposal, find_proposal(impl_->store, id));
     if (given->text != proposal.note.text) {
       return fail(Code::invalid, "agreement.document.other", "",
-                  "these signatures are of another text than the one proposed; sign what the proposal shows");
+                  "these signatures are for a different text; sign the text that the proposal shows");
     }
     HF_TRY(const agreement::PlanPtr plan, agreement::compile(given->text, packs));
     HF_TRY(const std::vector<NoteSignature> good, good_signatures(*given, *active->plan, *plan));
@@ -437,7 +439,8 @@ Task<std::string> Governance::decline_proposal(Caller caller, std::string id, st
       if (earlier->reason == decline.reason) return json::serialize(describe(proposal, *active->plan, packs));
       if (earlier->times >= kDeclinesMax) {
         return fail(Code::conflict, "proposal.decline.many", caller.name,
-                    fmt::format("you have given {} reasons for this proposal; the last one stays", kDeclinesMax));
+                    fmt::format("you have given {} reasons for this proposal, which is the limit; the last one is kept",
+                                kDeclinesMax));
       }
       decline.times = earlier->times + 1;
       proposal.declines.erase(earlier);
@@ -456,7 +459,7 @@ Task<void> Governance::withdraw_proposal(Caller caller, std::string id) {
     HF_TRY(const Proposal proposal, find_proposal(impl_->store, id));
     if (proposal.by != caller.name && active->plan->parties[who].role != agreement::Role::trustee) {
       return fail(Code::refused, "proposal.other", caller.name,
-                  "a proposal is withdrawn by the party that made it, or by the trustee");
+                  "only the party that made a proposal, or the trustee, can withdraw it");
     }
     return delete_revisions(impl_->store, proposal.id, "");
   });

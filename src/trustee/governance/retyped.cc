@@ -138,17 +138,17 @@ Result<void> check_fit(const agreement::Plan& next, std::span<const HeldField> f
       const auto counted = std::ranges::find(fields, name, &HeldField::field);
       if (counted == fields.end() || counted->unfit == 0) continue;
       names.push_back(name);
-      texts.push_back(fmt::format(
-          "{} is {} by this version, and {} of {} values held of it cannot be converted or can be read two ways", name,
-          agreement::to_string(field.type), counted->unfit, counted->held));
+      texts.push_back(
+          fmt::format("{} is {} in this version, and {} of {} stored values cannot be converted or are ambiguous", name,
+                      agreement::to_string(field.type), counted->unfit, counted->held));
     }
   }
   if (names.empty()) return {};
   return fail(
       Code::conflict, "agreement.type.held", fmt::format("{}", fmt::join(names, ", ")),
-      fmt::format("{}. Say in the field's 'convert' how texts are written or what becomes of each value, deposit them "
-                  "anew, or declare a new field and let this one be; 'holdfast agreement unfit COLLECTION' lists whose "
-                  "they are",
+      fmt::format("{}. Specify their format or their replacements in the field's 'convert', deposit them again, or "
+                  "declare a new field and leave this one unchanged; 'holdfast agreement unfit COLLECTION' lists the "
+                  "affected subjects",
                   fmt::join(texts, "; ")));
 }
 
@@ -162,7 +162,8 @@ Result<void> convert_held(storage::Store& store, vault::Vault& vault, const agre
   // An earlier marker stops being true with the first rewritten record, and a later version may return to its terms.
   if (!done.empty()) HF_CHECK(store.delete_blobs(done));
   HF_CHECK(visit_subjects(vault, stopping, [&](vault::Subject subject) -> Result<void> {
-    if (!in_force()) return fail(Code::conflict, "agreement.version.stale", plan.agreement, "another is in force now");
+    if (!in_force())
+      return fail(Code::conflict, "agreement.version.stale", plan.agreement, "another agreement is now in force");
     return convert_subject(vault, std::move(subject), collections);
   }));
   return store.put_blobs({&marker, 1});

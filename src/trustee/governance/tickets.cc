@@ -43,8 +43,8 @@ json::object describe(const Ticket& each, const ledger::Ledger& ledger, UnixMill
 Result<evidence::TicketAsked> read_asked(const agreement::Plan& plan, std::string_view text) {
   const auto malformed = [] {
     return fail(Code::invalid, "request.json", "",
-                "expected {\"flow\": \"…\", \"purpose\": \"…\", \"for\": \"2h\", \"subjects\": 5}; the last two may be "
-                "left out");
+                "expected {\"flow\": \"…\", \"purpose\": \"…\", \"for\": \"2h\", \"subjects\": 5}; the last two are "
+                "optional");
   };
   boost::system::error_code wrong;
   const json::value parsed = json::parse(text, wrong);
@@ -64,7 +64,8 @@ Result<evidence::TicketAsked> read_asked(const agreement::Plan& plan, std::strin
       if (!lasts) return expected(R"(expected whole hours or whole minutes, such as "2h", or "90m" for 1h30m)");
       out.minutes = static_cast<std::uint64_t>(lasts->count());
     } else if (name == "subjects") {
-      if (!value.is_int64() || value.get_int64() < 1) return expected("expected a whole number from 1, without quotes");
+      if (!value.is_int64() || value.get_int64() < 1)
+        return expected("expected a whole number of at least 1, without quotes");
       out.subjects = static_cast<std::uint64_t>(value.get_int64());
     } else {
       return malformed();

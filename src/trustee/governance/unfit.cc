@@ -111,8 +111,8 @@ Result<Disclosure> list_unfit(Trustee::Impl& self, const Caller& caller, const S
   HF_TRY(const auto refused, self.store.get_blob(kRefusedBlob));
   const auto none = [] {
     return fail(Code::not_found, "agreement.unfit.none", "",
-                "no value is in the way: no adoption was refused because of one, and none breaks this collection's "
-                "'find-by'");
+                "there are no unfit values: none caused an adoption to be refused, and none violates this "
+                "collection's 'find-by'");
   };
   agreement::PlanPtr next = active->plan;
   UnfitTest test;

@@ -17,7 +17,7 @@ constexpr std::size_t kLockersListed = 256;          // of one listing, and at m
 constexpr std::size_t kFrameBytesWanted = 4u << 20;  // then the frame is handed over
 constexpr std::chrono::milliseconds kIdle{60'000}, kRetry{5'000};
 
-tl::unexpected<Error> stopped() { return fail(Code::conflict, "sealed.run.stopped", "", "the job is to stop"); }
+tl::unexpected<Error> stopped() { return fail(Code::conflict, "sealed.run.stopped", "", "the job was asked to stop"); }
 
 }  // namespace
 
@@ -52,7 +52,7 @@ class JobRun {
     enter(Phase::gathering);
     HF_CHECK(gather(flow, *active_->run_inputs[index], worker));
     if (progress_.records == 0) {
-      return fail(Code::not_found, "job.empty", flow.name, "nothing is held in what this flow reads");
+      return fail(Code::not_found, "job.empty", flow.name, "the collections that this flow reads have no records");
     }
 
     enter(Phase::running);
@@ -83,7 +83,8 @@ class JobRun {
   /// Does what it began with still hold? Else it could not be recorded, and need not be done.
   Result<void> still_right() {
     if (!self_.runs) {
-      return fail(Code::unsupported, "flow.kind.unavailable", job_.started.flow, "this server runs no sealed modules");
+      return fail(Code::unsupported, "flow.kind.unavailable", job_.started.flow,
+                  "this server cannot run sealed modules");
     }
     active_ = self_.state->active();
     if (!active_ || active_->plan->version != job_.agreement) {

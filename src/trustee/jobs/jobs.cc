@@ -20,7 +20,7 @@ Result<agreement::FlowIndex> find_job_flow(const agreement::Plan& plan, const st
     if (flow.makes) known.push_back(flow.name);
   }
   const std::string where = plan.agreement + " version " + std::to_string(plan.version);
-  if (found) return fail(Code::refused, "job.undeclared", name, where + " says of this flow that it makes no product");
+  if (found) return fail(Code::refused, "job.undeclared", name, where + " declares this flow, but it makes no product");
   return fail(Code::refused, "flow.unknown", name, where + " declares no such flow" + did_you_mean(name, known));
 }
 
@@ -77,8 +77,8 @@ json::object job_json(const Job& job, std::uint64_t number, const std::optional<
 
 tl::unexpected<Error> unknown_job(std::uint64_t id) {
   return fail(Code::not_found, "job.unknown", std::to_string(id),
-              "there is no such job among those that run and the last " + std::to_string(ledger::Ledger::kJobsKept) +
-                  "; the evidence has all: holdfast log entry " + std::to_string(id));
+              "there is no such job among the running jobs and the last " + std::to_string(ledger::Ledger::kJobsKept) +
+                  "; the evidence log records every job: holdfast log entry " + std::to_string(id));
 }
 
 /// The index of the entry that started the job of this number.
@@ -116,7 +116,7 @@ Task<std::uint64_t> Modules::start_job(Caller caller, std::string flow_name) {
       const agreement::Flow& flow = active->plan->flows[index];
       if (!impl_->runs) {
         return fail(Code::unsupported, "flow.kind.unavailable", flow.name,
-                    "this server runs no sealed modules: the worker program is not installed beside it");
+                    "this server cannot run sealed modules: the worker program is not installed beside it");
       }
       HF_TRY(auto run, impl_->state->ledger([&](const ledger::Ledger& ledger) { return run_of(ledger, flow); }));
       run.started = impl_->clock.now();

@@ -18,7 +18,7 @@ Result<Runs::Parts> Trustee::Impl::module_parts(const Loadable& what) const {
   });
   if (!in_force) {
     return fail(Code::not_found, "product.missing", std::to_string(*what.product),
-                "the product of this job is not in force any more");
+                "this job's product is no longer in force");
   }
   HF_TRY(out.context, products->get(in_force->job, in_force->digest));
   return out;
@@ -36,8 +36,8 @@ Result<Loadable> loadable_of(const ledger::Ledger& ledger, const agreement::Flow
   if (!product) {
     const agreement::Flow& maker = ledger.plan()->flows[*flow.maker];
     return fail(Code::refused, "product.none", *flow.with,
-                "this flow runs with what the flow '" + maker.name +
-                    "' makes, and nothing is made yet; the trustee starts that: holdfast job start " + maker.name);
+                "this flow needs the product of the flow '" + maker.name +
+                    "', which has not been made yet; the trustee can start the job: holdfast job start " + maker.name);
   }
   out.product = product->job;
   return out;

@@ -86,7 +86,8 @@ Result<Hash> parse_module_hash(std::string_view hex) {
   const auto raw = from_hex(hex);
   const auto hash = raw ? Hash::from(*raw) : std::nullopt;
   if (hash && to_hex(hash->view()) == hex) return *hash;
-  return fail(Code::not_found, "module.unknown", "", "a module is named by its SHA-256, 64 lower-case hex digits");
+  return fail(Code::not_found, "module.unknown", "",
+              "a module is identified by its SHA-256, as 64 lower-case hex digits");
 }
 
 tl::unexpected<Error> unknown_module() {
@@ -152,7 +153,7 @@ Result<std::uint64_t> submit(Trustee::Impl& self, std::mutex& admitting, std::mu
   HF_TRY(const auto signed_by, signers(plan, said.envelope));
   if (std::find(signed_by.begin(), signed_by.end(), who) == signed_by.end()) {
     return fail(Code::refused, "module.unsigned", caller.name,
-                "the statement does not bear the signature of the party that submits it; next: holdfast module sign");
+                "the statement is not signed by the party that submits it; next: holdfast module sign");
   }
   const Hash hash = sha256(file);
   if (said.statement.workload || hash != said.statement.module) {
@@ -160,7 +161,7 @@ Result<std::uint64_t> submit(Trustee::Impl& self, std::mutex& admitting, std::mu
   }
   if (!self.options.sealed) {
     return fail(Code::unsupported, "flow.kind.unavailable", "",
-                "this server runs no sealed modules: the worker program is not installed beside it");
+                "this server cannot run sealed modules: the worker program is not installed beside it");
   }
   const bool declared =
       std::ranges::any_of(plan.flows, [&](const agreement::Flow& flow) { return flow.runs(said.statement.name); });
@@ -175,7 +176,7 @@ Result<std::uint64_t> submit(Trustee::Impl& self, std::mutex& admitting, std::mu
   }
   const auto before = find_known(self, hash);
   if (before && before->module.said == sha256(said.envelope.payload)) {
-    return fail(Code::conflict, "module.known", said.statement.name, "this module is submitted already");
+    return fail(Code::conflict, "module.known", said.statement.name, "this module is already submitted");
   }
   HF_TRY(const Admission admission,
          admit_module(file, plan, said.statement.name, self.options.sealed->pool, self.options.sealed->run_max));
@@ -229,7 +230,8 @@ Result<std::uint64_t> release(Trustee::Impl& self, std::mutex& module_documents,
   if (!find_known(self, hash)) return unknown_module();
   HF_TRY(const Said said, read_envelope(envelope, *active->plan));
   if (said.statement.module != hash) {
-    return fail(Code::invalid, "module.hash.other", "", "the statement is about another module than the path names");
+    return fail(Code::invalid, "module.hash.other", "",
+                "the statement is about a different module from the one in the path");
   }
   HF_TRY(const auto signed_by, signers(*active->plan, said.envelope));
   evidence::ModuleReleased event{said.statement.name, said.statement.version, hash, said.hash, {}};
@@ -365,7 +367,7 @@ Result<std::string> Modules::module_statement(std::string_view hash_hex) const {
     HF_TRY(auto bytes, impl_->store.get_blob(ledger::document_path(ledger::DocumentKind::statement, *hash)));
     if (bytes) return std::move(*bytes);
   }
-  return fail(Code::not_found, "module.statement.unknown", "", "the log has no statement of this hash");
+  return fail(Code::not_found, "module.statement.unknown", "", "the log has no statement with this hash");
 }
 
 }  // namespace holdfast::trustee

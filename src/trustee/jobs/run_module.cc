@@ -35,7 +35,7 @@ Result<Bytes> output_of(const agreement::Flow& flow, Result<sealed::Answer>& ans
     return contained("sealed.run.lied", flow, "violated the worker protocol");
   }
   if (answer->good()) return std::move(answer->output);
-  const std::string how = "ended badly: " + answer->text();
+  const std::string how = "failed: " + answer->text();
   switch (answer->ending) {
     case sealed::Ending::trapped:
       return contained("sealed.run.trapped", flow, how);
@@ -69,7 +69,7 @@ Result<std::string> form_output(const Trustee::Impl& self, const RunInput& input
 
   // 5. form
   const auto frame = sealed::read_frame(output);
-  if (!frame || frame->subjects != 1) return contained("sealed.run.frame", flow, "put out what is no answer");
+  if (!frame || frame->subjects != 1) return contained("sealed.run.frame", flow, "produced malformed output");
   std::string json;
   sealed::append_json(json, *frame);
   if (json.size() > most) {
@@ -80,7 +80,8 @@ Result<std::string> form_output(const Trustee::Impl& self, const RunInput& input
   // 6. inspect
   if (withheld.occurs_in(output)) {
     HF_TRY(const bool tells, tells_withheld(self, input, asked, output));
-    if (tells) return contained("sealed.run.withheld", flow, "put out a text of the subject that it was not given");
+    if (tells)
+      return contained("sealed.run.withheld", flow, "produced output containing a withheld value of the subject");
   }
   json.resize(disclosure::padded_size(json.size(), most), ' ');  // JSON may end in spaces
   return json;
@@ -101,7 +102,7 @@ sealed::Request request_of(const Trustee::Impl& self, const agreement::Flow& flo
 Result<Loadable> in_force(const Trustee::Impl& self, const agreement::Flow& flow) {
   if (!self.runs) {
     return fail(Code::unsupported, "flow.kind.unavailable", flow.name,
-                "this server runs no sealed modules: the worker program is not installed beside it");
+                "this server cannot run sealed modules: the worker program is not installed beside it");
   }
   return self.state->ledger([&](const ledger::Ledger& ledger) { return loadable_of(ledger, flow); });
 }
@@ -125,7 +126,8 @@ struct Reading {
 Result<Reading> read_for(const Trustee::Impl& self, const Asked& asked, const Loadable& what) {
   HF_TRY(auto read, asked.active->run_inputs[asked.index]->read(*self.vault, self.clock, asked.subject));
   if (read.records == 0) {
-    return fail(Code::not_found, "vault.record.unknown", "", "nothing is held on this subject in what the flow reads");
+    return fail(Code::not_found, "vault.record.unknown", "",
+                "this subject has no records in the collections that the flow reads");
   }
   return Reading{std::move(read), {what.module, what.product, new_run_seed(), asked.now}};
 }
@@ -133,7 +135,7 @@ Result<Reading> read_for(const Trustee::Impl& self, const Asked& asked, const Lo
 /// Of a contained run, for the module's log: without any value, which what was put out may hold.
 std::string how_it_ended(const Result<sealed::Answer>& answer) {
   if (!answer) return {};
-  return " (" + answer->text() + (answer->good() ? "; what it put out did not leave)" : ")");
+  return " (" + answer->text() + (answer->good() ? "; its output was not released)" : ")");
 }
 
 Result<Prepared> prepare(const Trustee::Impl& self, const Caller& caller, const Asked& asked, const Reading& reading,

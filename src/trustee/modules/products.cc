@@ -36,7 +36,7 @@ std::optional<std::uint64_t> job_of(std::string_view name) {
 
 tl::unexpected<Error> damaged(const std::string& name) {
   return fail(Code::corrupt, "product.damaged", name,
-              "a job's product is not as it was put; run the job again, or restore it from a backup");
+              "a job's product is damaged; run the job again, or restore it from a backup");
 }
 
 /// Deletes the blobs of those products for which `wanted` answers false.

@@ -82,7 +82,7 @@ void Runs::keep(const std::function<std::vector<Loadable>()>& in_force) {
 void Runs::note(const std::string& module, const Hash& file, UnixMillis at, const std::string& ending,
                 const sealed::Answer& answer) {
   std::string lines = to_rfc3339(at) + " " + to_hex(file.view()).substr(0, kHashDigits) + " " + ending;
-  lines += answer.log_cut ? ", and what it wrote is cut\n" : "\n";
+  lines += answer.log_cut ? ", and its log was truncated\n" : "\n";
   lines += marked_lines(answer.log);
   note(module, lines);
 }

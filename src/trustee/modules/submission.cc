@@ -43,12 +43,12 @@ Result<ModuleSubmission> parse_submission(std::string_view body) {
   json::error_code error;
   const json::value value = json::parse({body.data(), body.size()}, error, {}, options);
   const json::object* object = error ? nullptr : value.if_object();
-  if (!object || object->size() != 2) return wrong("not a JSON object of these two members");
+  if (!object || object->size() != 2) return wrong("the body is not a JSON object with exactly these two members");
   const json::value* envelope = object->if_contains("envelope");
   const json::value* module = object->if_contains("module");
   if (!envelope || !envelope->is_object())
-    return wrong("the envelope is the object that 'holdfast module sign' writes");
-  if (!module || !module->is_string()) return wrong("the module is a string");
+    return wrong("the envelope must be the object that 'holdfast module sign' writes");
+  if (!module || !module->is_string()) return wrong("the module must be a string");
   auto file = from_base64({module->get_string().data(), module->get_string().size()});
   if (!file) return wrong("the module is not in base64 (RFC 4648, padded)");
   if (json_members(body) != 2 + json_members(json::serialize(*envelope))) return wrong("a member is given twice");

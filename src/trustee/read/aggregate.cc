@@ -32,8 +32,8 @@ Result<AskedForAll> ask(const Trustee::Impl& self, const Caller& caller, const s
   const agreement::Flow& flow = plan.flows[index];
   if (!flow.aggregate) {
     return fail(Code::refused, "flow.kind", flow_name,
-                "this flow gives single subjects, and no sums over all: ask for one (GET /v1/flows/" + flow_name +
-                    "/subjects/…, or holdfast get " + flow_name + " SUBJECT)");
+                "this flow releases the data of single subjects, not aggregates; request a subject (GET /v1/flows/" +
+                    flow_name + "/subjects/…, or holdfast get " + flow_name + " SUBJECT)");
   }
 
   HF_CHECK(self.clock.known());
@@ -91,7 +91,7 @@ Result<Table> table_of(Trustee::Impl& self, const AskedForAll& asked) {
   if (made.json.size() > AggregateTables::kTableBytesMax) {
     return fail(Code::exhausted, "aggregate.large", flow,
                 "this release would be larger than the " + std::to_string(AggregateTables::kTableBytesMax) +
-                    " bytes that one may have; group by fewer fields");
+                    " bytes allowed for one release; group by fewer fields");
   }
   Salted proof = salted(made.json);
   Table table{std::move(proof.salt), proof.digest, std::move(made.json), made.groups};
@@ -138,7 +138,7 @@ Task<Disclosure> Reads::aggregate(Caller caller, std::string flow) {
       if (asked && !asked->released) {
         if (!turn.try_lock()) {
           return fail(Code::unavailable, "aggregate.busy", flow,
-                      "sums over all records are being made, one flow at a time; ask again in a moment", 2);
+                      "another aggregate is being computed, and only one runs at a time; try again shortly", 2);
         }
         asked = ask(*impl_, caller, flow);  // who had the turn before may have released them
       }

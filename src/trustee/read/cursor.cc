@@ -15,7 +15,7 @@ Result<Bytes> unseal_cursor(const Key256& key, std::string_view of, std::string_
   const auto sealed = from_base64url(cursor);
   if (sealed && vault::unseal(key, of, *sealed, place)) return place;
   return fail(Code::invalid, "page.cursor", "cursor",
-              "this is not what a page of the same gave as 'next'; begin without a cursor");
+              "this cursor is not the 'next' value of a page of this listing; start again without a cursor");
 }
 
 }  // namespace holdfast::trustee

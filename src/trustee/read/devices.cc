@@ -43,9 +43,9 @@ Result<std::optional<std::vector<Pseudonym>>> Devices::take() {
   found_.erase(std::unique(found_.begin(), found_.end()), found_.end());
   if (found_.size() > kMax) {
     return fail(Code::refused, "release.devices.many", flow_.name,
-                "a rule of the agreement counts the devices that this release tells of, and they are more than the " +
+                "a rule of the agreement counts the devices in this release, and there are more than the " +
                     std::to_string(kMax) +
-                    " that an entry of evidence can name; keep fewer records, or agree on a form that is not counted");
+                    " that a log entry can list; keep fewer records, or agree on a form that is not counted");
   }
   out = std::move(found_);
   return out;

@@ -33,7 +33,7 @@ Result<agreement::FlowIndex> find_flow(const agreement::Plan& plan, agreement::P
   return fail(Code::refused, "flow.unknown", name,
               where + " declares no such flow to " + who + " (declared: " + (list.empty() ? "none" : list) + ")" +
                   (hint.empty() ? "." : hint) +
-                  " What is missing is a flow with recipient, use and forms in an agreement that the parties sign");
+                  " To add a flow, declare its recipient, use and forms in an agreement that the parties sign");
 }
 
 bool is_overtaken(const Error& error) {
@@ -126,8 +126,8 @@ Result<Asked> ask(const Trustee::Impl& self, const Caller& caller, const std::st
   if (plan.flows[index].makes) {
     return fail(
         Code::refused, "flow.job", flow_name,
-        "this flow makes a product of all subjects, which stays in custody; it gives nobody anything. The trustee "
-        "starts it: holdfast job start " +
+        "this flow makes a product from all subjects' data, which stays in custody; it releases nothing. The trustee "
+        "can start it: holdfast job start " +
             flow_name);
   }
   switch (plan.flows[index].kind) {
@@ -137,8 +137,8 @@ Result<Asked> ask(const Trustee::Impl& self, const Caller& caller, const std::st
     case agreement::Flow::Kind::aggregate:
       return fail(
           Code::refused, "flow.kind", flow_name,
-          "this flow releases sums over all subjects, and nothing of a single one: ask for it without a subject "
-          "(GET /v1/flows/" +
+          "this flow releases only aggregates, not the data of a single subject; request it without a subject (GET "
+          "/v1/flows/" +
               flow_name + "/aggregate, or holdfast get " + flow_name + ")");
   }
 
@@ -193,7 +193,8 @@ Result<Prepared> form_release(const Trustee::Impl& self, const Caller& caller, c
   out.payload.push_back('}');
   if (records == 0) {
     HF_CHECK(self.require_known(asked.subject.locker(), asked.subject.pseudonym()));
-    return fail(Code::not_found, "vault.record.unknown", "", "nothing is held on this subject in what the flow gives");
+    return fail(Code::not_found, "vault.record.unknown", "",
+                "this subject has no records in the collections that the flow releases");
   }
   if (flow.gives.size() != 1) out.version.reset();
   if (out.version) out.view = view_of(plan, flow, flow.gives.front());
@@ -206,7 +207,7 @@ namespace {
 
 Task<evidence::Appended> record_with_references(Trustee::Impl& self, Prepared& prepared) {
   if (!self.role.is_leader()) {  // The session then forwards the request.
-    co_return fail(Code::refused, "cluster.entry", "", "the leader answers a request that names several people");
+    co_return fail(Code::refused, "cluster.entry", "", "the leader handles requests that name several people");
   }
   std::vector<Prepared*> one(1, &prepared);
   auto answers = co_await record_releases(self, std::move(one));

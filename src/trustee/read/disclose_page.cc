@@ -21,8 +21,8 @@ Result<std::size_t> find_given(const agreement::Plan& plan, const agreement::Flo
                                const std::string& collection) {
   if (flow.kind != agreement::Flow::Kind::gives) {
     return fail(Code::refused, "flow.kind", flow.name,
-                "a sealed module makes what this flow releases, so it has no records to choose from; ask for all of it "
-                "(GET /v1/flows/" +
+                "this flow releases a sealed module's output, so it has no records to select; request the whole "
+                "output (GET /v1/flows/" +
                     flow.name + "/subjects/…)");
   }
   const auto found = std::ranges::find_if(flow.gives, [&](const agreement::GivenCollection& given) {
@@ -32,7 +32,7 @@ Result<std::size_t> find_given(const agreement::Plan& plan, const agreement::Flo
     std::string names;
     for (const auto& given : flow.gives) names += (names.empty() ? "" : ", ") + plan.collections[given.collection].name;
     return fail(Code::refused, "flow.collection", flow.name,
-                "this flow gives nothing of a collection of that name (it gives: " + names + ")");
+                "this flow releases no collection with that name (it gives: " + names + ")");
   }
   if (!plan.collections[found->collection].append_only()) {
     return fail(Code::invalid, "collection.single", collection,
@@ -125,7 +125,7 @@ Result<Disclosure> form_by_key(const Trustee::Impl& self, const Asked& asked, co
   if (!stored && !vault::is_without_record(stored.error())) return tl::unexpected<Error>(stored.error());
   if (!stored || !page.allows({key, stored->deposited, stored->record, stored->referenced})) {
     HF_CHECK(self.require_known(asked.subject.locker(), asked.subject.pseudonym()));
-    return fail(Code::not_found, "vault.record.unknown", "", "no record is held on this subject under this key");
+    return fail(Code::not_found, "vault.record.unknown", "", "this subject has no record with this key");
   }
   Disclosure out;
   HF_CHECK(page.append(out.payload, {key, stored->deposited, stored->record, stored->referenced}));

@@ -62,7 +62,7 @@ Result<std::vector<Wanted>> read_wanted(const Plan& plan, const agreement::Flow&
   const json::object* const members = parsed.if_object();
   if (wrong || !members || members->empty() || json_members(text) != members->size()) {
     return fail(Code::invalid, "find.values", "",
-                "expected a JSON object of fields and the values to find somebody by, each once, such as {\"" +
+                "expected a JSON object of lookup fields and their values, with each field once, such as {\"" +
                     agreement::name_of(plan, flow.finds.front()) + "\": \"…\"}");
   }
   std::vector<Wanted> out;

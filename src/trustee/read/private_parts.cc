@@ -24,8 +24,8 @@ bool is_own_entry(const Trustee::Impl& self, const Caller& caller, std::uint64_t
 
 tl::unexpected<Error> refuse_audit(Trustee::Impl& self, const Caller& caller) {
   Error error{Code::refused, "caller.auditor", caller.kind == Caller::Kind::party ? caller.name : "",
-              "only the agreement's 'auditors' read the private parts of others' entries; without them, anybody can "
-              "check the public parts"};
+              "only the agreement's 'auditors' can read the private parts of other parties' entries; anybody can "
+              "check the public parts without them"};
   self.refuse(caller, "audit", {}, error);
   return tl::unexpected<Error>(std::move(error));
 }

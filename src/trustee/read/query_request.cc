@@ -58,8 +58,8 @@ Result<void> read_where(const agreement::Collection& collection, const agreement
     std::string terms;
     for (const agreement::Index::Term& term : index.by)
       terms += fmt::format("{}\"{}\": …", terms.empty() ? "" : ", ", term.name);
-    return malformed_query(
-        "where", fmt::format("this index needs exactly {{{}}}; an array stands for any of its values", terms));
+    return malformed_query("where",
+                           fmt::format("this index needs exactly {{{}}}; an array matches any of its values", terms));
   }
   out.values.resize(1);
   for (const agreement::Index::Term& term : index.by) {

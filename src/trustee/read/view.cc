@@ -30,8 +30,8 @@ Result<void> check_seen(const agreement::Plan& plan, agreement::CollectionIndex 
   if (view.agreement != plan.version || !flow) {
     return fail(Code::conflict, "record.unseen", "If-Match",
                 "the record was read under version " + std::to_string(view.agreement) +
-                    " of the agreement, and another is in force, so what was seen of it is not known any more; read it "
-                    "again, or send the fields to change alone, with PATCH");
+                    " of the agreement, which is no longer in force, so the server cannot tell which fields were "
+                    "shown; read it again, or send only the changed fields with PATCH");
   }
   const auto shown = [&](agreement::FieldIndex field) {
     return std::ranges::any_of(plan.flows[*flow].gives, [&](const agreement::GivenCollection& given) {
@@ -52,8 +52,8 @@ Result<void> check_seen(const agreement::Plan& plan, agreement::CollectionIndex 
   if (!any) return {};
   return fail(Code::conflict, "record.unseen", unseen,
               "the record was read by the flow '" + view.flow +
-                  "', which does not show these fields as they are held (" + unseen +
-                  "), and a PUT would lose what they hold; send the fields to change alone, with PATCH");
+                  "', which does not show the stored values of these fields (" + unseen +
+                  "), so a PUT would lose them; send only the changed fields with PATCH");
 }
 
 }  // namespace holdfast::trustee

@@ -9,8 +9,8 @@ namespace {
 
 tl::unexpected<Error> no_witnesses(const WitnessPolicy& policy) {
   return fail(Code::unavailable, "witness.away", "",
-              "nothing leaves here before witnesses have seen its entry, and holdfast.yaml names none; the agreement "
-              "wants " +
+              "witnesses must cosign the log entry before this data is released, but holdfast.yaml names none; the "
+              "agreement requires " +
                   policy.text(),
               5);
 }

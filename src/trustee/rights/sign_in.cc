@@ -80,8 +80,8 @@ Task<std::uint64_t> ConsoleSessions::open_session(Caller who, SignIn sign_in, Un
     HF_CHECK(impl_->active());
     if (!still_stands(who, sign_in)) {
       return fail(Code::refused, "session.stale", who.kind == Caller::Kind::party ? who.name : "",
-                  "a newer agreement or an order has stopped this party, its key or certificate, or who let you in; "
-                  "sign in again");
+                  "a newer agreement or an order has stopped this party, its key or certificate, or the party that "
+                  "granted you access; sign in again");
     }
     evidence::SessionOpened opened{std::string(to_string(sign_in.how)), std::nullopt, until};
     std::string party = who.name;

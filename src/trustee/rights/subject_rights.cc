@@ -49,7 +49,7 @@ Result<std::vector<std::string>> uses_to_withdraw(const Chosen& chosen, const st
   if (nearest_above != nullptr && nearest_above->second == ledger::Choice::consented) {
     return fail(Code::conflict, "choice.inherited", nearest_above->first,
                 "nothing was withdrawn: the subject's consent to '" + nearest_above->first +
-                    "' covers this use. Withdraw that consent, or object to this use to stop it alone");
+                    "' covers this use. Withdraw that consent, or object to this use to stop only this one");
   }
   out.push_back(use);
   return out;

@@ -87,10 +87,9 @@ std::vector<ClockNotice> Trustee::Impl::clock_notices() const {
   if (ahead > kAheadTold) {
     out.push_back(
         {"clock.behind-log",
-         fmt::format("the newest entry of the evidence is of {}, {} ahead: the clock was ahead when it was "
-                     "made. Entries keep that time until it has come, and limits count what is released until "
-                     "then in its window. To give them room before, adopt an agreement in which they have "
-                     "other names",
+         fmt::format("the newest log entry is dated {}, {} ahead: the clock was ahead when it was written. New "
+                     "entries keep that time until the clock reaches it, and limits count all releases until then in "
+                     "the same window. To free up the limits sooner, adopt an agreement that renames them",
                      to_rfc3339(time.now + ahead), rough_span(ahead)),
          false});
   }
@@ -111,7 +110,8 @@ Task<std::uint64_t> Upkeep::confirm_clock(Caller caller, UnixMillis said) {
     const UnixMillis shown = impl_->clock.look().shown;
     if (std::abs(said - shown) > kSaidApart) {
       return fail(Code::conflict, "clock.other", "time",
-                  "the server's clock shows " + to_rfc3339(shown) + " now, and another time was confirmed; ask again");
+                  "the server's clock shows " + to_rfc3339(shown) +
+                      " now, which differs from the time that was confirmed; try again");
     }
     const std::string software = impl_->options.software + ", clock confirmed: " + to_rfc3339(shown);
     HF_TRY(const auto appended, impl_->append_now(caller.name, evidence::ServerStarted{impl_->options.binary, software,

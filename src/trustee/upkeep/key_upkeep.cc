@@ -96,7 +96,7 @@ void KeyUpkeep::run() {
     }
     if (!finished) {
       report("erasure.unfinished",
-             "erasures are not finished and will be retried; their data is not released meanwhile: " +
+             "some erasures are unfinished and will be retried; their data is not released meanwhile: " +
                  finished.error().text(),
              true);
       retry_erasures();

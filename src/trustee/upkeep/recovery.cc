@@ -135,8 +135,8 @@ Result<void> require_notices_listed(const Trustee::Impl& self, std::string_view 
   HF_TRY(const auto is_listed, self.store.get_blob(mark));
   if (is_listed) return {};
   return fail(Code::conflict, "notice.stale", "",
-              "the server was restored from a backup, so a number from before may now name another notice; list the "
-              "notices again, then acknowledge them");
+              "the server was restored from a backup, so an earlier number may now identify a different notice; list "
+              "the notices again, then acknowledge them");
 }
 
 Result<void> note_notices_listed(Trustee::Impl& self, std::string_view party) {

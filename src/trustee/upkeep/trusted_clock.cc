@@ -20,8 +20,8 @@ constexpr UnixMillis kBehindMs = milliseconds(std::chrono::hours(24)).count();
 constexpr UnixMillis kCatchUp = 31;
 
 constexpr const char* kMend =
-    " Set the clock right, with chrony or systemd-timesyncd; or, if it is right, the trustee says so: holdfast clock "
-    "confirm --as TRUSTEE";
+    " Correct the clock with chrony or systemd-timesyncd. If it is already correct, the trustee can confirm it: "
+    "holdfast clock confirm --as TRUSTEE";
 
 }  // namespace
 
@@ -107,16 +107,16 @@ Result<void> TrustedClock::judge(const View& view) {
     case Doubt::stepped:
       return fail(
           Code::unavailable, "clock.stepped", "",
-          fmt::format("the clock was set to {} while the server ran, which counts on from before: it is {}. What "
-                      "has ended its keep by either of the two does not leave, and what has not by either is not "
-                      "removed.{}",
+          fmt::format("the clock was set to {} while the server was running; by the server's own count it is {}. Data "
+                      "that has expired by either time is not released, and data is removed only if it has expired by "
+                      "both.{}",
                       shown, to_rfc3339(view.now), kMend),
           10);
     case Doubt::unknown:
       return fail(Code::unavailable, "clock.unknown", "",
-                  fmt::format("the clock shows {}, and the server is last known to have run at {}: one of the two is "
-                              "wrong, or nobody ran it between. Until that is known nothing is released, deposited or "
-                              "removed.{}",
+                  fmt::format("the clock shows {}, and the server is last known to have run at {}: either one of "
+                              "these times is wrong, or the server was down in between. Until this is resolved, "
+                              "nothing is released, deposited or removed.{}",
                               shown, to_rfc3339(view.now), kMend),
                   10);
   }

@@ -39,16 +39,17 @@ Result<void> check_whole(const storage::Store& store) {
     // Nothing is deposited before an agreement is adopted, which is the log's first entry.
     if (!held.subject_keys && !held.records && !held.keys_history && !held.records_history) return {};
     return fail(Code::corrupt, "evidence.log.missing", "",
-                "there are records or keys, but the evidence log that belongs to them is gone; records without their "
-                "evidence are served by nobody: restore a backup with its log, or all of data/ as it was");
+                "records or keys exist, but their evidence log is missing, and records are not served without it; "
+                "restore a backup with its log, or all of data/ as it was");
   }
   if (!held.own_key) {
     return fail(Code::corrupt, "vault.keys.missing", "",
                 "the evidence log exists, but the vault's own key is missing; restore the keys part of the backup too");
   }
   if (held.keys_history && !held.records_history && !held.records) {
-    return fail(Code::corrupt, "vault.records.missing", "",
-                "there are evidence and keys, but the records are gone; restore the records part of the backup too");
+    return fail(
+        Code::corrupt, "vault.records.missing", "",
+        "the evidence log and keys exist, but the records are missing; restore the records part of the backup too");
   }
   return {};
 }
@@ -64,8 +65,8 @@ Result<std::uint64_t> examine_whole(const storage::Store& store, const VerifierK
 Result<void> check_log_key(const agreement::Plan& plan, const VerifierKey& key) {
   if (!plan.log || *plan.log == key) return {};
   return fail(Code::corrupt, "agreement.log.other", key.text(),
-              "this is not the log's key that the agreement in force names, " + plan.log->text() +
-                  "; put that one back. Nothing was signed with this one");
+              "this is not the log key that the agreement in force names, " + plan.log->text() +
+                  "; restore that key. Nothing was signed with this one");
 }
 
 Result<void> bind_history(const storage::Store& store, vault::Vault& vault, const evidence::Log& log) {
@@ -76,8 +77,7 @@ Result<void> bind_history(const storage::Store& store, vault::Vault& vault, cons
   for (const auto& said : {held.keys_history, held.records_history}) {
     if (!said || *said == history) continue;
     return fail(Code::corrupt, "evidence.log.other", "",
-                "this evidence log is not the one that the records or keys here belong to; restore all three from one "
-                "backup");
+                "the records or keys here belong to a different evidence log; restore all three from one backup");
   }
   return vault.bind_history(history);
 }

@@ -84,7 +84,8 @@ Result<json::array> parse_container_states(const std::string& text) {
     const auto [end, error] = std::from_chars(count.data(), count.data() + count.size(), restarts);
     if (out.size() == sealed::kContainersMax || !sealed::is_release_name(name) || error != std::errc() ||
         end != count.data() + count.size() || (state != "running" && state != "restarting" && state != "finished")) {
-      return fail(Code::invalid, "request.query", "containers", "expected at most 16 of NAME:STATE:RESTARTS");
+      return fail(Code::invalid, "request.query", "containers",
+                  "expected at most 16 items of the form NAME:STATE:RESTARTS");
     }
     out.push_back(json::object{{"name", name}, {"state", state}, {"restarts", restarts}});
   }
@@ -206,8 +207,9 @@ Task<std::string> Workloads::reserve(Caller caller, InstanceId id, bool connects
   const agreement::Destination* destination = workload->find_destination(wanted.destination);
   // Under another version the same name may stand for another host.
   if (wanted.agreement != plan.version || !destination) {
-    co_return fail(Code::conflict, "agreement.version.stale", "",
-                   "the agreement in force is another version, or has no such destination; fetch the policy again");
+    co_return fail(
+        Code::conflict, "agreement.version.stale", "",
+        "the agreement in force has a different version, or has no such destination; fetch the policy again");
   }
   for (int tries = 1;; ++tries) {
     const UnixMillis now = impl_->clock.now();

@@ -83,7 +83,7 @@ Result<Deposit> decode_answer(ByteView raw) {
     out.further.emplace_back(next, reader.varint());
   }
   if (reader.done()) return out;
-  return fail(Code::corrupt, "deposit.answer", "", "the answer kept for this idempotency key is damaged");
+  return fail(Code::corrupt, "deposit.answer", "", "the response stored for this idempotency key is damaged");
 }
 
 Task<void> commit(Trustee::Impl& self, vault::Draft draft) {

@@ -136,7 +136,7 @@ class ImportStream final : public Import {
       if (known_ && known_->request == request) return decode_summary(known_->answer);
       if (known_) {
         return fail(Code::conflict, "idempotency.reused", "Idempotency-Key",
-                    "this key came with another request before, and nothing of this one was deposited; use a new key");
+                    "this idempotency key was already used for a different request; use a new one");
       }
       HF_CHECK(reader_->finish());
       HF_CHECK(deposit_batch());
@@ -252,7 +252,7 @@ class ImportStream final : public Import {
       // What is deposited already stays, and is found unchanged when it comes again.
       if (self_.changes.ended()) {
         return fail(Code::unavailable, "server.stopping", "",
-                    "the server is stopping, and took only a part of this; send all of it again", 5);
+                    "the server is stopping and accepted only part of this import; send all of it again", 5);
       }
       const std::size_t count = std::min(rest.size(), kDepositSubjects);
       HF_CHECK(declares ? declare(rest.first(count)) : deposit(rest.first(count)));
@@ -580,7 +580,7 @@ class ImportStream final : public Import {
   static Error taken_by(std::uint64_t line, const Error& error) {
     return {error.code, error.slug, error.where,
             std::string(kLineOfRival) + std::to_string(line) +
-                " has this already, and the agreement lets nobody have the same; the first counts"};
+                " already has this value, and the agreement makes it unique; the first row takes precedence"};
   }
 
   /// Which row has what this one wants? Nothing when it is none of this batch, or enough is told.

@@ -59,7 +59,7 @@ Result<ImportSummary> decode_summary(std::string_view text) {
     }
     return out;
   } catch (const std::exception&) {
-    return fail(Code::corrupt, "import.answer", "", "the answer kept for this idempotency key is damaged");
+    return fail(Code::corrupt, "import.answer", "", "the response stored for this idempotency key is damaged");
   }
 }
 

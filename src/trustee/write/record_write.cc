@@ -25,8 +25,8 @@ bool expects_record(const vault::Expect& expect) {
 Error nobody_there() {
   Error out = vault::wrong_version().value();
   out.what =
-      "nothing is held on this subject, who may have been erased, and so nothing was deposited; without If-Match it "
-      "brings them into custody";
+      "this subject has no records and may have been erased, so nothing was deposited; without If-Match, the request "
+      "creates the subject";
   return out;
 }
 
@@ -34,7 +34,7 @@ Error nobody_there() {
 Error nothing_to_change(const vault::Expect& expect) {
   if (expects_record(expect)) return nobody_there();
   return {Code::not_found, "vault.record.unknown", "",
-          "nothing is held on this subject in this collection, and this gives no field a value"};
+          "this subject has no record in this collection, and the request sets no field to a value"};
 }
 
 std::string fingerprint_of(const vault::Expect& expect, const std::optional<PartialView>& seen) {
@@ -47,7 +47,7 @@ std::string fingerprint_of(const vault::Expect& expect, const std::optional<Part
 Result<std::optional<PartialView>> evaluate(const Precondition& given, const std::optional<vault::StoredRecord>& held) {
   if (given.expect.kind == Expected::absent && held) {
     return fail(Code::conflict, "vault.record.version", "",
-                "there is a record already, and this was to be deposited only where there is none");
+                "a record already exists, and the request required that there be none");
   }
   if (expects_record(given.expect) && !held) {
     return fail(Code::conflict, "vault.record.version", "",
@@ -142,7 +142,7 @@ std::optional<Error> RecordWrite::if_unknown() const {
   }
   if (write_->key && (write_->op == WriteOp::merge || write_->op == WriteOp::remove) &&
       expect.kind != Expected::version) {
-    return Error{Code::not_found, "vault.record.unknown", "", "nothing is held on this subject"};
+    return Error{Code::not_found, "vault.record.unknown", "", "this subject has no records"};
   }
   if (write_->op == WriteOp::merge && !says_anything(received_)) return nothing_to_change(expect);
   return expects_record(expect) ? std::optional(nobody_there()) : std::nullopt;
@@ -213,7 +213,7 @@ Result<Deposit> RecordWrite::apply_to_row(const vault::Vault& vault, vault::Draf
   const bool needs_row = write_->op == WriteOp::merge || write_->op == WriteOp::remove;
   if (!held && needs_row) {
     if (write_->precondition.expect.kind == Expected::version) return vault::wrong_version();
-    return fail(Code::not_found, "vault.record.unknown", "", "no record is held on this subject under this key");
+    return fail(Code::not_found, "vault.record.unknown", "", "this subject has no record with this key");
   }
   HF_TRY(vault::Record record, changed(held, is_hidden));
   if (!held) {

@@ -32,7 +32,7 @@ bool has_json(const agreement::Collection& collection) {
 tl::unexpected<Error> unknown_field(const agreement::Collection& collection, std::string_view name, bool aside) {
   if (!aside && (name == "subject" || name == collection.key)) {
     return fail(Code::invalid, "record.field.unknown", std::string(name),
-                "this stands in the request's path, and a record holds its fields alone");
+                "this value belongs in the request's path; a record contains only its fields");
   }
   std::vector<std::string_view> known;
   if (aside) known.emplace_back("subject");
@@ -53,7 +53,7 @@ Result<void> set_field(const agreement::Field& field, Result<Bytes> value, vault
   return {};
 }
 
-constexpr std::string_view kOneObject = "a record is one JSON object, {\"field\": value, …}";
+constexpr std::string_view kOneObject = "a record must be one JSON object, {\"field\": value, …}";
 
 /// Says where and why; read once more, so that what is well-formed does not pay for it.
 tl::unexpected<Error> not_json(std::string_view text, const json::parse_options& options) {
@@ -64,8 +64,8 @@ tl::unexpected<Error> not_json(std::string_view text, const json::parse_options&
   const bool digit_behind = good > 0 && text[good - 1] == '0' && text.substr(good, 1).find_first_of("0123456789") == 0;
   if (error && (digit_behind || text.substr(good, 1) == "+")) {
     return fail(Code::invalid, "record.json", "byte " + std::to_string(good + 1),
-                "no number in JSON begins with + or with a zero before other digits; a telephone number or a postcode "
-                "is a text: put it in quotes");
+                "a JSON number cannot begin with + or with a leading zero; a telephone number or a postcode is text, "
+                "so put it in quotes");
   }
   if (!error && good < text.size()) error = json::error::extra_data;
   if (!error) error = json::error::incomplete;
@@ -141,7 +141,7 @@ Faults read_object(const agreement::Collection& collection, std::string_view tex
 Result<void> check_each_once(std::string_view text, const json::object& object) {
   if (json_members(text) == object.size() || json_member_values(text).size() == object.size()) return {};
   return fail(Code::invalid, "record.json", std::string(json_repeated_member(text).substr(0, 64)),
-              "a record names each field once");
+              "a record must not repeat a field");
 }
 
 Result<void> check_names(const agreement::Collection& collection, const IncomingRow& row) {
@@ -149,7 +149,8 @@ Result<void> check_names(const agreement::Collection& collection, const Incoming
   HF_CHECK(vault::check_subject_id(row.subject));
   if (!collection.key) return {};
   if (row.key.empty()) {
-    return fail(Code::invalid, "record.key", *collection.key, "a row of this collection has a key of this name");
+    return fail(Code::invalid, "record.key", *collection.key,
+                "a row of this collection must have a key with this name");
   }
   return check_key(collection, row.key);
 }
@@ -167,7 +168,7 @@ Error with_others(Faults faults) {
 
 constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
-tl::unexpected<Error> too_long() { return fail(Code::invalid, "record.large", "", "one row is at most 1 MiB"); }
+tl::unexpected<Error> too_long() { return fail(Code::invalid, "record.large", "", "a row may have at most 1 MiB"); }
 
 class NdjsonReader final : public RowReader {
  public:
@@ -314,7 +315,7 @@ class CsvReader final : public RowReader {
   }
 
   static tl::unexpected<Error> no_column(const std::string& name) {
-    return fail(Code::invalid, "record.header", name, "the first line names the columns; one is '" + name + "'");
+    return fail(Code::invalid, "record.header", name, "the first line must name the columns, including '" + name + "'");
   }
 
   tl::unexpected<Error> malformed() const {
@@ -416,9 +417,9 @@ Result<void> check_key(const agreement::Collection& collection, std::string_view
 
 Result<void> check_addressing(const agreement::Collection& collection, const std::optional<std::string>& key) {
   if (collection.key && !key) {
-    return fail(
-        Code::invalid, "collection.append_only", collection.name,
-        "this collection holds many records a subject; name one by its key, as in …/records/{" + *collection.key + "}");
+    return fail(Code::invalid, "collection.append_only", collection.name,
+                "this collection holds many records per subject; address one by its key, as in …/records/{" +
+                    *collection.key + "}");
   }
   if (!collection.key && key) {
     return fail(Code::invalid, "collection.single", collection.name,
@@ -433,7 +434,7 @@ Result<const agreement::Field*> find_file_field(const agreement::Collection& col
   if (field->is_file()) return field;
   return fail(
       Code::invalid, "file.field", field->name,
-      "this field is of type " + std::string(to_string(field->type)) + ", and only one of type file holds a file");
+      "this field is of type " + std::string(to_string(field->type)) + "; only a field of type file can hold a file");
 }
 
 Result<vault::Record> record_from_json(const agreement::Collection& collection, std::string_view text,

@@ -26,7 +26,7 @@ IdDoubt doubt_of(const Trustee::Impl& self, const AnsweredId& answered) {
     if (!opened) continue;
     // Naming one of them would have the others overlooked.
     if (!of_part.detail.empty()) return {"it contains the ids of several subjects; give each on a line of its own", ""};
-    IdDoubt doubt{"somebody is held under an id that differs by " + std::string(variant.difference), variant.id};
+    IdDoubt doubt{"a subject exists with an id that differs by " + std::string(variant.difference), variant.id};
     if (!variant.is_part) return doubt;
     of_part = std::move(doubt);
   }

@@ -31,9 +31,9 @@ Result<std::span<const Bytes>> FileReader::read(std::uint64_t offset, std::uint6
     const std::uint64_t start = number * kSegmentBytes;
     const std::size_t size = std::min<std::uint64_t>(kSegmentBytes, file_.size_bytes - start) + kSealBytes;
     if (rest.size() < size || !unseal(key, segment_context(file_.id, number), rest.substr(0, size), segment)) {
-      return fail(Code::corrupt, "vault.file.damaged", "file " + to_hex(file_.id.view()),
-                  "segment " + std::to_string(number) +
-                      " of this file is missing or is not what was stored; restore the file from a backup");
+      return fail(
+          Code::corrupt, "vault.file.damaged", "file " + to_hex(file_.id.view()),
+          "segment " + std::to_string(number) + " of this file is missing or damaged; restore the file from a backup");
     }
     rest.remove_prefix(size);
     if (end - start < segment.size()) segment.resize(end - start);

@@ -23,7 +23,7 @@ bool finds_somebody(std::string_view plain) { return !plain.empty() && plain != 
 
 tl::unexpected<Error> taken(const Lookup& lookup) {
   return fail(Code::conflict, "vault.find.taken", lookup.name,
-              "somebody else has this already, and the agreement lets nobody have the same; nothing was changed");
+              "another subject has this value, and the agreement makes it unique; nothing was changed");
 }
 
 }  // namespace
@@ -283,8 +283,7 @@ Result<Found> Vault::Impl::find(const Lookups* now, std::span<const Wanted> want
     if (!fewest || lockers.size() < fewest->size()) fewest = std::move(lockers);
   }
   const auto several = [] {
-    return fail(Code::conflict, "vault.find.several", "",
-                "several subjects match; add another field to the lookup");
+    return fail(Code::conflict, "vault.find.several", "", "several subjects match; add another field to the lookup");
   };
   if (!fewest) return none();
   if (fewest->size() > kSameMax) return several();

@@ -35,7 +35,7 @@ Result<Bytes> opened(const Key256& key, ByteView item_key, ByteView value) {
   Bytes out;
   if (unseal(key, item_key, value, out)) return out;
   return fail(Code::corrupt, "vault.sealed.damaged", place(kIndexLocker, item_key),
-              "an entry by which people are found is damaged; restore a backup");
+              "an index entry is damaged; restore a backup");
 }
 
 storage::LockerChange index_change() { return {storage::Shelf::records, kIndexLocker, storage::kAnyVersion, {}, {}}; }

@@ -103,7 +103,7 @@ Result<Bytes> LoadedRootKeys::unwrap(ByteView wrapped, ByteView context) const {
   if (found == keys_.end()) {
     return fail(Code::corrupt, "vault.root_key.missing", "root key " + to_hex(id.view()),
                 "a key is wrapped by root key " + to_hex(id.view()) +
-                    ", which is not in the key file; put back the file that belongs to this data");
+                    ", which is not in the key file; restore the key file that belongs to this data");
   }
   Bytes out;
   if (!unseal(found->key, associated(id, context), wrapped.substr(RootKeyId::kSize), out)) {

@@ -40,7 +40,7 @@ Result<void> Vault::Impl::load_version_floor() {
   finished.restored_at = static_cast<UnixMillis>(reader.u64());
   if (reader.done()) return {};
   return fail(Code::corrupt, "vault.item.malformed", place(kBatchLocker, kVersionsItem),
-              "the floor of record versions is damaged; restore a backup");
+              "the stored lower bound of record versions is damaged; restore a backup");
 }
 
 Result<void> Vault::Impl::store_version_floor(std::uint64_t floor, UnixMillis restored) {

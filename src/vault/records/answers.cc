@@ -10,7 +10,7 @@ using storage::Shelf;
 
 Result<Bytes> plain_answer(const Remembered& remembered) {
   if (remembered.answer.size() > kAnswerBytesMax) {
-    return fail(Code::invalid, "vault.answer.large", "", "an answer to be remembered has at most 64 KiB");
+    return fail(Code::invalid, "vault.answer.large", "", "a stored response must not exceed 64 KiB");
   }
   return Bytes(remembered.request.view()) + remembered.answer;
 }

@@ -46,7 +46,8 @@ Result<void> Vault::Impl::Appender::close_tail() {
   const Subject& subject = draft_.subject();
   const std::uint32_t number = tail_.header().number;
   if (number + 1 == kTail)
-    return fail(Code::exhausted, "vault.rows.many", "", "this subject's collection takes no more records");
+    return fail(Code::exhausted, "vault.rows.many", "",
+                "this subject has the maximum number of records in this collection");
   if (!is_directory_whole_ && number > 0) {
     HF_TRY(const std::uint32_t covered, vault_.directory_size(subject, &draft_, collection_));
     is_directory_whole_ = covered == number;

@@ -43,7 +43,7 @@ Result<RowOutcome> Drafts::change_row(Draft& draft, const Retention& retention, 
   HF_CHECK(check_row_key(key));
   const CollectionId collection = retention.collection;
   const auto unknown = [] {
-    return fail(Code::not_found, "vault.record.unknown", "", "no record is held on this subject under this key");
+    return fail(Code::not_found, "vault.record.unknown", "", "this subject has no record with this key");
   };
   HF_TRY(const auto row,
          impl_->locate_row(draft.subject(), &draft, collection, key, {impl_->expired_until(retention.keep) + 1}));

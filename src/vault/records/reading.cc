@@ -42,7 +42,7 @@ tl::unexpected<Error> rows_malformed(const LockerId& locker, const Chunk& chunk)
 }
 
 tl::unexpected<Error> unknown_record() {
-  return fail(Code::not_found, "vault.record.unknown", "", "nothing is held on this subject in this collection");
+  return fail(Code::not_found, "vault.record.unknown", "", "this subject has no record in this collection");
 }
 
 Result<bool> Vault::Impl::visit_opened(CollectionId collection, const StoredRow& stored,
@@ -201,15 +201,15 @@ Result<void> Vault::Impl::visit_stored(const Subject& subject, const StoredVisit
 Result<void> Records::read_all(const Subject& subject,
                                const std::function<bool(CollectionId, const StoredRecord&)>& visit_record,
                                const std::function<bool(CollectionId, const StoredRow&)>& visit_row) const {
-  return impl_->visit_stored(subject, [&](const Vault::Impl::RecordName& name, std::uint64_t version,
-                                          const Record& stored) {
-    const auto visit = [&](const StoredRow& row) {
-      if (!name.key.empty()) return visit_row(name.collection, row);
-      return visit_record(name.collection,
-                          {version, row.deposited, row.record, {row.referenced.begin(), row.referenced.end()}});
-    };
-    return impl_->visit_opened(name.collection, {name.key, name.deposited, stored}, std::cref(visit));
-  });
+  return impl_->visit_stored(
+      subject, [&](const Vault::Impl::RecordName& name, std::uint64_t version, const Record& stored) {
+        const auto visit = [&](const StoredRow& row) {
+          if (!name.key.empty()) return visit_row(name.collection, row);
+          return visit_record(name.collection,
+                              {version, row.deposited, row.record, {row.referenced.begin(), row.referenced.end()}});
+        };
+        return impl_->visit_opened(name.collection, {name.key, name.deposited, stored}, std::cref(visit));
+      });
 }
 
 Result<std::optional<Bytes>> Vault::Impl::load(const Draft& draft, ByteView item_key) const {

@@ -12,7 +12,8 @@ tl::unexpected<Error> malformed_record() {
 }
 
 tl::unexpected<Error> too_large() {
-  return fail(Code::invalid, "vault.record.large", "", "a record has at most 1024 fields and 1 MiB; send less of it");
+  return fail(Code::invalid, "vault.record.large", "",
+              "a record can have at most 1024 fields and 1 MiB; send a smaller one");
 }
 
 }  // namespace

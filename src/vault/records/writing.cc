@@ -46,7 +46,7 @@ tl::unexpected<Error> stale_draft() {
 
 tl::unexpected<Error> wrong_version() {
   return fail(Code::conflict, "vault.record.version", "",
-              "the record is not at the version that was expected; read it and decide again");
+              "the record is not at the expected version; read it again before you retry");
 }
 
 std::size_t Draft::size_bytes() const {
@@ -152,7 +152,7 @@ Result<PutOutcome> Drafts::put_encoded(Draft& draft, const Retention& retention,
   }
   if (expect.kind == Expect::Kind::absent && present) {
     return fail(Code::conflict, "vault.record.version", "",
-                "there is a record already, and this was to be deposited only where there is none");
+                "a record already exists, and the request required that there be none");
   }
   if (!meets(expect, present)) return wrong_version();
   if (subject.is_hold() && !present) return hold_closed();
