@@ -8,14 +8,14 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} does not respond"
           action: "systemctl status holdfast; journalctl -u holdfast; holdfast doctor"
       - alert: HoldfastFaults
         expr: sum by (instance) (increase(holdfast_faults_total[10m])) > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} answered {{ $value | humanize }} requests with 500: damage, or a fault of the program; contained runs of modules are not among them"
-          action: "read the log for level error; a code storage.corrupt names the damaged file"
+          summary: "{{ $labels.instance }} responded to {{ $value | humanize }} requests with 500, not counting contained module runs: damaged data or a bug"
+          action: "search the log for level error; storage.corrupt names the damaged file"
       - alert: HoldfastUnavailable
         expr: |
           sum by (instance) (rate(holdfast_requests_total{status="503",route!="/readyz"}[5m]))
@@ -23,8 +23,8 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} turns {{ $value | humanize }} requests a second away with 503"
-          action: "the code in the log says why: disk full, log closed, or more waiting than the disk takes"
+          summary: "{{ $labels.instance }} rejects {{ $value | humanize }} requests a second with 503"
+          action: "the code in the log says why: disk full, log closed, or more writes than the disk can handle"
       - alert: HoldfastEvidenceStands
         expr: |
           sum by (instance) (rate(holdfast_requests_total{status="200",route=~"/v1/(flows/[^/]+/subjects/[^/]+|subjects/[^/]+/export)"}[10m])) > 0
@@ -39,15 +39,15 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: one release in a hundred takes over {{ $value | humanizeDuration }}"
-          action: "every release waits for a sync: look at the disk, then at who calls so much"
+          summary: "{{ $labels.instance }}: the 99th percentile of release latency is {{ $value | humanizeDuration }}"
+          action: "every release waits for a sync: check the disk, then the busiest callers"
       - alert: HoldfastFilesLost
         expr: holdfast_statistic{name="files_lost"} > 0
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} files of the running store are gone or damaged"
-          action: "do not restart: the next start is refused; /readyz names the file and what to do"
+          summary: "{{ $labels.instance }}: {{ $value }} files of the running store are missing or damaged"
+          action: "do not restart: the next start would fail; /readyz names the file and what to do"
       - alert: HoldfastUploadedFilesMissing
         expr: holdfast_statistic{name="uploaded_files_missing"} > 0
         for: 1m
@@ -59,7 +59,7 @@ groups:
         expr: increase(holdfast_statistic{name="files_put_back"}[1h]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: files of the running store were removed, and the server put them back"
+          summary: "{{ $labels.instance }}: files of the running store were removed, and the server restored them"
           action: "storage.file.back in the log names them: find out who or what removes files there"
       - alert: HoldfastDiskFills
         expr: |
@@ -68,49 +68,49 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: the disk of the store is full within two weeks, or nearly so now"
-          action: "make room or a larger disk; the log is never cut"
+          summary: "{{ $labels.instance }}: the store's disk is nearly full, or will be full within two weeks"
+          action: "free some space or enlarge the disk; the log is never truncated"
       - alert: HoldfastDiskFull
         expr: holdfast_statistic{name="bytes_free"} < 2e8
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value | humanize1024 }}B are left on the disk of the store"
-          action: "make room now: a full disk stops every deposit and release; nothing acknowledged is lost"
+          action: "free some space now: a full disk stops every deposit and release; nothing acknowledged is lost"
       - alert: HoldfastErasureUnfinished
         expr: holdfast_statistic{name="erasures_unfinished"} > 0
         for: 1h
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} erasures were asked for and are not done"
-          action: "systemctl restart holdfast finishes them; storage.shred.left in the log names what is in the way"
+          summary: "{{ $labels.instance }}: {{ $value }} requested erasures are unfinished"
+          action: "systemctl restart holdfast finishes them; storage.shred.left in the log gives the cause"
       - alert: HoldfastRetentionFails
         expr: holdfast_statistic{name="sweep_failed"} > 0
         for: 3h
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: data older than the agreement's keep is not removed"
+          summary: "{{ $labels.instance }}: data past its retention period has not been removed"
           action: "holdfast status says why under sweep-failed"
       - alert: HoldfastClockDoubted
         expr: holdfast_statistic{name="clock_doubted"} > 0
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: the clock is not where the server expects it; what depends on it waits"
-          action: "holdfast status --as TRUSTEE; set the clock right, or holdfast clock confirm --as TRUSTEE"
+          summary: "{{ $labels.instance }}: the clock is suspect, and operations that depend on it are paused"
+          action: "holdfast status --as TRUSTEE; correct the clock, or holdfast clock confirm --as TRUSTEE"
       - alert: HoldfastLogAhead
         expr: holdfast_statistic{name="log_ahead_seconds"} > 300
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: the newest entry is {{ $value | humanizeDuration }} ahead of the clock, which was ahead"
-          action: "holdfast status --as TRUSTEE says until when limits stand, and what gives them room before"
+          summary: "{{ $labels.instance }}: the newest entry is {{ $value | humanizeDuration }} ahead of the clock"
+          action: "holdfast status --as TRUSTEE says how long limits are affected, and how to free them sooner"
       - alert: HoldfastWitnessBehind
         expr: holdfast_witness_behind_seconds > 300
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }}: witness {{ $labels.witness }} has cosigned nothing new for {{ $value | humanizeDuration }}"
-          action: "holdfast status --as TRUSTEE says why; flows that are witnessed may answer 503"
+          action: "holdfast status --as TRUSTEE says why; witnessed flows may respond with 503"
       - alert: HoldfastNoAgreement
         expr: holdfast_agreement_adopted == 0
         for: 15m
@@ -122,21 +122,21 @@ groups:
         expr: holdfast_statistic{name="emergencies_open"} > 0
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: parties declared an emergency, and a flow is open that is shut otherwise"
-          action: "holdfast status says which, who signed and for what; whoever signed can close it"
+          summary: "{{ $labels.instance }}: parties declared an emergency, and a normally closed flow is open"
+          action: "holdfast status shows the flow, the signers and the reason; any signer can close it"
       - alert: HoldfastEmergencyUnreviewed
         expr: holdfast_statistic{name="emergencies_unreviewed"} > 0
         for: 24h
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} emergencies are over, and nobody has signed a review"
-          action: "a party that did not declare it looks at what left, and signs: holdfast emergency review FLOW"
+          action: "a party that did not declare it reviews the releases and signs: holdfast emergency review FLOW"
       - alert: HoldfastServerAway
         expr: holdfast_statistic{name="servers_away"} > 0
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} servers of this store are away, and their keys can undo the erasures since"
+          summary: "{{ $labels.instance }}: {{ $value }} servers of this store are offline, and their keys can undo recent erasures"
           action: "holdfast store servers names them; start each, or wipe its disk and run holdfast store forget"
       - alert: HoldfastKeysUnavailable
         expr: max without (name) (holdfast_statistic{name="keys_unavailable"} or holdfast_statistic{name="servers_keys_unavailable"}) > 0
@@ -156,29 +156,29 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} requests for data wait for an answer"
-          action: "whom the agreement names looks at them (holdfast ticket list), and approves or refuses each"
+          summary: "{{ $labels.instance }}: {{ $value }} data requests are awaiting a decision"
+          action: "the approver lists them (holdfast ticket list), and approves or refuses each"
       - alert: HoldfastEndsSoon
         expr: (holdfast_ends_timestamp_seconds - time()) < 30 * 86400 > -7 * 86400
         for: 1h
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }}: {{ $labels.what }} {{ $labels.name }} ends in {{ $value | humanizeDuration }}"
-          action: "after its last day nothing leaves by it; to go on, the parties adopt an agreement with a later 'until'"
+          action: "nothing is released under it after its last day; to continue, the parties adopt an agreement with a later 'until'"
       - alert: HoldfastLimitNearlySpent
         expr: holdfast_limit_left / holdfast_limit_amount < 0.1
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }}: less than a tenth is left of the limit {{ $labels.limit }}"
-          action: "ask its recipient whether the use is as meant; only a new agreement raises a limit"
+          action: "ask its recipient whether this usage is expected; only a new agreement raises a limit"
       - alert: HoldfastRefusals
         expr: sum by (instance) (rate(holdfast_requests_total{status=~"401|403"}[15m])) > 1
         for: 15m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} refuses {{ $value | humanize }} calls a second"
-          action: "the evidence names party, flow and reason: a wrong configuration, or somebody trying doors"
+          action: "the evidence names party, flow and reason: a wrong configuration, or an unauthorized caller"
       - alert: HoldfastConnectionsCrowded
         expr: increase(holdfast_connections_evicted_total[10m]) > 0
         for: 10m
@@ -192,16 +192,16 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value | humanize }} TLS handshakes a second fail"
-          action: "a caller with an expired or foreign certificate, one that speaks less than TLS 1.3, or a scan"
+          action: "a caller with an expired or foreign certificate, one without TLS 1.3, or a scan"
       - alert: HoldfastCertificateExpires
         expr: holdfast_certificate_expires_timestamp_seconds - time() < 21 * 86400
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: the server's certificate ends in {{ $value | humanizeDuration }}"
+          summary: "{{ $labels.instance }}: the server's certificate expires in {{ $value | humanizeDuration }}"
           action: "holdfast key certificate --server, then systemctl reload holdfast"
       - alert: HoldfastAuthorityExpires
         expr: holdfast_client_authority_expires_timestamp_seconds - time() < 60 * 86400
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }}: the authority of all callers' certificates ends in {{ $value | humanizeDuration }}"
-          action: "holdfast key authority, hand out what it names, then systemctl reload holdfast"
+          summary: "{{ $labels.instance }}: the certificate authority expires in {{ $value | humanizeDuration }}"
+          action: "holdfast key authority, distribute the files it lists, then systemctl reload holdfast"

@@ -358,9 +358,9 @@ TEST(Compare, WhatNobodyCouldBringAboutAndWhatNobodyCanAnyMore) {
   const std::string added = changes_of(base_document(), with), removed = changes_of(with, base_document());
   for (const char* rule : {"a module", "an emergency", "a suspension"}) {
     EXPECT_THAT(added, HasSubstr(std::string("signs ") + rule + " must be signed by "));
-    EXPECT_THAT(removed, HasSubstr(std::string("signs nobody can bring about ") + rule + " any more; before: it must"));
+    EXPECT_THAT(removed, HasSubstr(std::string("signs ") + rule + " is no longer possible; before: it had to"));
   }
-  EXPECT_THAT(added, HasSubstr("; before: nobody could bring it about\n"));
+  EXPECT_THAT(added, HasSubstr("; before: it was not possible\n"));
 }
 
 TEST(Compare, AProductOpensWhatItWasMadeOf) {

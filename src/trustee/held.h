@@ -7,7 +7,9 @@
 #include "agreement/plan.h"
 #include "base/result.h"
 #include "trustee/upkeep/trusted_clock.h"
+#include "vault/lookup.h"
 #include "vault/records/record.h"
+#include "vault/schema.h"
 #include "vault/vault.h"
 
 namespace holdfast::trustee {

@@ -27,16 +27,10 @@
 
 namespace holdfast::trustee {
 
-namespace {
-
-constexpr std::size_t kSaltBytes = 16;
-
-}  // namespace
-
 Salted salted(ByteView payload) {
   Salted out;
-  out.salt.resize(kSaltBytes);
-  random_bytes_buffered(out.salt.data(), kSaltBytes);
+  out.salt.resize(16);
+  random_bytes_buffered(out.salt.data(), out.salt.size());
   out.digest = sha256({out.salt, payload});
   return out;
 }

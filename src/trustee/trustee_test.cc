@@ -385,7 +385,7 @@ TEST_F(TrusteeTest, a_field_changes_its_type_once_all_that_is_held_can) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().slug, "agreement.type.held");
   EXPECT_EQ(refused.error().where, "views.video");
-  EXPECT_THAT(refused.error().what, HasSubstr("1 of 2 values held of it cannot"));
+  EXPECT_THAT(refused.error().what, HasSubstr("1 of 2 stored values cannot"));
   EXPECT_THAT(refused.error().what, Not(HasSubstr("none")));
   EXPECT_THAT(run(trustee_->reads().disclose(kApp, "history", "1"))->payload, HasSubstr(R"("video":"7")"));
 
@@ -505,7 +505,7 @@ TEST_F(TrusteeTest, of_two_rows_with_what_only_one_may_have_the_first_counts) {
   for (const auto& problem : pairs.problems) {
     EXPECT_EQ(problem.code, "vault.find.taken");
     EXPECT_EQ(problem.line % 2, 1u);
-    EXPECT_THAT(problem.detail, HasSubstr("line " + std::to_string(problem.line - 1) + " has this already"));
+    EXPECT_THAT(problem.detail, HasSubstr("line " + std::to_string(problem.line - 1) + " already has this value"));
   }
   for (int i = 0; i < 40; ++i) {
     EXPECT_TRUE(run(trustee_->reads().disclose(kApp, "account", "first" + std::to_string(i)))) << i;
@@ -518,9 +518,9 @@ TEST_F(TrusteeTest, of_two_rows_with_what_only_one_may_have_the_first_counts) {
   EXPECT_EQ(moved.accepted, 3u);
   ASSERT_EQ(moved.problems.size(), 2u);
   EXPECT_EQ(moved.problems[0].line, 4u);
-  EXPECT_THAT(moved.problems[0].detail, HasSubstr("somebody else has this already"));
+  EXPECT_THAT(moved.problems[0].detail, HasSubstr("another subject has this value"));
   EXPECT_EQ(moved.problems[1].line, 5u);
-  EXPECT_THAT(moved.problems[1].detail, HasSubstr("line 3 has this already"));
+  EXPECT_THAT(moved.problems[1].detail, HasSubstr("line 3 already has this value"));
   EXPECT_THAT(run(trustee_->reads().disclose(kApp, "account", "fourth"))->payload, HasSubstr("fourth@example.org"));
 }
 

@@ -188,7 +188,7 @@ std::string purpose(const Plan& plan, const Flow& flow) {
 
 std::string origin(const Plan& plan) {
   return fmt::format(
-      "Written by 'holdfast agreement types' from agreement {}, version {}. Write it anew when that changes.",
+      "Written by 'holdfast agreement types' from agreement {}, version {}. Regenerate it when that changes.",
       plan.agreement, plan.version);
 }
 

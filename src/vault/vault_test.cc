@@ -82,7 +82,7 @@ TEST_F(VaultTest, PutsWithVersions) {
   EXPECT_EQ(created->kind, PutOutcome::Kind::created);
   const auto again = put("ada", two, Expect::absent());
   EXPECT_EQ(again.error().code, Code::conflict);
-  EXPECT_NE(again.error().what.find("there is a record already"), std::string::npos);
+  EXPECT_NE(again.error().what.find("a record already exists"), std::string::npos);
 
   const auto same = put("ada", one);
   EXPECT_EQ(same->kind, PutOutcome::Kind::unchanged);

@@ -29,7 +29,7 @@ test("a change of who signs stands at its line", async () => {
   const { placeOf } = await load("/src/pages/proposals/places.ts");
   const document = "agreement: us\nlog: x\nchanges:\n  # who signs\n  agreement: {signed-by: any 2}\n  suspend: {signed-by: any 1}\nflows:\n  agreement:\n";
   assert.equal(placeOf(document, "a change must be signed by any 2 of operator, trustee and overseer; before: all"), 5);
-  assert.equal(placeOf(document, "a suspension must be signed by any 1; before: nobody could bring it about"), 6);
+  assert.equal(placeOf(document, "a suspension must be signed by any 1; before: it was not possible"), 6);
   assert.equal(placeOf(document, "nobody can bring about a module any more; before: it had to be signed by operator"), 3);
   assert.equal(placeOf(document, "the evidence log's key has changed"), 2);
   assert.equal(placeOf(document, "the evidence must be cosigned by any 1; before: nobody"), 0);

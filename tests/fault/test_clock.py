@@ -151,7 +151,7 @@ def test_a_start_that_was_ahead_says_what_it_did_to_limits(clocked):
     clocked.restart(0)
     assert clocked.held() == PEOPLE
     told = clocked.status()["clock"]["clock.behind-log"]
-    assert "limits count" in told and "other names" in told
+    assert "limits count" in told and "renames them" in told
     clocked.wait_for(lambda: "clock.behind-log" in clocked.said())
     assert "evidence" in clocked.doctor()
     assert clocked.verify().returncode == 0

@@ -9,7 +9,7 @@ namespace holdfast::agreement {
 namespace {
 
 constexpr std::string_view kAny = "any ";
-constexpr std::string_view kExpected = "'any N', or roles and parties such as [operator, trustee, overseer]";
+constexpr std::string_view kExpectedSigners = "'any N', or roles and parties such as [operator, trustee, overseer]";
 
 /// Those must have a key, and one that is missing is reported where it is missing.
 bool can_sign(const Party& party) { return party.role != Role::recipient; }
@@ -24,7 +24,7 @@ std::optional<std::uint32_t> read_any(const Node& node, Draft& draft) {
   const auto able =
       static_cast<std::size_t>(std::count_if(draft.plan.parties.begin(), draft.plan.parties.end(), can_sign));
   if (!count) {
-    add_expected("agreement.number.malformed", node, kExpected, draft.findings);
+    add_expected("agreement.number.malformed", node, kExpectedSigners, draft.findings);
     return std::nullopt;
   }
   if (*count > able) {
@@ -47,7 +47,7 @@ std::optional<Quorum> read_signed_by(const Node& node, Draft& draft) {
     quorum.any = *any;
     return quorum;
   }
-  each_text(node, kExpected, true, draft.findings, [&](const Node& item) {
+  each_text(node, kExpectedSigners, true, draft.findings, [&](const Node& item) {
     const auto meant = parties_meant(item, draft);
     good = good && !meant.empty();
     for (const PartyIndex party : meant) {
@@ -65,7 +65,7 @@ std::optional<Quorum> read_signed_by(const Node& node, Draft& draft) {
 }
 
 std::optional<Quorum> required_quorum(const Terms& terms, Draft& draft) {
-  const Node* node = terms.required("signed-by", kExpected);
+  const Node* node = terms.required("signed-by", kExpectedSigners);
   return node ? read_signed_by(*node, draft) : std::nullopt;
 }
 

@@ -15,7 +15,7 @@ constexpr char kRegistry[] = "parts";
 constexpr char kUnused[] = "unused";
 constexpr char kTouched[] = "touched";
 constexpr std::size_t kTokenBytes = 16, kPartNameBytes = 8, kPageBytesMax = 8u << 20;
-constexpr std::uint64_t kFirstPage = 32, kExaminationsPerLimit = 8, kBulkWeight = 256, kKeptOneIn = 16;
+constexpr std::uint64_t kFirstSplitPage = 32, kExaminationsPerLimit = 8, kBulkWeight = 256, kKeptOneIn = 16;
 constexpr int kDropTries = 4;
 constexpr std::chrono::seconds kSplitRetryAfter{5}, kBulkDelayMax{1};
 
@@ -126,7 +126,7 @@ Result<std::string> Splitter::attribute(const std::string& object, const char* n
 
 Result<void> Splitter::for_each_page(const std::string& object, const PageVisitor& visit) {
   Bytes after;
-  for (std::uint64_t count = kFirstPage;;) {
+  for (std::uint64_t count = kFirstSplitPage;;) {
     Read read;
     read.page(after, {}, count).start(cluster_, object);
     const int result = read.wait();

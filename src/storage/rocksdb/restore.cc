@@ -19,7 +19,7 @@ namespace {
 namespace fs = std::filesystem;
 
 /// A backup's folders.
-struct Copies {
+struct BackupCopies {
   fs::path records, log, keys;
   std::array<fs::path, 3> all() const { return {records, log, keys}; }
 };
@@ -71,7 +71,7 @@ Result<void> require_copy(const fs::path& copy) {
 }
 
 /// Is all there that was copied, and of one time?
-Result<void> require_backup(const Copies& copies) {
+Result<void> require_backup(const BackupCopies& copies) {
   for (const fs::path& copy : copies.all()) HF_CHECK(require_copy(copy));
   const std::string log = copies.log.string();
   if (auto whole = check_reach(log); !whole) {
@@ -130,7 +130,8 @@ Result<void> restore_rocksdb(const std::string& directory, const std::string& ke
   std::error_code failed;
   HF_TRY(const fs::path into, resolved(target));
   HF_CHECK(require_target(target, into, directory, keys_directory));
-  const Copies copies{fs::path(directory) / "records", fs::path(directory) / "log", fs::path(keys_directory) / "keys"};
+  const BackupCopies copies{fs::path(directory) / "records", fs::path(directory) / "log",
+                            fs::path(keys_directory) / "keys"};
   HF_CHECK(require_backup(copies));
   if (is_mount_point(into)) {
     return fail(

@@ -41,16 +41,16 @@ std::string ending_of(const Result<sealed::Answer>& answer) {
     case sealed::WorkerEnd::lied:
       break;
   }
-  return "wrote into the ring what cannot be, its worker was killed";
+  return "violated the worker protocol, its worker was killed";
 }
 
 /// Did a run that ended well put out what it may, in time? A job puts out any bytes, and has its own time.
 std::string judge(const sealed::Answer& answer, const agreement::Flow& flow, std::chrono::microseconds run_max) {
   if (flow.makes) return {};
   const auto frame = sealed::read_frame(answer.output);
-  if (!frame) return ", and put out no frame: " + frame.error().what;
-  if (frame->subjects != 1) return ", and put out a frame of other subjects";
-  return answer.took > run_max ? ", and took longer than a run may" : "";
+  if (!frame) return ", but produced no valid frame: " + frame.error().what;
+  if (frame->subjects != 1) return ", but produced a frame for other subjects";
+  return answer.took > run_max ? ", but exceeded the time limit of a run" : "";
 }
 
 void try_once(sealed::Pool& pool, const agreement::Flow& flow, sealed::Request request, Trial& trial,

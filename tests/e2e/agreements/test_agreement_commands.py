@@ -78,7 +78,7 @@ def test_values_that_go_are_told_before_and_after(holdfast):
 
     replacing = holdfast.signed(2, edit=convert(**{"else": "1900-01-01"}))
     asked = holdfast.cli("agreement", "adopt", replacing, profile="oracle", check=False)
-    assert asked.returncode == 2 and "'else' says in the place of 7 of 10 values" in asked.stderr
+    assert asked.returncode == 2 and "the 'else' value for 7 of 10 values" in asked.stderr
     removing = holdfast.signed(2, edit=convert(**{"else": "removed"}))
     asked = holdfast.cli("agreement", "adopt", removing, profile="oracle", check=False)
     assert asked.returncode == 2 and "removes 7 of 10 values in profile.occupation" in asked.stderr and "--yes" in asked.stderr

@@ -65,7 +65,7 @@ def test_the_first_in_a_file_has_what_only_one_may_have(holdfast, tmp_path):
     for accepted in ("20 accepted", "20 already stored"):
         done = holdfast.cli("import", "profile", file, check=False)
         assert done.returncode == 1 and accepted in done.stdout and "20 rejected" in done.stdout
-        assert "row 3: profile.email: row 2 has this already" in done.stderr and "[vault.find.taken]" in done.stderr
+        assert "row 3: profile.email: row 2 already has this value" in done.stderr and "[vault.find.taken]" in done.stderr
         assert held(holdfast, "a7") and not held(holdfast, "b7")
 
 

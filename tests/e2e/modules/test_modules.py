@@ -76,7 +76,7 @@ def test_a_module_from_its_source_to_its_release_and_withdrawal(holdfast, source
     assert not shown["report"]["runs_good"] and "no frame" in shown["report"]["runs"][0]["ending"]
     assert [entry["party"] for entry in entries(holdfast, "module.shown")] == ["treasury"]
     text = holdfast.cli("module", "show", digest, profile="treasury").stdout
-    assert "needs       operator 'bytedance', overseer 'treasury'" in text and "put out no frame" in text
+    assert "needs       operator 'bytedance', overseer 'treasury'" in text and "produced no valid frame" in text
     assert len(entries(holdfast, "module.shown")) == 1  # once is enough
 
     # Nobody releases it before those have signed who must.

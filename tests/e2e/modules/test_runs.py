@@ -246,7 +246,7 @@ def test_what_a_module_was_not_given_does_not_leave(server, folder):
     [entry] = [each for each in server.entries("run.failed") if each["ending"] == "withheld"]
     assert entry["flow"] == "feed"
     log = server.cli("module", "log", "feed-ranker", profile="treasury").stdout
-    assert " withheld (finished; what it put out did not leave)\n" in log and "kim@secret.example" not in log
+    assert " withheld (finished; its output was not released)\n" in log and "kim@secret.example" not in log
 
 
 def test_more_than_the_agreement_allows_does_not_leave(server, folder):
