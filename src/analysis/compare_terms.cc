@@ -55,21 +55,19 @@ void compare_packs(const Plan& before, const Plan& after, std::vector<Change>& o
   for (const AdoptedPack& pack : after.packs) {
     const auto old = std::ranges::find(before.packs, pack.name, &AdoptedPack::name);
     if (old == before.packs.end()) {
-      out.push_back(term(Kind::tightens,
-                         fmt::format("a new rule pack applies: {}, {}", text_of(after, pack), pack.title), pack.line,
-                         0));
+      out.push_back(term(Kind::tightens, fmt::format("a new rule pack applies: {}, {}", text_of(after, pack), pack.title),
+                         pack.line, 0));
     } else if (old->hash != pack.hash || text_of(before, *old) != text_of(after, pack)) {
-      out.push_back(unbound(
-          Kind::alters,
-          fmt::format("a different rule pack applies: {}; before: {}", text_of(after, pack), text_of(before, *old)),
-          pack.line, old->line));
+      out.push_back(
+          unbound(Kind::alters,
+                  fmt::format("a different rule pack applies: {}; before: {}", text_of(after, pack), text_of(before, *old)),
+                  pack.line, old->line));
     }
   }
   for (const AdoptedPack& pack : before.packs) {
     if (std::ranges::find(after.packs, pack.name, &AdoptedPack::name) != after.packs.end()) continue;
-    out.push_back(unbound(Kind::loosens,
-                          fmt::format("this rule pack is removed: {}, {}", text_of(before, pack), pack.title), 0,
-                          pack.line));
+    out.push_back(unbound(
+        Kind::loosens, fmt::format("this rule pack is removed: {}, {}", text_of(before, pack), pack.title), 0, pack.line));
   }
 }
 
@@ -109,8 +107,7 @@ void compare_fields(const Collection& old, const Collection& collection, std::ve
     if (was == old.fields.end()) continue;
     const std::string name = collection.name + "." + field.name;
     if (was->category != field.category) {
-      out.push_back(unbound(Kind::alters,
-                            fmt::format("{} has the category {}; before: {}", name, field.category, was->category),
+      out.push_back(unbound(Kind::alters, fmt::format("{} has the category {}; before: {}", name, field.category, was->category),
                             field.line, was->line));
     }
     const std::string agreed = conversion_of(field), earlier = conversion_of(*was);
@@ -123,15 +120,15 @@ void compare_fields(const Collection& old, const Collection& collection, std::ve
                            to_string(was->type), to_string(field.type), agreed, else_refused),
                field.line, was->line));
     } else if (agreed != earlier) {
-      out.push_back(
-          term(Kind::alters,
-               fmt::format("data stored in {} under an earlier type is read {}; before: {}", name, agreed, earlier),
-               field.line, was->line));
+      out.push_back(term(
+          Kind::alters,
+          fmt::format("data stored in {} under an earlier type is read {}; before: {}", name, agreed, earlier),
+          field.line, was->line));
     }
     if ((was->type != field.type || agreed != earlier) && can_lose_values(field)) {
       out.push_back(term(Kind::destroys,
-                         fmt::format("the conversion of {} can permanently remove or overwrite values", name),
-                         field.line, was->line));
+                         fmt::format("the conversion of {} can permanently remove or overwrite values", name), field.line,
+                         was->line));
     }
   }
 }
@@ -156,11 +153,11 @@ void compare_collections(const Plan& before, const Plan& after, std::vector<Chan
     }
     if (collection.keep != old.keep) {
       const bool longer = collection.keep > old.keep;
-      out.push_back(term(
-          longer ? Kind::loosens : Kind::destroys,
-          fmt::format("'{}' is kept for {}; before: {}{}", collection.name, agreement::span_text(collection.keep),
-                      agreement::span_text(old.keep), longer ? "" : ". Adoption permanently removes older records"),
-          collection.line, old.line));
+      out.push_back(
+          term(longer ? Kind::loosens : Kind::destroys,
+               fmt::format("'{}' is kept for {}; before: {}{}", collection.name, agreement::span_text(collection.keep),
+                           agreement::span_text(old.keep), longer ? "" : ". Adoption permanently removes older records"),
+               collection.line, old.line));
     }
     const auto was = depositors_of(before, old), now = depositors_of(after, collection);
     if (was != now) {
@@ -186,7 +183,8 @@ void compare_change_rules(const Plan& before, const Plan& after, std::vector<Cha
     if (std::ranges::find(now, rule.name, &ChangeRule::name) != now.end()) continue;
     out.push_back(term(
         Kind::signs,
-        fmt::format("{} is no longer possible; before: it had to be signed by {}", rule.what, rule.needs()), 0, 0));
+        fmt::format("{} is no longer possible; before: it had to be signed by {}", rule.what, rule.needs()), 0,
+        0));
   }
 }
 
@@ -224,8 +222,8 @@ void compare_signers(const Plan& before, const Plan& after, std::vector<Change>&
   }
   const bool log = before.log.has_value() != after.log.has_value() || (after.log && !(*after.log == *before.log));
   if (log) {
-    out.push_back(term(
-        Kind::signs, after.log ? "the evidence log's key has changed" : "no key of the log is pinned any more", 0, 0));
+    out.push_back(term(Kind::signs,
+                       after.log ? "the evidence log's key has changed" : "no key of the log is pinned any more", 0, 0));
   }
   if (!(before.witnesses == after.witnesses)) {
     const std::string now = after.witnesses.text(), was = before.witnesses.text();

@@ -1,4 +1,4 @@
-// Written by 'holdfast agreement types' from agreement short-clips, version 1. Write it anew when that changes.
+// Written by 'holdfast agreement types' from agreement short-clips, version 1. Regenerate it when that changes.
 
 /** What each flow gives. */
 export interface Flows {
