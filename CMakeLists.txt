@@ -26,9 +26,13 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     # It takes what a .cc file keeps to itself for something from a header, since another file includes it here.
     add_compile_options(-Wno-subobject-linkage)
   endif()
-elseif(HOLDFAST_UNITY)
-  # Names of two files meet here that never do otherwise. g++ looks at the same files, and has no such doubt.
-  add_compile_options(-Wno-shadow)
+else()
+  # libstdc++ 12's stable_sort calls a deprecated function, and designated initializers may omit members. g++ checks the same files.
+  add_compile_options(-Wno-deprecated-declarations -Wno-missing-designated-field-initializers)
+  if(HOLDFAST_UNITY)
+    # Names of two files meet here that never do otherwise. g++ looks at the same files, and has no such doubt.
+    add_compile_options(-Wno-shadow)
+  endif()
 endif()
 if(HOLDFAST_SANITIZE)
   add_compile_options(-fsanitize=${HOLDFAST_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
@@ -72,5 +76,5 @@ else()
   add_subdirectory(examples/shortvideo)
   add_subdirectory(bench)
   add_subdirectory(packaging)
-  add_subdirectory(tests)
 endif()
+add_subdirectory(tests)

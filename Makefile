@@ -19,7 +19,7 @@ BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD
 export PYTHON := /usr/bin/python3
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 
-.PHONY: help deps deps-test deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-server-sanitized test-release test-sanitized sanitized-meanwhile test-debian13 test-readme demo demo-app demo-workload demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
+.PHONY: help deps deps-test deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-release test-sanitized sanitized-meanwhile test-debian13 test-readme demo demo-app demo-workload demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
 
 help:
 	@echo 'make demo [KEEP=1]     install, build, and show the main job whole; KEEP=1 leaves the server running'
@@ -37,7 +37,7 @@ help:
 	@echo 'make deb               build/release/holdfast_VERSION_ARCH.deb, reproducibly, and its .buildinfo'
 	@echo 'make image [RADOS=1]   build/release/holdfast_VERSION_ARCH.image.tar, a container image; RADOS=1 adds the Ceph engine'
 	@echo 'make deps              install the Debian packages that building needs'
-	@echo 'make asan              the unit tests of every room under the sanitizers of g++, those with coroutines too'
+	@echo 'make asan              the unit tests under the address and undefined-behaviour sanitizers of g++'
 	@echo 'make tsan              the same under the thread sanitizer, and the whole server under load for a minute'
 	@echo 'make fuzz MINUTES=10   every fuzz target for that long'
 	@echo 'make bench             every figure beside its peer: nginx, PostgreSQL, SHA-256; ONLY=read,deposit ROUNDS=1 SECONDS_EACH=1'
@@ -106,7 +106,7 @@ check: deps
 	cmake --build --preset release --target holdfast holdfast-sealed-worker unit_tests
 	ctest --preset release -L 'unit|plain|smoke' -E '^storage_rados$$' -j $$(( 2 * $(JOBS) ))
 
-# Every capability once: the programs as they are shipped, then the libraries under clang's sanitizers, then each fuzzer briefly.
+# Every capability once: the programs as they are shipped, then the libraries and the network tests under clang's sanitizers, then each fuzzer briefly.
 test:
 	@MAKE='$(MAKE)' tests/stages.sh deps-test everything '-j 2 test-release sanitized-meanwhile' test-sanitized
 	@$(PYTHON) tests/skips.py build/release build/fuzz
@@ -114,7 +114,7 @@ test:
 
 test-full: export HOLDFAST_FULL := 1
 test-full:
-	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full 'test FUZZ_SECONDS=60' 'lint ALL=1' 'soak RUNS=500 SEED=1' test-server-sanitized \
+	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full 'test FUZZ_SECONDS=60' 'lint ALL=1' 'soak RUNS=500 SEED=1' \
 	  tsan soak-cluster test-image test-reproducible test-readme test-debian13
 	@echo 'make test-full: no test failed'
 
@@ -135,16 +135,10 @@ build/slow_sync.so: tests/fault/slow_sync.cc
 test-release: deps-test everything $(SLOW_SYNC)
 	MAKEFLAGS= $(SLOWLY) ctest --preset release -LE unit -j $(JOBS)
 
-test-sanitized: deps $(SLOW_SYNC)
+test-sanitized: deps-test $(SLOW_SYNC)
 	$(call FIRST,fuzz,10)
 	$(BUILD_SANITIZED)
 	$(SLOWLY) HOLDFAST_FUZZ_SECONDS=$(FUZZ_SECONDS) ctest --test-dir build/fuzz --output-on-failure -j $$(( 2 * $(JOBS) ))
-
-# clang 14 cannot compile the coroutines of these libraries, so g++'s sanitizers check them.
-test-server-sanitized: deps
-	cmake --preset asan
-	cmake --build --preset asan --target trustee_test server_test
-	ctest --preset asan -R '^(trustee|server)$$' -j $(JOBS)
 
 # These files are not named test_*.py, so that ctest does not run them with the rest of their folder.
 PYTEST := $(PYTHON) -B -m pytest -q -p no:cacheprovider
@@ -187,9 +181,9 @@ tsan: deps-test
 	GTEST_FILTER='-Durability.*:*Kill9*' ctest --test-dir build/tsan -L unit --output-on-failure -j $(JOBS)
 	HOLDFAST_BINARY=$(CURDIR)/build/tsan/bin/holdfast $(PYTHON) tests/fault/races.py 60
 
-fuzz: deps
+fuzz: deps-test
 	cmake --preset fuzz
-	cmake --build --preset fuzz
+	cmake --build --preset fuzz --target fuzzers canary_fuzz
 	HOLDFAST_FUZZ_SECONDS=$$(( $(MINUTES) * 60 )) ctest --test-dir build/fuzz -L fuzz --output-on-failure -j $(JOBS) --timeout 0
 
 # The unit, man pages and completions around the program; the tests are not built for it. CPack copies the umask into the archive.

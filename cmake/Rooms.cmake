@@ -23,8 +23,7 @@ endfunction()
 # SUITES: tests of another room that it must pass too, by their paths in src/. DIR: where it lies, when not src/<room>.
 # FOLDERS: subfolders that belong to this library.
 # SHARDS: into how many tests, side by side, ctest splits the room's, where they take long.
-# The test binary is built by the target unit_tests, and of a PLAIN room by `all` too: clang 14, under which the others'
-# tests run, does not build it.
+# The target unit_tests builds the test binary. PLAIN: the tests cannot run under sanitizers, so `all` builds them too.
 function(holdfast_room name)
   cmake_parse_arguments(ROOM "PLAIN" "DIR;SHARDS" "FOLDERS;USES;LIBS;TESTS_USE;SUITES" ${ARGN})
   if(NOT ROOM_DIR)

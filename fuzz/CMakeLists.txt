@@ -60,7 +60,7 @@ holdfast_fuzz(config config/config_fuzz.cc USES config)
 holdfast_fuzz(chunks importer/table/chunks_fuzz.cc USES importer_table)
 holdfast_fuzz(copy_line importer/postgres/copy_line_fuzz.cc USES importer_postgres)
 holdfast_fuzz(cell_format importer/table/cell_format_fuzz.cc USES importer_table)
-# Rooms that clang 14 cannot build whole: the parser's own files.
+# These libraries are built without coverage instrumentation, so each fuzzer compiles its parser's files itself.
 holdfast_fuzz(rows trustee/write/rows_fuzz.cc ALSO trustee/write/rows.cc USES vault disclosure agreement Boost::json csv)
 holdfast_fuzz(caller trustee/caller_fuzz.cc ALSO trustee/caller.cc USES base)
 holdfast_fuzz(request server/http/request_fuzz.cc ALSO server/http/request.cc server/http/fields.cc server/http/query.cc server/http/router.cc

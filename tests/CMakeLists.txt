@@ -8,11 +8,25 @@ function(holdfast_pytest name path)
   if(ON_DISK IN_LIST ARGN)
     set(place)
   endif()
+  if(HOLDFAST_FUZZ)
+    list(APPEND place ${CMAKE_CURRENT_SOURCE_DIR}/sanitized.sh)
+  endif()
   add_test(NAME ${name} COMMAND ${place} ${HOLDFAST_PYTHON} -m pytest -q -p no:cacheprovider
     ${CMAKE_CURRENT_SOURCE_DIR}/${path})
   set_tests_properties(${name} PROPERTIES LABELS e2e TIMEOUT 3600
     ENVIRONMENT "HOLDFAST_BINARY=$<TARGET_FILE:holdfast>;PYTHONDONTWRITEBYTECODE=1")
 endfunction()
+
+if(HOLDFAST_FUZZ)
+  # The code that faces the network runs again in the sanitized program: the server, the trustee, pki and the gateway.
+  foreach(test network/hostile_requests network/hostile_tls network/certificates operations/enrolment reads/disclosure writes/deposit
+               files/files workloads/workload_gateway)
+    string(REPLACE / /test_ file ${test})
+    get_filename_component(name ${test} NAME)
+    holdfast_pytest(e2e_${name} e2e/${file}.py)
+  endforeach()
+  return()
+endif()
 
 holdfast_pytest(schema schema)
 file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} e2e/*/test_*.py)

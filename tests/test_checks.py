@@ -21,3 +21,30 @@ def test_an_unlisted_skip_fails_in_ci(tmp_path, reason, ci, status):
     shown = subprocess.run([sys.executable, SKIPS, tmp_path], env={**os.environ, "CI": ci}, capture_output=True, text=True)
     assert shown.returncode == status
     assert f"test_one.py:3: {reason}" in shown.stdout and "Shared.Fences/rocksdb: this engine has one process" in shown.stdout
+
+
+def test_a_sanitizer_report_fails_a_test_that_ignores_the_crash(tmp_path):
+    (tmp_path / "bug.c").write_text("#include <stdlib.h>\nint main(int count, char** _) { return ((char*)calloc(2, 1))[count]; }\n")
+    subprocess.run(["clang-19", "-fsanitize=address", "-o", "bug", "bug.c"], cwd=tmp_path, check=True)
+
+    def check(command):
+        return subprocess.run([SKIPS.with_name("sanitized.sh"), "sh", "-c", command], cwd=tmp_path, capture_output=True, text=True)
+
+    assert check("./bug").returncode == 0 and check("exit 3").returncode == 3
+    ignored = check("./bug beyond || true")
+    assert ignored.returncode == 1 and "heap-buffer-overflow" in ignored.stdout
+
+
+def test_stages_resume_at_the_one_that_failed(tmp_path):
+    (tmp_path / "Makefile").write_text("first last:\n\t@echo $@$(N) >>ran\nflaky:\n\t@test -e fixed\n")
+
+    def stages():
+        return subprocess.run([SKIPS.with_name("stages.sh"), "--resume", "passed", "first N=1", "flaky", "last"],
+                              cwd=tmp_path, capture_output=True, text=True)
+
+    failed = stages()
+    assert failed.returncode != 0 and "make flaky: FAILED" in failed.stdout
+    (tmp_path / "fixed").touch()
+    resumed = stages()
+    assert resumed.returncode == 0 and "in an earlier run" in resumed.stdout
+    assert (tmp_path / "ran").read_text().split() == ["first1", "last"] and not (tmp_path / "passed").exists()
