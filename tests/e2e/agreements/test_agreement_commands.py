@@ -69,7 +69,7 @@ def test_values_that_go_are_told_before_and_after(holdfast):
     app = holdfast.client("app-us")
     bring_in(app, "profile", [{"subject": f"u-{i}", "occupation": "1990-04-01" if i < 3 else "baker"} for i in range(10)])
     refused = holdfast.cli("agreement", "adopt", holdfast.signed(2, edit=convert()), profile="oracle", check=False)
-    assert refused.returncode == 1 and "7 of 10 values" in refused.stderr and "agreement unfit" in refused.stderr
+    assert refused.returncode == 1 and "7 of 10 stored values" in refused.stderr and "agreement unfit" in refused.stderr
     whose = holdfast.cli("agreement", "unfit", "profile")
     assert sorted(whose.stdout.split()) == [f"u-{i}" for i in range(3, 10)] and "7 subjects" in whose.stderr
     assert "baker" not in whose.stdout + whose.stderr

@@ -525,7 +525,7 @@ def test_what_cannot_be_tried_is_told(folder):
     assert done.returncode == 2 and "[sealed.module.format]" in done.stderr
     (folder / "views.csv").write_text(VIEWS.replace("12s", "a while"))
     done = trying(folder, module)
-    assert done.returncode == 0 and "views.csv:2: " in done.stderr and "1 row is left out" in done.stderr
+    assert done.returncode == 0 and "views.csv:2: " in done.stderr and "1 row is skipped" in done.stderr
 
 
 def rustc():

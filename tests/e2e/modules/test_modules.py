@@ -73,7 +73,7 @@ def test_a_module_from_its_source_to_its_release_and_withdrawal(holdfast, source
     assert shown["said"]["predicate"]["source"]["files"] == 4
     assert shown["report"]["imports"] == ["wasi_snapshot_preview1.proc_exit"]
     assert {run_["rows"] for run_ in shown["report"]["runs"]} == {0, 1, 50, 1000}
-    assert not shown["report"]["runs_good"] and "no frame" in shown["report"]["runs"][0]["ending"]
+    assert not shown["report"]["runs_good"] and "no valid frame" in shown["report"]["runs"][0]["ending"]
     assert [entry["party"] for entry in entries(holdfast, "module.shown")] == ["treasury"]
     text = holdfast.cli("module", "show", digest, profile="treasury").stdout
     assert "needs       operator 'bytedance', overseer 'treasury'" in text and "produced no valid frame" in text

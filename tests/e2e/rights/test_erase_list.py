@@ -74,7 +74,7 @@ def test_an_id_that_lost_characters_fails(shared, tmp_path, id, cause):
 def test_the_id_that_is_given_comes_first_and_its_neighbour_stays(shared, tmp_path):
     hold(shared, "'ida", "ida", "'bo", "bo")
     done = shared.cli("erase", "'ida", "--yes")
-    assert "erased, but somebody is held" in done.stderr
+    assert "erased, but a subject exists" in done.stderr
     erase_list(shared, tmp_path, "'ida\n")
     assert is_held(shared, "ida") and not is_held(shared, "'ida")
     both = erase_list(shared, tmp_path, "bo\n'bo\n")
