@@ -9,7 +9,7 @@ import pytest
 from holdfast import BINARY, run
 
 CASES = pathlib.Path(__file__).resolve().parents[2] / "cases/evidence"
-WRITER = BINARY.parents[2] / "tests/write_evidence_cases"
+WRITER = BINARY.parents[1] / "tests/write_evidence_cases"
 
 
 @pytest.fixture(scope="module")
