@@ -104,7 +104,9 @@ Checked check_draft(std::string_view document, Draft& draft) {
   draft.plan.party_names = NameIndex::of(draft.plan.parties);
   draft.plan.collection_names = NameIndex::of(draft.plan.collections);
   draft.plan.flow_names = NameIndex::of(draft.plan.flows);
-  for (Finding& finding : draft.objections.take(document)) draft.plan.objections.push_back({2, std::move(finding)});
+  for (auto& [revision, findings] : draft.objections) {
+    for (Finding& finding : findings.take(document)) draft.plan.objections.push_back({revision, std::move(finding)});
+  }
   std::vector<RuleStanding> rules = draft.plan.rules;
   if (draft.findings.empty()) {
     return {std::make_shared<const Plan>(std::move(draft.plan)), {}, nullptr, std::move(rules)};

@@ -486,7 +486,7 @@ struct Channel {
     flow_errors,      ///< a flow's errors show whether an id is known, restricted or excluded by a choice
     listing,          ///< a depositor lists the subjects of a collection
     change_feed,      ///< a depositor follows the changes of a collection
-    deposit_results,  ///< a deposit's result shows whether a subject, a record key or a unique value exists
+    deposit_results,  ///< a write's result confirms a guess at an id, a record key or a stored value
     exports,          ///< a party in `served-by` passes on subjects' exports
     link,             ///< a party in `served-by` gets a link that signs in to a subject's My data
     choices,          ///< a party in `served-by` reads, gives or withdraws choices, and lifts restrictions
@@ -505,6 +505,7 @@ struct Channel {
     record_ids,       ///< a query's results name their subjects, or a flow gives a reference in the clear
     shared_exports,   ///< a party in `served-by` passes on exports that include records shared with other people
     file_link,        ///< anybody who holds a link that a flow made can download that file
+    references,       ///< a flow's entries and counts show whom records reference, although it does not give the field
   };
   Kind kind = Kind::fields;
   std::optional<PartyIndex> to;  ///< nothing: anybody
@@ -517,7 +518,7 @@ struct Channel {
 
 /// The revision of the checks and of the ledger's rules that this program applies. The log records it, and each entry
 /// is judged under the revision of its time (docs/evidence.md).
-inline constexpr std::uint32_t kRulesRevision = 2;
+inline constexpr std::uint32_t kRulesRevision = 3;
 
 /// A finding of a check that was corrected after agreements had been adopted without it.
 struct Objection {

@@ -25,7 +25,6 @@ std::string category_name(const Reach& reach, const Source& source) {
   return std::string(category_of(*reach.plan, source));
 }
 
-/// When a flow gives that is not always open.
 std::string_view opening_of(const agreement::Flow& flow) {
   switch (flow.by) {
     case agreement::Flow::By::itself:
@@ -59,8 +58,9 @@ std::string way_name(const Reach& reach, const Source& source) {
   if (source.channel->kind == Channel::Kind::audit) return "auditing the log";
   if (source.channel->kind == Channel::Kind::link) return "links to subjects' My data pages";
   if (!source.has_flow()) {
-    return fmt::format("what the depositors of '{}' see of each other's deposits",
-                       reach.plan->collections[*source.channel->collection].name);
+    const std::string& collection = reach.plan->collections[*source.channel->collection].name;
+    if (returns_own_data(*reach.plan, *source.channel)) return fmt::format("the results of writes to '{}'", collection);
+    return fmt::format("what the depositors of '{}' see of each other's deposits", collection);
   }
   const agreement::Flow& flow = reach.plan->flows[source.flow];
   if (source.kind == Source::Kind::logs) return fmt::format("the log of the module of flow '{}'", flow.name);
@@ -89,30 +89,6 @@ std::string asked_flow(const Asked& asked) {
   return asked.flow ? fmt::format(" by flow '{}'", asked.question->flow) : "";
 }
 
-/// Data that does not come over the border: it went in through the party, or lies with it.
-void add_notes(const Asked& asked, const Reach& reach, std::vector<std::string>& out) {
-  const Plan& plan = *reach.plan;
-  for (std::size_t i = 0; i < plan.parties.size(); ++i) {
-    if (!asked.counts[i].counts()) continue;
-    if (plan.parties[i].role == Role::trustee) {
-      out.push_back(
-          fmt::format("'{}' is the trustee and holds the vault: what it may do with the data is governed by its keys "
-                      "and the evidence, not by flows",
-                      plan.parties[i].name));
-    }
-    for (const Collection& collection : plan.collections) {
-      if (std::ranges::find(collection.depositors, static_cast<PartyIndex>(i)) == collection.depositors.end()) continue;
-      const auto held = std::ranges::find_if(collection.fields, [&](const Field& field) {
-        return asked.question->category.empty() || covers(asked.question->category, field.category) ||
-               covers(field.category, asked.question->category);
-      });
-      if (held == collection.fields.end()) continue;
-      out.push_back(fmt::format("'{}' deposits {}.{} itself, so it already has the data that it deposits",
-                                plan.parties[i].name, collection.name, held->name));
-    }
-  }
-}
-
 Answer answer_can(const Asked& asked, const Reach& reach) {
   Answer out;
   const std::string& category = asked.question->category;
@@ -138,7 +114,6 @@ Answer answer_can(const Asked& asked, const Reach& reach) {
     out.sentence = fmt::format("No: {} of {} can reach {}{}, in any form.{}", caveats.empty() ? "nothing" : "no field",
                                category, asked.who, asked_flow(asked), caveats);
   }
-  add_notes(asked, reach, out.notes);
   return out;
 }
 
@@ -178,6 +153,7 @@ Answer answer_who(const Asked& asked, const Reach& reach) {
   if (out.yes) {
     out.sentence = fmt::format("{} can learn {}: {}.",
                                found.size() == 1 ? "One party" : fmt::format("{} parties", found.size()), what, list);
+    out.sentence += log_caveat(asked, plan);
   } else {
     const std::string caveats = caveats_of(asked, reach);
     out.sentence = fmt::format("Nobody can learn {}{}.{}", caveats.empty() ? "" : "a field of ", what, caveats);
@@ -216,13 +192,12 @@ Answer answer_what(const Asked& asked, const Reach& reach) {
   }
   out.yes = !found.empty();
   if (out.yes) {
-    out.sentence = fmt::format("{} can learn{} {}.", asked.who, asked_flow(asked), list);
+    out.sentence = fmt::format("{} can learn{} {}.", asked.who, asked_flow(asked), list) + caveats_of(asked, reach);
   } else {
     const std::string caveats = caveats_of(asked, reach);
     out.sentence = fmt::format("{} can learn {}{}.{}", asked.who, caveats.empty() ? "nothing" : "no field",
                                asked_flow(asked), caveats);
   }
-  add_notes(asked, reach, out.notes);
   return out;
 }
 
@@ -260,7 +235,13 @@ Result<Answer> answer_with_notes(const Question& question, const Reach& reach) {
     for (std::string& note : operation_notes(asked, reach)) out.notes.push_back(std::move(note));
   }
   for (Assurance& each : workload_assurances(*reach.plan)) out.notes.push_back(std::move(each.text));
-  for (std::string& note : standing_notes(reach)) out.notes.push_back(std::move(note));
+  if (auto note = log_note(*reach.plan)) out.notes.push_back(*std::move(note));
+  if (auto note = dropped_reference_note(*reach.plan)) out.notes.push_back(*std::move(note));
+  for (std::string& note : objection_notes(*reach.plan)) out.notes.push_back(std::move(note));
+  if (question.kind == Question::Kind::can || question.kind == Question::Kind::who ||
+      question.kind == Question::Kind::what) {
+    out.ways = list_ways(asked, reach);
+  }
   return out;
 }
 
@@ -303,6 +284,7 @@ std::string answer_json(std::string_view question, const Answer& answer) {
                                       {"answer", answer.yes},
                                       {"sentence", answer.sentence},
                                       {"path", std::move(path)},
+                                      {"ways", ways_json(answer.ways)},
                                       {"notes", json::value_from(answer.notes)}});
 }
 

@@ -6,6 +6,7 @@
 
 #include "analysis/question.h"
 #include "analysis/reach.h"
+#include "analysis/ways.h"
 #include "base/result.h"
 
 namespace holdfast::analysis {
@@ -20,14 +21,15 @@ struct Answer {
   bool yes = false;      ///< what the exit code says: it can, somebody can, something closes
   std::string sentence;  ///< the whole answer in one
   std::vector<Ground> path;
-  std::vector<std::string> notes;  ///< what no flow decides: deposits, custody, uncategorised data, the public log
+  std::vector<std::string> notes;  ///< what the answer rests on, the public log, and objections
+  std::vector<Way> ways{};         ///< of `can`, `who` and `what`
 };
 
 /// Answers by the analysis of an agreement. Errors: analysis.question.malformed, and those of unknown names:
 /// analysis.party.unknown, analysis.category.unknown, analysis.form.unknown, analysis.flow.unknown.
 Result<Answer> ask(const Reach& reach, std::string_view question);
 
-/// One JSON object: {"question", "answer", "sentence", "path": [{"line", "text"}], "notes"}.
+/// One JSON object: {"question", "answer", "sentence", "path": [{"line", "text"}], "ways", "notes"}.
 std::string answer_json(std::string_view question, const Answer& answer);
 
 }  // namespace holdfast::analysis

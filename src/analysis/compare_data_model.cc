@@ -108,6 +108,18 @@ void compare_data_model(const agreement::Collection& old, const agreement::Colle
   compare_statements(withholding_statements(old), withholding_statements(collection), Change::Kind::alters,
                      Change::Kind::loosens, out);
   compare_holds(old, collection, out);
+  for (const agreement::Field& was : old.fields) {
+    const auto now = std::ranges::find(collection.fields, was.name, &agreement::Field::name);
+    if (!was.is_reference() || was.on_erasure == agreement::OnErasure::blank ||
+        (now != collection.fields.end() && now->is_reference())) {
+      continue;
+    }
+    out.push_back(term(Change::Kind::alters,
+                       fmt::format("flows leave out the stored records that have the reference {}.{}, because the log "
+                                   "cannot name its person any more; deposit those records again",
+                                   old.name, was.name),
+                       0, was.line));
+  }
   for (const agreement::Field& field : collection.fields) {
     if (!field.is_reference()) continue;
     const auto was = std::ranges::find(old.fields, field.name, &agreement::Field::name);

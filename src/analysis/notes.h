@@ -13,12 +13,19 @@ namespace holdfast::analysis {
 /// How the public log links a person's entries. Nothing if the first version of the agreement names auditors.
 std::optional<std::string> log_note(const agreement::Plan& plan);
 
+/// What flows show of references that a later version dropped. Nothing for a first version.
+std::optional<std::string> dropped_reference_note(const agreement::Plan& plan);
+
 /// What corrected checks object to in an adopted agreement: a sentence each.
 std::vector<std::string> objection_notes(const agreement::Plan& plan);
 
-/// The notes of every answer: who receives uncategorised keys and ids and exact deposit times, the public log's leak,
-/// and objections.
-std::vector<std::string> standing_notes(const Reach& reach);
+/// True if what `channel` carries can come to those whom the question is about. False for a channel to anybody.
+bool reaches_asked(const Asked& asked, const Reach& reach, const agreement::Channel& channel);
+/// True if the channel also carries stored fields that a later version dropped. One document does not show which.
+bool carries_earlier_fields(const agreement::Plan& plan, const agreement::Channel& channel);
+
+/// The sentence, after a space, on what the public log shows of the category that was asked about; or nothing.
+std::string log_caveat(const Asked& asked, const agreement::Plan& plan);
 
 /// The sentences that qualify a No, each after a space. Empty only if the No holds for every channel.
 std::string caveats_of(const Asked& asked, const Reach& reach);

@@ -3,6 +3,8 @@
 
 #include <gmock/gmock.h>
 
+#include <algorithm>
+
 #include "agreement/agreement.h"
 #include "analysis/answer.h"
 #include "analysis/compare.h"
@@ -45,14 +47,37 @@ std::string diff_of(const std::string& before, const std::string& after) {
   return out;
 }
 
-TEST(Channels, EveryAnswerStatesThePublicLogAndWhatIsUncategorised) {
+std::vector<std::string> ways_of(const std::string& document, std::string_view question) {
+  std::vector<std::string> out;
+  for (const Way& way : answer_of(document, question).ways) {
+    if (!way.text.empty()) out.push_back(way.text);
+  }
+  return out;
+}
+
+TEST(Channels, EveryAnswerStatesThePublicLog) {
   for (const auto* question : {"can CN learn user.name", "who can learn user", "what can GB learn",
                                "why can CN not learn user.account", "what if support were removed"}) {
-    EXPECT_THAT(
-        answer_of(base_document(), question).notes,
-        AllOf(Contains(HasSubstr("names no auditors")), Contains(HasSubstr("visits.visit are uncategorised")),
-              Contains(HasSubstr("subject ids are uncategorised")), Contains(HasSubstr("exact deposit times"))));
+    EXPECT_THAT(answer_of(base_document(), question).notes, Contains(HasSubstr("names no auditors")));
   }
+}
+
+TEST(Channels, EachWayIsListedOnce) {
+  EXPECT_THAT(ways_of(base_document({kSharedVisits, kMakerPages}), "what can maker learn"),
+              testing::ElementsAre(AllOf(HasSubstr("by flow 'support'"), HasSubstr("visits.spent as range of 60")),
+                                   AllOf(HasSubstr("by its deposits"), HasSubstr("subject ids"))));
+}
+
+TEST(Channels, ADepositorOfASharedCollectionLearnsAllOfIt) {
+  const std::string document = base_document({kSharedVisits, kNoBehaviour});
+  const Answer answer = answer_of(document, "what can maker learn");
+  const auto is_open = [](const Way::Item& item) { return item.name == "visits.spent" && item.while_suspended; };
+  EXPECT_TRUE(
+      std::ranges::any_of(answer.ways, [&](const Way& way) { return std::ranges::any_of(way.items, is_open); }));
+  EXPECT_THAT(findings_of(agreement::check(document)), HasSubstr("sees from its deposits into 'visits'"));
+  const auto adopted = agreement::check_adopted(document);
+  ASSERT_TRUE(adopted.plan) << findings_of(adopted);
+  EXPECT_THAT(adopted.plan->objections, Contains(testing::Field(&agreement::Objection::revision, 3)));
 }
 
 TEST(Channels, NothingIsSaidOnlyWhereItIsTrue) {
@@ -70,7 +95,8 @@ TEST(Channels, UncategorisedKeysOfOthersAreNamed) {
   const std::string document = base_document({kSharedVisits, kMakerPages});
   const Answer answer = answer_of(document, "can CN learn user.name");
   EXPECT_THAT(answer.sentence, AllOf(StartsWith("No: no field of"), HasSubstr("Uncategorised record keys")));
-  EXPECT_THAT(answer.notes, Contains(AllOf(HasSubstr("visits.visit"), HasSubstr("'maker' (CN)"))));
+  EXPECT_THAT(ways_of(document, "can CN learn user.name"),
+              Contains(AllOf(HasSubstr("visits.visit"), HasSubstr("'maker' (CN)"))));
   EXPECT_THAT(lint(reach_of(document)),
               Contains(testing::Field(&agreement::Finding::slug, "analysis.key.uncategorised")));
   EXPECT_THAT(diff_of(base_document({kSharedVisits}), document),

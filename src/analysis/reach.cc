@@ -24,6 +24,7 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::record_keys:
     case Channel::Kind::subject_ids:
     case Channel::Kind::record_ids:
+    case Channel::Kind::references:
       return Source::Kind::gives;
     case Channel::Kind::lookup:
     case Channel::Kind::query:
@@ -95,11 +96,11 @@ std::optional<Plan> with_reduced_holdings(const Plan& plan, const Without& witho
 }
 
 void add_sources(const Plan& plan, const Channel& channel, std::vector<Source>& out) {
-  if (!channel.to || returns_own_data(plan, channel)) return;  // Answers state these as notes.
+  if (!channel.to) return;  // Answers state these, and a sole depositor's own data, as caveats.
   const Source::Kind kind = cell_kind_of(channel.kind).value_or(Source::Kind::gives);
   const bool needs_opening = channel.flow && plan.flows[*channel.flow].by != Flow::By::itself;
   for (const Datum& datum : carried_by(plan, channel)) {
-    if (agreement::category_of(plan, datum).empty()) continue;
+    if (agreement::category_of(plan, datum).empty() || returns_own_data(plan, channel, datum)) continue;
     out.push_back({kind, channel.flow.value_or(0), *channel.to, datum.collection, datum.field, datum.level, datum.form,
                    datum.line, datum.reader, needs_opening, datum.kind, &channel});
   }
@@ -135,9 +136,7 @@ void keep_best(const std::vector<Source>& sources, std::vector<Best>& all) {
   std::ranges::sort(all, [&](const Best& a, const Best& b) {
     return a.key != b.key ? a.key < b.key : better_way(sources, a.source, a.steps, b.source, b.steps);
   });
-  // Not std::ranges::unique: clang 14, which the fuzzers are built with, does not take its subrange.
-  all.erase(std::unique(all.begin(), all.end(), [](const Best& a, const Best& b) { return a.key == b.key; }),
-            all.end());
+  all.erase(std::ranges::unique(all, {}, &Best::key).begin(), all.end());
 }
 
 constexpr int kWordBits = 24;
@@ -228,9 +227,7 @@ bool comparable(const Form& a, const Form& b) {
 }
 
 std::span<const Cell> Reach::of_party(PartyIndex party) const {
-  // Two searches and not std::ranges::equal_range, whose subrange clang 14 does not take either.
-  const auto begin = std::ranges::lower_bound(cells, party, {}, &Cell::party);
-  return {begin, std::ranges::upper_bound(cells, party, {}, &Cell::party)};
+  return std::ranges::equal_range(cells, party, {}, &Cell::party);
 }
 
 std::vector<Step> Reach::path(const Cell& cell) const { return spread.path(sources[cell.source].to, cell.party); }
@@ -302,6 +299,10 @@ std::string describe_source(const Plan& plan, const Source& source) {
     case Source::Kind::exports:  // told above
     case Source::Kind::sends:
       break;
+  }
+  if (source.channel->kind == Channel::Kind::references) {
+    return fmt::format("{} does not give {}, but its log entries or counts reveal the referenced person, to {}", name,
+                       field, whom);
   }
   return fmt::format("{} gives {} as '{}' (line {}) to {}", name, field, source.form.text(), source.line, whom);
 }

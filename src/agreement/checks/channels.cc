@@ -8,6 +8,7 @@
 #include "agreement/form.h"
 #include "agreement/sections/files.h"
 #include "agreement/sections/indexes.h"
+#include "agreement/sections/references.h"
 
 namespace holdfast::agreement {
 namespace {
@@ -46,6 +47,9 @@ void list_given_channels(const Plan& plan, FlowIndex index, std::vector<Channel>
     if (is_depositor) add(ChannelKind::deposit_times, given.collection);
   }
   if (gives_record_ids(plan, flow)) add(ChannelKind::record_ids);
+  for (CollectionIndex collection = 0; collection < plan.collections.size(); ++collection) {
+    if (!hidden_references(plan, flow, collection).empty()) add(ChannelKind::references, collection);
+  }
   if (flow.links) out.push_back({ChannelKind::file_link, {}, index, {}, flow.line});
   for (const auto& [kind, grants] :
        {std::pair(ChannelKind::query, &flow.queries), {ChannelKind::count, &flow.counts}}) {
@@ -170,7 +174,39 @@ std::vector<Datum> shared_records(const Plan& plan, const Channel& channel) {
   return out;
 }
 
-/// A refused deposit confirms a value that the depositor has guessed.
+bool has_other_depositor(const Plan& plan, PartyIndex party) {
+  return std::ranges::any_of(plan.collections, [&](const Collection& collection) {
+    return std::ranges::any_of(collection.depositors, [&](PartyIndex depositor) { return depositor != party; });
+  });
+}
+
+Datum added_in(std::uint32_t revision, Datum datum) {
+  datum.revision = revision;
+  return datum;
+}
+
+/// The pseudonym of a referenced person works like a token.
+Datum reference_datum(CollectionIndex collection, FieldIndex field, std::uint32_t line) {
+  return added_in(3, {Datum::Kind::field, collection, field, Level::token, {Form::Kind::token}, line});
+}
+
+/// The entries show whom a record references to everybody who can read their pseudonyms.
+std::vector<Datum> logged_data(const Plan& plan, const Channel& channel) {
+  std::vector<Datum> out{about_person(Datum::Kind::activity, channel, Level::token),
+                         about_person(Datum::Kind::status, channel, Level::token)};
+  for (CollectionIndex index = 0; index < plan.collections.size(); ++index) {
+    const std::vector<Field>& fields = plan.collections[index].fields;
+    for (FieldIndex field = 0; field < fields.size(); ++field) {
+      const auto logs = [&](const Flow& flow) { return logs_reference(plan, flow, index, field); };
+      if (fields[field].is_reference() && std::ranges::any_of(plan.flows, logs))
+        out.push_back(reference_datum(index, field, channel.line));
+    }
+  }
+  return out;
+}
+
+/// The result of a write confirms a guess: `unchanged`, a conflict, an ETag or an overflow. A depositor can repeat
+/// that for every field, so it learns the whole collection.
 std::vector<Datum> confirmed_by_deposits(const Plan& plan, const Channel& channel) {
   const Collection& collection = plan.collections[*channel.collection];
   std::vector<Datum> out{about_person(Datum::Kind::status, channel)};
@@ -186,6 +222,16 @@ std::vector<Datum> confirmed_by_deposits(const Plan& plan, const Channel& channe
       if (std::ranges::none_of(out, is_same)) out.push_back(datum);
     }
   }
+  for (FieldIndex field = 0; field < collection.fields.size(); ++field) {
+    const auto is_same = [&](const Datum& known) { return known.kind == Datum::Kind::field && known.field == field; };
+    if (std::ranges::none_of(out, is_same))
+      out.push_back(added_in(3, field_datum(*channel.collection, field, collection.fields[field].line)));
+  }
+  if (!plan.id_category.empty() && has_other_source(plan, *channel.to))
+    out.push_back(added_in(3, about_person(Datum::Kind::subject_id, channel)));
+  // The version of a record without a key counts the writes to all of the person's collections.
+  if (!collection.append_only() && has_other_depositor(plan, *channel.to))
+    out.push_back(added_in(3, about_person(Datum::Kind::activity, channel)));
   return out;
 }
 
@@ -193,10 +239,23 @@ std::vector<Datum> confirmed_by_deposits(const Plan& plan, const Channel& channe
 /// recipient supplied every id itself.
 std::vector<Datum> confirmed_by_reads(const Plan& plan, const Channel& channel) {
   std::vector<Datum> out{about_person(Datum::Kind::status, channel)};
-  const bool has_other_depositor = std::ranges::any_of(plan.collections, [&](const Collection& collection) {
-    return std::ranges::any_of(collection.depositors, [&](PartyIndex depositor) { return depositor != channel.to; });
-  });
-  if (!plan.id_category.empty() && has_other_depositor) out.push_back(about_person(Datum::Kind::subject_id, channel));
+  if (plan.id_category.empty() || !has_other_source(plan, *channel.to)) return out;
+  out.push_back(
+      added_in(has_other_depositor(plan, *channel.to) ? 1 : 3, about_person(Datum::Kind::subject_id, channel)));
+  return out;
+}
+
+/// Exports carry all of this too, but they close during a suspension. An erasure's response counts the person's records
+/// under each legal hold, and a count by person discloses every field (carried_by_count).
+std::vector<Datum> shown_by_requests(const Plan& plan, const Channel& channel) {
+  std::vector<Datum> out{about_person(Datum::Kind::status, channel)};
+  if (!plan.id_category.empty() && has_other_source(plan, *channel.to))
+    out.push_back(added_in(3, about_person(Datum::Kind::subject_id, channel)));
+  for (CollectionIndex index = 0; index < plan.collections.size(); ++index) {
+    if (!plan.collections[index].legal_hold) continue;
+    for (FieldIndex field = 0; field < plan.collections[index].fields.size(); ++field)
+      out.push_back(added_in(3, field_datum(index, field, channel.line)));
+  }
   return out;
 }
 
@@ -231,7 +290,7 @@ std::vector<Channel> list_channels(const Plan& plan) {
 }
 
 std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
-  const auto datum = [&](Datum::Kind kind, Level level = Level::clear) { return about_person(kind, channel, level); };
+  const auto datum = [&](Datum::Kind kind) { return about_person(kind, channel); };
   switch (channel.kind) {
     case ChannelKind::fields:
       return given_fields(plan.flows[*channel.flow]);
@@ -253,6 +312,12 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
       return carried_by_query(plan, plan.flows[*channel.flow].queries[channel.endpoint]);
     case ChannelKind::count:
       return carried_by_count(plan, plan.flows[*channel.flow].counts[channel.endpoint]);
+    case ChannelKind::references: {
+      std::vector<Datum> out;
+      for (const FieldIndex field : hidden_references(plan, plan.flows[*channel.flow], *channel.collection))
+        out.push_back(reference_datum(*channel.collection, field, channel.line));
+      return out;
+    }
     case ChannelKind::shared_exports:
       return shared_records(plan, channel);
     case ChannelKind::file_link:
@@ -269,8 +334,9 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
       return confirmed_by_deposits(plan, channel);
     case ChannelKind::flow_errors:
       return confirmed_by_reads(plan, channel);
-    case ChannelKind::choices:
     case ChannelKind::request_results:
+      return shown_by_requests(plan, channel);
+    case ChannelKind::choices:
     case ChannelKind::notices:
       return {datum(Datum::Kind::status)};
     case ChannelKind::exports:
@@ -282,13 +348,13 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
     case ChannelKind::workload_host:
     case ChannelKind::workload_audit:
       return carried_by_workload(plan, channel);
-    case ChannelKind::receipts:  // A party knows already whom it asked about.
+    case ChannelKind::receipts:  // A party knows whom it asked about, and `references` covers the other people.
       return {};
     case ChannelKind::log:
       if (!plan.auditors.empty()) return {};
       [[fallthrough]];
     case ChannelKind::audit:
-      return {datum(Datum::Kind::activity, Level::token), datum(Datum::Kind::status, Level::token)};
+      return logged_data(plan, channel);
   }
   return {};
 }
@@ -396,6 +462,8 @@ std::string_view to_string(Channel::Kind kind) {
       return "shared-exports";
     case ChannelKind::file_link:
       return "file-link";
+    case ChannelKind::references:
+      return "references";
   }
   return {};
 }
@@ -415,6 +483,9 @@ std::string describe(const Plan& plan, const Channel& channel) {
                          plan.flows[*channel.flow].counts[channel.endpoint].name, flow);
     case ChannelKind::record_ids:
       return fmt::format("receives the ids of the people in the records of flow '{}'", flow);
+    case ChannelKind::references:
+      return fmt::format("sees from the log entries or counts of flow '{}' whom the records of '{}' reference", flow,
+                         collection);
     case ChannelKind::shared_exports:
       return "passes on other people's exports, with the records that a person shares with them";
     case ChannelKind::file_link:
@@ -439,7 +510,7 @@ std::string describe(const Plan& plan, const Channel& channel) {
     case ChannelKind::change_feed:
       return fmt::format("sees whose records change in '{}', and when", collection);
     case ChannelKind::deposit_results:
-      return fmt::format("sees from its deposits into '{}' whether an id, a key or a unique value exists", collection);
+      return fmt::format("sees from its deposits into '{}' whether an id, a key or a value is stored", collection);
     case ChannelKind::exports:
       return "passes on subjects' exports, with everything in the clear";
     case ChannelKind::link:
@@ -447,7 +518,7 @@ std::string describe(const Plan& plan, const Channel& channel) {
     case ChannelKind::choices:
       return "reads and changes subjects' choices, and lifts restrictions";
     case ChannelKind::request_results:
-      return "sees from restrictions, objections and erasures whether an id is known";
+      return "sees from restrictions, objections and erasures whether an id is known, and what a legal hold keeps";
     case ChannelKind::notices:
       return fmt::format("is notified when a person whose data it received by flow '{}' is erased", flow);
     case ChannelKind::custody:
@@ -494,6 +565,7 @@ bool closes_on_suspension(Channel::Kind kind) {
     case ChannelKind::record_ids:
     case ChannelKind::shared_exports:
     case ChannelKind::file_link:
+    case ChannelKind::references:
       return true;
     case ChannelKind::workload_host:
     case ChannelKind::deposit_results:
@@ -504,6 +576,17 @@ bool closes_on_suspension(Channel::Kind kind) {
       return false;
   }
   return true;
+}
+
+bool closes_on_restriction(const Plan& plan, const Channel& channel) {
+  if (channel.kind == ChannelKind::listing) return true;
+  // A module's log keeps what it read before the restriction.
+  if (!channel.flow || channel.kind == ChannelKind::flow_errors || channel.kind == ChannelKind::notices ||
+      channel.kind == ChannelKind::module_log) {
+    return false;
+  }
+  const Flow& flow = plan.flows[*channel.flow];
+  return !flow.legal_hold && !flow.shows_own_data() && !flow.with;
 }
 
 bool is_logged_per_subject(Channel::Kind kind) {
@@ -521,6 +604,7 @@ bool is_logged_per_subject(Channel::Kind kind) {
       return true;
     case ChannelKind::file_link:  // The link is logged, but not who uses it.
     case ChannelKind::count:
+    case ChannelKind::references:  // The entry names the referenced person, but the field is the other subject's.
     case ChannelKind::shared_exports:
     case ChannelKind::aggregate:
     case ChannelKind::module_log:
@@ -550,6 +634,16 @@ bool returns_own_data(const Plan& plan, const Channel& channel) {
                              [&](PartyIndex depositor) { return depositor == channel.to; });
 }
 
+bool returns_own_data(const Plan& plan, const Channel& channel, const Datum& datum) {
+  const bool is_of_person = datum.kind == Datum::Kind::subject_id || datum.kind == Datum::Kind::activity;
+  return !(channel.kind == ChannelKind::deposit_results && is_of_person) && returns_own_data(plan, channel);
+}
+
+bool has_other_source(const Plan& plan, PartyIndex party) {
+  return has_other_depositor(plan, party) ||
+         std::ranges::any_of(plan.served_by, [&](PartyIndex serving) { return serving != party; });
+}
+
 std::vector<Channel> channels_of_release(const Plan& plan, FlowIndex flow, std::optional<CollectionIndex> page_of,
                                          bool found) {
   std::vector<Channel> out;
@@ -557,6 +651,7 @@ std::vector<Channel> channels_of_release(const Plan& plan, FlowIndex flow, std::
   std::erase_if(out, [&](const Channel& channel) {
     if (channel.kind == ChannelKind::lookup || channel.kind == ChannelKind::subject_ids) return !found;
     if (channel.kind == ChannelKind::query || channel.kind == ChannelKind::record_ids) return true;
+    if (channel.kind == ChannelKind::references) return true;
     if (channel.collection)
       return channel.collection != page_of || !plan.collections[*page_of].has_depositor(*channel.to);
     return !is_logged_per_subject(channel.kind);

@@ -28,6 +28,8 @@ struct Datum {
   Form form{Form::Kind::clear};
   std::uint32_t line = 0;
   std::optional<FlowIndex> reader{};  ///< of a module's output and log, and of an aggregate: the flow that reads it
+  /// The revision of the rules that added it to its channel. Agreements may have been adopted without it.
+  std::uint32_t revision = 1;
 };
 
 /// For Plan::channels. The plan is otherwise complete.
@@ -48,10 +50,16 @@ std::string describe(const Plan& plan, const Channel& channel);
 /// True if the channel closes while its recipient is suspended. The others stay open because they protect the person,
 /// or because nothing can close them.
 bool closes_on_suspension(Channel::Kind kind);
+/// True if the channel carries nothing from the records of a person who is restricted.
+bool closes_on_restriction(const Plan& plan, const Channel& channel);
 /// True if each use leaves an entry that names the person.
 bool is_logged_per_subject(Channel::Kind kind);
 /// True if the recipient is the only depositor of the channel's collection, so that it learns only what it supplied.
 bool returns_own_data(const Plan& plan, const Channel& channel);
+/// The same for one datum. A write also shows things about a person that come from other collections.
+bool returns_own_data(const Plan& plan, const Channel& channel, const Datum& datum);
+/// True if another party can make a person known: by a deposit, or by an objection that it passes on.
+bool has_other_source(const Plan& plan, PartyIndex party);
 
 /// The channels that one release of `flow` uses. `page_of` is the collection of a page of records; `found` is true
 /// for a lookup. Queries and references add their own channels (ledger/subjects/disclosed.cc).

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "agreement/checks/channels.h"
@@ -103,7 +104,7 @@ enum class Judged : std::uint8_t {
 
 Judged judge(const Plan& plan, const Channel& channel, const Datum& datum) {
   const bool is_named = datum.kind == Datum::Kind::key || datum.kind == Datum::Kind::subject_id;
-  if (returns_own_data(plan, channel) || category_of(plan, datum).empty()) return Judged::never;
+  if (returns_own_data(plan, channel, datum) || category_of(plan, datum).empty()) return Judged::never;
   switch (channel.kind) {
     case Channel::Kind::fields:
     case Channel::Kind::lookup:
@@ -125,6 +126,7 @@ Judged judge(const Plan& plan, const Channel& channel, const Datum& datum) {
     case Channel::Kind::published_port:
     case Channel::Kind::workload_host:
     case Channel::Kind::workload_audit:
+    case Channel::Kind::references:
       return Judged::always;
     case Channel::Kind::custody:
       return Judged::corrected;
@@ -152,6 +154,7 @@ bool count_keys_and_ids(const Prohibition& prohibition, const Target& target, co
   for (const Channel& channel : plan.channels) {
     if (!channel.flow || channel.kind == Channel::Kind::count) continue;
     for (const Datum& datum : carried_by(plan, channel)) {
+      if (datum.revision > 1) continue;  // A corrected check must not change the limits of an adopted agreement.
       if (judge(plan, channel, datum) != Judged::always || !concerns(prohibition, category_of(plan, datum))) continue;
       if (!target.nearest(*channel.to, spread)) continue;
       used = true;
@@ -258,34 +261,48 @@ void hold_against_links(const Prohibition& prohibition, const Target& target, Dr
   }
 }
 
-/// Checks the channels that the outlets do not cover: keys, ids, times, custody and the audit.
+bool is_counted(const Prohibition& prohibition, const Plan& plan, const Channel& channel) {
+  return channel.flow && channel.kind != Channel::Kind::count &&
+         std::ranges::any_of(plan.flows[*channel.flow].limits,
+                             [&](LimitIndex limit) { return plan.limits[limit].name == prohibition.limit->name; });
+}
+
+std::string why_uncounted(const Prohibition& prohibition, const Channel& channel) {
+  return fmt::format("allows {}, and no limit counts this channel{}", prohibition.limit->text,
+                     channel.kind == Channel::Kind::references ? " unless the flow gives the field as token" : "");
+}
+
+/// Checks the channels that the outlets do not cover: keys, ids, times, references, custody and the audit.
 void check_channels(const Prohibition& prohibition, const Target& target, const Spread& spread, Draft& draft) {
   const Plan& plan = draft.plan;
   const bool is_bulk = prohibition.kind == Prohibition::Kind::bulk;
   const bool exports_reported = find_concerned(prohibition, plan) != nullptr;
-  std::set<std::pair<PartyIndex, std::string>> reported;  // Several channels carry one datum to a depositor.
+  // Several channels carry one datum to a depositor. An objection must not hide a finding of an earlier revision.
+  std::set<std::tuple<PartyIndex, std::string, std::uint32_t>> reported;
   for (const Channel& channel : plan.channels) {
     if (!channel.to || (channel.kind == Channel::Kind::exports && exports_reported)) continue;
-    // A flow's keys and ids are counted, and its deposit times also arrive by the change feed, which is not.
-    if (is_bulk && channel.flow && channel.kind != Channel::Kind::count) continue;
+    if (channel.kind == Channel::Kind::request_results) continue;  // The party's exports carry more.
+    if (is_bulk && is_counted(prohibition, plan, channel)) continue;
     const auto nearest = target.nearest(*channel.to, spread);
     if (!nearest) continue;
     for (const Datum& datum : carried_by(plan, channel)) {
+      // A flow's keys and ids are counted, and its deposit times also arrive by the change feed, which is not.
+      if (is_bulk && channel.flow && channel.kind != Channel::Kind::count && datum.revision == 1) continue;
       const Judged judged = judge(plan, channel, datum);
       if (judged == Judged::elsewhere || judged == Judged::never) continue;
       if (datum.level <= prohibition.allowed || !concerns(prohibition, category_of(plan, datum))) continue;
-      if (!reported.emplace(*channel.to, name_of(plan, datum)).second) continue;
-      Findings& findings = judged == Judged::corrected ? draft.corrected() : draft.findings;
-      findings.add(
+      const std::uint32_t revision = std::max(datum.revision, judged == Judged::corrected ? 2U : 1U);
+      if (!reported.emplace(*channel.to, name_of(plan, datum), draft.is_adopted ? revision : 0).second) continue;
+      draft.findings_of(revision).add(
           "agreement.prohibition.broken", {channel.line, 1},
           fmt::format("{} can reach {}: {} {}, and so can learn {} ({}); the prohibition of '{}' on line {} {}{}",
                       category_of(plan, datum), target.name(plan), place_of(plan.parties[*channel.to]),
                       describe(plan, channel), name_of(plan, datum), to_string(datum.level), prohibition.category,
                       prohibition.line,
-                      is_bulk ? "allows " + prohibition.limit->text + ", and no limit counts this channel"
-                              : most_allowed(prohibition.allowed),
+                      is_bulk ? why_uncounted(prohibition, channel) : most_allowed(prohibition.allowed),
                       target.way(*channel.to, *nearest, plan, spread)));
-      if (!channel.collection) break;  // Custody and exports carry everything, so one example is enough.
+      // Custody, exports and writes carry everything, so one example is enough.
+      if (channel.collection ? datum.revision > 1 : datum.revision == 1) break;
     }
   }
 }
@@ -296,6 +313,7 @@ void apply_prohibitions(Draft& draft) {
   const Spread spread(draft.plan.parties);
   for (const Prohibition& prohibition : draft.plan.prohibitions) {
     const Target target(prohibition, draft.plan);
+    if (prohibition.kind == Prohibition::Kind::bulk) apply_bulk(prohibition, target, spread, draft);
     // What leaves in the clear and uncounted breaks all but a prohibition that lets it leave in the clear.
     if (prohibition.kind == Prohibition::Kind::bulk || prohibition.allowed < Level::clear) {
       hold_against_exports(prohibition, target, spread, draft);
@@ -303,10 +321,7 @@ void apply_prohibitions(Draft& draft) {
       hold_against_links(prohibition, target, draft);
       check_channels(prohibition, target, spread, draft);
     }
-    if (prohibition.kind == Prohibition::Kind::bulk) {
-      apply_bulk(prohibition, target, spread, draft);
-      continue;
-    }
+    if (prohibition.kind == Prohibition::Kind::bulk) continue;
     for (const Outlet& outlet : draft.outlets) {
       const Field& field = draft.plan.collections[outlet.collection].fields[outlet.field];
       if (outlet.level <= prohibition.allowed || !concerns(prohibition, field.category)) continue;

@@ -38,10 +38,12 @@ class Holdings {
     datum.reader.reset();
     std::vector<Datum>& forms = by_item_[{datum.kind, datum.collection, datum.field}];
     const auto includes_it = [&](const Datum& held) {
-      return held.level == Level::clear || (held.level == datum.level && held.form == datum.form);
+      return held.revision <= datum.revision &&
+             (held.level == Level::clear || (held.level == datum.level && held.form == datum.form));
     };
     if (std::ranges::any_of(forms, includes_it)) return;
-    if (datum.level == Level::clear) forms.clear();
+    if (datum.level == Level::clear)
+      std::erase_if(forms, [&](const Datum& held) { return held.revision >= datum.revision; });
     forms.push_back(datum);
   }
 

@@ -76,6 +76,7 @@ Treatment treatment_of(Channel::Kind kind) {
     case Kind::record_ids:
       return Treatment::with_flow;
     case Kind::count:
+    case Kind::references:
     case Kind::module_log:
     case Kind::listing:
     case Kind::change_feed:
@@ -122,7 +123,7 @@ class Holder {
       const std::size_t before = draft_.findings.count();
       RuleStanding standing{
           pack_.reference(), rule.id, rule.cite, rule.says, rule.from_memory, RuleStanding::Stands::always, {}};
-      check_exposures(rule, hold_against_exports(rule));
+      const bool exports_checked = hold_against_exports(rule);
       hold_against_links(rule, standing);
       note_safeguards(standing);
       if (rule.kind == Rule::Kind::never || rule.kind == Rule::Kind::only) {
@@ -130,6 +131,8 @@ class Holder {
       } else {
         limit_flows(rule, standing);
       }
+      for (const std::uint32_t revision : {1U, 3U}) check_exposures(rule, standing, exports_checked, revision);
+      reported_.clear();
       if (!standing.limits.empty()) standing.stands = RuleStanding::Stands::limited;
       if (draft_.findings.count() != before) standing.stands = RuleStanding::Stands::broken;
       plan_.rules.push_back(std::move(standing));
@@ -147,10 +150,14 @@ class Holder {
       const Treatment treatment = treatment_of(channel.kind);
       if (treatment == Treatment::outlets || treatment == Treatment::ignored) continue;
       const auto reached = nearest(*channel.to);
-      if (!reached || returns_own_data(plan_, channel)) continue;
+      if (!reached) continue;
       for (const Datum& datum : carried_by(plan_, channel)) {
+        if (returns_own_data(plan_, channel, datum)) continue;
+        if (channel.kind == Channel::Kind::request_results && datum.revision > 1) continue;  // Exports carry it too.
         if (channel.kind == Channel::Kind::query && datum.kind == Datum::Kind::field) continue;  // It is an outlet.
-        const bool is_released = treatment == Treatment::with_flow && datum.kind != Datum::Kind::status;
+        // A corrected check must not change the limits of an adopted agreement, so it adds no exit.
+        const bool is_released =
+            treatment == Treatment::with_flow && datum.kind != Datum::Kind::status && datum.revision == 1;
         if (is_released && pack_.covers_all_channels) {
           const Outlet outlet{
               *channel.flow,    datum.collection, 0, datum.level, "gives " + agreement::name_of(plan_, datum),
@@ -165,7 +172,7 @@ class Holder {
 
   static bool is_checked_for_any_pack(const Channel& channel, const Datum& datum) {
     if (channel.workload || channel.kind == Channel::Kind::count) return true;
-    if (datum.kind == Datum::Kind::field) return channel.kind == Channel::Kind::custody;
+    if (datum.kind == Datum::Kind::field) return channel.kind == Channel::Kind::custody || datum.revision > 1;
     return datum.kind == Datum::Kind::key || datum.kind == Datum::Kind::subject_id;
   }
 
@@ -520,17 +527,24 @@ class Holder {
     }
   }
 
-  /// Reports each party once, by the first channel that breaks `rule`.
-  void check_exposures(const Rule& rule, bool exports_checked) {
+  /// The people whom a release references count in the flow's limits.
+  bool is_counted(const Channel& channel, const RuleStanding& standing) const {
+    return channel.kind == Channel::Kind::references &&
+           std::ranges::find_first_of(standing.limits, plan_.flows[*channel.flow].limits) != standing.limits.end();
+  }
+
+  /// Reports each party once, by the first channel that breaks `rule` with the data that `revision` knows of.
+  void check_exposures(const Rule& rule, const RuleStanding& standing, bool exports_checked, std::uint32_t revision) {
     // Agreements were adopted under the other packs before this check existed. None of them had workloads.
-    Findings& findings = pack_.covers_all_channels || !plan_.workloads.empty() ? draft_.findings : draft_.corrected();
-    std::set<PartyIndex> reported;
+    const bool is_original = pack_.covers_all_channels || !plan_.workloads.empty();
+    Findings& findings = draft_.findings_of(std::max(revision, is_original ? 1U : 2U));
     for (const Exposure& exposure : exposures_) {
       const Channel& channel = *exposure.channel;
-      if (reported.contains(*channel.to) || (exports_checked && channel.kind == Channel::Kind::exports)) continue;
+      if (exposure.datum.revision > revision || is_counted(channel, standing)) continue;
+      if (reported_.contains(*channel.to) || (exports_checked && channel.kind == Channel::Kind::exports)) continue;
       if (!exposure.item.is_under(rule) || allows(rule, exposure.datum.level, exposure.datum.form)) continue;
-      if (rule.kind == Rule::Kind::identifiers && !is_combined(rule, exposure)) continue;
-      reported.insert(*channel.to);
+      if (rule.kind == Rule::Kind::identifiers && !is_combined(rule, exposure, revision)) continue;
+      reported_.insert(*channel.to);
       findings.add("agreement.rules.broken", {std::max(channel.line, 1U), 1},
                    fmt::format("{} can reach {}: '{}' {}, which discloses {}{}{}; {} says: {}", exposure.item.text(),
                                place_of(exposure.reached), plan_.parties[*channel.to].name, describe(plan_, channel),
@@ -541,7 +555,7 @@ class Holder {
   }
 
   /// True if the recipient or a related party also gets another identifier, or data that a bulk rule is about.
-  bool is_combined(const Rule& rule, const Exposure& exposure) const {
+  bool is_combined(const Rule& rule, const Exposure& exposure, std::uint32_t revision) const {
     // What a workload collects under one category may be several identifiers.
     if (exposure.datum.kind == Datum::Kind::collected && !within(rule.alone, exposure.item.category)) return true;
     const auto combines = [&](PartyIndex to, const RuleItem& other, Level level, const std::optional<Form>& form) {
@@ -556,7 +570,8 @@ class Holder {
     return std::ranges::any_of(
                exits_, [&](const Exit& each) { return combines(to_of(each), each.item, each.level, each.form); }) ||
            std::ranges::any_of(exposures_, [&](const Exposure& each) {
-             return combines(*each.channel->to, each.item, each.datum.level, each.datum.form);
+             return each.datum.revision <= revision &&
+                    combines(*each.channel->to, each.item, each.datum.level, each.datum.form);
            });
   }
 
@@ -577,6 +592,7 @@ class Holder {
   RuleItems items_;
   std::vector<Exit> exits_;
   std::vector<Exposure> exposures_;
+  std::set<PartyIndex> reported_;         ///< by check_exposures, for the current rule
   std::set<PartyIndex> safeguarded_;      ///< who would be covered without a declared safeguard
   std::vector<std::size_t> party_links_;  ///< by party: the same for related ones
   Concern concern_;

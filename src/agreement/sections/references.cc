@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "agreement/sections/indexes.h"
 #include "agreement/syntax/terms.h"
 
 namespace holdfast::agreement {
@@ -42,6 +43,33 @@ Form given_form(const Plan& plan, const Flow& flow, const Field& field) {
     }
   }
   return {};
+}
+
+bool logs_reference(const Plan& plan, const Flow& flow, CollectionIndex collection, FieldIndex field) {
+  if (std::ranges::count(flow.gives, collection, &GivenCollection::collection) == 0) return false;
+  const Field& declared = plan.collections[collection].fields[field];
+  const auto finds_by_it = [&](const IndexGrant& grant) {
+    return grant.collection == collection &&
+           std::ranges::count(index_of(plan, grant).by, declared.name, &Index::Term::name) > 0;
+  };
+  return declared.on_erasure != OnErasure::blank || given_form(plan, flow, declared).kind != Form::Kind::redacted ||
+         std::ranges::any_of(flow.queries, finds_by_it);
+}
+
+std::vector<FieldIndex> hidden_references(const Plan& plan, const Flow& flow, CollectionIndex collection) {
+  std::vector<FieldIndex> out;
+  if (std::ranges::count(flow.gives, collection, &GivenCollection::collection) == 0 &&
+      std::ranges::count(flow.counts, collection, &IndexGrant::collection) == 0) {
+    return out;
+  }
+  const std::vector<Field>& fields = plan.collections[collection].fields;
+  for (FieldIndex field = 0; field < fields.size(); ++field) {
+    if (fields[field].is_reference() && fields[field].on_erasure != OnErasure::blank &&
+        given_form(plan, flow, fields[field]).kind == Form::Kind::redacted) {
+      out.push_back(field);
+    }
+  }
+  return out;
 }
 
 void read_on_erasure(const Terms& terms, Field& field, Findings& findings) {

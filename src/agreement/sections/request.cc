@@ -47,6 +47,11 @@ void read_request(const Terms& terms, Position at, Flow& flow, Draft& draft) {
     draft.findings.add("agreement.request.kind", at,
                        "a ticket grants access to fields, but this flow gives no fields; remove 'by'");
   }
+  if (!flow.counts.empty()) {
+    draft.findings_of(3).add("agreement.request.kind", {flow.counts.front().line, 1},
+                             "a count can be about anybody, so a ticket cannot limit it to its subjects; move 'counts' "
+                             "to a flow without 'by: request'");
+  }
   Request request;
   if (const Node* node = terms.required("approved-by", "who approves each request, such as trustee")) {
     if (const auto approver = read_approver(*node, flow, draft)) request.approver = *approver;

@@ -46,10 +46,11 @@ void read_witness(const Node::Member& member, Names& names, Draft& draft) {
 void check_single_membership(const Node& item, std::uint16_t member, Draft& draft) {
   for (const WitnessPolicy::Group& other : draft.plan.witnesses.groups) {
     if (std::ranges::count(other.members, member) == 0) continue;
-    draft.corrected().add("agreement.witness.repeated", item.at,
-                          fmt::format("{} is already a member of group '{}'; list each witness or group once, so that "
-                                      "one cosignature cannot count twice",
-                                      quoted(item.text), other.name));
+    draft.findings_of(2).add(
+        "agreement.witness.repeated", item.at,
+        fmt::format("{} is already a member of group '{}'; list each witness or group once, so that "
+                    "one cosignature cannot count twice",
+                    quoted(item.text), other.name));
     return;
   }
 }

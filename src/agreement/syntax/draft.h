@@ -71,10 +71,12 @@ struct Draft {
   bool has_witnesses = false;          ///< the document names some, well or not
   bool has_emergency = false;          ///< it says who declares an emergency, well or not
   bool is_adopted = false;             ///< see check_adopted
-  Findings objections;                 ///< of the checks of revision 2, if `is_adopted`
+  /// By the revision of their checks, if `is_adopted`.
+  std::map<std::uint32_t, Findings> objections;
 
-  /// Where the checks that revision 2 added put their findings. They must not change anything else of the plan.
-  Findings& corrected() { return is_adopted ? objections : findings; }
+  /// Where the checks of this revision put their findings. Those after the first must not change anything else of the
+  /// plan.
+  Findings& findings_of(std::uint32_t revision) { return is_adopted && revision > 1 ? objections[revision] : findings; }
 };
 
 // The parts of the language, a file each. `root` or `node` is what stands under the part's key.

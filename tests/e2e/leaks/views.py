@@ -76,8 +76,8 @@ class Views:
     def is_predicted(self, sighting, who):
         marker, by = sighting.marker, f" by {sighting.flow}" if sighting.flow and who == sighting.party else ""
         if not marker.category:
-            name = "subject ids" if marker.kind == "id" else f"{marker.collection}.{marker.field}"
-            return any(f"{name} are uncategorised" in note and f"'{sighting.party}'" in note for note in self.ask(f"what can {who} learn")["notes"])
+            ways = self.ask(f"what can {who} learn")["ways"]
+            return any(way["to"] == sighting.party and item["name"] == marker.name for way in ways for item in way["carries"])
         answer = self.ask(f"can {who} learn {marker.category} as {sighting.level}{by}")
         return answer["answer"] or (self.is_own_deposit(sighting) and "A sole depositor can get back" in answer["sentence"])
 

@@ -45,8 +45,15 @@ Result<int> ask(const std::string& question, const std::string& path, const std:
     print_line(analysis::answer_json(question, answer));
   } else {
     print_line(answer.sentence);
-    for (const auto& ground : answer.path)
-      print_line(ground.line ? fmt::format("  {}:{}: {}", path, ground.line, ground.text) : "  " + ground.text);
+    const auto print_at = [&](std::uint32_t line, const std::string& text) {
+      print_line(line ? fmt::format("  {}:{}: {}", path, line, text) : "  " + text);
+    };
+    for (const auto& way : answer.ways) {
+      if (!way.text.empty()) print_at(way.line, way.text);
+    }
+    if (answer.ways.empty()) {
+      for (const auto& ground : answer.path) print_at(ground.line, ground.text);
+    }
     for (const auto& note : answer.notes) print_line("  note: " + note);
   }
   return answer.yes ? exit_ok : exit_error;
