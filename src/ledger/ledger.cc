@@ -120,6 +120,13 @@ class Effects {
     // One that was not right stops nothing and lets nothing go on, so that what leaves by it is found.
     if (state_.judge(entry_)) state_.take_order(index_, entry_, order);
   }
+  void operator()(const CertificateUsed& used) const {
+    if (state_.logs_certificates() && state_.judge(entry_)) state_.certificates.add(entry_.party, used, state_.orders);
+  }
+  void operator()(const SessionOpened& opened) const {
+    if (opened.how == "key" && state_.logs_certificates() && state_.judge(entry_))
+      state_.certificates.add_session(entry_.party, opened.until);
+  }
   void operator()(const EmergencyEnded& ended) const {
     if (state_.judge(entry_)) state_.emergencies.end(ended.document, at_);
   }
@@ -136,7 +143,7 @@ class Effects {
   /// These kinds change nothing.
   void operator()(
       const KindAmong<Deposited, Refused, SubjectExported, RetentionSwept, RootKeyRotated, BackupTaken, ModuleLogRead,
-                      RecordCorrected, RecordRemoved, SubjectsListed, SessionOpened> auto&) const {}
+                      RecordCorrected, RecordRemoved, SubjectsListed> auto&) const {}
 
  private:
   Ledger::State& state_;
@@ -169,7 +176,7 @@ class WithheldEffects {
                       ModuleReleased, ModuleWithdrawn, ModuleLogRead, JobStarted, JobFinished, JobFailed, JobCancelled,
                       AggregateReleased, RecordCorrected, RecordRemoved, SubjectsListed, LookupMissed, SubjectObjected,
                       SubjectConsented, ChoiceWithdrawn, SessionOpened, OrderGiven, EmergencyEnded, TicketAsked,
-                      TicketEnded, NoticesAcknowledged, QueryAnswered, HoldPlaced> auto&) const {}
+                      TicketEnded, NoticesAcknowledged, QueryAnswered, HoldPlaced, CertificateUsed> auto&) const {}
 
  private:
   Ledger::State& state_;
@@ -273,13 +280,12 @@ Result<void> Ledger::may_release(agreement::FlowIndex flow, const Pseudonym& sub
   return state_->may_give(state_->plan->flows[flow], subject);
 }
 
-Result<void> Ledger::has_room(agreement::FlowIndex flow, UnixMillis now,
-                              const std::optional<std::uint64_t>& ticket) const {
+Result<void> Ledger::has_room(agreement::FlowIndex flow, UnixMillis now, const std::optional<std::uint64_t>& ticket,
+                              const Pseudonym& subject) const {
   HF_ASSERT(state_->plan && flow < state_->plan->flows.size());
-  const Pseudonym anybody;
-  HF_CHECK(state_->within_ticket(ticket, anybody));
+  HF_CHECK(state_->within_ticket(ticket, subject));
   const UnixMillis at = std::max(now, state_->newest_at);
-  return told_at(now, at, state_->within_limits(state_->plan->flows[flow], anybody, nullptr, 1, at));
+  return told_at(now, at, state_->within_limits(state_->plan->flows[flow], subject, nullptr, 1, at));
 }
 
 bool Ledger::may_use(const agreement::Flow& flow, const Pseudonym& subject, bool is_referenced) const {

@@ -82,9 +82,10 @@ class Ledger {
   /// Can `flow`, which finds people, be asked for anybody at `now`? As long as another miss has room, so that an answer
   /// that is refused tells nothing of who is there.
   Result<void> may_look_up(agreement::FlowIndex flow, UnixMillis now) const;
-  /// Has `flow` room for somebody whom its limits, and the ticket, have not counted yet?
-  Result<void> has_room(agreement::FlowIndex flow, UnixMillis now,
-                        const std::optional<std::uint64_t>& ticket = {}) const;
+  /// Have the limits of `flow`, and the ticket, room for `subject`? By default, for somebody whom they have not
+  /// counted.
+  Result<void> has_room(agreement::FlowIndex flow, UnixMillis now, const std::optional<std::uint64_t>& ticket = {},
+                        const Pseudonym& subject = {}) const;
   /// May `flow`, of the agreement in force, take in what is held of `subject`, of its own or together with others?
   /// `is_referenced`: in another subject's record.
   bool may_use(const agreement::Flow& flow, const Pseudonym& subject, bool is_referenced = false) const;
@@ -164,6 +165,8 @@ class Ledger {
   /// Does an order stop this certificate: of whom, its number as Order has it, and since when it is valid? Of a
   /// subject's, `party` is empty. Unauthenticated "certificate.revoked", "certificate.suspended".
   Result<void> may_connect(std::string_view party, std::string_view serial, UnixMillis issued, UnixMillis now) const;
+  /// True if the log has a certificate.used for it.
+  bool knows_certificate(std::string_view party, const Hash& certificate) const;
 
   /// What a limit has left at `now`, for status and metrics.
   struct Budget {

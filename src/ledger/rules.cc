@@ -56,7 +56,7 @@ class Rules {
   }
   Result<void> operator()(const SubjectsListed& listed) const {
     HF_CHECK(by_depositor(listed.collection));
-    return state_.may_receive(entry_.party, entry_.at);
+    return may_receive();
   }
 
   Result<void> operator()(const Released& released) const {
@@ -136,7 +136,7 @@ class Rules {
     HF_CHECK(version_in_force());
     HF_CHECK(state_.in_term(entry_.at));
     const auto party = state_.plan->find_party(entry_.party);
-    if (party && state_.plan->reads_module_logs(*party)) return state_.may_receive(entry_.party, entry_.at);
+    if (party && state_.plan->reads_module_logs(*party)) return may_receive();
     return wrong_party(entry_.party, entry_.kind());
   }
 
@@ -187,7 +187,7 @@ class Rules {
   Result<void> operator()(const SubjectExported& exported) const {
     HF_CHECK(version_in_force());
     HF_CHECK(for_subject());
-    HF_CHECK(state_.may_receive(entry_.party, entry_.at));
+    HF_CHECK(may_receive());
     return not_erased(exported.subject);
   }
   Result<void> operator()(const SubjectRestricted& restricted) const {
@@ -223,7 +223,7 @@ class Rules {
     }
     HF_CHECK(for_subject());
     if (!is_partial()) HF_CHECK(not_erased(*opened.subject));
-    HF_CHECK(state_.may_receive(entry_.party, entry_.at));
+    HF_CHECK(may_receive());
     const bool is_itself = entry_.party == "subject" && (how == "certificate" || how == "openid");
     return is_itself || (entry_.party != "subject" && how == "link") ? Result<void>()
                                                                      : wrong_party(entry_.party, entry_.kind());
@@ -245,6 +245,18 @@ class Rules {
   Result<void> operator()(const OrderGiven& given) const {
     HF_CHECK(version_in_force());
     return state_.may_order(entry_, given);
+  }
+  Result<void> operator()(const CertificateUsed& used) const {
+    HF_CHECK(version_not_ahead());
+    if (!state_.knows(entry_.party)) return wrong_party(entry_.party, entry_.kind());
+    const auto blocks = [&](const Ledger::Suspension& each) {
+      return each.stands(entry_.at) && names_certificate(each.says, entry_.party, used.serial, used.issued);
+    };
+    if (std::ranges::any_of(state_.orders.certificates(), blocks))
+      return fail(Code::refused, "certificate.blocked", entry_.party,
+                  "an order has revoked or suspended this certificate");
+    if (!state_.certificates.knows(entry_.party, used.certificate)) return {};
+    return fail(Code::conflict, "certificate.known", entry_.party, "the log already has this certificate");
   }
   Result<void> operator()(const EmergencyEnded& ended) const {
     HF_CHECK(by_trustee());
@@ -304,6 +316,16 @@ class Rules {
     return fail(Code::refused, "evidence.rules.unknown", "",
                 "the entry states revision " + std::to_string(revision) +
                     " of the rules, which this program does not know; check the log with a newer release");
+  }
+  Result<void> has_credentials() const {
+    if (!state_.logs_certificates() || !state_.certificates.is_blocked(entry_.party, state_.orders, entry_.at))
+      return {};
+    return fail(Code::refused, "certificate.blocked", shown(entry_.party),
+                "orders have revoked or suspended this party's certificates, and the log has no other one");
+  }
+  Result<void> may_receive() const {
+    HF_CHECK(has_credentials());
+    return state_.may_receive(entry_.party, entry_.at);
   }
   /// Since revision 2, a suspended party cannot lift a restriction, give consent or withdraw a choice.
   Result<void> may_weaken() const {
@@ -395,7 +417,10 @@ class Rules {
                   "this flow's product stays in custody, so the flow cannot release anything");
     }
     const std::string& recipient = state_.plan->parties[flow.to].name;
-    if (to == recipient && entry_.party == recipient) return state_.may_flow(flow, entry_.at);
+    if (to == recipient && entry_.party == recipient) {
+      HF_CHECK(has_credentials());
+      return state_.may_flow(flow, entry_.at);
+    }
     return fail(
         Code::refused, "release.recipient", flow.name,
         "the recipient of this flow is '" + recipient + "', and no other party may request or receive its data");

@@ -6,8 +6,8 @@
 // The snapshot, in the encodings of base/bytes.h:
 //   u8 6 + parts, modulo 256 | u64 newest time | adoptions | restricted | erasing | erased | tallies | modules
 //   submitted | modules released | jobs | products | aggregates | numbers of subjects, of devices | choices | orders |
-//   emergencies | tickets | notices | workloads | interruptions | revision and whether it is partial | spending of
-//   every limit
+//   emergencies | tickets | notices | workloads | interruptions | revision and whether it is partial |
+//   certificates, from revision 3 on | spending of every limit
 // The eight from choices to the revision are there only if they hold something. `parts` has a bit for each.
 // The last adoption is the agreement in force; its limits say how each spending is read.
 
@@ -257,6 +257,7 @@ evidence::FrozenState Ledger::freeze() const {
     if (!part.empty()) put_part(writer, part);
   });
   if ((parts & kRevisionPart) != 0) put_varint(out, std::uint64_t{state_->revision} * 2 + (state_->partial ? 1 : 0));
+  if (state_->logs_certificates()) state_->certificates.encode(out);
   for (const Spending& spending : state_->spendings) spending.encode(writer);
   return std::move(writer).finish();
 }
@@ -297,6 +298,7 @@ Result<Ledger> Ledger::decode(SnapshotReader& in, DocumentReader documents, std:
     state.revision = static_cast<std::uint32_t>(packed / 2);
     state.partial = packed % 2 == 1;
   }
+  if (state.logs_certificates()) state.certificates.decode(in, state.orders);
   if (!in.ok() || !is_entry_time(state.newest_at)) return corrupt();
   if (!state.adoptions.empty()) {
     HF_TRY(Document document, read_document(state.documents, state.adoptions.back().document));

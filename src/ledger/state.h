@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "ledger/governance/certificates.h"
 #include "ledger/governance/document.h"
 #include "ledger/governance/emergencies.h"
 #include "ledger/governance/interruptions.h"
@@ -50,6 +51,7 @@ struct Ledger::State {
   Choices choices;
 
   Orders orders;
+  Certificates certificates;  // empty unless logs_certificates()
   Emergencies emergencies;
   Tickets tickets;
   Notices notices;
@@ -81,6 +83,7 @@ struct Ledger::State {
   /// Is `entry` right, its time aside?
   Result<void> judge(const evidence::Entry& entry);
 
+  bool logs_certificates() const { return revision >= 3; }
   /// Raises the revision of the rules to the one that an entry states.
   void take_revision(std::optional<std::uint32_t> stated);
 

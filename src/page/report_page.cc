@@ -28,6 +28,7 @@ constexpr std::size_t kFindingsShown = 200;
 constexpr std::uint64_t kRunsShown = 24;
 constexpr const char* kAggregate = "aggregate";
 constexpr const char* kInSums = "in aggregates";      ///< where subjects cannot be counted, for none is told of
+constexpr const char* kAnybody = "possibly all";
 constexpr const char* kNotKnown = "not known";  ///< in a narrow cell; the verdict says why
 constexpr const char* kNeedsPrivateParts = "not known without the private parts";
 
@@ -123,6 +124,11 @@ std::string how_of(const Report& report, const Disclosure& disclosure) {
   return fmt::format("{} by flow {}", how, report.flows[*disclosure.flow].name);
 }
 
+/// The entry of a count or an empty page names no subject.
+bool is_about_anybody(const Disclosure& disclosure) {
+  return disclosure.channel == "count" || disclosure.channel == "empty-query";
+}
+
 std::string learned_text(const Disclosure& disclosure) {
   if (!disclosure.flow) return "everything that is held";
   std::vector<std::string> names;
@@ -134,8 +140,9 @@ std::string learned_text(const Disclosure& disclosure) {
 json::array country_rows(const Report& report) {
   json::array out;
   for (const Country& country : report.countries) {
-    // Aggregates and workload traffic name no subject, so a 0 would read as if no data had gone there.
-    const bool got_data = country.releases > 0 || !country.endpoints.empty();
+    // Aggregates, counts and workload traffic name no subject, so a 0 would read as if no data had gone there.
+    const std::uint64_t counts = counts_of(report, country);
+    const bool got_data = country.releases > 0 || !country.endpoints.empty() || counts > 0;
     const auto figure = [&](std::uint64_t count, const std::string& text) -> std::string {
       if (country.withheld) return kNotKnown;
       return count == 0 && got_data ? "–" : text;
@@ -144,6 +151,7 @@ json::array country_rows(const Report& report) {
                                {"abroad", country.abroad},
                                {"parties", fmt::format("{}", fmt::join(parties_of(report, country), ", "))},
                                {"has_endpoints", !country.endpoints.empty()},
+                               {"counts", counts > 0 ? counted(counts, "exact count", "exact counts") : ""},
                                {"releases", with_commas(country.releases)},
                                {"handovers", with_commas(handovers_of(report, country))},
                                {"subjects", figure(country.subjects, with_commas(country.subjects))},
@@ -311,6 +319,12 @@ class Page {
     tile(releases, "release", "releases");
     tile(abroad.size(), "recipient", "recipients", fmt::format(" abroad, of {}", recipients.size()));
     tile(reached_abroad.count(), "subject", "subjects", " whose data went abroad");
+    const auto is_count_abroad = [](const Disclosure& each) { return each.party.abroad && each.channel == "count"; };
+    if (std::ranges::any_of(report_.disclosures, is_count_abroad)) {
+      tiles.back() =
+          json::object{{"value", reached_abroad.count() > 0 ? "≥ " + with_commas(reached_abroad.count()) : "?"},
+                       {"label", "subjects sent abroad: exact counts can be about anybody"}};
+    }
     if (withheld)
       tiles.back() =
           json::object{{"value", "?"}, {"label", fmt::format("subjects sent abroad: {}", kNeedsPrivateParts)}};
@@ -389,14 +403,16 @@ class Page {
 
   json::object disclosure_row(std::size_t index) {
     const Disclosure& disclosure = report_.disclosures[index];
-    json::object row{{"anchor", disclosure_anchor(index)},
-                     {"how", how_of(report_, disclosure)},
-                     {"agreement", disclosure.agreement},
-                     {"learned", learned_text(disclosure)},
-                     {"times", with_commas(disclosure.trace.entries.count())},
-                     {"subjects", count_text(disclosure.trace.withheld, disclosure.subjects.count())},
-                     {"first", date(disclosure.first)},
-                     {"last", date(disclosure.last)}};
+    json::object row{
+        {"anchor", disclosure_anchor(index)},
+        {"how", how_of(report_, disclosure)},
+        {"agreement", disclosure.agreement},
+        {"learned", learned_text(disclosure)},
+        {"times", with_commas(disclosure.trace.entries.count())},
+        {"subjects",
+         is_about_anybody(disclosure) ? kAnybody : count_text(disclosure.trace.withheld, disclosure.subjects.count())},
+        {"first", date(disclosure.first)},
+        {"last", date(disclosure.last)}};
     sources_.name(row, disclosure.trace);
     return row;
   }
@@ -418,11 +434,13 @@ class Page {
     }
     const bool in_sums = reached.forms == std::vector<std::string>{kAggregate};
     const bool by_workload = !reached.endpoints.empty();
+    const bool by_count = std::ranges::any_of(
+        reached.disclosures, [&](std::size_t row) { return report_.disclosures[row].channel == "count"; });
     return {{"category", breakable(reached.category)},
             {"forms", fmt::format("{}", fmt::join(reached.forms, ", "))},
-            {"subjects", by_workload ? "possibly all"
-                         : in_sums   ? kInSums
-                                     : count_text(reached.withheld, reached.subjects)},
+            {"subjects", by_workload || by_count ? kAnybody
+                         : in_sums               ? kInSums
+                                                 : count_text(reached.withheld, reached.subjects)},
             {"releases", by_workload && reached.releases == 0 ? "–" : with_commas(reached.releases)},
             {"flows", std::move(by)}};
   }
@@ -585,6 +603,7 @@ class Page {
       const std::string_view what = doing.kind == "server.started"     ? "Server started"
                                     : doing.kind == "root-key.rotated" ? "Root key rotated"
                                     : doing.kind == "backup.taken"     ? "Backup taken"
+                                    : doing.kind == "certificate.used" ? "Certificate first used"
                                     : doing.kind == "order.given"      ? "Order issued"
                                     : doing.kind == "emergency.ended"  ? "Emergency ended"
                                                                        : std::string_view(doing.kind);

@@ -6,6 +6,7 @@
 #include <map>
 #include <tuple>
 
+#include "agreement/checks/channels.h"
 #include "agreement/party_names.h"
 
 namespace holdfast::report {
@@ -29,6 +30,19 @@ std::vector<std::string> owners_of(const std::vector<std::string>& keys, const a
   std::vector<std::string> out;
   for (const agreement::Party& party : plan.parties) {
     if (party.key && std::ranges::find(keys, party.key->text()) != keys.end()) out.push_back(party.name);
+  }
+  return out;
+}
+
+std::vector<std::string> besides_fields(const agreement::Plan& plan, std::size_t flow) {
+  using Kind = agreement::Channel::Kind;
+  std::vector<std::string> out;
+  for (const agreement::Channel& channel : plan.channels) {
+    const Kind kind = channel.kind;
+    const bool is_listed = kind == Kind::lookup || kind == Kind::query || kind == Kind::count ||
+                           kind == Kind::references || kind == Kind::file_link;
+    if (is_listed && channel.flow == flow)
+      out.push_back(fmt::format("{} {}", channel.to ? "it" : "anybody", describe(plan, channel)));
   }
   return out;
 }
@@ -155,6 +169,7 @@ class AccessTracker final : public verify::Listener {
       AccessWay way = way_to(plan.parties[flow.to], ledger.may_flow(static_cast<agreement::FlowIndex>(index), at));
       way.flow = flow.name;
       way.gives = flow.gives_json;
+      way.besides = besides_fields(plan, index);
       add_flow(ledger, flow, std::move(way), at, out);
     }
     for (const agreement::Workload& workload : plan.workloads) {

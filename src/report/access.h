@@ -32,6 +32,8 @@ struct AccessWay {
   /// Set if the way is a workload's destination or port. `flow` is then empty, and the span counts connections.
   std::string workload{}, endpoint{};
   bool is_port = false;  ///< its connections are not counted, because only totals are logged
+  /// What a flow allows besides `gives`, such as "receives exact counts of visits.by-day by flow 'tally'".
+  std::vector<std::string> besides{};
   bool operator==(const AccessWay&) const = default;
 };
 

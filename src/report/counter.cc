@@ -515,6 +515,10 @@ void Counter::count(const Heard& heard, const RootKeyRotated& rotated) {
 void Counter::count(const Heard& heard, const BackupTaken& taken) {
   upkeep(heard, fmt::format("of the log at {}, and the data that it refers to", counted(taken.size, "entry", "entries")));
 }
+void Counter::count(const Heard& heard, const CertificateUsed& used) {
+  upkeep(heard, fmt::format("of {}, serial number {}, valid from {}, SHA-256 {}", heard.entry.party, used.serial,
+                            to_rfc3339(used.issued), to_hex(used.certificate.view())));
+}
 
 void Counter::count(const Heard& heard, const JobStarted& started) {
   upkeep(heard,

@@ -70,6 +70,7 @@ class Counter final : public verify::Listener {
   void count(const Heard& heard, const evidence::ServerStarted& started);
   void count(const Heard& heard, const evidence::RootKeyRotated& rotated);
   void count(const Heard& heard, const evidence::BackupTaken& taken);
+  void count(const Heard& heard, const evidence::CertificateUsed& used);
   void count(const Heard& heard, const evidence::ModuleSubmitted& submitted);
   void count(const Heard& heard, const evidence::ModuleShown& shown);
   void count(const Heard& heard, const evidence::ModuleReleased& released);

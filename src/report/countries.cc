@@ -60,4 +60,12 @@ std::uint64_t handovers_of(const Report& report, const Country& country) {
   return count;
 }
 
+std::uint64_t counts_of(const Report& report, const Country& country) {
+  std::uint64_t count = 0;
+  for (const std::size_t i : country.disclosures) {
+    if (report.disclosures[i].channel == "count") count += report.disclosures[i].trace.entries.count();
+  }
+  return count;
+}
+
 }  // namespace holdfast::report

@@ -16,5 +16,7 @@ std::vector<Country> sum_by_country(const Report& report, const std::vector<std:
 std::vector<std::string> parties_of(const Report& report, const Country& country);
 /// How many exports and links to My data the country's recipients received. These are not releases of a flow.
 std::uint64_t handovers_of(const Report& report, const Country& country);
+/// How many exact counts the country's recipients received. The log does not say whom they were about.
+std::uint64_t counts_of(const Report& report, const Country& country);
 
 }  // namespace holdfast::report

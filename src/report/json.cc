@@ -122,6 +122,7 @@ json::object country_json(const Report& report, const Country& country) {
           {"parties", strings(parties_of(report, country))},
           {"releases", country.releases},
           {"exports_and_links", handovers_of(report, country)},
+          {"exact_counts", counts_of(report, country)},
           {"subjects", unless_withheld(country.withheld, country.subjects)},
           {"records", unless_withheld(country.withheld, country.records)},
           {"bytes", unless_withheld(country.withheld, country.bytes)},

@@ -96,7 +96,7 @@ struct Disclosure {
   std::string channel;              ///< "exports", "link", "lookup" or "page"
   std::optional<std::size_t> flow;  ///< of Report::flows, which counts the same entries; for a lookup or a page
   std::uint32_t agreement = 0;
-  std::vector<Learned> learned;  ///< all in the clear
+  std::vector<Learned> learned;  ///< in the clear, except for a reference that the flow does not give
   SubjectSet subjects;
   UnixMillis first = 0, last = 0;
 };

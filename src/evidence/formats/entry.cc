@@ -58,7 +58,8 @@ constexpr std::array<std::string_view, std::variant_size_v<Event>> kKinds = {"ag
                                                                              "workload.blocked",
                                                                              "workload.log-read",
                                                                              "query.answered",
-                                                                             "hold.placed"};
+                                                                             "hold.placed",
+                                                                             "certificate.used"};
 
 template <class T, class Kind>
 concept Is = std::same_as<std::remove_const_t<T>, Kind>;
@@ -474,6 +475,16 @@ void members(Json& json, E& entry, T& event) {
   json.salt();
   json.secret("subject", event.subject);
   json.time("until", event.until);
+}
+
+template <class Json, class E, Is<CertificateUsed> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json("certificate", event.certificate);
+  json.time("issued", event.issued);
+  middle(json, entry);
+  json("party", entry.party);
+  json("serial", event.serial);
 }
 
 template <class Json, class E, Is<OrderGiven> T>

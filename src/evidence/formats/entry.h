@@ -238,6 +238,13 @@ struct SessionOpened {               // "session.opened": somebody signed in to 
   UnixMillis until = 0;
 };
 
+/// "certificate.used": a party called with this certificate for the first time. A subject's is never logged.
+struct CertificateUsed {
+  Hash certificate;       ///< SHA-256 of its DER encoding
+  std::string serial;     ///< in upper-case hex, as an order names it
+  UnixMillis issued = 0;  ///< the start of its validity
+};
+
 /// "order.given": parties stopped something by their signature, or let it go on. `party` is the first who signed.
 struct OrderGiven {
   Hash document;                       ///< SHA-256 of the text; the signed note is the blob order/<hex>
@@ -326,7 +333,7 @@ using Event =
                  SubjectsListed, LookupMissed, SubjectObjected, SubjectConsented, ChoiceWithdrawn, SessionOpened,
                  OrderGiven, EmergencyEnded, TicketAsked, TicketEnded, NoticesAcknowledged, WorkloadStarted,
                  WorkloadStopped, WorkloadConnected, WorkloadReserved, WorkloadTraffic, WorkloadBlocked,
-                 WorkloadLogRead, QueryAnswered, HoldPlaced>;
+                 WorkloadLogRead, QueryAnswered, HoldPlaced, CertificateUsed>;
 
 using PrivateSalt = Fixed<16, struct PrivateSaltTag>;
 

@@ -140,7 +140,8 @@ const std::vector<Event>& one_of_each() {
           .workload = "web", .instance = 41, .attempts = {"dns a.example", "tcp 192.0.2.1:443"}, .counts = {3, 1}},
       WorkloadLogRead{.workload = "web", .digest = kDigest, .size_bytes = 4000},
       QueryAnswered{.flow = "social", .query = "comments.by-video", .result = "count", .digest = kDigest},
-      HoldPlaced{.collection = "reports", .subject = kSubject, .records = 2, .until = 1'811'025'720'007}};
+      HoldPlaced{.collection = "reports", .subject = kSubject, .records = 2, .until = 1'811'025'720'007},
+      CertificateUsed{.certificate = kDigest, .serial = "1A2B", .issued = 1'795'473'720'000}};
   return events;
 }
 

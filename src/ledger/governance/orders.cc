@@ -74,6 +74,12 @@ Result<Note> read_order(const DocumentReader& documents, const Hash& hash) {
 
 }  // namespace
 
+bool names_certificate(const Order& order, std::string_view party, std::string_view serial, UnixMillis issued) {
+  return order.what == Order::What::certificate
+             ? (order.party.empty() || order.party == party) && same_serial_family(order.name, serial)
+             : order.name == party && issued < *order.before;
+}
+
 // ---- What is kept
 
 std::vector<Orders::Suspension>& Orders::place_of(Order::What what) {
@@ -297,7 +303,9 @@ void Ledger::State::take_order(std::uint64_t index, const evidence::Entry& entry
   emergencies.take(taken);
   tickets.take(taken);
   interruptions.take_order(*plan, taken.says, index, taken.since);
+  const bool changes_certificates = is_of_certificate(taken.says.what) || taken.says.does == Order::Does::resume;
   orders.take(std::move(taken));
+  if (changes_certificates) certificates.apply(orders);
 }
 
 // ---- What is stopped
@@ -356,15 +364,16 @@ Result<void> Ledger::may_receive(std::string_view party, UnixMillis now) const {
   return state_->plan ? state_->may_receive(party, std::max(now, state_->newest_at)) : Result<void>();
 }
 
+bool Ledger::knows_certificate(std::string_view party, const Hash& certificate) const {
+  return state_->certificates.knows(party, certificate);
+}
+
 Result<void> Ledger::may_connect(std::string_view party, std::string_view serial, UnixMillis issued,
                                  UnixMillis now) const {
   now = std::max(now, state_->newest_at);
   for (const Suspension& each : state_->orders.certificates()) {
     const Order& order = each.says;
-    const bool is_it = order.what == Order::What::certificate
-                           ? (order.party.empty() || order.party == party) && same_serial_family(order.name, serial)
-                           : order.name == party && issued < *order.before;
-    if (!is_it || !each.stands(now)) continue;
+    if (!names_certificate(order, party, serial, issued) || !each.stands(now)) continue;
     if (order.does == Order::Does::revoke) {
       return fail(Code::unauthenticated, "certificate.revoked", "", "the certificate is revoked" + since(each));
     }

@@ -8,6 +8,9 @@
 
 namespace holdfast::ledger {
 
+/// True if `order`, which blocks certificates, covers this one. A subject's has no `party`.
+bool names_certificate(const Order& order, std::string_view party, std::string_view serial, UnixMillis issued);
+
 /// What orders stopped, and which could be given once more by their age.
 class Orders {
  public:

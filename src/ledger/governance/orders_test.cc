@@ -146,6 +146,26 @@ TEST_F(OrdersTest, CertificatesAreRevokedByTheirPartyToo) {
   EXPECT_EQ(give("own", "app"), "") << "a certificate is no party";
 }
 
+TEST_F(OrdersTest, ARevokedPartyGetsNothingUntilTheLogHasItsNewCertificate) {
+  const auto used = [](const char* serial, UnixMillis issued) {
+    return CertificateUsed{sha256(serial), serial, issued};
+  };
+  const UnixMillis issued = now - kDay;
+  ASSERT_EQ(put("oak", ServerStarted{.binary = {}, .software = "holdfast", .rules = 3}), "");
+  EXPECT_EQ(put("acme", used("1A", issued)), "");
+  EXPECT_EQ(put("acme", used("1A", issued)), "certificate.known");
+  EXPECT_EQ(order("revoke certificates of acme before " + to_rfc3339(now)), "");
+  EXPECT_EQ(give("support", "acme"), "certificate.blocked");
+  EXPECT_EQ(give("own", "app"), "");
+  EXPECT_EQ(put("acme", used("1B", issued)), "certificate.blocked");
+  EXPECT_EQ(put("acme", used("1C", now)), "");
+  EXPECT_EQ(give("support", "acme"), "");
+  EXPECT_EQ(order("suspend certificate 1C"), "");
+  EXPECT_EQ(give("support", "acme"), "certificate.blocked");
+  EXPECT_EQ(order("resume " + last), "");
+  EXPECT_EQ(give("support", "acme"), "");
+}
+
 TEST_F(OrdersTest, TheEntrySaysWhatTheOrderSays) {
   Note note = *Note::create(order_of("suspend party acme").text());
   note.sign(keys[2]);

@@ -27,6 +27,12 @@ void add_query_and_reference(const agreement::Plan& plan, const agreement::Flow&
   const bool gives_id = reference ? given_form(plan, flow, *reference).kind == agreement::Form::Kind::clear
                                   : grant && plan.collections[grant->collection].has_depositor(flow.to);
   if (gives_id) add_besides(plan, {{agreement::Datum::Kind::subject_id}}, out);
+  for (const Channel& channel : plan.channels) {
+    if (!reference || channel.kind != Channel::Kind::references || channel.flow != out.flow) continue;
+    for (const agreement::Datum& datum : carried_by(plan, channel)) {
+      if (name_of(plan, datum) == *released.reference) add_besides(plan, {datum}, out);
+    }
+  }
 }
 
 std::optional<Disclosed> disclosed_by_answer(const agreement::Plan& plan, const evidence::QueryAnswered& answered) {

@@ -58,6 +58,7 @@ json::object span_json(const report::AccessSpan& span) {
                    {"releases", span.releases},
                    {"grounds", std::move(grounds)}};
   if (!way.flow.empty()) out["gives"] = json::parse(way.gives);
+  if (!way.besides.empty()) out["besides"] = json::value_from(way.besides);
   if (!way.workload.empty()) {
     out["workload"] = way.workload;
     out[way.is_port ? "port" : "destination"] = way.endpoint;
@@ -90,6 +91,7 @@ void print_spans(const std::vector<report::AccessSpan>& spans, const report::Per
     std::string head = fmt::format("\n{} ({}) ", way.party, fmt::join(way.countries, ", "));
     head += way_text(way);
     if (!way.shares_with.empty()) head += fmt::format("; shares it with {}", fmt::join(way.shares_with, ", "));
+    for (const std::string& each : way.besides) head += "\n  also: " + each;
     if (head != std::exchange(last, head)) print_line(head);
     print_line(to_plain(fmt::format("  {} to {}  {}", time(from), time(until),
                                     way.shut.empty() ? open_text(way, releases) : "shut: " + way.shut)));
