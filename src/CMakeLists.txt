@@ -2,7 +2,7 @@
 add_custom_target(unit_tests)
 # tests/negative links a copy of each of these, with a bug in it, before the room: here too they are objects of their own.
 set_source_files_properties(disclosure/form.cc disclosure/inspect.cc disclosure/token.cc evidence/checkpoints.cc
-  evidence/committer.cc ledger/subjects/choices.cc ledger/rules.cc ledger/limits/spending.cc storage/journal/journal.cc trustee/read/disclose.cc vault/keys/cipher.cc
+  evidence/committer.cc ledger/subjects/choices.cc ledger/rules.cc ledger/limits/spending.cc storage/journal/journal.cc trustee/read/exit.cc vault/keys/cipher.cc
   vault/keys/key_tree_shred.cc vault/records/reading.cc vault/lifecycle/sweep.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 set_source_files_properties(agreement/checks/channels.cc ledger/subjects/disclosed.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # The kernel's header does not go with the C library's, a report's flow is not an agreement's, and Google's headers define
@@ -110,6 +110,12 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
     target_link_options(holdfast PRIVATE "LINKER:--whole-archive,$<TARGET_FILE:${library}>,--no-whole-archive")
   endforeach()
   set_target_properties(holdfast PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+  # Each start hashes the program's file, and debug information is four fifths of it. Function names stay in the program.
+  if(HOLDFAST_HARDEN)
+    add_custom_command(TARGET holdfast POST_BUILD
+      COMMAND ${CMAKE_OBJCOPY} --only-keep-debug $<TARGET_FILE:holdfast> ${CMAKE_BINARY_DIR}/holdfast.debug
+      COMMAND ${CMAKE_OBJCOPY} --strip-debug $<TARGET_FILE:holdfast> VERBATIM)
+  endif()
 endif()
 # No read or deposit spends time in these libraries, and g++ optimises for size in less time than for speed.
 if(HOLDFAST_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT HOLDFAST_SANITIZE)

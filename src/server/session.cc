@@ -3,12 +3,14 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core/string.hpp>
 
+#include "base/hash.h"
 #include "server/http/problem.h"
 #include "server/http/request.h"
 #include "server/routes/gateway_access.h"
 #include "server/routes/guards.h"
 #include "server/routes/store_read.h"
 #include "server/routes/subject_limits.h"
+#include "trustee/governance/governance.h"
 #include "trustee/trustee.h"
 
 namespace holdfast::server {
@@ -133,6 +135,7 @@ Result<void> Session::check_peer() {
   HF_CHECK(trustee.may_connect(peer_.caller.value_or(trustee::Caller{}), peer_.serial, peer_.issued));
   if (peer_.caller) HF_CHECK(trustee.check_confinement(*peer_.caller));
   peer_checked_ = taken;
+  is_certificate_logged_ = false;  // The ledger keeps a limited number, and an order may depend on this one.
   return {};
 }
 
@@ -396,6 +399,15 @@ Async<Result<void>> Session::call(Exchange& exchange) {
   if (!admitted) co_return tl::unexpected<Error>(admitted.error());
   Shared& shared = core_.shared();
   const Operation& operation = shared.operations[exchange.match().route];
+  if (!is_certificate_logged_ && !signed_in_ && operation.audience == Audience::certificate &&
+      exchange.caller().kind == trustee::Caller::Kind::party) {
+    std::string party = exchange.caller().name;
+    evidence::CertificateUsed used{sha256(peer_.certificate), peer_.serial, peer_.issued};
+    const auto logged = co_await shared.service.trustee.governance().log_certificate(std::move(party), std::move(used));
+    // The trustee must be able to see the status of a server whose log has failed.
+    if (!logged && !operation.discloses.is_nothing()) co_return tl::unexpected<Error>(logged.error());
+    is_certificate_logged_ = logged.value_or(false);
+  }
   if (exchange.caller().is_gateway) HF_CO_CHECK(check_gateway_access(shared.service, operation, exchange, peer_));
   if (exchange.caller().kind == trustee::Caller::Kind::subject) {
     HF_CO_CHECK(limit_own_request(shared.service, operation.route.path, exchange.caller()));

@@ -137,6 +137,7 @@ class Session final
   std::string given_to_, given_by_;  ///< party; flow, if it is one's
   std::uint64_t orders_seen_ = 0;    ///< Trustee::orders_taken, when it was last right
   std::uint64_t peer_checked_ = 0;   ///< likewise of the certificate, and one more; 0: not yet
+  bool is_certificate_logged_ = false;
   /// The checks of the transfer under way, and of those before it whose bytes the kernel may still be sending.
   std::vector<std::function<Result<void>()>> transfers_;
   bool in_request_ = false;

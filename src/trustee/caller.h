@@ -12,6 +12,7 @@ struct Caller {
   enum class Kind : unsigned char { nobody, party, subject } kind = Kind::nobody;
   std::string name;         ///< the party's name, or the subject's id
   bool is_gateway = false;  ///< of a party: the certificate is that of its workload's gateway
+  std::string opened_by{};  ///< of a subject in a console session: the party whose link opened it, if one did
 
   /// From the URI in a certificate's SAN: spiffe://<trust_domain>/party/<name>, …/gateway/<party>, …/subject/<id>, or
   /// …/subject/base64url/ and the id in that code. Escapes (%20) are read too: certificates had them before.

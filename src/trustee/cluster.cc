@@ -7,7 +7,7 @@
 
 #include "storage/shared_json.h"
 #include "trustee/handover.h"
-#include "trustee/impl.h"
+#include "trustee/read/exit.h"
 #include "trustee/replication.h"
 #include "vault/lifecycle/lifecycle.h"
 
@@ -66,11 +66,12 @@ Task<evidence::Appended> Replication::take_entry(evidence::Entry entry) {
   }
   // While the clock is in doubt, each record is held against two times, and a follower has only one.
   HF_CO_CHECK(TrustedClock::judge(impl_->clock.look()));
-  const agreement::Flow& flow = active->plan->flows[*index];
-  HF_CO_CHECK(impl_->has_witnesses(*active, flow));
-  HF_CO_TRY(const auto appended, co_await impl_->append(std::move(entry)));
-  if (flow.witnessed) HF_CO_CHECK(co_await impl_->seen(active, appended.index));
-  co_return appended;
+  HF_CO_CHECK(authorise(*impl_, {Caller::Kind::party, entry.party}, active->plan->flows[*index].name,
+                        FlowOperation::read, release ? release->ticket : std::nullopt));
+  Prepared prepared;  // The follower keeps the payload.
+  prepared.entry = std::move(entry);
+  HF_CO_TRY(const Disclosure released, co_await Exit::release(*impl_, prepared));
+  co_return evidence::Appended{released.receipt, released.at};
 }
 
 void Replication::add_module_log(const std::string& module, std::string_view lines) {

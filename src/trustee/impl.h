@@ -108,11 +108,6 @@ struct Trustee::Impl {
     evidence::Event event;
   };
   std::vector<Result<evidence::Appended>> append_all(const std::vector<Said>& all);
-  // ---- before anything leaves by a flow that is `witnessed`: witnessed.cc
-  /// Are witnesses there to see what leaves by `flow`? Before anything is read, so that nothing is spent for nothing.
-  Result<void> has_witnesses(const Active& active, const agreement::Flow& flow) const;
-  /// Goes on when the quorum of that agreement has seen entry `index`. unavailable "witness.away".
-  Task<void> seen(std::shared_ptr<const Active> active, std::uint64_t index);
   /// Remembers that the log is closed for good, for readiness.
   void watch(const Error& error);
   void refuse(const Caller& caller, const char* operation, const std::string& flow, const Error& error);
@@ -139,11 +134,9 @@ struct Trustee::Impl {
   Result<void> refresh_schema(const agreement::Plan& plan);
   /// Starts Queries::maintain_records on a thread that nothing waits for.
   void maintain_records();
-  /// Puts on record that a deposit was refused because somebody else has a value of it, since the depositor has learned
-  /// that; passes over all other errors.
-  void note_taken(const std::string& party, const Error& error);
-  /// Logs any error of a deposit as a refusal.
-  void note_refused_deposit(const std::string& party, const Error& error);
+  /// Logs a failed write as a refusal if it can have confirmed a guess: at a unique value, or at anything that another
+  /// party may have supplied. `is_probe`: it is logged in any case.
+  void note_failed_write(const std::string& party, const Error& error, bool is_probe = false);
 
   // ---- following what changes: follow.cc
   /// Tells those who follow the collection, unless the subject's data is restricted.

@@ -1,5 +1,7 @@
 #include "trustee/state.h"
 
+#include <algorithm>
+
 namespace holdfast::trustee {
 namespace {
 
@@ -97,6 +99,7 @@ ledger::Ledger State::release() {
 void State::activate() {
   if (!ledger_.plan()) return;
   has_auditors_ = !ledger_.plan()->auditors.empty();
+  has_witnessed_flows_ = std::ranges::any_of(ledger_.plan()->flows, &agreement::Flow::witnessed);
   auto made = Active::create(ledger_.plan(), tokens_);
   // A checked agreement asks for no form that its types cannot take; without formers nothing is released.
   active_.store(made ? *made : nullptr, std::memory_order_release);

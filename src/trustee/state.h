@@ -54,6 +54,8 @@ class State final : public evidence::Follower {
   std::uint64_t orders_taken() const { return orders_taken_.load(std::memory_order_acquire); }
   /// The agreement in force; null before the first.
   std::shared_ptr<const Active> active() const { return active_.load(std::memory_order_acquire); }
+  /// Of the agreement in force, or of one that is just replacing it.
+  bool has_witnessed_flows() const { return has_witnessed_flows_; }
   /// Looks into the ledger; `look` is called under the lock and must be quick.
   template <class Look>
   auto ledger(Look look) const {
@@ -70,7 +72,7 @@ class State final : public evidence::Follower {
   mutable std::mutex mutex_;
   ledger::Ledger ledger_;
   std::atomic<std::shared_ptr<const Active>> active_;
-  std::atomic<bool> has_auditors_ = false;
+  std::atomic<bool> has_auditors_ = false, has_witnessed_flows_ = false;
   std::atomic<std::uint64_t> orders_taken_ = 0;
 };
 

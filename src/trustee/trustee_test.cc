@@ -114,9 +114,10 @@ class TrusteeTest : public testing::Test {
   T run(Async<T> task) {
     std::unique_ptr<asio::io_context> loop = take_loop();
     std::optional<T> out;
-    asio::co_spawn(*loop, std::move(task), [&](std::exception_ptr thrown, T value) {
+    // Asio needs a default constructor for a result that it passes on, and a Disclosure has none.
+    const auto keep = [&]() -> Async<void> { out = co_await std::move(task); };
+    asio::co_spawn(*loop, keep(), [](std::exception_ptr thrown) {
       if (thrown) std::rethrow_exception(thrown);
-      out = std::move(value);
     });
     loop->run();
     const std::lock_guard lock(loops_mutex_);

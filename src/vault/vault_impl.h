@@ -352,7 +352,7 @@ struct Vault::Impl {
                                      bool any_value = false) const;
   Result<std::vector<LockerId>> indexed(const PlainWanted& wanted) const;
   Result<bool> is_taken(const PlainWanted& wanted, const LockerId& by) const;
-  Result<Found> find(const Lookups* now, std::span<const Wanted> wanted) const;
+  Result<Found> find(const Lookups* now, std::span<const Wanted> wanted, const Findable& includes) const;
   // ---- index_batch.cc
   /// True where the index has no entry for the value. False only means that `is_taken` must decide.
   std::vector<bool> are_unindexed(std::span<const PlainWanted> wanted) const;

@@ -28,7 +28,7 @@ endfunction()
 # g++ 12 does not see that Asio's coroutine frames come from Asio's own allocator.
 add_compile_options(-Wno-mismatched-new-delete)
 
-holdfast_mutant(release-before-record trustee src/trustee/read/disclose.cc)
+holdfast_mutant(release-before-record trustee src/trustee/read/exit.cc)
 holdfast_mutant(acknowledge-before-sync storage_journal src/storage/journal/journal.cc)
 holdfast_mutant(checkpoint-before-durable evidence src/evidence/committer.cc src/evidence/checkpoints.cc)
 holdfast_mutant(token-key-shared disclosure src/disclosure/token.cc)
@@ -42,6 +42,8 @@ holdfast_mutant(restriction-ignored ledger src/ledger/rules.cc)
 holdfast_mutant(choices-ignored ledger src/ledger/subjects/choices.cc)
 holdfast_mutant(erasure-without-shredding vault src/vault/keys/key_tree_shred.cc)
 holdfast_mutant(record-keys-bypass-prohibitions agreement src/agreement/checks/channels.cc)
+holdfast_mutant(hidden-reference-not-a-channel agreement src/agreement/checks/channels.cc)
+holdfast_mutant(writes-confirm-only-unique-values agreement src/agreement/checks/channels.cc)
 holdfast_mutant(export-not-a-disclosure ledger src/ledger/subjects/disclosed.cc)
 
 get_property(mutants GLOBAL PROPERTY HOLDFAST_MUTANTS)

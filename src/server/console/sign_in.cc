@@ -126,6 +126,7 @@ std::string_view cookie_of(const ConsoleAccess& access, const Exchange& exchange
 Task<Grant> open_session(Service& service, Exchange& exchange, Grant way) {
   HF_CO_TRY(ConsoleAccess* const access, access_of(service));
   HF_CO_TRY(way.sign_in, co_await service.trustee.console_sessions().bind_sign_in(way.caller, way.sign_in));
+  way.caller.opened_by = way.sign_in.asked_by;
   Grant session = grant_for(way.caller, way.sign_in,
                             way.caller.kind == Caller::Kind::party ? kPartySession : kSubjectSession, way.latest);
   HF_CO_TRY(const std::string token, access->sessions.issue(session, Grant::Clock::now()));

@@ -136,8 +136,9 @@ Task<void> allow_ranges(Service&, Exchange& exchange) {
 }  // namespace
 
 std::vector<Operation> download_routes() {
-  const Discloses by_flow = Discloses::by(Via::fields, Via::record_keys, Via::flow_errors);
-  const Discloses by_link = Discloses::by(Via::fields, Via::file_link, Via::record_keys, Via::flow_errors);
+  const Discloses by_flow = Discloses::by(Via::fields, Via::record_keys, Via::references, Via::flow_errors);
+  const Discloses by_link =
+      Discloses::by(Via::fields, Via::file_link, Via::record_keys, Via::references, Via::flow_errors);
   return {
       {.route = {"GET", "/v1/flows/{flow}/subjects/{subject}/files/{collection}/{field}"},
        .discloses = by_flow,

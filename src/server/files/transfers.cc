@@ -20,10 +20,10 @@ std::string link_members(const Service& service, const Exchange& exchange, std::
 
 void answer_link(const Service& service, Exchange& exchange, std::string_view prefix, const trustee::FileLink& link) {
   std::string body = "{" + link_members(service, exchange, std::string(prefix) + link.token, link.expires);
-  if (!link.file.empty()) {
-    set_receipt_fields(exchange, link.disclosure);
-    body += fmt::format(R"(,"receipt":{},"salt":"{}","file":{})", link.disclosure.receipt, to_hex(link.disclosure.salt),
-                        link.file);
+  if (const auto& disclosure = link.disclosure) {
+    set_receipt_fields(exchange, *disclosure);
+    body +=
+        fmt::format(R"(,"receipt":{},"salt":"{}","file":{})", disclosure->receipt, to_hex(disclosure->salt), link.file);
   }
   exchange.set_field("Cache-Control", "no-store");
   exchange.answer(200, kJson, body + "}\n");

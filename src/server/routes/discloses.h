@@ -19,6 +19,8 @@ class Discloses {
   }
   static constexpr Discloses nothing() { return Discloses(0); }
 
+  bool is_nothing() const { return bits_ == 0; }
+
   /// The first of them that closes while its recipient is suspended.
   std::optional<Via> suspendable() const {
     for (unsigned number = 0; (bits_ >> number) != 0; ++number) {

@@ -17,6 +17,10 @@ namespace {
 /// Ends a JSON object with the members of a release. The data stands last, where clients cut it out byte for byte.
 void append_disclosure(std::string& out, const trustee::Disclosure& disclosure) {
   if (disclosure.pseudonym) out += fmt::format(R"("pseudonym":"{}",)", to_base64url(disclosure.pseudonym->view()));
+  for (const Pseudonym& each : disclosure.referenced) {
+    out += &each == &disclosure.referenced.front() ? R"("referenced":[")" : R"(,")";
+    out += to_base64url(each.view()) + (&each == &disclosure.referenced.back() ? R"("],)" : R"(")");
+  }
   fmt::format_to(std::back_inserter(out), R"("receipt":{},"salt":"{}","data":{}}})", disclosure.receipt,
                  to_hex(disclosure.salt), disclosure.payload);
 }
@@ -213,33 +217,37 @@ Task<void> batch(Service& service, Exchange& exchange) {
 std::vector<Operation> flow_routes() {
   return {
       {.route = {"GET", "/v1/flows/{flow}/subjects/{subject}"},
-       .discloses = Discloses::by(Via::fields, Via::module_output, Via::record_keys, Via::record_ids, Via::flow_errors),
+       .discloses = Discloses::by(Via::fields, Via::module_output, Via::record_keys, Via::record_ids, Via::references,
+                                  Via::flow_errors),
        .handler = disclose,
        .on_followers = true},
       {.route = {"GET", "/v1/flows/{flow}/subjects/{subject}/records/{collection}", false, true},
-       .discloses = Discloses::by(Via::fields, Via::record_keys, Via::deposit_times, Via::record_ids, Via::flow_errors),
+       .discloses = Discloses::by(Via::fields, Via::record_keys, Via::deposit_times, Via::record_ids, Via::references,
+                                  Via::flow_errors),
        .handler = disclose_records,
        .on_followers = true},
       {.route = {"GET", "/v1/flows/{flow}/subjects/{subject}/records/{collection}/{key}"},
-       .discloses = Discloses::by(Via::fields, Via::record_keys, Via::deposit_times, Via::record_ids, Via::flow_errors),
+       .discloses = Discloses::by(Via::fields, Via::record_keys, Via::deposit_times, Via::record_ids, Via::references,
+                                  Via::flow_errors),
        .handler = disclose_by_key,
        .on_followers = true},
       {.route = {"POST", "/v1/flows/{flow}/query"},
-       .discloses = Discloses::by(Via::query, Via::fields, Via::record_keys, Via::deposit_times, Via::record_ids),
+       .discloses = Discloses::by(Via::query, Via::fields, Via::record_keys, Via::deposit_times, Via::record_ids,
+                                  Via::references),
        .handler = query_index,
        .guards = Guards::none},
       {.route = {"POST", "/v1/flows/{flow}/count"},
-       .discloses = Discloses::by(Via::count),
+       .discloses = Discloses::by(Via::count, Via::references),
        .handler = count_index,
        .guards = Guards::none},
-      with_guards(Guards::none,
-                  {{"POST", "/v1/flows/{flow}/batch"},
-                   Discloses::by(Via::fields, Via::module_output, Via::record_keys, Via::record_ids, Via::flow_errors),
-                   Audience::certificate,
-                   batch}),
+      with_guards(Guards::none, {{"POST", "/v1/flows/{flow}/batch"},
+                                 Discloses::by(Via::fields, Via::module_output, Via::record_keys, Via::record_ids,
+                                               Via::references, Via::flow_errors),
+                                 Audience::certificate,
+                                 batch}),
       {.route = {"POST", "/v1/flows/{flow}/find"},
        .discloses = Discloses::by(Via::lookup, Via::fields, Via::subject_ids, Via::record_keys, Via::record_ids,
-                                  Via::flow_errors),
+                                  Via::references, Via::flow_errors),
        .handler = find,
        .on_followers = true,
        .guards = Guards::none},

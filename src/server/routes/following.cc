@@ -12,8 +12,9 @@ namespace {
 
 /// The changes as both answers have them; `data` comes last, so that a caller can take its exact text for the digest.
 std::string members_of(const trustee::ChangesTold& told) {
-  if (told.payload.empty()) return {};
-  return fmt::format(R"("receipt":{},"salt":"{}","data":{})", told.receipt, to_hex(told.salt), told.payload);
+  if (!told.changes) return {};
+  return fmt::format(R"("receipt":{},"salt":"{}","data":{})", told.changes->receipt, to_hex(told.changes->salt),
+                     told.changes->payload);
 }
 
 /// `from`: the cursor that was asked for.
@@ -21,10 +22,10 @@ std::string event_of(const trustee::ChangesTold& told, const std::string& from, 
   std::string out;
   if (first || told.missed) {
     // The id must not cover the changes that follow it, since the connection may break between the two events.
-    out += fmt::format("event: begin\nid: {}\ndata: {{\"missed\":{}}}\n\n", told.payload.empty() ? told.cursor : from,
+    out += fmt::format("event: begin\nid: {}\ndata: {{\"missed\":{}}}\n\n", told.changes ? from : told.cursor,
                        told.missed);
   }
-  if (!told.payload.empty()) {
+  if (told.changes) {
     out += fmt::format("event: changes\nid: {}\ndata: {{{}}}\n\n", told.cursor, members_of(told));
   }
   // An id without data moves the reader's cursor and dispatches no event (9.2.6).

@@ -144,9 +144,9 @@ Result<PreparedFile> prepare_file(const Trustee::Impl& self, const FileRequest& 
   vault::Record spare;
   devices.add(datum.collection, as_declared(collection.fields, held->stored.record, spare),
               collection.key ? out.address.key : std::to_string(held->stored.version));
-  Disclosure disclosure;
-  disclosure.payload = to_hex(held->file.sha256.view());
-  HF_TRY(out.prepared, with_entry(self, request.caller, asked, std::move(disclosure), devices, 1));
+  Formed formed;
+  formed.payload = to_hex(held->file.sha256.view());
+  HF_TRY(out.prepared, with_entry(self, request.caller, asked, std::move(formed), devices, 1));
   auto& event = std::get<evidence::Released>(out.prepared.entry.event);
   event.file = name_of(plan, datum);
   event.size_bytes = held->file.size_bytes;
@@ -161,24 +161,25 @@ Result<PreparedFile> prepare_file(const Trustee::Impl& self, const FileRequest& 
   return out;
 }
 
-/// Steps 1 to 7.
-Task<PreparedFile> record_file(Trustee::Impl& self, const FileRequest& request) {
+/// Steps 1 to 8. `file` gets what the transfer needs.
+Task<Disclosure> release_file(Trustee::Impl& self, const FileRequest& request, PreparedFile& file) {
   const auto prepare = [&] { return prepare_file(self, request); };
-  for (int tries = 1;; ++tries) {
-    Result<PreparedFile> out = co_await self.readers.run(prepare);
-    Result<evidence::Appended> appended;
-    if (out) appended = co_await record_release(self, out->prepared);
-    if (out && appended) {
-      if (out->prepared.witnessed) HF_CO_CHECK(co_await self.seen(out->prepared.witnessed, appended->index));
-      out->prepared.disclosure.receipt = appended->index;
-      out->permit.since = appended->index;
-      co_return out;
+  for (Attempts attempts(self, request.caller, "disclose", request.flow);;) {
+    Result<PreparedFile> prepared = co_await self.readers.run(prepare);
+    if (!prepared) {
+      if (attempts.should_retry(prepared.error())) continue;
+      co_return tl::unexpected<Error>(prepared.error());
     }
-    const Error& error = out ? appended.error() : out.error();
-    if (is_overtaken(error) && tries < kTriesMax) continue;
-    self.refuse(request.caller, "disclose", request.flow, error);
-    co_return tl::unexpected<Error>(error);
+    file = *std::move(prepared);
+    auto out = co_await Exit::release(self, file.prepared);
+    if (out) file.permit.since = out->receipt;
+    if (out || !attempts.should_retry(out.error())) co_return out;
   }
+}
+
+/// What a subject does in a session ends with that session's party. Only the leader can make one.
+Permit own_permit(const Trustee::Impl& self, const Caller& caller, std::vector<Pseudonym> people) {
+  return {self.log().size(), {}, {}, std::move(people), caller.opened_by};
 }
 
 /// A party that serves subjects gets their files in the archive, and no link that anybody could use.
@@ -189,8 +190,9 @@ Result<vault::Subject> open_self(Trustee::Impl& self, const Caller& caller, cons
               "only the subject can get this link; a party downloads /v1/subjects/{subject}/export.zip");
 }
 
-Result<FileLink> link_own_file(Trustee::Impl& self, const Caller& caller, const std::string& subject_id,
-                               const std::string& id) {
+/// `out` gets all but the disclosure.
+Result<Prepared> link_own_file(Trustee::Impl& self, const Caller& caller, const std::string& subject_id,
+                               const std::string& id, FileLink& out) {
   HF_TRY(const vault::Subject subject, open_self(self, caller, subject_id));
   HF_TRY(const auto active, self.active());
   std::vector<ExportedFile> files;
@@ -198,16 +200,14 @@ Result<FileLink> link_own_file(Trustee::Impl& self, const Caller& caller, const 
   const auto found =
       std::ranges::find_if(files, [&](const ExportedFile& each) { return to_hex(each.file.id.view()) == id; });
   if (found == files.end()) return no_file("");
-  FileLink out{{}, {}, link_time(self, kOwnLinkLifetime), found->file.json()};
-  Salted proof = salted(to_hex(found->file.sha256.view()));
-  const evidence::SubjectExported event{subject.pseudonym(), proof.digest, found->file.size_bytes};
-  HF_TRY(const auto appended, self.append_now(std::string(kSubjectItself), event));
-  out.disclosure.receipt = appended.index;
-  out.disclosure.salt = std::move(proof.salt);
-  const Permit permit{appended.index, {}, {}, {found->address.owner, subject.pseudonym()}};
+  out = {{}, {}, link_time(self, kOwnLinkLifetime), found->file.json()};
   out.token = seal_link(self, LinkKind::file,
-                        {permit, out.expires, link_target(found->address, found->file.id, active->plan->version)});
-  return out;
+                        {own_permit(self, caller, {found->address.owner, subject.pseudonym()}), out.expires,
+                         link_target(found->address, found->file.id, active->plan->version)});
+  Formed formed;
+  formed.payload = to_hex(found->file.sha256.view());
+  const evidence::SubjectExported event{subject.pseudonym(), salt_payload(formed), found->file.size_bytes};
+  return Prepared{std::move(formed), self.entry(*active, std::string(kSubjectItself), event)};
 }
 
 Result<std::unique_ptr<Download>> open_linked(Trustee::Impl& self, std::string_view token) {
@@ -265,8 +265,9 @@ Task<std::span<const Bytes>> Download::read(std::uint64_t offset, std::uint64_t 
 Task<ReleasedFile> Downloads::release(Caller caller, std::string flow, FilePlace place,
                                       std::optional<std::uint64_t> ticket) {
   const FileRequest request{std::move(caller), std::move(flow), std::move(place), ticket};
-  HF_CO_TRY(PreparedFile done, co_await record_file(*impl_, request));
-  co_return ReleasedFile{std::move(done.prepared.disclosure),
+  PreparedFile done;
+  HF_CO_TRY(Disclosure disclosure, co_await release_file(*impl_, request, done));
+  co_return ReleasedFile{std::move(disclosure),
                          start_download(*impl_, std::move(done.file), done.permit, std::move(done.address), done.keep)};
 }
 
@@ -275,18 +276,21 @@ Task<FileLink> Downloads::make_link(Caller caller, std::string flow, FilePlace p
   const FileRequest request{std::move(caller), std::move(flow), std::move(place), ticket, true, lifetime};
   // The clock is read first, so that the link ends no later than its entry says.
   const UnixMillis begun = link_time(*impl_);
-  HF_CO_TRY(PreparedFile done, co_await record_file(*impl_, request));
+  PreparedFile done;
+  HF_CO_TRY(Disclosure disclosure, co_await release_file(*impl_, request, done));
   const UnixMillis expires = begun + std::chrono::milliseconds(done.lifetime).count();
   std::string token =
       seal_link(*impl_, LinkKind::file,
                 {done.permit, expires,
                  link_target(done.address, done.file.id, done.permit.by_flow.value_or(Permit::ByFlow()).agreement)});
-  co_return FileLink{std::move(done.prepared.disclosure), std::move(token), expires, done.file.json()};
+  co_return FileLink{std::move(disclosure), std::move(token), expires, done.file.json()};
 }
 
 Task<FileLink> Downloads::make_own_link(Caller caller, std::string subject, std::string id) {
-  const auto work = [&] { return link_own_file(*impl_, caller, subject, id); };
-  co_return co_await await_job(impl_->jobs, work);
+  FileLink out;
+  const std::function<Result<Prepared>()> prepare = [&] { return link_own_file(*impl_, caller, subject, id, out); };
+  HF_CO_TRY(out.disclosure, co_await Exit::prepare_and_release(*impl_, prepare));
+  co_return out;
 }
 
 Task<std::unique_ptr<Download>> Downloads::follow_link(std::string token) {
@@ -295,14 +299,14 @@ Task<std::unique_ptr<Download>> Downloads::follow_link(std::string token) {
 }
 
 Task<Archive> Downloads::export_archive(Caller caller, std::string subject) {
-  Archive out;
   const auto open = [&] { return impl_->vault->open(subject); };
   const Result<vault::Subject> opened =
       co_await impl_->readers.run(open);  // The export reports a failure, if the caller may know it.
-  out.check = Permit{0, {}, {}, {opened ? opened->pseudonym() : Pseudonym()}}.as_check(*impl_);
-  HF_CO_TRY(out.disclosure,
-            co_await trustee_.rights().export_subject(std::move(caller), std::move(subject), &out.files));
-  co_return out;
+  const Permit permit = own_permit(*impl_, caller, {opened ? opened->pseudonym() : Pseudonym()});
+  std::vector<ExportedFile> files;
+  HF_CO_TRY(Disclosure disclosure,
+            co_await trustee_.rights().export_subject(std::move(caller), std::move(subject), &files));
+  co_return Archive{std::move(disclosure), std::move(files), permit.as_check(*impl_)};
 }
 
 Task<std::unique_ptr<Download>> Downloads::open_exported(std::string subject, ExportedFile exported) {
@@ -319,7 +323,8 @@ Task<std::unique_ptr<Download>> Downloads::open_exported(std::string subject, Ex
 Task<FileLink> Downloads::make_archive_link(Caller caller, std::string subject) {
   const auto work = [&]() -> Result<FileLink> {
     HF_TRY(const vault::Subject opened, open_self(*impl_, caller, subject));
-    const LinkContent link{{0, {}, {}, {opened.pseudonym()}}, link_time(*impl_, kArchiveLinkLifetime), subject};
+    const LinkContent link{own_permit(*impl_, caller, {opened.pseudonym()}), link_time(*impl_, kArchiveLinkLifetime),
+                           subject};
     return FileLink{{}, seal_link(*impl_, LinkKind::archive, link), link.expires, {}};
   };
   co_return co_await impl_->readers.run(work);
@@ -327,7 +332,7 @@ Task<FileLink> Downloads::make_archive_link(Caller caller, std::string subject) 
 
 Result<Caller> Downloads::archive_owner(std::string_view token) const {
   HF_TRY(LinkContent link, open_link(*impl_, LinkKind::archive, token));
-  return Caller{Caller::Kind::subject, std::move(link.target)};
+  return Caller{Caller::Kind::subject, std::move(link.target), false, std::move(link.permit.opened_by)};
 }
 
 }  // namespace holdfast::trustee

@@ -39,7 +39,8 @@ struct ReleasedFile {
 };
 
 struct FileLink {
-  Disclosure disclosure;  ///< as of ReleasedFile; empty for an archive, which is logged when it is downloaded
+  /// As of ReleasedFile. An archive has none, because it is logged when it is downloaded.
+  std::optional<Disclosure> disclosure;
   std::string token;
   UnixMillis expires = 0;
   std::string file;  ///< StoredFile::json; empty for an archive

@@ -31,12 +31,20 @@ bool flow_allows(const ledger::Ledger& ledger, const Permit& permit, const Permi
   });
 }
 
+bool is_uninterrupted(const ledger::Ledger& ledger, const std::string& name, std::uint64_t since, UnixMillis now) {
+  const auto party = ledger.plan()->find_party(name);
+  return party && ledger.may_receive(name, now) && !ledger.interruptions().of_party(*ledger.plan(), *party, since);
+}
+
 bool party_allows(const ledger::Ledger& ledger, const Permit& permit, UnixMillis now) {
-  const auto party = ledger.plan()->find_party(permit.party);
-  const ledger::Interruptions& interruptions = ledger.interruptions();
-  return party && ledger.may_receive(permit.party, now) &&
-         !interruptions.of_party(*ledger.plan(), *party, permit.since) && !ledger.restricted(permit.people.front()) &&
-         !interruptions.of_subject(permit.people.front(), permit.since);
+  return is_uninterrupted(ledger, permit.party, permit.since, now) && !ledger.restricted(permit.people.front()) &&
+         !ledger.interruptions().of_subject(permit.people.front(), permit.since);
+}
+
+bool session_allows(const ledger::Ledger& ledger, const Permit& permit, UnixMillis now) {
+  const agreement::Plan& plan = *ledger.plan();
+  return is_uninterrupted(ledger, permit.opened_by, permit.since, now) &&
+         std::ranges::count(plan.served_by, plan.find_party(permit.opened_by)) > 0;
 }
 
 }  // namespace
@@ -53,7 +61,8 @@ Result<void> Permit::check(const Trustee::Impl& self) const {
     const auto is_erased = [&](const Pseudonym& person) { return ledger.erasing(person) || ledger.erased(person); };
     return ledger.plan() && std::ranges::none_of(people, is_erased) &&
            (!by_flow || flow_allows(ledger, *this, *by_flow, now)) &&
-           (party.empty() || party_allows(ledger, *this, now));
+           (party.empty() || party_allows(ledger, *this, now)) &&
+           (opened_by.empty() || session_allows(ledger, *this, now));
   });
   return is_allowed ? Result<void>() : link_ended();
 }
@@ -72,7 +81,7 @@ std::string seal_link(const Trustee::Impl& self, LinkKind kind, const LinkConten
   for (const std::uint64_t number :
        {std::uint64_t{by.agreement}, std::uint64_t{by.flow}, by.ticket ? *by.ticket + 1 : 0})
     put_varint(out, number);
-  put_sized(out, permit.party);
+  put_sized(out, kind == LinkKind::upload ? permit.party : permit.opened_by);
   put_sized(out, content.target);
   for (const Pseudonym& person : permit.people) out.append(person.view());
   return seal_cursor(self.vault->derive_secret(kLinkKeyPurpose), link_context(self, kind), out);
@@ -88,7 +97,7 @@ Result<LinkContent> open_link(const Trustee::Impl& self, LinkKind kind, std::str
   Permit::ByFlow by{static_cast<std::uint32_t>(in.varint()), static_cast<agreement::FlowIndex>(in.varint()), {}};
   if (const std::uint64_t ticket = in.varint(); ticket > 0) by.ticket = ticket - 1;
   if (by.agreement > 0) out.permit.by_flow = by;
-  out.permit.party = in.sized();
+  (kind == LinkKind::upload ? out.permit.party : out.permit.opened_by) = in.sized();
   out.target = in.sized();
   while (const auto person = Pseudonym::from(in.take(Pseudonym::kSize))) out.permit.people.push_back(*person);
   if (caller.kind == Caller::Kind::party && caller.name == out.permit.party) out.permit.party.clear();

@@ -24,6 +24,7 @@ struct Permit {
   std::string party;  ///< of an upload by a link
   /// The record's subject, then the others whom it is about. The erasure of any ends it.
   std::vector<Pseudonym> people;
+  std::string opened_by{};  ///< of a subject's own link: Caller::opened_by
 
   /// not_found "file.link.ended", whatever the reason; unavailable "clock.unknown".
   Result<void> check(const Trustee::Impl& self) const;

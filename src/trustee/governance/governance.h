@@ -80,6 +80,10 @@ class Governance {
   /// All that the evidence tells anybody of them, as JSON: those that wait or are open, and the last others.
   Result<std::string> tickets() const;
 
+  /// Logs a party's certificate, unless the log has it. Returns false if the agreement in force does not name the
+  /// party, so that it cannot be logged yet. A follower fails instead of logging, and so forwards the request.
+  Task<bool> log_certificate(std::string party, evidence::CertificateUsed used);
+
  private:
   Trustee::Impl* impl_;
   std::mutex proposing_;          ///< guards the stored proposals, so that a signer finds all earlier signatures

@@ -109,6 +109,20 @@ Task<OrderTaken> Governance::give_order(Caller caller, std::string text) {
   });
 }
 
+Task<bool> Governance::log_certificate(std::string party, evidence::CertificateUsed used) {
+  const auto active = impl_->state->active();
+  if (!active || !active->plan->find_party(party)) co_return false;
+  const auto is_known = [&](const ledger::Ledger& ledger) { return ledger.knows_certificate(party, used.certificate); };
+  if (impl_->state->ledger(is_known)) co_return true;
+  if (!impl_->role.is_leader())
+    co_return fail(Code::refused, "cluster.entry", "", "the leader handles the first request with a certificate");
+  evidence::Entry entry = impl_->entry(*active, party, used);
+  const auto appended = co_await impl_->append(std::move(entry));
+  // Another connection may have logged it meanwhile.
+  if (!appended && appended.error().slug != "certificate.known") co_return tl::unexpected<Error>(appended.error());
+  co_return true;
+}
+
 Result<std::string> Governance::orders() const { return orders_json(*impl_); }
 
 Result<std::string> orders_json(const Trustee::Impl& self) {

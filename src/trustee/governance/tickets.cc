@@ -6,7 +6,7 @@
 #include "trustee/governance/governance.h"
 #include "trustee/governance/orders.h"
 #include "trustee/impl.h"
-#include "trustee/read/release.h"
+#include "trustee/read/exit.h"
 #include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {

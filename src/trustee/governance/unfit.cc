@@ -5,8 +5,8 @@
 #include "base/json.h"
 #include "trustee/governance/retyped.h"
 #include "trustee/held.h"
-#include "trustee/impl.h"
 #include "trustee/read/cursor.h"
+#include "trustee/read/exit.h"
 #include "trustee/write/findable.h"
 #include "vault/index/lookup_index.h"
 #include "vault/records/records.h"
@@ -104,7 +104,7 @@ Result<void> keep_refused(storage::Store& store, const std::string& text) {
   return text.empty() ? Result<void>() : store.put_blobs({&blob, 1});
 }
 
-Result<Disclosure> list_unfit(Trustee::Impl& self, const Caller& caller, const SubjectsWanted& wanted) {
+Result<Prepared> list_unfit(Trustee::Impl& self, const Caller& caller, const SubjectsWanted& wanted) {
   HF_TRY(const auto active, self.active());
   HF_TRY(const auto index, depositable(self, *active, caller, wanted.collection, "list"));
   const agreement::Collection& collection = active->plan->collections[index];
@@ -139,7 +139,7 @@ Result<Disclosure> list_unfit(Trustee::Impl& self, const Caller& caller, const S
   HF_TRY(const Unfit unfit, find_unfit(self, collection, test, after, wanted.limit));
   if (!refused && !after && !unfit.next && unfit.ids.size() + unfit.unnamed + unfit.restricted == 0) return none();
 
-  Disclosure out;
+  Formed out;
   out.payload = R"({"subjects":[)";
   for (const std::string& id : unfit.ids) {
     if (out.payload.back() != '[') out.payload.push_back(',');
@@ -150,12 +150,8 @@ Result<Disclosure> list_unfit(Trustee::Impl& self, const Caller& caller, const S
   if (unfit.next) out.payload += R"(,"next":")" + seal_cursor(key, of, unfit.next->view()) + '"';
   out.payload.push_back('}');
 
-  Salted proof = salted(out.payload);
-  HF_TRY(const auto appended, self.append_now(caller.name, evidence::SubjectsListed{wanted.collection, unfit.ids.size(),
-                                                                                    proof.digest, out.payload.size()}));
-  out.salt = std::move(proof.salt);
-  out.receipt = appended.index;
-  return out;
+  evidence::SubjectsListed event{wanted.collection, unfit.ids.size(), salt_payload(out), out.payload.size()};
+  return Prepared{std::move(out), self.entry(*active, caller.name, std::move(event))};
 }
 
 }  // namespace holdfast::trustee

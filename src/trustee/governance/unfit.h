@@ -9,6 +9,8 @@
 
 namespace holdfast::trustee {
 
+struct Prepared;
+
 /// What a cursor of SubjectsWanted begins with where those are wanted whose values keep an agreement from being
 /// adopted: the last that was refused for that (agreement.type.held).
 inline constexpr std::string_view kUnfitCursor = "unfit ";
@@ -20,6 +22,6 @@ Result<void> keep_refused(storage::Store& store, const std::string& text);
 /// Only by an agreement that was signed as adoption wants it: which values fit a draft of one's own making would tell
 /// them. Without a refused agreement it lists those whose values break the `find-by` in force. not_found
 /// "agreement.unfit.none". Blocks.
-Result<Disclosure> list_unfit(Trustee::Impl& self, const Caller& caller, const SubjectsWanted& wanted);
+Result<Prepared> list_unfit(Trustee::Impl& self, const Caller& caller, const SubjectsWanted& wanted);
 
 }  // namespace holdfast::trustee

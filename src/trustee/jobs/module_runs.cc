@@ -1,8 +1,8 @@
 // Which sealed modules are kept loaded, and what they wrote.
 #include <algorithm>
 
-#include "trustee/impl.h"
 #include "trustee/jobs/modules.h"
+#include "trustee/read/exit.h"
 
 namespace holdfast::trustee {
 
@@ -73,14 +73,11 @@ Task<Disclosure> Modules::module_log(Caller caller, std::string module) {
   if (!known) {
     co_return fail(Code::not_found, "module.unknown", module, "no flow of the agreement in force runs such a module");
   }
-  Disclosure out;
-  if (impl_->runs) out.payload = impl_->runs->log(module);
-  Salted proof = salted(out.payload);
-  out.salt = std::move(proof.salt);
-  auto entry = impl_->entry(*active, caller.name, evidence::ModuleLogRead{module, proof.digest, out.payload.size()});
-  HF_CO_TRY(const auto appended, co_await impl_->append(std::move(entry)));
-  out.receipt = appended.index;
-  co_return out;
+  Prepared out;
+  if (impl_->runs) out.formed.payload = impl_->runs->log(module);
+  out.entry = impl_->entry(*active, caller.name,
+                           evidence::ModuleLogRead{module, salt_payload(out.formed), out.formed.payload.size()});
+  co_return co_await Exit::release(*impl_, out);
 }
 
 }  // namespace holdfast::trustee

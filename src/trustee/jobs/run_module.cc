@@ -142,25 +142,22 @@ Result<Prepared> prepare(const Trustee::Impl& self, const Caller& caller, const 
                          Result<sealed::Answer> answer) {
   const agreement::Flow& flow = asked.flow();
   Prepared out;
-  if (flow.witnessed) out.witnessed = asked.active;
   auto payload = [&]() -> Result<std::string> {
     HF_TRY(const Bytes output, output_of(flow, answer));
     return form_output(self, *asked.active->run_inputs[asked.index], asked, reading.read.withheld, output);
   }();
   if (payload) {
     if (!answer->log.empty()) self.runs->note(flow.module, reading.run.module, asked.now, "finished", *answer);
-    out.disclosure.payload = std::move(*payload);
-    Salted proof = salted(out.disclosure.payload);
-    out.disclosure.salt = std::move(proof.salt);
-    if (flow.erase_within) out.disclosure.pseudonym = asked.subject.pseudonym();
+    out.formed.payload = std::move(*payload);
+    if (flow.erase_within) out.formed.pseudonym = asked.subject.pseudonym();
     out.entry = self.entry(*asked.active, caller.name,
                            evidence::Released{flow.name,
                                               caller.name,
                                               asked.subject.pseudonym(),
                                               flow.gives_json,
                                               reading.read.records,
-                                              proof.digest,
-                                              out.disclosure.payload.size(),
+                                              salt_payload(out.formed),
+                                              out.formed.payload.size(),
                                               {},
                                               reading.run});
     out.entry.at = asked.now;
@@ -173,7 +170,7 @@ Result<Prepared> prepare(const Trustee::Impl& self, const Caller& caller, const 
   out.entry =
       self.entry(*asked.active, caller.name,
                  evidence::RunFailed{flow.name, asked.subject.pseudonym(), ending, reading.read.records, reading.run});
-  out.contained = std::move(payload).error();
+  out.error = std::move(payload).error();
   return out;
 }
 

@@ -12,39 +12,20 @@ namespace {
 using Table = AggregateTables::Table;
 
 /// Steps 1 to 3. Nothing has been read and nothing is spent.
-struct AskedForAll {
-  std::shared_ptr<const Active> active;
-  agreement::FlowIndex index = 0;
+struct AskedForAll : FlowAccess {
   /// Set: the budget is spent, on these figures, and they may be told again.
-  std::optional<Hash> released;
-  const agreement::Flow& flow() const { return active->plan->flows[index]; }
+  std::optional<Hash> released{};
 };
 
+std::optional<ledger::Ledger::Aggregated> window_of(const Trustee::Impl& self, const std::string& flow) {
+  return self.state->ledger([&](const ledger::Ledger& ledger) { return ledger.aggregated(flow, self.clock.now()); });
+}
+
 Result<AskedForAll> ask(const Trustee::Impl& self, const Caller& caller, const std::string& flow_name) {
-  HF_TRY(auto active, self.active());
-  const agreement::Plan& plan = *active->plan;
-
-  // 1. who
-  HF_TRY(const auto party, self.party(*active, caller));
-
-  // 2. plan
-  HF_TRY(const auto index, find_flow(plan, party, flow_name));
-  const agreement::Flow& flow = plan.flows[index];
-  if (!flow.aggregate) {
-    return fail(Code::refused, "flow.kind", flow_name,
-                "this flow releases the data of single subjects, not aggregates; request a subject (GET /v1/flows/" +
-                    flow_name + "/subjects/…, or holdfast get " + flow_name + " SUBJECT)");
-  }
-
-  HF_CHECK(self.clock.known());
-  HF_CHECK(self.state->ledger([&](const ledger::Ledger& ledger) { return ledger.may_flow(index, self.clock.now()); }));
-  HF_CHECK(self.has_witnesses(*active, flow));
-
+  HF_TRY(FlowAccess access, authorise(self, caller, flow_name, FlowOperation::aggregate, std::nullopt));
   // 3. limit: on other terms than those of the agreement in force nothing is told again, which step 7 says
-  const auto before =
-      self.state->ledger([&](const ledger::Ledger& ledger) { return ledger.aggregated(flow.name, self.clock.now()); });
-  AskedForAll out{std::move(active), index, std::nullopt};
-  if (before) out.released = before->digest;
+  AskedForAll out{std::move(access)};
+  if (const auto before = window_of(self, flow_name)) out.released = before->digest;
   return out;
 }
 
@@ -99,7 +80,7 @@ Result<Table> table_of(Trustee::Impl& self, const AskedForAll& asked) {
   return table;
 }
 
-Result<Disclosure> release(Trustee::Impl& self, const Caller& caller, const AskedForAll& asked) {
+Result<Prepared> prepare_sums(Trustee::Impl& self, const Caller& caller, const AskedForAll& asked) {
   const agreement::Flow& flow = asked.flow();
   HF_TRY(Table table, table_of(self, asked));
   evidence::AggregateReleased event{flow.name,
@@ -110,49 +91,43 @@ Result<Disclosure> release(Trustee::Impl& self, const Caller& caller, const Aske
                                     table.json.size(),
                                     {}};
   if (!asked.released) event.spent = evidence::PrivacySpent{flow.aggregate->delta_text, flow.aggregate->epsilon};
-
-  // 7. record
-  const auto appended = self.log().append_and_wait(self.entry(*asked.active, caller.name, std::move(event)));
-  if (!appended) self.watch(appended.error());
-  HF_CHECK(appended);
-
-  // 8. release
-  Disclosure out;
-  out.payload = std::move(table.json);
-  out.receipt = appended->index;
-  out.salt = std::move(table.salt);
-  const auto window =
-      self.state->ledger([&](const ledger::Ledger& ledger) { return ledger.aggregated(flow.name, self.clock.now()); });
-  if (window) out.renews_at = window->until;
+  Prepared out;
+  out.formed.payload = std::move(table.json);
+  out.formed.salt = std::move(table.salt);
+  out.entry = self.entry(*asked.active, caller.name, std::move(event));
   return out;
+}
+
+/// The turn lasts until the table's entry is logged, so that no second table replaces it before then.
+Task<Disclosure> aggregate_once(Trustee::Impl& self, const Caller& caller, const std::string& flow,
+                                std::atomic<bool>& is_aggregating) {
+  const auto give_back = [](std::atomic<bool>* flag) { *flag = false; };
+  std::unique_ptr<std::atomic<bool>, decltype(give_back)> turn(nullptr, give_back);
+  const auto work = [&]() -> Result<Prepared> {
+    HF_TRY(AskedForAll asked, ask(self, caller, flow));
+    if (!asked.released) {
+      if (is_aggregating.exchange(true)) {
+        return fail(Code::unavailable, "aggregate.busy", flow,
+                    "another aggregate is being computed, and only one runs at a time; try again shortly", 2);
+      }
+      turn.reset(&is_aggregating);
+      HF_TRY(asked, ask(self, caller, flow));  // who had the turn before may have released them
+    }
+    return prepare_sums(self, caller, asked);
+  };
+  HF_CO_TRY(Prepared prepared, co_await await_long_job(self.long_jobs, work));
+  HF_CO_TRY(Disclosure out, co_await Exit::release(self, prepared));
+  if (const auto window = window_of(self, flow)) out.renews_at = window->until;
+  co_return out;
 }
 
 }  // namespace
 
 Task<Disclosure> Reads::aggregate(Caller caller, std::string flow) {
-  std::shared_ptr<const Active> witnessed;
-  const auto work = [&]() -> Result<Disclosure> {
-    for (int tries = 1;; ++tries) {
-      std::unique_lock turn(aggregating_, std::defer_lock);
-      auto asked = ask(*impl_, caller, flow);
-      if (asked && !asked->released) {
-        if (!turn.try_lock()) {
-          return fail(Code::unavailable, "aggregate.busy", flow,
-                      "another aggregate is being computed, and only one runs at a time; try again shortly", 2);
-        }
-        asked = ask(*impl_, caller, flow);  // who had the turn before may have released them
-      }
-      if (asked && asked->flow().witnessed) witnessed = asked->active;
-      auto released = asked ? release(*impl_, caller, *asked) : tl::unexpected<Error>(asked.error());
-      if (released) return released;
-      if (is_overtaken(released.error()) && tries < kTriesMax) continue;
-      impl_->refuse(caller, "aggregate", flow, released.error());
-      return released;
-    }
-  };
-  auto released = co_await await_long_job(impl_->long_jobs, work);
-  if (released && witnessed) HF_CO_CHECK(co_await impl_->seen(witnessed, released->receipt));
-  co_return released;
+  for (Attempts attempts(*impl_, caller, "aggregate", flow);;) {
+    auto out = co_await aggregate_once(*impl_, caller, flow, is_aggregating_);
+    if (out || !attempts.should_retry(out.error())) co_return out;
+  }
 }
 
 }  // namespace holdfast::trustee

@@ -1,7 +1,7 @@
-// Data leaves for a party by a flow of the agreement. Read from ask() to the end: it is the border. What lies between
-// reading and inspecting where a flow runs a sealed module is in run_module.cc.
+// A read of one subject by a flow. authorise.cc has the first steps and exit.cc the last. For a flow that runs a sealed
+// module, the steps between reading and inspecting are in run_module.cc.
+#include "base/hash.h"
 #include "base/json.h"
-#include "base/near.h"
 #include "trustee/held.h"
 #include "trustee/read/devices.h"
 #include "trustee/read/reads.h"
@@ -12,35 +12,6 @@
 
 namespace holdfast::trustee {
 
-Result<agreement::FlowIndex> find_flow(const agreement::Plan& plan, agreement::PartyIndex party,
-                                       const std::string& name) {
-  const auto found = plan.find_flow(name);
-  if (found && plan.flows[*found].to == party) return *found;
-  std::vector<std::string_view> own;
-  std::string list;
-  for (const agreement::Flow& flow : plan.flows) {
-    if (flow.to != party) continue;
-    own.push_back(flow.name);
-    list += (list.empty() ? "" : ", ") + flow.name;
-  }
-  const std::string& who = plan.parties[party].name;
-  const std::string where = plan.agreement + " version " + std::to_string(plan.version);
-  if (found) {
-    return fail(Code::refused, "flow.party", name,
-                where + " declares this flow to " + plan.parties[plan.flows[*found].to].name + ", not to " + who);
-  }
-  const std::string hint = did_you_mean(name, own);
-  return fail(Code::refused, "flow.unknown", name,
-              where + " declares no such flow to " + who + " (declared: " + (list.empty() ? "none" : list) + ")" +
-                  (hint.empty() ? "." : hint) +
-                  " To add a flow, declare its recipient, use and forms in an agreement that the parties sign");
-}
-
-bool is_overtaken(const Error& error) {
-  return ledger::is_overtaken(error) || is_missing_product(error) || sealed::is_not_loaded(error) ||
-         error.slug == kReferenceChanged;
-}
-
 Result<void> check_size(const agreement::Flow& flow, std::uint64_t size_bytes) {
   if (flow.size_max_bytes && size_bytes > *flow.size_max_bytes) {
     return fail(Code::refused, "limit.size", flow.name,
@@ -50,18 +21,16 @@ Result<void> check_size(const agreement::Flow& flow, std::uint64_t size_bytes) {
   return {};
 }
 
-Result<Prepared> with_entry(const Trustee::Impl& self, const Caller& caller, const Asked& asked, Disclosure disclosure,
+Result<Prepared> with_entry(const Trustee::Impl& self, const Caller& caller, const Asked& asked, Formed formed,
                             Devices& devices, std::uint64_t records) {
   const agreement::Flow& flow = asked.flow();
-  HF_CHECK(check_size(flow, disclosure.payload.size()));
+  HF_CHECK(check_size(flow, formed.payload.size()));
   HF_TRY(auto told_of, devices.take());
-  Salted proof = salted(disclosure.payload);
-  disclosure.salt = std::move(proof.salt);
-  if (flow.erase_within) disclosure.pseudonym = asked.subject.pseudonym();
-  const std::size_t size_bytes = disclosure.payload.size();
+  const Hash digest = salt_payload(formed);
+  if (flow.erase_within) formed.pseudonym = asked.subject.pseudonym();
+  const std::size_t size_bytes = formed.payload.size();
   // Moving an entry costs about as much as building it, so it is built in place.
-  Prepared out{
-      std::move(disclosure), self.entry(*asked.active, caller.name, {}), {}, flow.witnessed ? asked.active : nullptr};
+  Prepared out{std::move(formed), self.entry(*asked.active, caller.name, {})};
   out.entry.at = asked.now;  // tells a leader how old it is; the log sets its own time
   auto& event = out.entry.event.emplace<evidence::Released>();
   event.flow = flow.name;
@@ -69,7 +38,7 @@ Result<Prepared> with_entry(const Trustee::Impl& self, const Caller& caller, con
   event.subject = asked.subject.pseudonym();
   event.gives = flow.gives_json;
   event.records = records;
-  event.digest = proof.digest;
+  event.digest = digest;
   event.size_bytes = size_bytes;
   event.devices = std::move(told_of);
   event.ticket = asked.ticket;
@@ -78,13 +47,18 @@ Result<Prepared> with_entry(const Trustee::Impl& self, const Caller& caller, con
 
 namespace {
 
-namespace asio = boost::asio;
+/// A stored version changes with withheld fields, and counts the writes to all of the person's collections. A recipient
+/// that cannot write gets a number below 2^53 that depends only on what it receives.
+std::uint64_t version_of(ByteView payload) {
+  const Hash hash = sha256(payload);
+  return (ByteReader(hash.view()).u64() >> 12) + 1;
+}
 
 /// Step 4 to 6 for one collection: opens, decrypts, forms and inspects; appends `"name":…`. Answers the records given.
 Result<std::uint64_t> form_collection(const Trustee::Impl& self, const vault::Subject& subject,
                                       const agreement::Plan& plan, agreement::CollectionIndex index,
                                       const disclosure::RecordFormer& former, UnixMillis now, Devices& devices,
-                                      ReferencedPeople& people, Disclosure& out) {
+                                      ReferencedPeople& people, Formed& out) {
   const agreement::Collection& collection = plan.collections[index];
   std::string& json = out.payload;
   const std::size_t start = json.size();
@@ -115,63 +89,25 @@ Result<std::uint64_t> form_collection(const Trustee::Impl& self, const vault::Su
 
 Result<Asked> ask(const Trustee::Impl& self, const Caller& caller, const std::string& flow_name,
                   const std::string& subject_id, std::optional<std::uint64_t> ticket) {
-  HF_TRY(auto active, self.active());
-  const agreement::Plan& plan = *active->plan;
-
-  // 1. who
-  HF_TRY(const auto party, self.party(*active, caller));
-
-  // 2. plan
-  HF_TRY(const auto index, find_flow(plan, party, flow_name));
-  if (plan.flows[index].makes) {
-    return fail(
-        Code::refused, "flow.job", flow_name,
-        "this flow makes a product from all subjects' data, which stays in custody; it releases nothing. The trustee "
-        "can start it: holdfast job start " +
-            flow_name);
-  }
-  switch (plan.flows[index].kind) {
-    case agreement::Flow::Kind::gives:
-    case agreement::Flow::Kind::run:
-      break;
-    case agreement::Flow::Kind::aggregate:
-      return fail(
-          Code::refused, "flow.kind", flow_name,
-          "this flow releases only aggregates, not the data of a single subject; request it without a subject (GET "
-          "/v1/flows/" +
-              flow_name + "/aggregate, or holdfast get " + flow_name + ")");
-  }
-
-  HF_CHECK(self.clock.known());
-  HF_CHECK(self.has_witnesses(*active, plan.flows[index]));
-
-  // 3. limit: refuses early; the log holds the entry against the limits once more, in order, before it gets its place
-  const UnixMillis now = self.clock.now();
-  if (!plan.flows[index].request) ticket.reset();
+  HF_TRY(FlowAccess access, authorise(self, caller, flow_name, FlowOperation::read, ticket));
   auto opened = self.vault->open(subject_id);
   if (opened && opened->is_hold()) {
-    const auto hold =
-        plan.flows[index].legal_hold ? self.vault->lifecycle().read_hold(*opened) : vault::unknown_subject();
+    const auto hold = access.flow().legal_hold ? self.vault->lifecycle().read_hold(*opened) : vault::unknown_subject();
     if (!hold) opened = tl::unexpected<Error>(hold.error());
   }
   Result<void> allowed;
   if (opened) {
-    allowed = self.state->ledger(
-        [&](const ledger::Ledger& ledger) { return ledger.may_release(index, opened->pseudonym(), 1, now, ticket); });
+    allowed = self.state->ledger([&](const ledger::Ledger& ledger) {
+      return ledger.may_release(access.index, opened->pseudonym(), 1, access.now, access.ticket);
+    });
     // This costs a read of the store, so a request that is allowed asks it only if it finds no record.
     const auto known = allowed ? Result<void>() : self.require_known(opened->locker(), opened->pseudonym());
     if (!known) opened = tl::unexpected<Error>(known.error());
   }
-  if (!opened) {  // whether somebody is there is something, too
-    HF_CHECK(self.state->ledger([&](const ledger::Ledger& ledger) -> Result<void> {
-      HF_CHECK(ledger.by_ticket(index, ticket, now));
-      HF_CHECK(ledger.may_flow(index, now));
-      return ledger.has_room(index, now, ticket);
-    }));
-  }
+  if (!opened) HF_CHECK(has_room(self, access));  // whether somebody is there is something, too
   HF_TRY(vault::Subject subject, std::move(opened));
   HF_CHECK(std::move(allowed));
-  return Asked{std::move(active), index, subject_id, std::move(subject), now, ticket};
+  return Asked{std::move(access), subject_id, std::move(subject)};
 }
 
 Result<Prepared> form_release(const Trustee::Impl& self, const Caller& caller, const Asked& asked) {
@@ -179,7 +115,7 @@ Result<Prepared> form_release(const Trustee::Impl& self, const Caller& caller, c
   const agreement::Flow& flow = asked.flow();
 
   // 4. read, 5. form, 6. inspect
-  Disclosure out;
+  Formed out;
   out.payload.reserve(512);
   out.payload.push_back('{');
   Devices devices(plan, flow, asked.subject);
@@ -197,27 +133,13 @@ Result<Prepared> form_release(const Trustee::Impl& self, const Caller& caller, c
                 "this subject has no records in the collections that the flow releases");
   }
   if (flow.gives.size() != 1) out.version.reset();
-  if (out.version) out.view = view_of(plan, flow, flow.gives.front());
+  if (out.version) {
+    out.view = view_of(plan, flow, flow.gives.front());
+    if (!plan.collections[flow.gives.front().collection].has_depositor(flow.to)) out.version = version_of(out.payload);
+  }
   auto prepared = with_entry(self, caller, asked, std::move(out), devices, records);
   if (prepared) HF_CHECK(people.add_entries(asked, *prepared));
   return prepared;
-}
-
-namespace {
-
-Task<evidence::Appended> record_with_references(Trustee::Impl& self, Prepared& prepared) {
-  if (!self.role.is_leader()) {  // The session then forwards the request.
-    co_return fail(Code::refused, "cluster.entry", "", "the leader handles requests that name several people");
-  }
-  std::vector<Prepared*> one(1, &prepared);
-  auto answers = co_await record_releases(self, std::move(one));
-  co_return std::move(answers.front());
-}
-
-}  // namespace
-
-Task<evidence::Appended> record_release(Trustee::Impl& self, Prepared& prepared) {
-  return prepared.references.empty() ? self.append(std::move(prepared.entry)) : record_with_references(self, prepared);
 }
 
 namespace {
@@ -231,18 +153,11 @@ Result<Prepared> form(const Trustee::Impl& self, const Caller& caller, const Res
   return wanted ? form_page(self, caller, *asked, *wanted) : form_release(self, caller, *asked);
 }
 
-/// Step 8: what the log has taken goes out; of a run that was contained, only that it was.
-Result<Disclosure> released(Prepared&& prepared, const evidence::Appended& appended) {
-  if (prepared.contained) return tl::unexpected<Error>(*std::move(prepared.contained));
-  prepared.disclosure.receipt = appended.index;
-  return std::move(prepared.disclosure);
-}
-
 }  // namespace
 
 Task<Disclosure> Reads::disclose(Caller caller, std::string flow, std::string subject,
                                  std::optional<RecordsWanted> wanted, std::optional<std::uint64_t> ticket) {
-  for (int tries = 1;; ++tries) {
+  for (Attempts attempts(*impl_, caller, "disclose", flow);;) {
     Result<Prepared> prepared;
     std::vector<Asked> to_run;
     const auto read = [&] {
@@ -264,18 +179,11 @@ Task<Disclosure> Reads::disclose(Caller caller, std::string flow, std::string su
       prepared = std::move(of_one.front());
     }
     if (!prepared) {
-      if (is_overtaken(prepared.error()) && tries < kTriesMax) continue;
-      impl_->refuse(caller, "disclose", flow, prepared.error());
+      if (attempts.should_retry(prepared.error())) continue;
       co_return tl::unexpected<Error>(std::move(prepared).error());
     }
-    // 7. record
-    const auto appended = co_await record_release(*impl_, *prepared);
-    // 8. release
-    if (appended && prepared->witnessed) HF_CO_CHECK(co_await impl_->seen(prepared->witnessed, appended->index));
-    if (appended) co_return released(std::move(*prepared), *appended);
-    if (is_overtaken(appended.error()) && tries < kTriesMax) continue;
-    impl_->refuse(caller, "disclose", flow, appended.error());
-    co_return tl::unexpected<Error>(appended.error());
+    auto out = co_await Exit::release(*impl_, *prepared);
+    if (out || !attempts.should_retry(out.error())) co_return out;
   }
 }
 
@@ -319,54 +227,25 @@ Async<std::vector<InBatch>> prepare_batch(Trustee::Impl& self, const Caller& cal
   co_return out;
 }
 
-/// A batch is of one flow, and a checkpoint over its last entry is one over all.
-Task<void> seen_together(Trustee::Impl& self, const std::vector<InBatch>& items, const std::vector<std::size_t>& sent,
-                         const std::vector<Result<evidence::Appended>>& answers) {
-  std::shared_ptr<const Active> witnessed;
-  std::uint64_t last = 0;
-  for (std::size_t i = 0; i < answers.size(); ++i) {
-    if (!answers[i] || !items[sent[i]].prepared->witnessed) continue;
-    witnessed = items[sent[i]].prepared->witnessed;
-    last = std::max(last, answers[i]->index);
-  }
-  if (!witnessed) co_return Result<void>{};
-  co_return co_await self.seen(witnessed, last);
-}
-
 }  // namespace
 
 Async<std::vector<BatchItem>> Reads::disclose_batch(Caller caller, std::string flow, std::vector<std::string> subjects,
                                                     std::optional<std::uint64_t> ticket) {
   auto items = co_await prepare_batch(*impl_, caller, flow, std::move(subjects), ticket);
   std::vector<Prepared*> releases;
-  std::vector<std::size_t> item_of_entry;
-  for (std::size_t i = 0; i < items.size(); ++i) {
-    if (!items[i].prepared) continue;
-    releases.push_back(&*items[i].prepared);
-    item_of_entry.push_back(i);
+  for (InBatch& item : items) {
+    if (item.prepared) releases.push_back(&*item.prepared);
   }
-  const auto answers = co_await record_releases(*impl_, std::move(releases));
-  const Result<void> seen = co_await seen_together(*impl_, items, item_of_entry, answers);
+  auto released = co_await Exit::release_all(*impl_, std::move(releases));
   std::vector<BatchItem> out;
   out.reserve(items.size());
-  std::size_t next = 0;
-  for (std::size_t i = 0; i < items.size(); ++i) {
-    auto& [subject, prepared] = items[i];
-    const bool recorded = next < item_of_entry.size() && item_of_entry[next] == i;
-    const Result<evidence::Appended>* answer = recorded ? &answers[next++] : nullptr;
-    if (answer && *answer) {
-      out.push_back({std::move(subject), seen ? released(std::move(*prepared), **answer)
-                                              : Result<Disclosure>(tl::unexpected<Error>(seen.error()))});
-      continue;
+  auto next = released.begin();
+  for (InBatch& item : items) {
+    Result<Disclosure> result = item.prepared ? std::move(*next++) : tl::unexpected<Error>(item.prepared.error());
+    if (!result && Attempts(*impl_, caller, "disclose", flow).should_retry(result.error())) {
+      result = co_await disclose(caller, flow, item.subject, std::nullopt, ticket);
     }
-    Error error = answer ? answer->error() : std::move(prepared).error();
-    if (is_overtaken(error)) {
-      auto again = co_await disclose(caller, flow, subject, std::nullopt, ticket);
-      out.push_back({std::move(subject), std::move(again)});
-    } else {
-      impl_->refuse(caller, "disclose", flow, error);
-      out.push_back({std::move(subject), tl::unexpected<Error>(std::move(error))});
-    }
+    out.push_back({std::move(item.subject), std::move(result)});
   }
   co_return out;
 }

@@ -99,8 +99,8 @@ class PageFormer {
     return {};
   }
 
-  Result<Prepared> finish(const Caller& caller, Disclosure disclosure) {
-    HF_TRY(Prepared prepared, with_entry(self_, caller, asked_, std::move(disclosure), devices_, records_));
+  Result<Prepared> finish(const Caller& caller, Formed formed) {
+    HF_TRY(Prepared prepared, with_entry(self_, caller, asked_, std::move(formed), devices_, records_));
     std::get<evidence::Released>(prepared.entry.event).collection = collection().name;
     HF_CHECK(people_.add_entries(asked_, prepared));
     return prepared;
@@ -118,8 +118,7 @@ class PageFormer {
   vault::Record spare_;
 };
 
-Result<Disclosure> form_by_key(const Trustee::Impl& self, const Asked& asked, const std::string& key,
-                               PageFormer& page) {
+Result<Formed> form_by_key(const Trustee::Impl& self, const Asked& asked, const std::string& key, PageFormer& page) {
   HF_CHECK(page.require_known_keys());
   const auto stored = self.vault->records().read_row(asked.subject, retention_of(page.collection()), key);
   if (!stored && !vault::is_without_record(stored.error())) return tl::unexpected<Error>(stored.error());
@@ -127,7 +126,7 @@ Result<Disclosure> form_by_key(const Trustee::Impl& self, const Asked& asked, co
     HF_CHECK(self.require_known(asked.subject.locker(), asked.subject.pseudonym()));
     return fail(Code::not_found, "vault.record.unknown", "", "this subject has no record with this key");
   }
-  Disclosure out;
+  Formed out;
   HF_CHECK(page.append(out.payload, {key, stored->deposited, stored->record, stored->referenced}));
   if (page.is_depositor()) {  // The version depends on fields that the flow may not give.
     out.version = stored->version;
@@ -136,11 +135,11 @@ Result<Disclosure> form_by_key(const Trustee::Impl& self, const Asked& asked, co
   return out;
 }
 
-Result<Disclosure> form_newest(const Trustee::Impl& self, const Asked& asked, const RecordsWanted& wanted,
-                               PageFormer& page) {
+Result<Formed> form_newest(const Trustee::Impl& self, const Asked& asked, const RecordsWanted& wanted,
+                           PageFormer& page) {
   const Key256 cursor_key = asked.subject.derive_secret(kCursorPurpose);
   HF_TRY(const vault::RowRange range, range_of(wanted, cursor_key, page.is_depositor()));
-  Disclosure out;
+  Formed out;
   std::string& json = out.payload;
   json = R"({"records":[)";
   vault::RowPosition last;
@@ -187,8 +186,7 @@ Result<Prepared> form_page(const Trustee::Impl& self, const Caller& caller, cons
                            const RecordsWanted& wanted) {
   HF_TRY(const std::size_t given, find_given(*asked.active->plan, asked.flow(), wanted.collection));
   PageFormer page(self, asked, given);
-  HF_TRY(Disclosure out,
-         wanted.key ? form_by_key(self, asked, *wanted.key, page) : form_newest(self, asked, wanted, page));
+  HF_TRY(Formed out, wanted.key ? form_by_key(self, asked, *wanted.key, page) : form_newest(self, asked, wanted, page));
   return page.finish(caller, std::move(out));
 }
 

@@ -75,45 +75,21 @@ Result<std::vector<Wanted>> read_wanted(const Plan& plan, const agreement::Flow&
 }
 
 /// A lookup, judged: nobody has been looked for yet.
-struct Lookup {
-  std::shared_ptr<const Active> active;
-  agreement::FlowIndex index = 0;
-  std::vector<Wanted> wanted;
-  std::vector<std::string> names;
-  UnixMillis now = 0;
-  /// Set: the flow's limits have no room for anybody new. Those who are counted already are found all the same.
-  std::optional<Error> full;
-  std::optional<std::uint64_t> ticket = {};  ///< as Asked has it
-  const agreement::Flow& flow() const { return active->plan->flows[index]; }
+struct Lookup : FlowAccess {
+  std::vector<Wanted> wanted{};
+  std::vector<std::string> names{};
+  /// Fails if the flow's limits have no room for anybody new. Those who are counted already are found all the same.
+  Result<void> room{};
 };
 
 /// Steps 1 to 3.
 Result<Lookup> judge(const Trustee::Impl& self, const Caller& caller, const std::string& flow_name,
                      std::string_view wanted, const std::optional<std::uint64_t>& ticket) {
-  HF_TRY(auto active, self.active());
-  const Plan& plan = *active->plan;
-  HF_TRY(const auto party, self.party(*active, caller));
-  HF_TRY(const auto index, find_flow(plan, party, flow_name));
-  const agreement::Flow& flow = plan.flows[index];
-  if (flow.finds.empty()) {
-    return fail(Code::refused, "flow.finds", flow_name,
-                "this flow does not support lookups, so it needs a subject id. To allow lookups, list the fields under "
-                "the flow's 'finds' in the agreement");
-  }
-  Lookup out{active, index, {}, {}, 0, {}};
-  if (flow.request) out.ticket = ticket;
-  HF_TRY(out.wanted, read_wanted(plan, flow, wanted));
+  HF_TRY(FlowAccess access, authorise(self, caller, flow_name, FlowOperation::find, ticket));
+  Lookup out{std::move(access)};
+  HF_TRY(out.wanted, read_wanted(out.plan(), out.flow(), wanted));
   for (const Wanted& each : out.wanted) out.names.push_back(each.name);
-  HF_CHECK(self.clock.known());
-  HF_CHECK(self.has_witnesses(*active, flow));
-  out.now = self.clock.now();
-  HF_CHECK(self.state->ledger([&](const ledger::Ledger& ledger) -> Result<void> {
-    HF_CHECK(ledger.by_ticket(index, out.ticket, out.now));
-    return ledger.may_look_up(index, out.now);
-  }));
-  const auto room =
-      self.state->ledger([&](const ledger::Ledger& ledger) { return ledger.has_room(index, out.now, out.ticket); });
-  if (!room) out.full = room.error();
+  out.room = has_room(self, out);
   return out;
 }
 
@@ -142,21 +118,23 @@ Result<Hit> look(const Trustee::Impl& self, const Caller& caller, const Lookup& 
     wanted.push_back({collection.tag, collection.fields[each.finds.field].tag, each.value});
   }
   const auto lookups = [&plan] { return lookups_of(plan); };
+  // Somebody whom the flow may not use must not turn another person's match into "several".
+  const vault::Findable includes = [&](const Pseudonym& subject) {
+    return self.state->ledger([&](const ledger::Ledger& ledger) {
+      return ledger.may_release(lookup.index, subject, 1, lookup.now, lookup.ticket).has_value();
+    });
+  };
   HF_TRY(vault::Found found, self.role.is_leader()
-                                 ? self.vault->lookups().find(wanted)
-                                 : self.vault->lookups().find_read_only(plan.version, lookups, wanted));
+                                 ? self.vault->lookups().find(wanted, includes)
+                                 : self.vault->lookups().find_read_only(plan.version, lookups, wanted, includes));
   there = true;
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     const auto keep = plan.collections[lookup.wanted[i].finds.collection].keep;
     HF_CHECK(self.clock.may_leave(found.deposited[i], keep));
   }
-  HF_CHECK(self.state->ledger([&](const ledger::Ledger& ledger) {
-    return ledger.may_release(lookup.index, found.subject.pseudonym(), 1, lookup.now, lookup.ticket);
-  }));
   Hit out;
   if (lookup.flow().tells_id && !found.id.empty()) out.id = found.id;
-  const Asked asked{lookup.active, lookup.index, std::move(found.id), std::move(found.subject),
-                    lookup.now,    lookup.ticket};
+  const Asked asked{lookup, std::move(found.id), std::move(found.subject)};
   HF_TRY(out.prepared, form_release(self, caller, asked));
   std::get<evidence::Released>(out.prepared.entry.event).lookup = lookup.names;
   return out;
@@ -168,60 +146,43 @@ Error answer_to_miss(const Error& why) {
   return hidden ? Error{Code::not_found, "vault.find.none", "", "no subject matches these values"} : why;
 }
 
+Task<Found> find_once(Trustee::Impl& self, const Caller& caller, const Lookup& lookup) {
+  bool there = false;
+  const auto read = [&] { return look(self, caller, lookup, there); };
+  auto hit = co_await self.readers.run(read);
+  if (hit) {
+    auto released = co_await Exit::release(self, hit->prepared);
+    if (released) co_return Found{*std::move(released), std::move(hit->id)};
+    // The hit is logged already if only its witnesses are missing.
+    if (released.error().code == Code::unavailable) co_return tl::unexpected<Error>(std::move(released).error());
+    hit = tl::unexpected<Error>(std::move(released).error());
+  }
+  const Error& why = hit.error();
+  // A fault, or an index that is not whole yet, says nothing of who is there.
+  const bool tells = there || why.code == Code::not_found || vault::is_found_twice(why);
+  // A follower's state may be a moment old, so only the leader records a miss. The session forwards the request.
+  if (!self.role.is_leader() || is_overtaken(why) || !tells) co_return tl::unexpected<Error>(why);
+  HF_CO_CHECK(lookup.room);  // said of anybody who is not counted yet, there or not
+  Prepared miss;
+  miss.entry =
+      self.entry(*lookup.active, caller.name, evidence::LookupMissed{lookup.flow().name, lookup.names, lookup.ticket});
+  miss.error = answer_to_miss(why);
+  const auto missed = co_await Exit::release(self, miss);
+  co_return tl::unexpected<Error>(missed.error());
+}
+
 }  // namespace
 
 Task<Found> Reads::find(Caller caller, std::string flow, std::string wanted, std::optional<std::uint64_t> ticket) {
-  for (int tries = 1;; ++tries) {
-    auto lookup = judge(*impl_, caller, flow, wanted, ticket);
+  for (Attempts attempts(*impl_, caller, "find", flow);;) {
+    const auto lookup = judge(*impl_, caller, flow, wanted, ticket);
     if (!lookup) {
-      impl_->refuse(caller, "find", flow, lookup.error());
-      co_return tl::unexpected<Error>(std::move(lookup).error());
+      if (attempts.should_retry(lookup.error())) continue;
+      co_return tl::unexpected<Error>(lookup.error());
     }
-    bool there = false;
-    const auto read = [&] { return look(*impl_, caller, *lookup, there); };
-    auto hit = co_await impl_->readers.run(read);
-    std::optional<Error> why;
-    if (hit) {
-      // 7. record
-      const auto appended = co_await record_release(*impl_, hit->prepared);
-      if (appended) {
-        // 8. release
-        if (lookup->flow().witnessed) HF_CO_CHECK(co_await impl_->seen(lookup->active, appended->index));
-        hit->prepared.disclosure.receipt = appended->index;
-        co_return Found{std::move(hit->prepared.disclosure), std::move(hit->id)};
-      }
-      why = appended.error();
-    } else {
-      why = std::move(hit).error();
-    }
-    // A follower's state may be a moment old, so only the leader records a miss. The session forwards the request.
-    if (!impl_->role.is_leader()) co_return tl::unexpected<Error>(*std::move(why));
-    if (is_overtaken(*why) && tries < kTriesMax) continue;
-    // A fault, or an index that is not whole yet, says nothing of who is there.
-    const bool tells = there || why->code == Code::not_found || vault::is_found_twice(*why);
-    if (!tells) co_return tl::unexpected<Error>(*std::move(why));
-    if (lookup->full) {  // said of anybody who is not counted yet, there or not
-      impl_->refuse(caller, "find", flow, *lookup->full);
-      co_return tl::unexpected<Error>(*std::move(lookup->full));
-    }
-    evidence::LookupMissed miss{lookup->flow().name, lookup->names, lookup->ticket};
-    evidence::Entry entry = impl_->entry(*lookup->active, caller.name, std::move(miss));
-    const auto missed = co_await impl_->append(std::move(entry));
-    // That nobody is found is told abroad no sooner than who is.
-    if (missed && lookup->flow().witnessed) HF_CO_CHECK(co_await impl_->seen(lookup->active, missed->index));
-    if (missed) co_return tl::unexpected<Error>(answer_to_miss(*why));
-    if (is_overtaken(missed.error()) && tries < kTriesMax) continue;
-    impl_->refuse(caller, "find", flow, missed.error());
-    co_return tl::unexpected<Error>(missed.error());
+    auto out = co_await find_once(*impl_, caller, *lookup);
+    if (out || !attempts.should_retry(out.error())) co_return out;
   }
-}
-
-void Trustee::Impl::note_taken(const std::string& party, const Error& error) {
-  if (vault::is_taken(error)) note_refused_deposit(party, error);
-}
-
-void Trustee::Impl::note_refused_deposit(const std::string& party, const Error& error) {
-  role.leader().refusals->note(party, "deposit", {}, {Code::refused, error.slug, error.where, error.what});
 }
 
 Result<void> Trustee::Impl::refresh_lookups() {

@@ -2,8 +2,8 @@
 // were told is on record before the first byte leaves, as with the list of subjects.
 #include "base/json.h"
 #include "trustee/held.h"
-#include "trustee/impl.h"
 #include "trustee/read/cursor.h"
+#include "trustee/read/exit.h"
 #include "trustee/read/reads.h"
 #include "vault/index/queries.h"
 #include "vault/records/records.h"
@@ -44,22 +44,19 @@ Task<ChangesTold> Reads::follow(Caller caller, ChangesWanted wanted, std::chrono
   // An agreement that came into force meanwhile may say otherwise.
   HF_CO_TRY(active, self.active());
   HF_CO_CHECK(depositable(self, *active, caller, wanted.collection, "list"));
-  out.payload = "[";
+  Prepared prepared;
+  std::string& json = prepared.formed.payload;
+  json = "[";
   for (const Change& change : found.changes) {
-    if (out.payload.size() > 1) out.payload.push_back(',');
-    out.payload += R"({"subject":)";
-    append_json_string(out.payload, change.subject);
-    out.payload.append(R"(,"kind":")").append(to_string(change.kind)).append("\"}");
+    if (json.size() > 1) json.push_back(',');
+    json += R"({"subject":)";
+    append_json_string(json, change.subject);
+    json.append(R"(,"kind":")").append(to_string(change.kind)).append("\"}");
   }
-  out.payload.push_back(']');
-  Salted proof = salted(out.payload);
-  evidence::Entry entry =
-      self.entry(*active, caller.name,
-                 evidence::SubjectsListed{wanted.collection, found.changes.size(), proof.digest, out.payload.size()});
-  const auto appended = co_await self.append(std::move(entry));
-  if (!appended) co_return tl::unexpected<Error>(appended.error());
-  out.salt = std::move(proof.salt);
-  out.receipt = appended->index;
+  json.push_back(']');
+  evidence::SubjectsListed event{wanted.collection, found.changes.size(), salt_payload(prepared.formed), json.size()};
+  prepared.entry = self.entry(*active, caller.name, std::move(event));
+  HF_CO_TRY(out.changes, co_await Exit::release(self, prepared));
   co_return out;
 }
 

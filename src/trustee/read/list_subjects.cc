@@ -2,15 +2,15 @@
 #include "base/json.h"
 #include "trustee/governance/unfit.h"
 #include "trustee/held.h"
-#include "trustee/impl.h"
 #include "trustee/read/cursor.h"
+#include "trustee/read/exit.h"
 #include "trustee/read/reads.h"
 #include "vault/records/records.h"
 
 namespace holdfast::trustee {
 
 Task<Disclosure> Reads::list_subjects(Caller caller, SubjectsWanted wanted) {
-  co_return co_await await_job(impl_->jobs, [&]() -> Result<Disclosure> {
+  const std::function<Result<Prepared>()> prepare = [&]() -> Result<Prepared> {
     if (wanted.cursor.starts_with(kUnfitCursor)) return list_unfit(*impl_, caller, wanted);
     HF_TRY(const auto active, impl_->active());
     HF_TRY(const auto index, depositable(*impl_, *active, caller, wanted.collection, "list"));
@@ -23,7 +23,7 @@ Task<Disclosure> Reads::list_subjects(Caller caller, SubjectsWanted wanted) {
     HF_TRY(const vault::Holders held,
            impl_->vault->records().holders(retention_of(active->plan->collections[index]), after, wanted.limit));
 
-    Disclosure out;
+    Formed out;
     out.payload = R"({"subjects":[)";
     std::uint64_t told = 0, unnamed = 0;
     for (const vault::Holder& holder : held.found) {
@@ -39,14 +39,10 @@ Task<Disclosure> Reads::list_subjects(Caller caller, SubjectsWanted wanted) {
     if (held.next) out.payload += R"(,"next":")" + seal_cursor(key, wanted.collection, held.next->view()) + '"';
     out.payload.push_back('}');
 
-    Salted proof = salted(out.payload);
-    HF_TRY(const auto appended,
-           impl_->append_now(caller.name,
-                             evidence::SubjectsListed{wanted.collection, told, proof.digest, out.payload.size()}));
-    out.salt = std::move(proof.salt);
-    out.receipt = appended.index;
-    return out;
-  });
+    evidence::SubjectsListed event{wanted.collection, told, salt_payload(out), out.payload.size()};
+    return Prepared{std::move(out), impl_->entry(*active, caller.name, std::move(event))};
+  };
+  co_return co_await Exit::prepare_and_release(*impl_, prepare);
 }
 
 }  // namespace holdfast::trustee

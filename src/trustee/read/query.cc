@@ -22,42 +22,40 @@ constexpr std::uint64_t kCountMax = 1'000'000;
 constexpr std::size_t kValuesOnLoopMax = 16;
 
 /// A query or count after steps 1 to 3.
-struct IndexRead {
-  std::shared_ptr<const Active> active;
-  agreement::FlowIndex flow_index = 0;
-  QueryRequest request;
-  UnixMillis now = 0;
-  std::optional<std::uint64_t> ticket;
+struct IndexRead : FlowAccess {
+  QueryRequest request{};
 
-  const agreement::Plan& plan() const { return *active->plan; }
-  const agreement::Flow& flow() const { return plan().flows[flow_index]; }
   const agreement::Collection& collection() const { return plan().collections[request.grant->collection]; }
-  const agreement::Index& index() const { return index_of(plan(), *request.grant); }
+  const agreement::Index& queried() const { return index_of(plan(), *request.grant); }
   bool is_by_depositor() const { return collection().has_depositor(flow().to); }
   /// True if a depositor asks whether one subject has a record with one unique value, such as a block. A deposit of
   /// that value would tell it the same (Channel::Kind::deposit_results), so the response is never a false "no".
   bool is_existence_check() const {
-    return index().unique && !request.has_alternatives && is_by_depositor() &&
-           std::ranges::count(index().by, agreement::Index::Term::Kind::subject, &agreement::Index::Term::kind) > 0;
+    return queried().unique && !request.has_alternatives && is_by_depositor() &&
+           std::ranges::count(queried().by, agreement::Index::Term::Kind::subject, &agreement::Index::Term::kind) > 0;
   }
 };
+
+/// Once a ticket or a limit is spent, a page's length, cursor or error would show what matches among the people whom it
+/// has not counted. Only a query that names counted subjects can still be answered.
+Result<void> check_room(const Trustee::Impl& self, const IndexRead& read) {
+  auto room = has_room(self, read);
+  const auto& terms = read.queried().by;
+  const auto term = std::ranges::find(terms, agreement::Index::Term::Kind::subject, &agreement::Index::Term::kind);
+  if (room || term == terms.end()) return room;
+  for (const std::vector<Bytes>& values : read.request.values) {
+    const auto subject = self.vault->open(values[static_cast<std::size_t>(term - terms.begin())]);
+    if (!subject || !has_room(self, read, subject->pseudonym())) return room;
+  }
+  return {};
+}
 
 Result<IndexRead> authorise_index_read(const Trustee::Impl& self, const Caller& caller, const std::string& flow_name,
                                        std::string_view body, const std::optional<std::uint64_t>& ticket,
                                        bool is_count) {
-  IndexRead out;
-  HF_TRY(out.active, self.active());
-  HF_TRY(const auto party, self.party(*out.active, caller));
-  HF_TRY(out.flow_index, find_flow(out.plan(), party, flow_name));
+  HF_TRY(FlowAccess access, authorise(self, caller, flow_name, FlowOperation::query, ticket));
+  IndexRead out{std::move(access)};
   HF_TRY(out.request, parse_query(out.plan(), out.flow(), body, is_count));
-  if (out.flow().request) out.ticket = ticket;
-  HF_CHECK(self.clock.known());
-  HF_CHECK(self.has_witnesses(*out.active, out.flow()));
-  out.now = self.clock.now();
-  HF_CHECK(self.state->ledger([&](const ledger::Ledger& ledger) -> Result<void> {
-    HF_CHECK(ledger.by_ticket(out.flow_index, out.ticket, out.now));
-    return ledger.may_look_up(out.flow_index, out.now);
-  }));
   if (self.schema_version != out.plan().version) {
     return fail(Code::unavailable, "vault.index.incomplete", out.request.grant->name,
                 "a new agreement is taking effect; try again", 1);
@@ -69,7 +67,7 @@ vault::Selection selection_of(const Trustee::Impl& self, const IndexRead& read,
                               std::vector<std::vector<Bytes>> values) {
   const auto includes = [&self, &read](const Pseudonym& owner, std::span<const vault::Referenced> referenced) {
     return self.state->ledger([&](const ledger::Ledger& ledger) { return ledger.may_use(read.flow(), owner); }) &&
-           ReferencedPeople(self, read.flow(), &read.index()).allows(read.collection(), referenced);
+           ReferencedPeople(self, read.flow(), &read.queried()).allows(read.collection(), referenced);
   };
   return {read.request.grant->name, read.request.oldest_first, std::move(values), includes};
 }
@@ -99,7 +97,7 @@ Result<Bytes> open_cursor(const Key256& key, const IndexRead& read) {
 
 struct PreparedResult {
   Prepared prepared;
-  QueryResult result;
+  QueryMatch result;
   Bytes position;
 };
 
@@ -123,12 +121,12 @@ Result<PreparedResult> prepare_without_fields(const Trustee::Impl& self, const C
   PreparedResult out{{}, {}, std::move(found.position)};
   if (!found.subject_id.empty()) out.result.subject = found.subject_id;
   if (read.collection().key) out.result.key = found.key;
-  const Asked asked{read.active, read.flow_index, found.subject_id, std::move(found.subject), read.now, read.ticket};
-  Disclosure disclosure;
-  disclosure.payload = "{}";
+  const Asked asked{read, found.subject_id, std::move(found.subject)};
+  Formed formed;
+  formed.payload = "{}";
   Devices devices(read.plan(), read.flow(), asked.subject);
   devices.add(read.request.grant->collection, {}, found.key);
-  HF_TRY(out.prepared, with_entry(self, caller, asked, std::move(disclosure), devices, 1));
+  HF_TRY(out.prepared, with_entry(self, caller, asked, std::move(formed), devices, 1));
   name_query(read, out.prepared);
   return out;
 }
@@ -139,7 +137,7 @@ Result<PreparedResult> prepare_result(const Trustee::Impl& self, const Caller& c
   const agreement::Flow& flow = read.flow();
   const agreement::Collection& collection = read.collection();
   const bool is_depositor = read.is_by_depositor();
-  ReferencedPeople people(self, flow, &read.index());
+  ReferencedPeople people(self, flow, &read.queried());
   if (read.is_existence_check() && !people.allows(collection, found.stored.referenced))
     return prepare_without_fields(self, caller, read, std::move(found));
   PreparedResult out{{}, {}, std::move(found.position)};
@@ -154,24 +152,24 @@ Result<PreparedResult> prepare_result(const Trustee::Impl& self, const Caller& c
       out.result.held_until = std::min(person.held_until, out.result.held_until.value_or(person.held_until));
   }
   HF_CHECK(self.clock.may_leave(found.stored.deposited, collection.keep));
-  const Asked asked{read.active, read.flow_index, found.subject_id, std::move(found.subject), read.now, read.ticket};
+  const Asked asked{read, found.subject_id, std::move(found.subject)};
   const auto given =
       std::ranges::find(flow.gives, read.request.grant->collection, &agreement::GivenCollection::collection);
-  const auto& former = read.active->formers[read.flow_index][static_cast<std::size_t>(given - flow.gives.begin())];
+  const auto& former = read.active->formers[read.index][static_cast<std::size_t>(given - flow.gives.begin())];
   vault::Record spare;
   const vault::Record& record = as_declared(collection.fields, found.stored.record, spare);
-  Disclosure disclosure;
-  HF_CHECK(people.form(disclosure.payload, collection, former, found.key, record, found.stored.referenced, read.now));
+  Formed formed;
+  HF_CHECK(people.form(formed.payload, collection, former, found.key, record, found.stored.referenced, read.now));
   Devices devices(read.plan(), flow, asked.subject);
   devices.add(given->collection, record, collection.key ? found.key : std::to_string(found.stored.version));
   if (is_depositor) {
-    disclosure.version = found.stored.version;
-    disclosure.view = view_of(read.plan(), flow, *given);
+    formed.version = found.stored.version;
+    formed.view = view_of(read.plan(), flow, *given);
     if (!found.subject_id.empty()) out.result.subject = found.subject_id;
     if (collection.key) out.result.key = found.key;
     if (collection.key) out.result.deposited = found.stored.deposited;
   }
-  HF_TRY(out.prepared, with_entry(self, caller, asked, std::move(disclosure), devices, 1));
+  HF_TRY(out.prepared, with_entry(self, caller, asked, std::move(formed), devices, 1));
   name_query(read, out.prepared);
   HF_CHECK(people.add_entries(asked, out.prepared));
   return out;
@@ -184,6 +182,7 @@ struct PreparedPage {
 
 /// Steps 4 to 6. A failure after the first record ends the page there, and the next page reports it.
 Result<PreparedPage> prepare_page(Trustee::Impl& self, const Caller& caller, const IndexRead& read, ByteView after) {
+  HF_CHECK(check_room(self, read));
   vault::Selection selection = selection_of(self, read, read.request.values);
   // prepare_result decides about referenced people then, and the log about the subject.
   if (read.is_existence_check()) selection.includes = [](const auto&, const auto&) { return true; };
@@ -212,17 +211,12 @@ Result<PreparedPage> prepare_page(Trustee::Impl& self, const Caller& caller, con
 /// Steps 7 and 8 of a count or an empty page.
 Task<Disclosure> record_answer(Trustee::Impl& self, const Caller& caller, const IndexRead& read, std::string result,
                                std::string payload) {
-  Disclosure out;
-  Salted proof = salted(payload);
-  out.payload = std::move(payload);
-  out.salt = std::move(proof.salt);
-  evidence::QueryAnswered event{read.flow().name, read.request.grant->name, std::move(result), proof.digest,
+  Prepared out;
+  out.formed.payload = std::move(payload);
+  evidence::QueryAnswered event{read.flow().name, read.request.grant->name, std::move(result), salt_payload(out.formed),
                                 read.ticket};
-  evidence::Entry entry = self.entry(*read.active, caller.name, std::move(event));
-  HF_CO_TRY(const auto appended, co_await self.append(std::move(entry)));
-  if (read.flow().witnessed) HF_CO_CHECK(co_await self.seen(read.active, appended.index));
-  out.receipt = appended.index;
-  co_return out;
+  out.entry = self.entry(*read.active, caller.name, std::move(event));
+  co_return co_await Exit::release(self, out);
 }
 
 /// True if a page skips the record whose entry the log refused, such as that of a person who was restricted meanwhile.
@@ -236,7 +230,7 @@ Task<QueryResults> release_page(Trustee::Impl& self, const Caller& caller, const
   std::vector<Prepared*> releases;
   releases.reserve(page.results.size());
   for (PreparedResult& each : page.results) releases.push_back(&each.prepared);
-  const auto answers = co_await record_releases(self, std::move(releases));
+  auto answers = co_await Exit::release_all(self, std::move(releases));
   QueryResults out;
   for (std::size_t i = 0; i < answers.size(); ++i) {
     if (!answers[i] && is_skipped(read, answers[i].error())) continue;
@@ -245,18 +239,11 @@ Task<QueryResults> release_page(Trustee::Impl& self, const Caller& caller, const
       page.next = page.results[i - 1].position;
       break;
     }
-    QueryResult& result = out.records.emplace_back(std::move(page.results[i].result));
-    result.disclosure = std::move(page.results[i].prepared.disclosure);
-    result.disclosure.receipt = answers[i]->index;
+    out.records.push_back({std::move(page.results[i].result), *std::move(answers[i])});
   }
   if (out.records.empty()) {
-    // At a limit, an empty page and a refusal would tell apart whether anybody matches.
-    HF_CO_CHECK(self.state->ledger(
-        [&](const ledger::Ledger& ledger) { return ledger.has_room(read.flow_index, read.now, read.ticket); }));
     std::string result = "none", payload = "[]";
     HF_CO_CHECK(co_await record_answer(self, caller, read, std::move(result), std::move(payload)));
-  } else if (read.flow().witnessed) {
-    HF_CO_CHECK(co_await self.seen(read.active, out.records.back().disclosure.receipt));
   }
   co_return out;
 }
@@ -282,6 +269,8 @@ Task<QueryResults> query_once(Trustee::Impl& self, const Caller& caller, const I
 }
 
 Result<std::string> count_all(const Trustee::Impl& self, const IndexRead& read, CountCache& cache) {
+  // An agreement from before revision 3 can have counts in a flow with tickets.
+  if (read.ticket) HF_CHECK(check_room(self, read));
   std::vector<std::uint64_t> counts;
   for (const std::vector<Bytes>& value : read.request.values) {
     const Hash question = sha256({read.plan().hash.view(), question_of(read, {&value, 1}).view()});
@@ -309,29 +298,27 @@ Task<Disclosure> count_once(Trustee::Impl& self, const Caller& caller, const Ind
 
 Task<QueryResults> Reads::query(Caller caller, std::string flow, std::string request,
                                 std::optional<std::uint64_t> ticket) {
-  for (int tries = 1;; ++tries) {
+  for (Attempts attempts(*impl_, caller, "query", flow);;) {
     const auto read = authorise_index_read(*impl_, caller, flow, request, ticket, false);
-    Result<QueryResults> out;
-    if (read) out = co_await query_once(*impl_, caller, *read);
-    if (read && out) co_return out;
-    const Error& error = read ? out.error() : read.error();
-    if (is_overtaken(error) && tries < kTriesMax) continue;
-    impl_->refuse(caller, "query", flow, error);
-    co_return tl::unexpected<Error>(error);
+    if (!read) {
+      if (attempts.should_retry(read.error())) continue;
+      co_return tl::unexpected<Error>(read.error());
+    }
+    auto out = co_await query_once(*impl_, caller, *read);
+    if (out || !attempts.should_retry(out.error())) co_return out;
   }
 }
 
 Task<Disclosure> Reads::count(Caller caller, std::string flow, std::string request,
                               std::optional<std::uint64_t> ticket) {
-  for (int tries = 1;; ++tries) {
+  for (Attempts attempts(*impl_, caller, "count", flow);;) {
     const auto read = authorise_index_read(*impl_, caller, flow, request, ticket, true);
-    Result<Disclosure> out;
-    if (read) out = co_await count_once(*impl_, caller, *read, counts_);
-    if (read && out) co_return out;
-    const Error& error = read ? out.error() : read.error();
-    if (is_overtaken(error) && tries < kTriesMax) continue;
-    impl_->refuse(caller, "count", flow, error);
-    co_return tl::unexpected<Error>(error);
+    if (!read) {
+      if (attempts.should_retry(read.error())) continue;
+      co_return tl::unexpected<Error>(read.error());
+    }
+    auto out = co_await count_once(*impl_, caller, *read, counts_);
+    if (out || !attempts.should_retry(out.error())) co_return out;
   }
 }
 

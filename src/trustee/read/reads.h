@@ -1,7 +1,7 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,15 +25,18 @@ struct Found {
   std::optional<std::string> id;  ///< when the flow's recipient may know it (Flow::tells_id), and the vault does
 };
 
-/// One record that a query found. It is a release of its own.
-struct QueryResult {
-  Disclosure disclosure;
+/// What a query says of a record besides its fields.
+struct QueryMatch {
   /// These three are set only if the recipient may deposit into the collection; the last two only for a row.
   std::optional<std::string> subject, key;
   std::optional<UnixMillis> deposited;
   /// Of a record under a legal hold: its end. `subject` then names the hold, and `erased_subject` the person.
   std::optional<UnixMillis> held_until;
   std::optional<std::string> erased_subject;
+};
+/// One record that a query found. It is a release of its own.
+struct QueryResult : QueryMatch {
+  Disclosure disclosure;
 };
 struct QueryResults {
   std::vector<QueryResult> records;
@@ -45,9 +48,8 @@ struct ChangesWanted {
   std::string cursor;  ///< empty: from now on
 };
 struct ChangesTold {
-  std::string payload;  ///< JSON: [{"subject":"u-1","kind":"changed"},…]; empty when nothing came
-  Bytes salt;
-  std::uint64_t receipt = 0;
+  /// Its payload is JSON: [{"subject":"u-1","kind":"changed"},…]. Nothing if no change came.
+  std::optional<Disclosure> changes;
   std::string cursor;   ///< for the next call
   bool missed = false;  ///< changes from before may never be told: list the subjects anew
   bool ended = false;   ///< the server stops
@@ -104,7 +106,8 @@ class Reads {
  private:
   Trustee::Impl* impl_;
   CountCache counts_;
-  std::mutex aggregating_;  ///< held while one flow reads all records; a second caller gets "aggregate.busy"
+  std::atomic<bool> is_aggregating_ =
+      false;  ///< while one flow reads all records; a second caller gets "aggregate.busy"
 };
 
 }  // namespace holdfast::trustee

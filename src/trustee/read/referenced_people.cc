@@ -20,12 +20,6 @@ bool gives_field(const disclosure::RecordFormer& former, vault::FieldTag tag) {
   });
 }
 
-/// The caller must not learn that a referenced person is restricted, so the release is prepared again without them.
-Error hide_reason(const Error& error) {
-  if (!error.slug.starts_with("subject.")) return error;
-  return {Code::unavailable, "release.reference.changed", "", "the records changed while they were read; try again", 1};
-}
-
 }  // namespace
 
 bool ReferencedPeople::may_name(const vault::Referenced& person) const {
@@ -35,16 +29,23 @@ bool ReferencedPeople::may_name(const vault::Referenced& person) const {
 }
 
 bool ReferencedPeople::depends_on(const agreement::Field* field, const vault::Referenced& person) const {
-  if (person.on_erasure != vault::OnErasure::blank) return true;
-  if (!field) return false;
-  return field->on_erasure != agreement::OnErasure::blank ||
+  if (!field) return person.on_erasure != vault::OnErasure::blank;
+  // The declared policy decides, as in the analysis, also for a record that has not been rewritten with it yet.
+  return field->on_erasure != agreement::OnErasure::blank || person.is_held() ||
          (queried_ && std::ranges::count(queried_->by, field->name, &agreement::Index::Term::name) > 0);
 }
 
 bool ReferencedPeople::allows(const agreement::Collection& collection,
                               std::span<const vault::Referenced> referenced) const {
   return std::ranges::all_of(referenced, [&](const vault::Referenced& person) {
-    return !depends_on(field_of(collection, person), person) || may_name(person);
+    const agreement::Field* const field = field_of(collection, person);
+    if (!depends_on(field, person)) return true;
+    // An entry needs a declared field. If the agreement has dropped this one, another must name the same person.
+    const auto has_entry = [&](const vault::Referenced& other) {
+      const agreement::Field* const declared = field_of(collection, other);
+      return other.pseudonym == person.pseudonym && declared && depends_on(declared, other);
+    };
+    return (field || std::ranges::any_of(referenced, has_entry)) && may_name(person);
   });
 }
 
@@ -95,8 +96,9 @@ Result<void> ReferencedPeople::add_entries(const Asked& asked, Prepared& prepare
     const auto allowed = self_.state->ledger([&, who = person](const ledger::Ledger& ledger) {
       return ledger.may_release(asked.index, who, 0, asked.now, asked.ticket);
     });
-    if (!allowed) return tl::unexpected<Error>(hide_reason(allowed.error()));
+    if (!allowed) return tl::unexpected<Error>(hide_referenced_status(allowed.error()));
     auto& event = std::get<evidence::Released>(prepared.references.emplace_back(prepared.entry).event);
+    if (flow_.erase_within) prepared.formed.referenced.push_back(person);
     event.subject = person;
     event.reference = field;
     event.records = event.size_bytes = 0;
@@ -104,24 +106,6 @@ Result<void> ReferencedPeople::add_entries(const Asked& asked, Prepared& prepare
     if (event.devices) event.devices = {person};  // Where a law counts devices, a person is at least one.
   }
   return {};
-}
-
-Async<std::vector<Result<evidence::Appended>>> record_releases(Trustee::Impl& self, std::vector<Prepared*> releases) {
-  std::vector<evidence::Entry> entries;
-  for (Prepared* const release : releases) {
-    std::ranges::move(release->references, std::back_inserter(entries));
-    entries.push_back(std::move(release->entry));
-  }
-  auto answers = co_await self.append_many(std::move(entries));
-  std::vector<Result<evidence::Appended>> out;
-  auto next = answers.begin();
-  for (const Prepared* const release : releases) {
-    const auto own = next + static_cast<std::ptrdiff_t>(release->references.size());
-    const auto refused = std::find_if(next, own, [](const auto& answer) { return !answer; });
-    out.push_back(refused == own || !*own ? *own : tl::unexpected<Error>(hide_reason(refused->error())));
-    next = own + 1;
-  }
-  co_return out;
 }
 
 }  // namespace holdfast::trustee

@@ -18,7 +18,8 @@ class ReferencedPeople {
   ReferencedPeople(const Trustee::Impl& self, const agreement::Flow& flow, const agreement::Index* queried = nullptr)
       : self_(self), flow_(flow), queried_(queried) {}
 
-  /// False if the flow must leave the record out, because a person in it is restricted, erased or has objected.
+  /// False if the flow must leave the record out, because a person in it is restricted, erased or has objected, or
+  /// could not be logged.
   bool allows(const agreement::Collection& collection, std::span<const vault::Referenced> referenced) const;
   /// Steps 5 and 6 for a record that is allowed and has its declared types. Appends it as a JSON object, with its key
   /// if the flow gives that, and without the references of people who may not be named.
@@ -42,8 +43,5 @@ class ReferencedPeople {
   const agreement::Index* queried_;
   std::map<Pseudonym, std::string> people_;  ///< with the first field that names them
 };
-
-/// Step 7 for several releases under one sync. A release has its receipt only if all of its entries were admitted.
-Async<std::vector<Result<evidence::Appended>>> record_releases(Trustee::Impl& self, std::vector<Prepared*> releases);
 
 }  // namespace holdfast::trustee

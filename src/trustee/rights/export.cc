@@ -3,7 +3,7 @@
 #include <map>
 
 #include "base/json.h"
-#include "trustee/impl.h"
+#include "trustee/read/exit.h"
 #include "trustee/rights/export_parties.h"
 #include "trustee/rights/export_records.h"
 #include "trustee/rights/rights.h"
@@ -27,7 +27,8 @@ json::array list_choices(const std::map<std::string, ledger::Choice>& chosen, co
 }  // namespace
 
 Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, std::vector<ExportedFile>* files) {
-  co_return co_await await_job(impl_->jobs, [&]() -> Result<Disclosure> {
+  const std::function<Result<Prepared>()> prepare = [&]() -> Result<Prepared> {
+    if (files) files->clear();
     HF_TRY(const auto active, impl_->active());
     const auto party = impl_->serves(*active, caller, subject_id);
     if (!party) {
@@ -44,7 +45,7 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, s
            read_history(*impl_->role.leader().subject_index, *declared, subject.pseudonym()));
     const auto chosen = impl_->state->ledger([&](const auto& l) { return l.choices(subject.pseudonym()); });
 
-    Disclosure out;
+    Formed out;
     out.payload = "{\"subject\":";
     append_json_string(out.payload, subject_id);
     out.payload += ",\"pseudonym\":\"" + to_base64url(subject.pseudonym().view()) + "\",\"agreement\":";
@@ -64,16 +65,13 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, s
     }
     out.payload += ",\"entries\":" + json::serialize(history.entries) + "}";
 
-    Salted proof = salted(out.payload);
     std::uint64_t size_bytes = out.payload.size();
     for (std::size_t i = 0; files && i < files->size(); ++i) size_bytes += (*files)[i].file.size_bytes;
-    HF_TRY(const auto appended,
-           impl_->append_now(*party, evidence::SubjectExported{subject.pseudonym(), proof.digest, size_bytes}));
-    out.salt = std::move(proof.salt);
-    out.receipt = appended.index;
     out.files = (files ? *files : listed).size();
-    return out;
-  });
+    const evidence::SubjectExported event{subject.pseudonym(), salt_payload(out), size_bytes};
+    return Prepared{std::move(out), impl_->entry(*active, *party, event)};
+  };
+  co_return co_await Exit::prepare_and_release(*impl_, prepare);
 }
 
 }  // namespace holdfast::trustee

@@ -24,7 +24,7 @@ json::object& member_object(json::object& parent, const std::string& name) {
   return member.is_object() ? member.get_object() : member.emplace_object();
 }
 
-/// Fields and keys go into `gives`, in the clear whatever form the flow gives them in. The rest goes into `also`.
+/// Fields and keys go into `gives`, in place of the form that the flow gives them in. The rest goes into `also`.
 void add_besides(const Plan& plan, const std::vector<Datum>& besides, json::object& item) {
   json::array also;
   for (const Datum& datum : besides) {
@@ -34,7 +34,7 @@ void add_besides(const Plan& plan, const std::vector<Datum>& besides, json::obje
     }
     const agreement::Collection& collection = plan.collections[datum.collection];
     const std::string& name = datum.kind == Datum::Kind::key ? *collection.key : collection.fields[datum.field].name;
-    member_object(member_object(item, "gives"), collection.name)[name] = "clear";
+    member_object(member_object(item, "gives"), collection.name)[name] = datum.form.text();
   }
   if (!also.empty()) item["also"] = std::move(also);
 }

@@ -7,6 +7,7 @@
 #include "ledger/modules/workloads.h"
 #include "sealed/provenance/json_members.h"
 #include "sealed/provenance/workload_spec.h"
+#include "trustee/read/exit.h"
 #include "trustee/workloads/requests.h"
 #include "trustee/workloads/workloads.h"
 
@@ -220,12 +221,13 @@ Task<std::string> Workloads::reserve(Caller caller, InstanceId id, bool connects
     const std::uint64_t bytes = std::min(wanted.bytes, std::max<std::uint64_t>(impl_->state->ledger(read_left), 1));
     const evidence::Reservation reservation{id.workload, id.index, destination->name,
                                             plan.parties[destination->party].name, bytes};
-    evidence::Entry entry = impl_->entry(*active, caller.name, evidence::WorkloadReserved{reservation});
-    if (connects) entry.event = evidence::WorkloadConnected{reservation};
-    const Result<evidence::Appended> appended = co_await impl_->append(std::move(entry));
+    Prepared prepared;  // The gateway has the bytes, and sends them once it has this receipt.
+    prepared.entry = impl_->entry(*active, caller.name, evidence::WorkloadReserved{reservation});
+    if (connects) prepared.entry.event = evidence::WorkloadConnected{reservation};
+    const Result<Disclosure> appended = co_await Exit::release(*impl_, prepared);
     if (appended) {
       const UnixMillis window_end = ledger::calendar_window(destination->limit.window, appended->at).end;
-      const json::object granted{{"receipt", appended->index},
+      const json::object granted{{"receipt", appended->receipt},
                                  {"bytes", bytes},
                                  {"window_end", window_end},
                                  {"valid_ms", window_end - appended->at}};

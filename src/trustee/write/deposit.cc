@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "agreement/checks/channels.h"
 #include "agreement/sections/deposits.h"
 #include "base/hash.h"
 #include "base/near.h"
@@ -43,6 +44,16 @@ Result<void> refuse_erased_retry(const Trustee::Impl& self, std::string_view sub
   return fail(Code::conflict, "idempotency.erased", "Idempotency-Key",
               "the data that this request deposited has since been erased, and a retry does not restore it; to deposit "
               "again, use a new key");
+}
+
+void Trustee::Impl::note_failed_write(const std::string& party, const Error& error, bool is_probe) {
+  const bool depends_on_records = error.code == Code::conflict || error.code == Code::not_found ||
+                                  error.code == Code::invalid || error.code == Code::refused;
+  const auto now = state->active();
+  const auto index = now ? now->plan->find_party(party) : std::nullopt;
+  if (!depends_on_records || !index) return;
+  if (is_probe || vault::is_taken(error) || agreement::has_other_source(*now->plan, *index))
+    role.leader().refusals->note(party, "deposit", {}, {Code::refused, error.slug, error.where, error.what});
 }
 
 Result<agreement::CollectionIndex> depositable(Trustee::Impl& self, const Active& active, const Caller& caller,
@@ -178,15 +189,6 @@ bool is_hidden_from_party(const Trustee::Impl& self, const DepositRequest& reque
   });
 }
 
-/// A failure that depends on a sum or on earlier writes can confirm a guess, so it is logged although nothing changed.
-void note_failed_write(Trustee::Impl& self, const DepositRequest& request, std::size_t index, const Error& error) {
-  const bool depends_on_records = error.code == Code::conflict || error.code == Code::not_found ||
-                                  error.code == Code::invalid || error.code == Code::refused;
-  // note_taken logs the refusal of a unique value.
-  if (!depends_on_records || vault::is_taken(error) || (index == 0 && error.slug != "record.overflow")) return;
-  self.note_refused_deposit(request.party, error);
-}
-
 /// `draft` stays empty if the request is a retry, whose stored result is returned.
 Result<Deposit> draft_writes(Trustee::Impl& self, const DepositRequest& request, vault::Subject subject,
                              std::optional<vault::Draft>& draft) {
@@ -209,10 +211,7 @@ Result<Deposit> draft_writes(Trustee::Impl& self, const DepositRequest& request,
       return is_hidden_from_party(self, request, request.writes[i].collection(), person);
     };
     auto applied = request.writes[i].apply(*self.vault, begun, is_hidden);
-    if (!applied) {
-      note_failed_write(self, request, i, applied.error());
-      return of_write(std::move(applied).error(), i, request.writes.size());
-    }
+    if (!applied) return of_write(std::move(applied).error(), i, request.writes.size());
     if (i == 0) out = *std::move(applied);
     if (i > 0) out.further.emplace_back(applied->outcome, applied->version);
   }
@@ -294,9 +293,11 @@ Task<Deposit> Writes::write(Caller caller, std::string subject, std::vector<Writ
     const auto wait = [&](auto granted) { writers.wait(locker, std::move(granted)); };
     if (!turn) turn = co_await await_callback<SubjectTurns::Turn>(wait);
     auto out = co_await deposit(*impl_, request);
-    if (!out) impl_->note_taken(caller.name, out.error());
     // If another agreement came into force before the entry was admitted, the request is judged by that one.
-    if (out || !ledger::is_of_other_agreement(out.error()) || tries == 3) co_return out;
+    if (!out && ledger::is_of_other_agreement(out.error()) && tries < 3) continue;
+    if (!out)
+      impl_->note_failed_write(caller.name, out.error(), writes.size() > 1 || out.error().slug == "record.overflow");
+    co_return out;
   }
 }
 

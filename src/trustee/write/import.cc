@@ -555,7 +555,7 @@ class ImportStream final : public Import {
     summary_.emptied += filled.emptied;
     summary_.without_values += filled.without_values;
     for (const auto& [row, error] : filled.refused) {
-      self_.note_taken(party_, error);
+      self_.note_failed_write(party_, error);
       reject(rows_[row].line, error);
     }
   }
@@ -568,7 +568,7 @@ class ImportStream final : public Import {
       rivals_.push_back(group);
       return {};
     }
-    self_.note_taken(party_, error);
+    self_.note_failed_write(party_, error);
     for (const std::uint32_t row : group.rows) {
       const std::optional<std::uint64_t> other = vault::is_taken(error) ? line_of_rival(row, error) : std::nullopt;
       rows_[row].rejected = true;
@@ -694,8 +694,10 @@ class ImportStream final : public Import {
         auto updated = update_keyed(draft, parts_of(group.rows[i]), filled);
         if (updated) continue;
         // As for a new row, these refusals leave the draft untouched, so the subject's other rows are stored.
-        if (!vault::is_taken(updated.error()) && !vault::is_unknown_reference(updated.error()))
+        if (!vault::is_taken(updated.error()) && !vault::is_unknown_reference(updated.error()) &&
+            updated.error().slug != "vault.hold.reference") {
           return tl::unexpected(std::move(updated).error());
+        }
         filled.refused.emplace_back(group.rows[i], std::move(updated).error());
         continue;
       }

@@ -125,7 +125,7 @@ Result<bool> ReferenceReport::is_value_taken(std::string_view subject, const vau
   HF_TRY(vault::Subject opened, self_.vault->open(subject));
   HF_TRY(vault::Draft draft, self_.vault->drafts().begin(std::move(opened)));
   const auto put = self_.vault->drafts().put(draft, retention_of(collection_), record);
-  if (!put) self_.note_taken(party_, put.error());
+  if (!put) self_.note_failed_write(party_, put.error());
   return !put && vault::is_taken(put.error());
 }
 

@@ -266,11 +266,11 @@ Result<bool> LookupIndex::is_shared(const Wanted& wanted, const LockerId& holder
   return finds_somebody(plain.plain) ? impl_->is_taken(plain, holder) : Result<bool>(false);
 }
 
-Result<Found> LookupIndex::find(std::span<const Wanted> wanted) const {
-  return impl_->find(impl_->lookup_state.current.load().get(), wanted);
+Result<Found> LookupIndex::find(std::span<const Wanted> wanted, const Findable& includes) const {
+  return impl_->find(impl_->lookup_state.current.load().get(), wanted, includes);
 }
 
-Result<Found> Vault::Impl::find(const Lookups* now, std::span<const Wanted> wanted) const {
+Result<Found> Vault::Impl::find(const Lookups* now, std::span<const Wanted> wanted, const Findable& includes) const {
   std::vector<PlainWanted> plain;
   std::optional<std::vector<LockerId>> fewest;
   const auto none = [] { return fail(Code::not_found, "vault.find.none", "", "no subject matches these values"); };
@@ -292,6 +292,7 @@ Result<Found> Vault::Impl::find(const Lookups* now, std::span<const Wanted> want
   for (const LockerId& locker : *fewest) {
     HF_TRY(auto match, this->match(locker, plain));
     if (!match || (best && match->closeness < best->closeness)) continue;
+    if (includes && !includes(match->found.subject.pseudonym())) continue;
     tied = best && match->closeness == best->closeness;
     best = std::move(match);
   }

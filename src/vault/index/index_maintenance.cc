@@ -135,7 +135,7 @@ Result<void> LookupIndex::find_by(std::vector<Lookup> lookups) {
 
 /// Only complete lookups are used. During a migration, the writer may drop the earlier entries at any moment.
 Result<Found> LookupIndex::find_read_only(std::uint64_t edition, const std::function<std::vector<Lookup>()>& lookups,
-                                          std::span<const Wanted> wanted) const {
+                                          std::span<const Wanted> wanted, const Findable& includes) const {
   std::shared_ptr<const Lookups> now = impl_->lookup_state.current.load();
   if (!now || now->edition != edition || !now->complete()) {
     HF_TRY(const auto saved, saved_states(impl_->store));
@@ -149,7 +149,7 @@ Result<Found> LookupIndex::find_read_only(std::uint64_t edition, const std::func
     }
     impl_->lookup_state.current = now = std::move(next);
   }
-  return impl_->find(now.get(), wanted);
+  return impl_->find(now.get(), wanted, includes);
 }
 
 bool LookupIndex::index_complete() const {

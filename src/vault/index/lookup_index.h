@@ -25,6 +25,9 @@ struct Wanted {
   ByteView value;  ///< as Lookup::plain takes it
 };
 
+/// False for a subject whom a lookup must treat as absent. An empty function includes everybody.
+using Findable = std::function<bool(const Pseudonym&)>;
+
 /// Finds a subject by the value of a field, and maintains the index for that.
 class LookupIndex {
  public:
@@ -46,11 +49,11 @@ class LookupIndex {
   IndexStatus index_status() const;
   /// The one subject who has all of `wanted`, now and within its keep. Errors: not_found "vault.find.none"; conflict
   /// "vault.find.several"; unavailable "vault.find.incomplete".
-  Result<Found> find(std::span<const Wanted> wanted) const;
+  Result<Found> find(std::span<const Wanted> wanted, const Findable& includes = {}) const;
   /// The same on a server that does not write the store. `lookups` is called when `edition`, which names the set of
   /// lookups, has changed. unavailable "vault.find.incomplete" until the writer has completed the index for them.
   Result<Found> find_read_only(std::uint64_t edition, const std::function<std::vector<Lookup>()>& lookups,
-                               std::span<const Wanted> wanted) const;
+                               std::span<const Wanted> wanted, const Findable& includes = {}) const;
   /// Does another subject than `holder` have a value that matches this one? unavailable "vault.find.incomplete".
   Result<bool> is_shared(const Wanted& wanted, const LockerId& holder) const;
 

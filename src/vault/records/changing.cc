@@ -56,6 +56,7 @@ Result<RowOutcome> Drafts::change_row(Draft& draft, const Retention& retention, 
     return RowOutcome::removed;
   }
   if (*changed == held.record) return RowOutcome::unchanged;
+  HF_CHECK(check_held_references(held, *changed));
   HF_TRY(const Bytes stored,
          impl_->prepare_record(draft, {collection, key, row->deposited}, *std::move(changed), &held, row->deposited));
   HF_CHECK(impl_->replace_row(draft, collection, *row, key, stored));

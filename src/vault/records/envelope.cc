@@ -76,6 +76,18 @@ std::vector<Referenced> OpenedRecord::referenced() const {
   return out;
 }
 
+Result<void> check_held_references(const OpenedRecord& held, const Record& changed) {
+  for (const Link& link : held.links) {
+    const Bytes *const before = held.record.find(link.stored.field), *const after = changed.find(link.stored.field);
+    if (!link.current.is_held() || (before && after && *before == *after)) continue;
+    return fail(
+        Code::refused, "vault.hold.reference", "",
+        "a legal hold keeps this record because it references a person who was erased, so that reference cannot "
+        "be changed or dropped; change other fields, or remove the whole record");
+  }
+  return {};
+}
+
 Result<Bytes> seal_references(const OpenedRecord& opened) {
   Record stored = opened.record;
   Envelope envelope;

@@ -61,4 +61,8 @@ using FollowReference = std::function<Result<std::optional<Link>>(const Referenc
 /// Errors: corrupt "vault.envelope.malformed"; those of `follow`.
 Result<OpenedRecord> open_references(Record stored, const FollowReference& follow);
 
+/// A legal hold keeps a record only through its reference to the erased person, so `changed` must still have that.
+/// refused "vault.hold.reference".
+Result<void> check_held_references(const OpenedRecord& held, const Record& changed);
+
 }  // namespace holdfast::vault

@@ -173,6 +173,7 @@ Result<PutOutcome> Drafts::put_encoded(Draft& draft, const Retention& retention,
       record_entries::holds_files(held.record)) {
     Record record;
     HF_CHECK(decode_record(plaintext, record));
+    if (present) HF_CHECK(check_held_references(held, record));
     // An expired record has no claim on its unique values or its references.
     HF_TRY(sealed_references, impl_->prepare_record(draft, {retention.collection, {}, now}, std::move(record),
                                                     present ? &held : nullptr, present ? present->deposited : 0));

@@ -1,6 +1,7 @@
 // holdfast get, batch
 #include <fmt/format.h>
 
+#include <boost/algorithm/string/replace.hpp>
 #include <boost/json.hpp>
 #include <memory>
 #include <optional>
@@ -41,17 +42,23 @@ Result<int> get(const GetOptions& options, bool as_json) {
   const std::string_view receipt = answer.header("holdfast-receipt"), salt = answer.header("holdfast-salt");
   const std::string_view renews_at = answer.header("holdfast-renews-at"),
                          pseudonym = answer.header("holdfast-pseudonym");
+  const std::string_view referenced = answer.header("holdfast-referenced");
+  if (referenced.empty() && !answer.header("holdfast-referenced-count").empty())
+    fmt::print(stderr, "these records reference too many people to list; get their pseudonyms with 'holdfast batch'\n");
   if (as_json) {
     // The payload stays as it came, byte for byte, since its digest is in the evidence.
     std::string about = of_all ? fmt::format(R"("renews_at":"{}")", renews_at)
                                : fmt::format(R"("subject":{})", json::serialize(json::string(*options.subject)));
     if (!pseudonym.empty()) about += fmt::format(R"(,"pseudonym":"{}")", pseudonym);
+    if (!referenced.empty())
+      about += fmt::format(R"(,"referenced":["{}"])", boost::replace_all_copy(std::string(referenced), ", ", R"(",")"));
     print_line(fmt::format(R"({{{},"receipt":{},"salt":"{}","data":{}}})", about, receipt, salt, answer.body));
     return exit_ok;
   }
   print_line(answer.body);
   fmt::print(stderr, "receipt {}, salt {}\n", receipt, salt);
   if (!pseudonym.empty()) fmt::print(stderr, "keep with your copy, to match erasure notices: pseudonym {}\n", pseudonym);
+  if (!referenced.empty()) fmt::print(stderr, "and those of the people whom it references: {}\n", referenced);
   if (of_all) fmt::print(stderr, "these figures do not change until {}\n", renews_at);
   return exit_ok;
 }

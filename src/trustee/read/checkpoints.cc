@@ -1,41 +1,8 @@
-// Step 8 of flows that are `witnessed`: what is on record leaves once strangers have seen that it is. So a trustee that
-// shows two histories gets nothing out by them: its witnesses cosign one.
+// Checkpoints and proofs, with the cosignatures of the agreement's witnesses.
 #include "trustee/impl.h"
 #include "trustee/read/evidence.h"
-#include "trustee/upkeep/key_monitor.h"
 
 namespace holdfast::trustee {
-namespace {
-
-tl::unexpected<Error> no_witnesses(const WitnessPolicy& policy) {
-  return fail(Code::unavailable, "witness.away", "",
-              "witnesses must cosign the log entry before this data is released, but holdfast.yaml names none; the "
-              "agreement requires " +
-                  policy.text(),
-              5);
-}
-
-}  // namespace
-
-Result<void> Trustee::Impl::has_witnesses(const Active& active, const agreement::Flow& flow) const {
-  if (!flow.witnessed || !role.is_leader()) return {};
-  if (options.keys) HF_CHECK(options.keys->can_sign());  // witnesses cosign only what the log has signed
-  const WitnessPolicy& policy = active.plan->witnesses;
-  const auto& witnesses = role.leader().witnesses;
-  return witnesses ? witnesses->ready(policy) : no_witnesses(policy);
-}
-
-Task<void> Trustee::Impl::seen(std::shared_ptr<const Active> active, std::uint64_t index) {
-  if (!role.is_leader()) co_return Result<void>{};  // the leader has waited for the witnesses before it answered
-  const WitnessPolicy& policy = active->plan->witnesses;
-  const auto& witnesses = role.leader().witnesses;
-  if (!witnesses) co_return no_witnesses(policy);
-  Seeing seeing;
-  seeing.index = index;
-  seeing.policy = &policy;
-  co_await SeeingTurns::pass(*witnesses, seeing);
-  co_return std::move(seeing.result);
-}
 
 Task<std::string> Evidence::checkpoint() {
   const std::uint64_t size = impl_->log().size();
