@@ -22,6 +22,13 @@ export function isReferenceOf(plan: Plan, flow: Flow, name: string): boolean {
   return isGiven && rest.length === 0 && declaredField(plan, { collection, field })?.onErasure !== undefined;
 }
 
+/** True if the flow does not give this reference, although it causes entries. Their pseudonyms work like tokens. */
+export function isHiddenReference(plan: Plan, flow: Flow, name: string): boolean {
+  const [collection = "", field = ""] = name.split(".");
+  const isGiven = flow.fields.some((given) => given.collection === collection && given.field === field && given.form !== "redacted");
+  return isReferenceOf(plan, flow, name) && !isGiven && declaredField(plan, { collection, field })?.onErasure !== "blank";
+}
+
 /** The fields and the key by which the index finds records. */
 export const indexedBy = ({ by }: Index): string[] => by.filter((term) => term !== OWNER);
 

@@ -17,7 +17,7 @@ import { judgeWitnesses } from "./witnesses";
 const FINDINGS_MAX = 50;
 
 /** The newest revision of the rules that this page knows: kRulesRevision in the program. */
-const RULES_REVISION = 2;
+const RULES_REVISION = 3;
 
 /** A recipient counts where a quorum names it, as a notary does, but is not one of "any 2". */
 const isMet = ({ all, any }: Quorum, signers: Party[]): boolean =>

@@ -8,6 +8,8 @@ export interface Share {
   releases?: number;
   /** Exports and links to My data. */
   handovers?: number;
+  /** Exact counts. Their entries name nobody. */
+  counts?: number;
   records?: number;
   bytes?: number;
   people?: ReadonlySet<string>;
@@ -23,6 +25,7 @@ export interface CountryTotal {
   parties: string[];
   releases: number;
   exports_and_links: number;
+  exact_counts: number;
   subjects: number | null;
   records: number | null;
   bytes: number | null;
@@ -45,7 +48,7 @@ export function sumByCountry(shares: Share[], home: string[], also: string[] = [
   const codes = [...new Set([...shares.flatMap(({ countries }) => countries), ...also])].sort();
   const totals = codes.map((country): CountryTotal => {
     const own = shares.filter(({ countries }) => countries.includes(country));
-    const sum = (member: "releases" | "handovers" | "records" | "bytes"): number => own.reduce((all, share) => all + (share[member] ?? 0), 0);
+    const sum = (member: "releases" | "handovers" | "counts" | "records" | "bytes"): number => own.reduce((all, share) => all + (share[member] ?? 0), 0);
     const isPartial = own.some((share) => share.isPartial);
     return {
       country,
@@ -53,6 +56,7 @@ export function sumByCountry(shares: Share[], home: string[], also: string[] = [
       parties: [...new Set(own.map(({ party }) => party))].sort(),
       releases: sum("releases"),
       exports_and_links: sum("handovers"),
+      exact_counts: sum("counts"),
       subjects: isPartial ? null : countDistinct(own.flatMap(({ people }) => (people ? [people] : []))),
       records: isPartial ? null : sum("records"),
       bytes: isPartial ? null : sum("bytes"),

@@ -1,6 +1,6 @@
 import { tellsId } from "../agreement/carried";
 import type { Collection } from "../agreement/collections";
-import { carriedByCount, carriedByQuery, isDepositor, isReferenceOf } from "../agreement/data-model";
+import { carriedByCount, carriedByQuery, isDepositor, isHiddenReference, isReferenceOf } from "../agreement/data-model";
 import { findGivenFile } from "../agreement/files";
 import type { Field, Flow, Grant, Plan } from "../agreement/plan";
 import { isAbroad } from "../agreement/sheet";
@@ -47,7 +47,8 @@ export function disclosedBy(plan: Plan | undefined, entry: Entry): Gives {
   const only = (entry.reference ?? entry.query)?.split(".")[0];
   const out = new Map(Object.entries(entry.gives ?? {}).filter(([collection]) => collection === (only ?? collection)).map(([collection, fields]) => [collection, { ...fields }]));
   const add = (collection = "", field = ""): void => void out.set(collection, { ...out.get(collection), [field]: "clear" });
-  const isWhole = handoverOf(entry) !== undefined;
+  const isWhole = handoverOf(entry) !== undefined, flow = plan?.flows.find(({ name }) => name === entry.flow), { reference = "" } = entry;
+  if (plan && flow && only && isHiddenReference(plan, flow, reference)) out.set(only, { ...out.get(only), [reference.slice(only.length + 1)]: "token" });
   for (const found of entry.lookup ?? []) add(...(found.split(".") as [string, string]));
   for (const { collection, field } of indexedFieldsOf(plan, entry)) add(collection, field);
   for (const { name, key, from, fields } of plan?.collections ?? []) {
@@ -57,12 +58,12 @@ export function disclosedBy(plan: Plan | undefined, entry: Entry): Gives {
   return Object.fromEntries(out);
 }
 
-/** One thing that a recipient learned in the clear, in the members of `holdfast report --json`. */
+/** One thing that a recipient learned, in the members of `holdfast report --json`. */
 export interface Learned {
   name: string;
   /** "" if it is uncategorised. */
   category: string;
-  form: "clear";
+  form: "clear" | "token";
   collection?: string;
   field?: string;
 }
@@ -89,7 +90,8 @@ export function learnedBy(plan: Plan, entry: Entry): Learned[] {
   const all = [...found.flatMap((name) => fields.filter((one) => one.name === name)), ...(entry.lookup && tellsId(plan, flow) ? [ids] : []),
                ...plan.collections.filter(({ name, key, from }) => name === entry.collection && key && from.includes(flow.to)).flatMap(keyAndTimesOf),
                ...indexedFieldsOf(plan, entry).flatMap(({ collection, field }) => indexable.filter((one) => one.collection === collection && one.field === field)),
-               ...(givesId(plan, flow, entry) ? [ids] : [])];
+               ...(givesId(plan, flow, entry) ? [ids] : []),
+               ...fields.filter(({ name }) => name === entry.reference && isHiddenReference(plan, flow, name)).map((one): Learned => ({ ...one, form: "token" }))];
   return all.filter((one, i) => all.findIndex(({ name }) => name === one.name) === i);
 }
 

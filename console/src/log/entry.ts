@@ -53,6 +53,8 @@ export interface Entry {
   run?: { module: string; product?: number };
   how?: string;
   rules?: number;
+  /** Of `certificate.used`: the certificate's serial number in hex. */
+  serial?: string;
   workload?: string;
   /** The index of the entry that started the workload's instance. */
   instance?: number;

@@ -48,6 +48,7 @@ export const KINDS = [
   "workload.log-read",
   "query.answered",
   "hold.placed",
+  "certificate.used",
 ] as const;
 export type Kind = (typeof KINDS)[number];
 
@@ -100,6 +101,7 @@ export const MEMBERS: Record<Kind, string> = {
   "workload.log-read": "digest size workload private? salt?",
   "query.answered": "digest flow query result ticket?",
   "hold.placed": "collection records subject until private? salt?",
+  "certificate.used": "certificate issued serial",
 };
 
 /** The members that a split entry has in its private part. */

@@ -12,7 +12,7 @@ export interface Gap {
 export const NOT_CHECKED = {
   limits: { slugs: ["limit.*", "rule.threshold", "release.devices"] },
   budgets: { slugs: ["aggregate.*"] },
-  suspensions: { slugs: ["party.suspended", "flow.suspended", "module.suspended"] },
+  suspensions: { slugs: ["party.suspended", "flow.suspended", "module.suspended", "certificate.*"] },
   orders: { slugs: ["order.*", "agreement.suspend.*", "agreement.resume.*"] },
   emergencies: { slugs: ["flow.shut", "agreement.emergency.*", "agreement.review.*"] },
   tickets: { slugs: ["ticket.*"] },

@@ -14,6 +14,8 @@ interface Open extends Passage {
 /** Counts what went through, flow by flow and party by party. */
 export class Passages {
   private readonly all = new Map<string, Open>();
+  /** Exact counts by party and place. They release no record, so they have no passage. */
+  private readonly counts = new Map<string, Share & { counts: number }>();
   /** Each entry is described by the version that it names. */
   plans: Plan[] = [];
 
@@ -45,6 +47,9 @@ export class Passages {
         passage.trend[Math.min(Math.max(part, 0), TREND - 1)]!++;
         return;
       }
+      case "query.answered":
+        if (entry.result === "count") this.addCount(entry);
+        return;
       case "workload.connected":
       case "workload.reserved":
       case "workload.traffic":
@@ -66,12 +71,20 @@ export class Passages {
 
   /** What went to a party, counted as the report counts it: exports and links are not releases, and workload traffic has no figures. */
   shares(): Share[] {
-    return [...this.all.values()].flatMap(({ flow, party, place, releases, records, bytes, met, isPartial, connections }): Share[] => {
+    const passed = [...this.all.values()].flatMap(({ flow, party, place, releases, records, bytes, met, isPartial, connections }): Share[] => {
       const to = { party, countries: place?.countries ?? [] };
       if (connections !== undefined) return [{ ...to, isWorkload: true }];
       if (releases === 0) return [];
       return [{ ...to, people: met, isPartial, ...(flow.startsWith(HANDOVER_MARK) ? { handovers: releases } : { releases, records, bytes }) }];
     });
+    return [...passed, ...this.counts.values()];
+  }
+
+  private addCount(entry: Entry): void {
+    const place = placeOf(this.planOf(entry), entry.party), key = `${entry.party}\n${keyOf(place)}`;
+    const share = this.counts.get(key) ?? { party: entry.party, countries: place?.countries ?? [], counts: 0 };
+    this.counts.set(key, share);
+    share.counts++;
   }
 
   /** An outbound connection counts by its own entry. Bytes and inbound connections count by the gateway's totals. */

@@ -267,7 +267,7 @@ function categoriesOf(flows: FlowRow[], disclosures: DisclosureRow[]): Recipient
 }
 
 const UPKEEP = ["server.started", "root-key.rotated", "backup.taken", "job.started", "job.finished", "job.failed", "job.cancelled", "module.log-read",
-  "workload.started", "workload.stopped", "workload.log-read"];
+  "certificate.used", "workload.started", "workload.stopped", "workload.log-read"];
 
 export class Reporter {
   private entries = 0;
@@ -579,8 +579,8 @@ export class Reporter {
   private shares(): Share[] {
     const flows = this.flows.filter(({ told }) => told.releases > 0).map(({ told: { to, agreement, releases, records, bytes }, people, isPartial }): Share =>
       ({ party: to, countries: this.partyIn(to, agreement)?.countries ?? [], releases, records, bytes, people, isPartial }));
-    const disclosures = [...this.disclosures.values()].map(({ told: { party }, flow, trace, people, isPartial }): Share =>
-      ({ party: party.name, countries: party.countries ?? [], handovers: flow ? 0 : trace.entries, people, isPartial }));
+    const disclosures = [...this.disclosures.values()].map(({ told: { party, channel }, flow, trace, people, isPartial }): Share =>
+      ({ party: party.name, countries: party.countries ?? [], handovers: flow ? 0 : trace.entries, counts: channel === "count" ? trace.entries : 0, people, isPartial }));
     return [...flows, ...disclosures];
   }
 

@@ -17,6 +17,7 @@ const MAY_CARRY_OLDER_VERSION: ReadonlySet<string> = new Set<Kind>([
   "retention.swept",
   "root-key.rotated",
   "backup.taken",
+  "certificate.used",
   "refused",
   "subject.restricted",
   "subject.unrestricted",
@@ -156,6 +157,7 @@ export class Rules {
         return name === "subject" ? how === "certificate" || how === "openid" : servesSubjects && how === "link";
       case "module.submitted":
         return Boolean(party?.key);
+      case "certificate.used":
       case "module.shown":
       case "module.released":
         return party !== undefined;

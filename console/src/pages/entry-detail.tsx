@@ -33,6 +33,7 @@ export function EntryDetail({ index, raw, plans, close }: { index: number; raw: 
     [own.until, isHold && moment(entry.until ?? "")],
     [facts.records, entry.records !== undefined && !entry.reference && number(entry.records)],
     [facts.size, entry.size !== undefined && !entry.reference && t.evidence.bytes(number(entry.size))],
+    [facts.serial, entry.serial && <code>{plain(entry.serial)}</code>],
     [facts.reason, entry.reason && <>{reason(entry.reason)} <code>{plain(entry.reason)}</code></>],
     [facts.agreement, <a href={linkTo("agreement", { version: entry.agreement })}>{t.version(entry.agreement)}</a>],
   ];

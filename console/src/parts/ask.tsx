@@ -16,6 +16,8 @@ interface Answered {
   question?: string;
   sentence?: string;
   path?: { line: number; text: string }[];
+  /** The text of the public log's way is empty, because a note describes it. */
+  ways?: { text: string }[];
   notes?: string[];
   completions: string[];
 }
@@ -40,6 +42,7 @@ export default function Ask({ draft }: { draft?: string }): VNode {
     setRefusal(undefined);
     send(toQuestion(text, terms)).then(setAnswer, (error: unknown) => { setAnswer(undefined); setRefusal(refusalOf(error)); });
   };
+  const lines = (answer?.ways?.length ? answer.ways : answer?.path)?.filter(({ text }) => text);
   return (
     <section class="panel ask" aria-labelledby="ask">
       <h2 id="ask">{draft === undefined ? t.titleNow : t.title}</h2>
@@ -53,7 +56,7 @@ export default function Ask({ draft }: { draft?: string }): VNode {
       {inEnglish && <p class="soft small">{t.english}</p>}
       <div role="status">
         {answer?.sentence && <p lang="en"><b>{plain(answer.sentence)}</b></p>}
-        {answer?.path && <ul class="rules small" lang="en">{answer.path.map(({ text }) => <li key={text}>{plain(text)}</li>)}</ul>}
+        {lines && <ul class="rules small" lang="en">{lines.map(({ text }) => <li key={text}>{plain(text)}</li>)}</ul>}
         {answer?.notes?.map((note) => <p key={note} class="soft small" lang="en">{plain(note)}</p>)}
       </div>
       {next.length > 0 && (

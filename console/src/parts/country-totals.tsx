@@ -13,7 +13,8 @@ function tieOf(party: Party | undefined, country: string): "controlled" | "viewe
 }
 
 function Recipients({ total, plans }: { total: CountryTotal; plans: Plan[] }): VNode {
-  const t = useWords().t.parties.countries;
+  const { t: common, number } = useWords();
+  const t = common.parties.countries;
   const parties = plans.flatMap((plan) => plan.parties).filter(({ countries }) => countries.includes(total.country));
   const tied = (name: string): VNode => {
     const tie = tieOf(
@@ -29,6 +30,7 @@ function Recipients({ total, plans }: { total: CountryTotal; plans: Plan[] }): V
   return (
     <>
       {total.parties.length > 0 ? total.parties.map(tied) : "–"}
+      {total.exact_counts > 0 && <small>{t.counts(total.exact_counts, number(total.exact_counts))}</small>}
       {total.has_workload_traffic && <small>{t.workloads}</small>}
     </>
   );
@@ -53,9 +55,10 @@ export function CountryTotals({ totals, plans, link }: Properties): VNode {
     .map((empty) => totals.find(({ country }) => country === empty.country) ?? empty)
     .sort((a, b) => Number(b.abroad) - Number(a.abroad) || b.releases - a.releases);
   const figures = (row: CountryTotal): [string, string][] => {
-    // Aggregates and workload traffic name no person, so a 0 would read as if no data had gone there.
+    // Aggregates, counts and workload traffic name no person, so a 0 would read as if no data had gone there.
+    const gotData = row.releases > 0 || row.exact_counts > 0 || row.has_workload_traffic;
     const counted = (count: number | null, write = number): string =>
-      count === null ? common.partial.unknown : count === 0 && (row.releases > 0 || row.has_workload_traffic) ? "–" : write(count);
+      count === null ? common.partial.unknown : count === 0 && gotData ? "–" : write(count);
     return [
       [columns.releases, number(row.releases)],
       [t.handovers, number(row.exports_and_links)],

@@ -12,6 +12,7 @@ export const parties = {
     recipients: "Received by",
     handovers: "Exports and links",
     ties: { controlled: "controlled from there", viewed: "viewed from there", indirect: "through an owner or operator" },
+    counts: (count: number, written: string) => `Also ${written} exact ${count === 1 ? "count" : "counts"}, which can be about anybody`,
     workloads: "Also workload traffic, which these figures do not include",
     rule: "A party counts in full towards each country in which it is located, or from which it is controlled, operated or viewed. The rows can therefore add up to more than the total. They do not include what a party passes on, or the trustee’s custody. Records and size count releases only.",
     only: (place: string) => `Showing only the parties that count towards ${place}.`,
