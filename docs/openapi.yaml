@@ -74,6 +74,8 @@ paths:
             Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
             Holdfast-Salt: {$ref: '#/components/headers/Salt'}
             Holdfast-Pseudonym: {$ref: '#/components/headers/Pseudonym'}
+            Holdfast-Referenced: {$ref: '#/components/headers/Referenced'}
+            Holdfast-Referenced-Count: {$ref: '#/components/headers/ReferencedCount'}
             ETag: {$ref: '#/components/headers/ETag'}
             traceparent: {$ref: '#/components/headers/Traceparent'}
           content:
@@ -172,6 +174,9 @@ paths:
           headers:
             Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
             Holdfast-Salt: {$ref: '#/components/headers/Salt'}
+            Holdfast-Pseudonym: {$ref: '#/components/headers/Pseudonym'}
+            Holdfast-Referenced: {$ref: '#/components/headers/Referenced'}
+            Holdfast-Referenced-Count: {$ref: '#/components/headers/ReferencedCount'}
             traceparent: {$ref: '#/components/headers/Traceparent'}
           content:
             application/json:
@@ -207,6 +212,8 @@ paths:
             Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
             Holdfast-Salt: {$ref: '#/components/headers/Salt'}
             Holdfast-Pseudonym: {$ref: '#/components/headers/Pseudonym'}
+            Holdfast-Referenced: {$ref: '#/components/headers/Referenced'}
+            Holdfast-Referenced-Count: {$ref: '#/components/headers/ReferencedCount'}
             ETag: {$ref: '#/components/headers/ETag'}
             traceparent: {$ref: '#/components/headers/Traceparent'}
           content:
@@ -362,6 +369,7 @@ paths:
                   receipt: {type: integer}
                   salt: {type: string}
                   pseudonym: {type: string, description: The same value as the Holdfast-Pseudonym header}
+                  referenced: {type: array, items: {type: string}, description: 'As the Holdfast-Referenced header, for any number of people'}
                   data: {type: object, additionalProperties: true}
               example:
                 subject: person-1
@@ -1918,6 +1926,10 @@ paths:
                       type: object
                       required: [line, text]
                       properties: {line: {type: integer}, text: {type: string}}
+                  ways:
+                    type: array
+                    description: Each way in which the data reaches the parties in question. docs/ask.md describes the members.
+                    items: {type: object, required: [to, flow, needs_ticket, line, text, carries]}
                   notes: {type: array, items: {type: string}}
                   completions: {type: array, items: {type: string}}
         '400': {$ref: '#/components/responses/Invalid'}
@@ -3137,6 +3149,10 @@ components:
     Receipt: {description: 'The receipt number, which is the index of the log entry that records the operation', schema: {type: integer}}
     Salt: {description: 16 bytes in hex. The log entry contains SHA-256(salt || body), schema: {type: string}}
     Pseudonym: {description: 'For a flow with `erase-within`, the pseudonym that identifies the subject in an erasure notice', schema: {type: string}}
+    Referenced:
+      description: For a flow with `erase-within`, the pseudonyms of the other people whom the records reference, separated by commas. It is omitted above 128.
+      schema: {type: string}
+    ReferencedCount: {description: 'The number of those people, if there are any', schema: {type: integer}}
     ETag: {description: 'The record''s version, if the flow returns exactly one record. Treat it as opaque. The tag also records whether the flow shows every field in the clear', schema: {type: string}}
     FileSalt: {description: 16 bytes in hex. The log entry contains SHA-256(salt || the file's SHA-256 in lower-case hex), schema: {type: string}}
     UploadOffset: {description: How many bytes are on disk, schema: {type: integer, format: int64}}
@@ -3476,6 +3492,7 @@ components:
         held_until: {type: string, format: date-time, description: 'When the legal hold ends, if the record''s subject or a person whom it references was erased'}
         etag: {type: string, description: For If-Match}
         pseudonym: {type: string, description: The same value as the Holdfast-Pseudonym header}
+        referenced: {type: array, items: {type: string}, description: 'As the Holdfast-Referenced header, for any number of people'}
         receipt: {type: integer}
         salt: {type: string}
         data: {type: object, additionalProperties: true, description: 'The fields, in the forms that the flow specifies. It is the last member'}
@@ -3605,6 +3622,7 @@ components:
         receipt: {type: integer}
         salt: {type: string, description: 'The log entry contains SHA-256(salt || data), over the exact bytes of `data` in the line, including any spaces after the last value'}
         pseudonym: {type: string, description: The same value as the Holdfast-Pseudonym header}
+        referenced: {type: array, items: {type: string}, description: 'As the Holdfast-Referenced header, for any number of people'}
         data: {type: object, additionalProperties: true}
         error:
           type: object
@@ -3726,6 +3744,8 @@ components:
         Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
         Holdfast-Salt: {$ref: '#/components/headers/FileSalt'}
         Holdfast-Pseudonym: {$ref: '#/components/headers/Pseudonym'}
+        Holdfast-Referenced: {$ref: '#/components/headers/Referenced'}
+        Holdfast-Referenced-Count: {$ref: '#/components/headers/ReferencedCount'}
         ETag: {description: 'Identifies the file, for preconditions. It is not the record''s version', schema: {type: string}}
         Repr-Digest: {description: 'The SHA-256 of the whole file, also with a range (RFC 9530)', schema: {type: string}}
         Content-Range: {description: Only with status 206, schema: {type: string}}
@@ -3737,6 +3757,8 @@ components:
         Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
         Holdfast-Salt: {$ref: '#/components/headers/FileSalt'}
         Holdfast-Pseudonym: {$ref: '#/components/headers/Pseudonym'}
+        Holdfast-Referenced: {$ref: '#/components/headers/Referenced'}
+        Holdfast-Referenced-Count: {$ref: '#/components/headers/ReferencedCount'}
       content: {application/json: {schema: {$ref: '#/components/schemas/FileLink'}}}
     Archive:
       description: |
@@ -3766,6 +3788,8 @@ components:
         Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
         Holdfast-Salt: {$ref: '#/components/headers/FileSalt'}
         Holdfast-Pseudonym: {$ref: '#/components/headers/Pseudonym'}
+        Holdfast-Referenced: {$ref: '#/components/headers/Referenced'}
+        Holdfast-Referenced-Count: {$ref: '#/components/headers/ReferencedCount'}
         ETag: {description: The file's tag. Only with status 304, schema: {type: string}}
     FileChanged:
       description: '`If-Match` does not list the `ETag` (file.changed).'

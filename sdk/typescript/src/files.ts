@@ -2,7 +2,7 @@
 
 import { noAnswer } from "./errors.js";
 import { parsed } from "./json.js";
-import type { Release } from "./release.js";
+import { pseudonymsIn, type Release } from "./release.js";
 import type { Answer, CallOptions } from "./transport.js";
 
 /** What a read gives for a field of `type: file`. */
@@ -16,7 +16,7 @@ export interface FileDescription {
 }
 
 /** The evidence of a download or a link, for `receipt`. `body` is the file's SHA-256 in hex, to which the entry commits. */
-export type FileEvidence = Pick<Release<unknown>, "receipt" | "salt" | "body" | "pseudonym">;
+export type FileEvidence = Pick<Release<unknown>, "receipt" | "salt" | "body" | "pseudonym" | "referenced">;
 
 /** It works without a certificate, so whoever holds it can use it. */
 export interface UploadLink {
@@ -38,9 +38,9 @@ export interface FileLinkOptions extends CallOptions {
 }
 
 export function evidenceOf(answer: Answer, sha256: string): FileEvidence {
-  const { "holdfast-receipt": receipt, "holdfast-salt": salt, "holdfast-pseudonym": pseudonym } = answer.headers;
+  const { "holdfast-receipt": receipt, "holdfast-salt": salt } = answer.headers;
   if (receipt === undefined || salt === undefined) throw noAnswer(answer.status);
-  return { receipt: Number(receipt), salt, body: sha256, ...(pseudonym !== undefined && { pseudonym }) };
+  return { receipt: Number(receipt), salt, body: sha256, ...pseudonymsIn(answer) };
 }
 
 export function fileLinkOf(answer: Answer): FileLink {

@@ -20,6 +20,17 @@ export interface Release<Data> {
   version?: number | string;
   /** Of a flow with `erase-within`: keep it with your copy, since `notices` names by it who was erased. */
   pseudonym?: string;
+  /**
+   * Likewise, of the other people whom the records reference. It is null if there are more than 128, which no header can hold:
+   * read them by a batch or page by page.
+   */
+  referenced?: string[] | null;
+}
+
+/** The members `pseudonym` and `referenced` for the headers of a release. */
+export function pseudonymsIn({ headers }: Answer): Pick<Release<unknown>, "pseudonym" | "referenced"> {
+  const { "holdfast-pseudonym": pseudonym, "holdfast-referenced": list, "holdfast-referenced-count": count } = headers;
+  return { ...(pseudonym !== undefined && { pseudonym }), ...(count !== undefined && { referenced: list?.split(/, */) ?? null }) };
 }
 
 /** The member `version` for an entity tag, or no member. */
@@ -33,19 +44,19 @@ export function releaseOf<Data>(answer: Answer): Release<Data> {
   const body = answer.body.toString();
   const data = parsed<Data>(body);
   if (answer.headers["holdfast-receipt"] === undefined) throw noAnswer(answer.status);
-  const pseudonym = answer.headers["holdfast-pseudonym"];
   return {
     data,
     receipt: Number(answer.headers["holdfast-receipt"]),
     salt: String(answer.headers["holdfast-salt"]),
     body,
     ...versionIn(answer.headers.etag),
-    ...(pseudonym !== undefined && { pseudonym }),
+    ...pseudonymsIn(answer),
   };
 }
 
 export interface Line {
   pseudonym?: string;
+  referenced?: string[];
   subject?: string;
   receipt: number;
   salt: string;
@@ -62,5 +73,6 @@ export function releaseIn<Data>(line: Line, text: string): Release<Data> {
     salt: line.salt,
     body,
     ...(line.pseudonym !== undefined && { pseudonym: line.pseudonym }),
+    ...(line.referenced !== undefined && { referenced: line.referenced }),
   };
 }

@@ -21,7 +21,7 @@ from .lines import row_of
 from .proxy import Default, Route
 from .queries import QueryPage, QueryResult, query_page_of
 from .receipts import Notice, Receipt, with_private
-from .release import Release, Version, data_in, version_in
+from .release import Release, Version, data_in, referenced_in, version_in, with_referenced
 from .replay import Replay
 from .tickets import Ticket, never_opens, require_ticket
 from .transport import Answer, Call, Transport
@@ -77,6 +77,7 @@ class BatchLine:
     body: Optional[str] = None
     error: Optional[HoldfastError] = None
     pseudonym: Optional[str] = None
+    referenced: List[str] = field(default_factory=list, hash=False)
 
 
 @dataclass(frozen=True)
@@ -270,8 +271,9 @@ def _release(answer: Answer) -> Release:
     data = answer.said()
     if "Holdfast-Receipt" not in answer.headers:
         raise no_answer(answer.status)
-    return Release(data, int(answer.headers["Holdfast-Receipt"]), answer.headers["Holdfast-Salt"], body,
-                   version_in(answer.headers.get("ETag")), answer.headers.get("Holdfast-Pseudonym"))
+    release = Release(data, int(answer.headers["Holdfast-Receipt"]), answer.headers["Holdfast-Salt"], body,
+                      version_in(answer.headers.get("ETag")), answer.headers.get("Holdfast-Pseudonym"))
+    return with_referenced(release, referenced_in(answer))
 
 
 def _record_path(collection: str, subject: str, key: str) -> str:
@@ -356,7 +358,8 @@ def _batch_line(subject: bytes, line: bytes) -> BatchLine:
             return BatchLine(name, error=Invalid(0, "client.path", why))
         return BatchLine(name, error=error_of(error["status"], error["code"], error["detail"],
                                               retry_after=error.get("retry_after")))
-    return BatchLine(name, said["data"], said["receipt"], said["salt"], data_in(line.decode()), pseudonym=said.get("pseudonym"))
+    return BatchLine(name, said["data"], said["receipt"], said["salt"], data_in(line.decode()), pseudonym=said.get("pseudonym"),
+                     referenced=said.get("referenced", []))
 
 
 class Holdfast:
@@ -445,7 +448,8 @@ class Holdfast:
         answer = self._send(Call("POST", f"/v1/flows/{_segment('flow', flow)}/find", dict(JSON_TYPE), _record_json(values)))
         text = answer.body.decode()
         said = answer.said()
-        return Found(said["data"], said["receipt"], said["salt"], data_in(text), pseudonym=said.get("pseudonym"), subject=said.get("subject"))
+        found = Found(said["data"], said["receipt"], said["salt"], data_in(text), pseudonym=said.get("pseudonym"), subject=said.get("subject"))
+        return with_referenced(found, said.get("referenced", []))
 
     def records(self, flow: str, subject: str, collection: str, *, newest: Optional[int] = None, after: Optional[str] = None,
                 before: Optional[str] = None, since: Union[datetime.datetime, str, None] = None,
@@ -746,7 +750,8 @@ class Holdfast:
         if "file" not in said:
             raise no_answer(answer.status)
         file = _made_of(FileDescription, said["file"])
-        return _made_of(FileLink, {**said, "file": file, "body": file.sha256, "pseudonym": answer.headers.get("Holdfast-Pseudonym")})
+        return _made_of(FileLink, {**said, "file": file, "body": file.sha256, "pseudonym": answer.headers.get("Holdfast-Pseudonym"),
+                                   "referenced": referenced_in(answer)})
 
     def export_archive(self, subject: str) -> Archive:
         """A subject's export together with their files, as a ZIP archive. Reading fails if it is truncated."""

@@ -9,10 +9,11 @@ import os
 import re
 import tempfile
 import urllib.parse
-from dataclasses import dataclass
-from typing import Dict, Iterator, Optional, Tuple, TypeVar, Union
+from dataclasses import dataclass, field
+from typing import Dict, Iterator, List, Optional, Tuple, TypeVar, Union
 
 from .errors import Failed, Invalid, Unavailable, no_answer
+from .release import referenced_in
 from .transport import Answer, OpenBody
 
 #: The first and the last byte, both included as in HTTP. None stands for the file's last byte. A text is the value of a Range header.
@@ -106,7 +107,7 @@ class Download(_Streamed):
     type: the type under which a browser may get the file. That of HTML is "application/octet-stream".
     name: without path separators and control characters.
     disposition: the Content-Disposition header, for a backend that passes the file on.
-    receipt, salt, body, pseudonym: as of a `Release`. `body` is the file's SHA-256 in hex, to which the entry commits.
+    receipt, salt, body, pseudonym, referenced: as of a `Release`. `body` is the file's SHA-256 in hex, to which the entry commits.
     """
     size: int
     length: int
@@ -118,6 +119,7 @@ class Download(_Streamed):
     sha256: str
     body: str
     pseudonym: Optional[str] = None
+    referenced: Optional[List[str]] = field(default_factory=list, hash=False)
 
 
 @dataclass(frozen=True)
@@ -204,7 +206,7 @@ def download_of(answer: Answer) -> Download:
         receipt=int(headers["Holdfast-Receipt"]), salt=headers["Holdfast-Salt"], size=size, length=length,
         range=(int(part[1]), int(part[2])) if part else None, type=headers.get("Content-Type", "application/octet-stream"),
         name=urllib.parse.unquote(name[1]) if name else "", disposition=disposition, etag=headers.get("ETag", ""), sha256=sha256, body=sha256,
-        pseudonym=headers.get("Holdfast-Pseudonym"))
+        pseudonym=headers.get("Holdfast-Pseudonym"), referenced=referenced_in(answer))
 
 
 def archive_of(answer: Answer) -> Archive:

@@ -1,8 +1,8 @@
 """Descriptions of files, and the links by which a browser reaches them."""
 from __future__ import annotations
 
-from dataclasses import dataclass
-from typing import Optional
+from dataclasses import dataclass, field
+from typing import List, Optional
 
 
 @dataclass(frozen=True)
@@ -41,7 +41,7 @@ class UploadLink:
 class FileLink:
     """url, path, expires: as of an `UploadLink`.
 
-    receipt, salt, body, pseudonym: as of a `Release`. `body` is the file's SHA-256 in hex, to which the entry commits.
+    receipt, salt, body, pseudonym, referenced: as of a `Release`. `body` is the file's SHA-256 in hex, to which the entry commits.
     """
     url: str
     path: str
@@ -51,3 +51,4 @@ class FileLink:
     salt: str
     body: str
     pseudonym: Optional[str] = None
+    referenced: Optional[List[str]] = field(default_factory=list, hash=False)

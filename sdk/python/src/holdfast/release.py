@@ -2,8 +2,10 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
-from typing import Any, Optional, Union
+from dataclasses import dataclass, field
+from typing import Any, List, Optional, TypeVar, Union
+
+from .transport import Answer
 
 #: Of a record, as it was answered: for `if_version`, and nothing to count with.
 Version = Union[int, str]
@@ -19,6 +21,8 @@ class Release:
     version: of the record, where the flow gives just one: for `if_version`. A text where the flow does not show all of it; the
         server then lets nobody replace what was not shown.
     pseudonym: of a flow with `erase-within`. Keep it with your copy, since `notices` names by it who was erased.
+    referenced: likewise, of the other people whom the records reference. None if there are more than 128, which no header can
+        hold: read them by a batch or page by page.
     """
     data: Any
     receipt: int
@@ -26,6 +30,23 @@ class Release:
     body: str
     version: Optional[Version] = None
     pseudonym: Optional[str] = None
+    # It is no argument, because the positional arguments of the subclasses must keep their places.
+    referenced: Optional[List[str]] = field(default_factory=list, init=False, hash=False)
+
+
+Kind = TypeVar("Kind", bound=Release)
+
+
+def with_referenced(release: Kind, referenced: Optional[List[str]]) -> Kind:
+    object.__setattr__(release, "referenced", referenced)
+    return release
+
+
+def referenced_in(answer: Answer) -> Optional[List[str]]:
+    listed = answer.headers.get("Holdfast-Referenced")
+    if listed:
+        return re.split(", *", listed)
+    return None if "Holdfast-Referenced-Count" in answer.headers else []
 
 
 def version_in(etag: Optional[str]) -> Optional[Version]:
