@@ -36,7 +36,7 @@ CHAIN = 12     # runs on one working directory
 LOADS = 3      # threads of work
 SUBJECTS = 25  # at most, looked at in one judgement
 TELL_EVERY = 60  # seconds
-ARMED, CALL, COUNTDOWN, ACTION, PARAMETER, FIRED, CLOCK_MS, MATCHED, LOADED, PASSED_MS, SLOTS = range(11)
+ARMED, CALL, COUNTDOWN, ACTION, PARAMETER, FIRED, CLOCK_MS, MATCHED, LOADED, PASSED_MS, FROZEN_MS, SLOTS = range(12)
 WRITE, SYNC, READ, OPEN, RECEIVE, SEND, RENAME, MALLOC = range(1, 9)
 KILL_BEFORE, KILL_AFTER, FAIL_ONCE, FAIL_FOREVER, DELAY, TEAR = range(1, 7)
 HOUR_MS = 3600 * 1000
@@ -72,14 +72,15 @@ class Refused(Exception):
 class Server(e2e.Holdfast):
     """A copy of the installation whose server runs with the library that fails."""
 
-    def __init__(self, template, folder):
-        self.folder, self.dir = folder, folder / "hf"
+    def __init__(self, template, folder, binary=None):
+        """Only `serve` runs as `binary`. Signing, adopting and verifying use the program under test."""
+        self.folder, self.dir, self.binary = folder, folder / "hf", binary or e2e.BINARY
         subprocess.run(["cp", "-a", f"{template.folder}/.", str(folder)], check=True)
         self.vkeys, self.adopted, self.process, self.ready = template.vkeys, True, None, None
         self.limit, self.rules = template.limit, template.rules
         self.control = Control(folder / "control")
         self.journal, self.saved = folder / "journal", folder / "saved"
-        self.saved.mkdir()
+        self.saved.mkdir(exist_ok=True)
 
     def start(self, journal=False):
         ready = self.dir / "ready.json"
@@ -92,7 +93,7 @@ class Server(e2e.Holdfast):
         if journal:
             environment |= {"HOLDFAST_FAULT_JOURNAL": str(self.journal), "HOLDFAST_FAULT_SAVED": str(self.saved)}
         self.log = open(self.folder / "server.log", "wb")
-        self.process = subprocess.Popen([str(e2e.BINARY), "serve", "--dir", str(self.dir)], stdout=self.log,
+        self.process = subprocess.Popen([str(self.binary), "serve", "--dir", str(self.dir)], stdout=self.log,
                                         stderr=self.log, env=environment)
         end = time.monotonic() + e2e.HANG_SECONDS
         while not (ready.exists() and ready.stat().st_size > 0):

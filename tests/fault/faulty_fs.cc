@@ -32,7 +32,20 @@
 
 namespace {
 
-enum Slot { kArmed, kCall, kCountdown, kAction, kParameter, kFired, kClockMs, kMatched, kLoaded, kPassedMs, kSlots };
+enum Slot {
+  kArmed,
+  kCall,
+  kCountdown,
+  kAction,
+  kParameter,
+  kFired,
+  kClockMs,
+  kMatched,
+  kLoaded,
+  kPassedMs,
+  kFrozenMs,
+  kSlots
+};
 enum Call : std::int64_t { kWrite = 1, kSync, kRead, kOpen, kReceive, kSend, kRename, kMalloc };
 enum Action : std::int64_t {
   kNothing,
@@ -392,6 +405,10 @@ int unlink(const char* path) {
 int clock_gettime(clockid_t clock, timespec* out) {
   REAL(clock_gettime);
   const int result = real(clock, out);
+  if (const std::int64_t frozen = get(kFrozenMs); frozen != 0 && (clock == CLOCK_REALTIME || clock == CLOCK_BOOTTIME)) {
+    *out = {frozen / 1000, frozen % 1000 * 1'000'000};
+    return result;
+  }
   // A clock that is set is one thing; time that passes moves the one that counts through a sleep of the machine as
   // well.
   const std::int64_t set = clock == CLOCK_REALTIME ? get(kClockMs) : 0;

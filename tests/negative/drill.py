@@ -20,22 +20,6 @@ LIMIT = judge.LIMITS["support"][1]
 SECOND_US = 1_000_000
 
 
-class Server(campaign.Server):
-    """Only `serve` is the binary under test; who signs, adopts and verifies has the true one."""
-
-    def __init__(self, template, folder, binary):
-        folder.mkdir()
-        super().__init__(template, folder)
-        self.binary = binary
-
-    def start(self, **options):
-        true, e2e.BINARY = e2e.BINARY, self.binary
-        try:
-            return super().start(**options)
-        finally:
-            e2e.BINARY = true
-
-
 def put(server, memory, name, code="94105"):
     """A profile, which the memory takes as acknowledged only when it was."""
     one, client = memory.subjects[name], server.client("app-us")
@@ -166,7 +150,8 @@ STEPS = (border, power_cut, restarts, retention)
 def drill(template, folder, binary, seed):
     """All steps until one finds something; answers its name and the findings, or (None, [])."""
     for step in STEPS:
-        server, memory = Server(template, folder / step.__name__, binary), judge.Memory()
+        (folder / step.__name__).mkdir()
+        server, memory = campaign.Server(template, folder / step.__name__, binary), judge.Memory()
         try:
             step(server, memory, random.Random(f"{seed}/{step.__name__}"))
         except campaign.Refused as refused:

@@ -7,7 +7,9 @@ import tempfile
 import pytest
 
 import drill
+import exits
 from leaks.search import Search, build_module
+from worlds.pair import Pair
 
 SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
 FOLDER = pathlib.Path(os.environ.get("HOLDFAST_MUTANTS", drill.e2e.ROOT / "build/release/tests/negative/bin"))
@@ -16,6 +18,8 @@ NAMES = os.environ.get("HOLDFAST_MUTANT_NAMES", ",".join(sorted(p.stem for p in 
 LEAKS = {"record-keys-bypass-prohibitions": {"ask", "check", "report"}, "export-not-a-disclosure": {"report", "export"}}
 #: tests/e2e/reads/test_leaks.py runs this seed on the true binary. Its agreement has record keys with a category and several depositors.
 LEAK_SEED = 0
+#: The bugs that the two-world test must find, each with a seed that tests/e2e/reads/test_two_worlds.py passes on the true binary.
+DIFFERENCES = {"hidden-reference-not-a-channel": 0, "writes-confirm-only-unique-values": 0}
 
 
 @pytest.fixture(scope="session")
@@ -30,7 +34,7 @@ def test_nothing_is_found_in_the_true_binary(template, tmp_path):
     assert not findings, f"seed {SEED}, step {step}: {findings}"
 
 
-@pytest.mark.parametrize("name", [name for name in NAMES if name not in LEAKS])
+@pytest.mark.parametrize("name", [name for name in NAMES if name not in {**LEAKS, **DIFFERENCES}])
 def test_a_bug_is_found(template, tmp_path, name):
     step, findings = drill.drill(template, tmp_path, FOLDER / f"holdfast_{name}", SEED)
     print(f"seed {SEED}, found by {step}: {findings[:3]}")
@@ -46,6 +50,27 @@ def test_a_leak_is_found(tmp_path, monkeypatch, name):
     faults = Search(tmp_path, LEAK_SEED, build_module(tmp_path)).run()
     print(*{fault.split(":")[0]: fault for fault in faults}.values(), sep="\n")
     assert {fault.split(":")[0] for fault in faults} == LEAKS[name], faults[:20]
+
+
+@pytest.mark.parametrize("name", DIFFERENCES)
+def test_a_difference_between_two_worlds_is_found(tmp_path, name):
+    (tmp_path / "installation").mkdir()
+    leak = Pair(drill.e2e.Holdfast(tmp_path / "installation"), tmp_path, DIFFERENCES[name], FOLDER / f"holdfast_{name}").find_leak()
+    print(leak)
+    assert leak
+
+
+@pytest.fixture(scope="session")
+def with_every_exit():
+    with tempfile.TemporaryDirectory(prefix="holdfast-exits-") as folder:
+        yield exits.installation(pathlib.Path(folder))
+
+
+@pytest.mark.parametrize("kind", exits.KINDS)
+def test_each_kind_of_exit_waits_for_its_entry(with_every_exit, tmp_path, kind):
+    """One bug in the one exit must show at every kind, which also proves that none has a way of its own."""
+    assert not exits.responds_without_disk(with_every_exit, tmp_path / "true", drill.e2e.BINARY, kind)
+    assert exits.responds_without_disk(with_every_exit, tmp_path / "bug", FOLDER / "holdfast_release-before-record", kind)
 
 
 def test_every_patch_is_tried():

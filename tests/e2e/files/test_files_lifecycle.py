@@ -167,6 +167,23 @@ def test_the_party_itself_can_finish_an_upload_that_has_ended_for_the_browser(si
     assert site.app.download("members.avatar", who).body == SMALL
 
 
+@pytest.mark.parametrize("event", ["party-suspension", "revocation"])
+def test_own_links_end_with_the_party_that_opened_the_session(site: Site, event: str) -> None:
+    who, console = f"session-{event}", Client(site.ready["console_url"], None)
+    site.app.upload("members.avatar", who, SMALL)
+    headers = {"Holdfast-Console": "1"}
+    link = json.dumps({"link": site.app.call("POST", f"/v1/subjects/{who}/links").json()["url"].split("#/enter/")[1]})
+    entered = console.call("POST", "/console-api/enter", link, {**headers, "Content-Type": "application/json"})
+    headers["Cookie"] = entered.headers["Set-Cookie"].split(";")[0]
+    file = site.app.export(who)["collections"]["members"]["records"][0]["fields"]["avatar"]["id"]
+    links = [console.call("POST", f"/v1/subjects/{who}/{what}/link", None, headers).json()["path"] for what in ("export", f"files/{file}")]
+    console.close()
+    assert [site.client().call("GET", each).status for each in links] == [200, 200]
+    for step in EVENTS[event]:
+        step(site, who)
+        assert [site.client().call("GET", each).status for each in links] == [404, 404]
+
+
 def test_an_erasure_cuts_a_put_and_the_subject_does_not_come_back(site: Site) -> None:
     _, upload, files = site.open_upload("leaving", "app-us")
     site.app.erase("leaving")

@@ -132,6 +132,25 @@ def test_a_stolen_certificate_gets_in_no_more(one):
     assert disclose(one.client("app-us"), "account", "ana").status == 200
 
 
+def test_the_log_has_each_certificate_of_a_party_once_and_none_of_a_subject(one):
+    def logged():
+        changes = json.loads(one.report("--json"))["changes"]
+        return [each["by"] for each in changes if each["kind"] == "certificate.used"]
+
+    assert one.subject_client("ana").call("GET", "/v1/subjects/ana/export").status == 200
+    one.stop()
+    one.start()
+    assert disclose(one.client("app-us"), "account", "ana").status == 200
+    assert logged() == ["app-us"]
+    ordered(one, "revoke", "app-us", key="oracle")
+    for ending in ("crt", "key"):
+        (one.dir / f"clients/app-us.{ending}").unlink()
+    run("key", "certificate", "--party", "app-us", "--dir", one.dir)
+    assert disclose(one.client("app-us"), "account", "ana").status == 200
+    assert logged().count("app-us") == 2
+    assert one.verify().returncode == 0
+
+
 def test_a_revocation_parts_certificates_that_are_issued_a_moment_before_and_after(one):
     for _ in range(3):  # each round begins with a second, so its certificate and its order share one
         client = one.client("app-us")

@@ -59,3 +59,12 @@ def test_a_failure_behind_an_applied_write_is_logged(server: Holdfast) -> None:
     before = refusals()
     assert outcome(App(server, "bytedance"), "cy", {"op": "put", "collection": "wallets", "key": "w", "fields": {}})[0] == 404
     server.wait_for(lambda: refusals() > before)
+
+
+def test_a_wrong_guess_in_a_single_write_is_logged(server: Holdfast) -> None:
+    def reasons() -> set[str]:
+        return {each["reason"] for each in json.loads(server.report("--json"))["refusals"] if each["party"]["name"] == "bytedance"}
+
+    App(server).put("wallets", "dee", "w", employer="Acme")
+    refused = App(server, "bytedance").row("POST", "wallets", "dee", "w", {"employer": "Other"}, status=409)
+    server.wait_for(lambda: refused.code in reasons())
