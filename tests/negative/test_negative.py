@@ -18,8 +18,8 @@ NAMES = os.environ.get("HOLDFAST_MUTANT_NAMES", ",".join(sorted(p.stem for p in 
 LEAKS = {"record-keys-bypass-prohibitions": {"ask", "check", "report"}, "export-not-a-disclosure": {"report", "export"}}
 #: tests/e2e/reads/test_leaks.py runs this seed on the true binary. Its agreement has record keys with a category and several depositors.
 LEAK_SEED = 0
-#: The bugs that the two-world test must find, each with a seed that tests/e2e/reads/test_two_worlds.py passes on the true binary.
-DIFFERENCES = {"hidden-reference-not-a-channel": 0, "writes-confirm-only-unique-values": 0}
+#: The bugs that the two-world test must find, each with a seed whose agreement has that channel.
+DIFFERENCES = {"hidden-reference-not-a-channel": 40, "writes-confirm-only-unique-values": 9}
 
 
 @pytest.fixture(scope="session")
@@ -54,10 +54,11 @@ def test_a_leak_is_found(tmp_path, monkeypatch, name):
 
 @pytest.mark.parametrize("name", DIFFERENCES)
 def test_a_difference_between_two_worlds_is_found(tmp_path, name):
-    (tmp_path / "installation").mkdir()
-    leak = Pair(drill.e2e.Holdfast(tmp_path / "installation"), tmp_path, DIFFERENCES[name], FOLDER / f"holdfast_{name}").find_leak()
-    print(leak)
-    assert leak
+    for folder in ("installation", "true", "bug"):
+        (tmp_path / folder).mkdir()
+    installation = drill.e2e.Holdfast(tmp_path / "installation")
+    assert Pair(installation, tmp_path / "true", DIFFERENCES[name]).find_leak() is None
+    assert Pair(installation, tmp_path / "bug", DIFFERENCES[name], FOLDER / f"holdfast_{name}").find_leak()
 
 
 @pytest.fixture(scope="session")

@@ -130,6 +130,10 @@ class Pair:
             answer = base.must(OVERSEER, "POST", "/v1/drafts/ask", json.dumps(question), JSON).json()
             self.secrets = Secrets(self.chance, self.versions, answer, self.state)
             base.wait_for_indexes()
+            # An export lists indices, so its size would depend on the earlier entries unless all indices have four digits.
+            padding = {"op": "increment", "collection": "wallets", "key": f"{WAVERER}-1", "fields": {"balance": 1}}
+            for _ in range(10):
+                base.must(DEPOSITOR, "POST", f"/v1/subjects/{WAVERER}/writes", json.dumps({"writes": [padding] * 100}), JSON)
             records = [Record("profile", person, "", {"name": "new"}) for person in (*BYSTANDERS, *VICTIMS, WAVERER)]
             for record in records + [ordinary_record(collection, person) for person in (*BYSTANDERS, WAVERER) for collection in FIELDS]:
                 base.tick()
