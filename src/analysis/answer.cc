@@ -25,6 +25,7 @@ std::string category_name(const Reach& reach, const Source& source) {
   return std::string(category_of(*reach.plan, source));
 }
 
+/// When a flow gives that is not always open.
 std::string_view opening_of(const agreement::Flow& flow) {
   switch (flow.by) {
     case agreement::Flow::By::itself:

@@ -107,10 +107,12 @@ TEST(Ask, WhoAndWhat) {
             "token.");
   EXPECT_EQ(asked(reach, "what can maker learn").sentence,
             "'maker' can learn user.demographic.date_of_birth as year, user.contact.email as token, "
-            "user.behavior.browsing_history as aggregate.");
+            "user.behavior.browsing_history as aggregate. But the public log shows anybody when each person acts, "
+            "under a pseudonym. Results and errors show whether a person is known, restricted or erased.");
   // A sealed module may write to its log what it reads, and overseers read that.
   EXPECT_EQ(asked(reach, "what can watcher learn").sentence,
-            "'watcher' can learn user.behavior.browsing_history in the clear.");
+            "'watcher' can learn user.behavior.browsing_history in the clear. But the public log shows anybody when "
+            "each person acts, under a pseudonym.");
   EXPECT_THAT(path_of(asked(reach, "can watcher learn user.behavior")),
               HasSubstr("flow 'feed' (line 36) runs 'ranker', which may write visits.page (line 40) in the clear to "
                         "its log, which is read by 'watcher'"));

@@ -15,8 +15,6 @@ std::string as_form(const Source& source);
 std::string category_name(const Reach& reach, const Source& source);
 /// "destination 'mail' (mail.example:587) of workload 'site'".
 std::string workload_way_name(const agreement::Plan& plan, const agreement::Channel& channel);
-/// " by request" or " in an emergency"; nothing for a flow that is always open.
-std::string_view opening_of(const agreement::Flow& flow);
 /// "flow 'support'".
 std::string way_name(const Reach& reach, const Source& source);
 /// What leaves, how it goes on, and by what the last counts as who was asked about: a ground each.

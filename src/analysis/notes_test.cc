@@ -65,6 +65,7 @@ TEST(Channels, EveryAnswerStatesThePublicLog) {
 TEST(Channels, EachWayIsListedOnce) {
   EXPECT_THAT(ways_of(base_document({kSharedVisits, kMakerPages}), "what can maker learn"),
               testing::ElementsAre(AllOf(HasSubstr("by flow 'support'"), HasSubstr("visits.spent as range of 60")),
+                                   HasSubstr("by flow 'report'"),
                                    AllOf(HasSubstr("by its deposits"), HasSubstr("subject ids"))));
 }
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "agreement/form.h"
+#include "agreement/sections/emergency.h"
 #include "analysis/answers.h"
 #include "analysis/notes.h"
 
@@ -30,7 +31,9 @@ std::string title_of(const agreement::Plan& plan, const Channel& channel) {
                                   : channel.kind == Channel::Kind::file_link ? "a link from "
                                                                              : "";
     const auto until = plan.until_of(flow);
-    return fmt::format("{}flow '{}'{}{}{}", part, flow.name, opening_of(flow), until ? ", until " + until->text() : "",
+    const std::string by = describe_by(plan, flow);
+    return fmt::format("{}flow '{}'{}{}{}", part, flow.name, by.empty() ? "" : ", " + by,
+                       until ? ", until " + until->text() : "",
                        flow.needs_consent() ? ", with the person's consent" : "");
   }
   if (channel.collection) return "its deposits";
@@ -97,7 +100,10 @@ class WayLister {
     std::set<std::string> known;
     for (const bool is_own : {false, true}) {
       for (const Way::Item& item : way.items) {
-        const std::string text = item.form == "clear" ? item.name : fmt::format("{} as {}", item.name, item.form);
+        std::string text = item.form == "clear" ? item.name : fmt::format("{} as {}", item.name, item.form);
+        if (known.contains(text)) continue;
+        if (item.channel == "lookup" || item.channel == "query" || item.channel == "count")
+          text += fmt::format(" by {}", item.channel);
         const bool is_other = item.category.empty() && !asked_.question->category.empty();
         if (item.is_own == is_own && known.insert(text).second)
           shown.push_back(text + (is_own ? " (its own)" : is_other ? " (uncategorised)" : ""));

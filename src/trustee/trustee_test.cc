@@ -409,7 +409,7 @@ TEST_F(TrusteeTest, what_is_held_is_converted_as_the_agreement_says) {
   replace(next, "zip: {type: text", "zip: {convert: {}, type: list of text");
   replace(next, "zip: first 3", "zip: token");
   EXPECT_THAT(run(trustee_->governance().adopt(kTrustee, signed_by(next, 3))).error().what,
-              HasSubstr("1 of 3 values held"));
+              HasSubstr("1 of 3 stored values"));
   replace(next, "{none: 0}}", "{none: 0}, else: 9}");
   EXPECT_THAT(*run(trustee_->governance().check_draft(kTrustee, signed_by(next, 3))),
               HasSubstr(R"({"field":"views.video","held":3,"removed":0,"replaced":1,"unfit":0})"));
@@ -983,6 +983,8 @@ TEST_F(TrusteeTest, who_deposits_is_told_on_whom_something_is_held) {
 TEST_F(TrusteeTest, what_was_not_seen_is_not_replaced) {
   std::string text = agreement(1);
   replace(text, "    from: [app-us]\n    keep: 5y", "    from: [app-us, bytedance]\n    keep: 5y");
+  const std::size_t prohibitions = text.find("prohibitions:");  // A depositor can learn the whole collection.
+  text.erase(prohibitions, text.find("changes:") - prohibitions);
   ASSERT_TRUE(run(trustee_->governance().adopt(kTrustee, signed_by(text, 3))));
   deposit("u1");
   EXPECT_FALSE(run(trustee_->reads().disclose(kApp, "account", "u1"))->view);

@@ -175,7 +175,7 @@ test("a receipt is checked, with its entry or without, and so is the data that c
   await files.setInputFiles([given.receipt]);
   await page.getByText("it was fetched from this log").waitFor();
   await files.setInputFiles([given.receipt, given.otherReceipt, given.otherEntry]);
-  assert.deepEqual(await Promise.all(["entry 3", "entry 4"].map((entry) => page.getByText(`The receipt is valid: ${entry}`).waitFor())), [undefined, undefined]);
+  assert.deepEqual(await Promise.all(given.numbers.map((entry) => page.getByText(`The receipt is valid: entry ${entry}`).waitFor())), [undefined, undefined]);
   await files.setInputFiles([given.receipt, given.otherEntry]);
   await page.getByText("The receipt is invalid").waitFor();
 

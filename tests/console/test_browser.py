@@ -73,12 +73,14 @@ def test_the_console_in_a_browser(tmp_path, publish):
             answer = disclose(operator, "support", subject)
             assert answer.status == 200
             answers[answer.headers["Holdfast-Receipt"]] = answer
-        (tmp_path / "body.json").write_bytes(answers["3"].body)
+        first = min(answers, key=int)
+        second = str(int(first) + 1)
+        (tmp_path / "body.json").write_bytes(answers[first].body)
         assert disclose(operator, "account", "u-1").status == 403
         for _ in range(260):  # so that what is forged is not in the newest tile, which the page looks at first
             assert disclose(app, "account", "u-1").status == 200
         log = ("--dir", used.dir)
-        for index in ("3", "4"):
+        for index in (first, second):
             run("log", "proof", index, "-o", tmp_path / f"{index}.tlog-proof", *log)
             (tmp_path / f"{index}.entry").write_text(run("log", "entry", index, *log).stdout)
 
@@ -94,9 +96,9 @@ def test_the_console_in_a_browser(tmp_path, publish):
             "chromium": CHROMIUM, "honest": root_of(used), "empty": root_of(empty),
             "emptyConsole": empty.ready["console_url"], "forged": publish(site), "forgedEntry": forged,
             "markup": MARKUP, "keys": list(used.vkeys.values()), "otherKey": empty.vkeys["treasury"],
-            "receipt": str(tmp_path / "3.tlog-proof"), "otherReceipt": str(tmp_path / "4.tlog-proof"),
-            "payload": str(tmp_path / "body.json"), "salt": answers["3"].headers["Holdfast-Salt"],
-            "entry": str(tmp_path / "3.entry"), "otherEntry": str(tmp_path / "4.entry"),
+            "receipt": str(tmp_path / f"{first}.tlog-proof"), "otherReceipt": str(tmp_path / f"{second}.tlog-proof"), "numbers": [first, second],
+            "payload": str(tmp_path / "body.json"), "salt": answers[first].headers["Holdfast-Salt"],
+            "entry": str(tmp_path / f"{first}.entry"), "otherEntry": str(tmp_path / f"{second}.entry"),
         }
         home = packages.install()
         done = subprocess.run(["node", "--test", "--test-reporter=spec", ROOT / "tests/console/browser.test.mjs"], cwd=home,

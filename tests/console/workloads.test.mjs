@@ -28,6 +28,7 @@ check("the public sees connections abroad and what the assurances rest on, but n
   await page.getByText("The workload “site” connected to payments through “pay”").first().waitFor();
   await go(page, "#/evidence?check=1");
   await page.getByText("PARTLY CHECKED").waitFor();
+  await go(page, "#/evidence?kind=module.released");
   await page.getByText("Workload released, by bytedance").waitFor();
   await go(page, "#/report");
   await page.locator(".tiles div", { hasText: "of them abroad" }).getByText("1", { exact: true }).waitFor();

@@ -99,6 +99,8 @@ class State:
             raise Refusal(409)
         # A write that repeats a held reference keeps it, so it does not come to mean a later person with that id.
         is_held = bool(old and old.is_accused_erased and reference == old.fields["accused"])
+        if old and old.is_accused_erased and not is_held and (op == "put" or reference):
+            raise Refusal(403)
         if reference and reference not in self.people and not is_held:
             raise Refusal(409)
         self.records = [each for each in self.records if each is not old]
@@ -206,7 +208,7 @@ class Circle:
             return self.state.after(change), (200, 201)
         except Refusal as refusal:
             # The server checks references and unique values after the other conditions of all writes.
-            return self.state, (404, 409) if len(change.writes) > 1 else refusal.args
+            return self.state, (403, 404, 409) if len(change.writes) > 1 else refusal.args
 
     def apply(self, call: Call, change: Change) -> None:
         after, statuses = self.predict(change)

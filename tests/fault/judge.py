@@ -623,8 +623,11 @@ def log_bytes(folder):
     return b"".join(path.read_bytes().rstrip(b"\0") for path in sorted(folder.glob("*.log")))
 
 
-def probe_nonce(holdfast, memory, piece=64):
-    """The first deposit after a start, under one key and always beginning alike: its ciphertext must be new."""
+def probe_nonce(holdfast, memory, piece=256):
+    """The first deposit after a start, under one key and always beginning alike: its ciphertext must be new.
+
+    A piece is longer than the items that a start writes in the background, which can be equal each time.
+    """
     data, app = holdfast.dir / "data/records", holdfast.client("app-us")
     before = len(log_bytes(data))
     answer = app.call("PUT", "/v1/collections/profile/subjects/nonce-probe",

@@ -56,6 +56,7 @@ def installation(folder):
         app.join("ben")
         app.put("comments", "ana", "1", video="v-1", reply_to="ben")
         app.upload("clips.video", "ana", b"a film", key="1")
+        app.call(*KINDS["aggregate"])  # The first request stores the table, which needs the disk before any entry does.
         server.workload_release = approve(server)
         server.wait_for(lambda: app.client.call(*KINDS["query"]).status == app.client.call(*KINDS["lookup"]).status == 200)
     finally:

@@ -42,7 +42,7 @@ def test_the_agreement_keeps_serving_with_warnings_and_its_receipts_can_be_check
         assert "holds the vault and its keys" in str(json.loads(one.verify("--json", check=True).stdout)["warnings"])
         checks = json.loads(run("doctor", "--dir", one.dir, "--json", check=False).stdout)["checks"]
         check, = (each for each in checks if each["check"] == "agreement")
-        assert check["grade"] == "warn" and "corrected checks would refuse it (findings: 1)" in check["found"]
+        assert check["grade"] == "warn" and "corrected checks would refuse it (findings: 3)" in check["found"]
 
         receipt, proof = disclose(one.client("app-us"), "account", "ana").headers["Holdfast-Receipt"], tmp_path / "receipt.tlog-proof"
         run("log", "proof", receipt, "-o", proof, "--dir", one.dir)

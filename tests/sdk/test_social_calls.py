@@ -52,6 +52,15 @@ def test_a_keyed_record_is_read_and_changed_under_its_version(hf, entry_of):
     assert failure(hf.get_record, "social", me, "posts", key) == ("NotFound", "vault.record.unknown")
 
 
+def test_a_release_has_the_pseudonyms_of_the_people_whom_it_references(hf):
+    me, other = f"follower-{hf.language}", f"followed-{hf.language}"
+    hf.upsert("posts", other, other, {"title": "mine"})
+    hf.upsert("follows", me, "1", {"followed": other})
+    expected = [hf.get("social", other)["pseudonym"]]
+    assert hf.get("social", me)["referenced"] == expected
+    assert hf.query("social", "follows.followers", {"followed": other})["records"][0]["referenced"] == expected
+
+
 def test_several_writes_apply_together_and_once(hf, entry_of):
     me = f"writes-{hf.language}"
     create = {"op": "create", "collection": "comments", "key": "1", "fields": {"video": me}}

@@ -159,16 +159,17 @@ TEST(CorrectedPacks, CountABirthplaceThatIsLinkedToADevice) {
 
 TEST(CorrectedPacks, CountKeysAndIds) {
   Sketch sketch{.pack = "us-28cfr202@3", .collection = "from: [keeper, maker], key: {name: k, category: user.payment}"};
-  // The flow's pages can be counted, but a refused deposit confirms a key without a count.
-  EXPECT_EQ(sketch.standing(), "financial broken");
+  // The flow's pages can be counted, but a write confirms a key or a name without a count.
+  EXPECT_EQ(sketch.standing(), "financial broken, identifiers broken");
   EXPECT_EQ(sketch.checked().broken->flows[0].limits.size(), 1U);
   sketch.pack = "us-28cfr202@2";
-  EXPECT_EQ(sketch.standing(), "financial broken");
+  EXPECT_EQ(sketch.standing(), "financial broken, identifiers broken");
   EXPECT_TRUE(sketch.adopted().plan->limits.empty());
 
   Sketch ids{.pack = "us-28cfr202@3", .subjects = "country: US, id-category: user.government_id"};
   ids.collection = "from: [keeper, maker]";
-  EXPECT_EQ(ids.standing(), "");  // One identifier alone is not covered.
+  EXPECT_EQ(ids.standing(), "identifiers broken");  // Its writes confirm names, too.
+  EXPECT_TRUE(ids.adopted().plan);                  // Before revision 3, the id counted alone, which is not covered.
   ids.gives = "name: clear";
   EXPECT_EQ(ids.standing(), "identifiers broken");
   ids.collection = "from: [maker]";  // It lists only the ids that it supplied.

@@ -78,7 +78,7 @@ TEST(Module, ListsAllThatItImportsAndMayNot) {
   EXPECT_THAT(
       report.error().what,
       HasSubstr("this one imports wasi_snapshot_preview1.sock_send, env.launch?, env.memory, proc_exit as iiii:i "
-                "(it is i:)"));
+                "(expected i:)"));
   EXPECT_THAT(report.error().what, testing::Not(HasSubstr("fd_read as")));
 }
 

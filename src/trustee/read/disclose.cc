@@ -87,6 +87,29 @@ Result<std::uint64_t> form_collection(const Trustee::Impl& self, const vault::Su
 
 }  // namespace
 
+bool is_recipient_version(const Trustee::Impl& self, const Active& active, const agreement::Collection& collection,
+                          const vault::StoredRecord& held, std::uint64_t version,
+                          const std::optional<PartialView>& view) {
+  const agreement::Plan& plan = *active.plan;
+  vault::Record spare;
+  for (std::size_t index = 0; index < plan.flows.size() && !collection.append_only(); ++index) {
+    const agreement::Flow& flow = plan.flows[index];
+    if (flow.gives.size() != 1 || &plan.collections[flow.gives.front().collection] != &collection ||
+        collection.has_depositor(flow.to) || view_of(plan, flow, flow.gives.front()) != view) {
+      continue;
+    }
+    std::string payload = "{";
+    append_json_string(payload, collection.name);
+    payload.push_back(':');
+    const auto formed =
+        ReferencedPeople(self, flow)
+            .form(payload, collection, active.formers[index].front(), {},
+                  as_declared(collection.fields, held.record, spare), held.referenced, self.clock.now());
+    if (formed && version_of(payload + "}") == version) return true;
+  }
+  return false;
+}
+
 Result<Asked> ask(const Trustee::Impl& self, const Caller& caller, const std::string& flow_name,
                   const std::string& subject_id, std::optional<std::uint64_t> ticket) {
   HF_TRY(FlowAccess access, authorise(self, caller, flow_name, FlowOperation::read, ticket));

@@ -37,6 +37,12 @@ Result<Prepared> form_page(const Trustee::Impl& self, const Caller& caller, cons
 /// Errors: not_found "vault.record.unknown"; refused "limit.size"; those of the vault and of what forms and inspects.
 Result<Prepared> form_release(const Trustee::Impl& self, const Caller& caller, const Asked& asked);
 
+/// True if a read of `held` by a party that cannot deposit it has this version and view. A depositor can then write on
+/// the condition that what that party saw is unchanged.
+bool is_recipient_version(const Trustee::Impl& self, const Active& active, const agreement::Collection& collection,
+                          const vault::StoredRecord& held, std::uint64_t version,
+                          const std::optional<PartialView>& view);
+
 /// Step 4 to 6 of a flow that runs a sealed module, for many subjects of one flow at once; one answer for each of
 /// `asked`, in order.
 /// Errors: refused "module.none"; not_found "vault.record.unknown"; those of Runs::load and Pool::submit;

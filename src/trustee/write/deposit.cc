@@ -6,6 +6,7 @@
 #include "agreement/sections/deposits.h"
 #include "base/hash.h"
 #include "base/near.h"
+#include "trustee/read/release.h"
 #include "trustee/write/record_write.h"
 #include "vault/records/answers.h"
 #include "vault/records/drafts.h"
@@ -210,7 +211,10 @@ Result<Deposit> draft_writes(Trustee::Impl& self, const DepositRequest& request,
     const auto is_hidden = [&](const vault::Referenced& person) {
       return is_hidden_from_party(self, request, request.writes[i].collection(), person);
     };
-    auto applied = request.writes[i].apply(*self.vault, begun, is_hidden);
+    const auto has_tag = [&](const KnownVersion& tag, const vault::StoredRecord& held) {
+      return is_recipient_version(self, *request.active, request.writes[i].collection(), held, tag.version, tag.view);
+    };
+    auto applied = request.writes[i].apply(*self.vault, begun, {is_hidden, has_tag});
     if (!applied) return of_write(std::move(applied).error(), i, request.writes.size());
     if (i == 0) out = *std::move(applied);
     if (i > 0) out.further.emplace_back(applied->outcome, applied->version);

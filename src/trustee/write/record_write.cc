@@ -44,7 +44,8 @@ std::string fingerprint_of(const vault::Expect& expect, const std::optional<Part
 
 /// Evaluates a precondition (RFC 9110, 13.1.1), and returns what the writer has seen of the record if that was not all.
 /// Of two tags for the version that is held, the one of a complete view wins.
-Result<std::optional<PartialView>> evaluate(const Precondition& given, const std::optional<vault::StoredRecord>& held) {
+Result<std::optional<PartialView>> evaluate(const Precondition& given, const std::optional<vault::StoredRecord>& held,
+                                            const RecordWrite::Shown& shown) {
   if (given.expect.kind == Expected::absent && held) {
     return fail(Code::conflict, "vault.record.version", "",
                 "a record already exists, and the request required that there be none");
@@ -56,7 +57,8 @@ Result<std::optional<PartialView>> evaluate(const Precondition& given, const std
   if (given.expect.kind != Expected::version || !held) return given.seen;
   std::vector<KnownVersion> tags = given.alternatives;
   tags.insert(tags.begin(), {given.expect.version, given.seen});
-  std::erase_if(tags, [&](const KnownVersion& tag) { return tag.version != held->version; });
+  std::erase_if(tags,
+                [&](const KnownVersion& tag) { return tag.version != held->version && !shown.has_tag(tag, *held); });
   if (tags.empty()) return vault::wrong_version();
   const bool has_seen_all = std::ranges::any_of(tags, [](const KnownVersion& tag) { return !tag.view; });
   return has_seen_all ? std::nullopt : tags.back().view;
@@ -161,11 +163,10 @@ evidence::Event RecordWrite::event(const Pseudonym& subject) const {
   return evidence::Deposited{name, subject, 1, 1, salted(write_->json).digest};
 }
 
-Result<vault::Record> RecordWrite::changed(const std::optional<vault::StoredRecord>& held,
-                                           const IsHidden& is_hidden) const {
+Result<vault::Record> RecordWrite::changed(const std::optional<vault::StoredRecord>& held, const Shown& shown) const {
   if (write_->op == WriteOp::merge && !held && !says_anything(received_))
     return tl::unexpected<Error>(nothing_to_change(write_->precondition.expect));
-  HF_TRY(const auto seen, evaluate(write_->precondition, held));
+  HF_TRY(const auto seen, evaluate(write_->precondition, held, shown));
   vault::Record received = received_;
   if (write_->op != WriteOp::attach) HF_CHECK(keep_named_files(collection(), held, received));
   if (write_->op == WriteOp::put) {
@@ -175,7 +176,7 @@ Result<vault::Record> RecordWrite::changed(const std::optional<vault::StoredReco
     // The writer has read the record without these references, so leaving them out is no request to remove them.
     for (const vault::Referenced& person : held->referenced) {
       const Bytes* const value = held->record.find(person.field);
-      if (value && person.on_erasure == vault::OnErasure::blank && !out.find(person.field) && is_hidden(person))
+      if (value && person.on_erasure == vault::OnErasure::blank && !out.find(person.field) && shown.is_hidden(person))
         out.set(person.field, *value);
     }
     return out;
@@ -197,8 +198,7 @@ Result<Deposit> RecordWrite::create_row(const vault::Vault& vault, vault::Draft&
                                                                     : Deposit::Outcome::unchanged};
 }
 
-Result<Deposit> RecordWrite::apply_to_row(const vault::Vault& vault, vault::Draft& draft,
-                                          const IsHidden& is_hidden) const {
+Result<Deposit> RecordWrite::apply_to_row(const vault::Vault& vault, vault::Draft& draft, const Shown& shown) const {
   if (write_->op == WriteOp::create) {
     vault::Record record = received_;
     HF_CHECK(keep_named_files(collection(), std::nullopt, record));
@@ -215,7 +215,7 @@ Result<Deposit> RecordWrite::apply_to_row(const vault::Vault& vault, vault::Draf
     if (write_->precondition.expect.kind == Expected::version) return vault::wrong_version();
     return fail(Code::not_found, "vault.record.unknown", "", "this subject has no record with this key");
   }
-  HF_TRY(vault::Record record, changed(held, is_hidden));
+  HF_TRY(vault::Record record, changed(held, shown));
   if (!held) {
     HF_TRY(Deposit out, create_row(vault, draft, std::move(record)));
     // The row is missing only if background work has overtaken the draft. Its commit then fails, and it is drafted
@@ -234,15 +234,15 @@ Result<Deposit> RecordWrite::apply_to_row(const vault::Vault& vault, vault::Draf
                  vault::Records::row_version(draft.subject(), retention.collection, key, held->deposited, record)};
 }
 
-Result<Deposit> RecordWrite::apply(const vault::Vault& vault, vault::Draft& draft, const IsHidden& is_hidden) const {
-  if (write_->key) return apply_to_row(vault, draft, is_hidden);
+Result<Deposit> RecordWrite::apply(const vault::Vault& vault, vault::Draft& draft, const Shown& shown) const {
+  if (write_->key) return apply_to_row(vault, draft, shown);
   const vault::Retention retention = retention_of(collection());
   const bool is_blind =
       write_->op == WriteOp::put && write_->precondition.expect.kind == Expected::anything && !collection().has_files();
   Result<vault::Record> record;
   if (!is_blind) {
     HF_TRY(const auto held, if_held(vault.drafts().read(draft, retention)));
-    record = changed(held, is_hidden);
+    record = changed(held, shown);
     HF_CHECK(record);
   }
   HF_TRY(const auto outcome, vault.drafts().put(draft, retention, is_blind ? received_ : *record));

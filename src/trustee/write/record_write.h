@@ -28,18 +28,23 @@ class RecordWrite {
   /// Set if the write is only for the subject who has this pseudonym.
   std::optional<Pseudonym> owner() const;
   evidence::Event event(const Pseudonym& subject) const;
-  /// True for a referenced person whom the writer's reads leave out.
-  using IsHidden = std::function<bool(const vault::Referenced&)>;
+  /// What reads show of the record.
+  struct Shown {
+    /// True for a referenced person whom the writer's reads leave out.
+    std::function<bool(const vault::Referenced&)> is_hidden;
+    /// True if a party that cannot deposit the record would still get this tag with a read.
+    std::function<bool(const KnownVersion&, const vault::StoredRecord&)> has_tag;
+  };
   /// The result has no receipt. After an error the draft must be dropped.
-  Result<Deposit> apply(const vault::Vault& vault, vault::Draft& draft, const IsHidden& is_hidden) const;
+  Result<Deposit> apply(const vault::Vault& vault, vault::Draft& draft, const Shown& shown) const;
 
  private:
   RecordWrite(const agreement::Plan& plan, agreement::CollectionIndex collection, const Write& write)
       : plan_(&plan), collection_(collection), write_(&write) {}
   /// Evaluates the precondition against the record that is held, and returns what the write makes of that record.
-  Result<vault::Record> changed(const std::optional<vault::StoredRecord>& held, const IsHidden& is_hidden) const;
+  Result<vault::Record> changed(const std::optional<vault::StoredRecord>& held, const Shown& shown) const;
   Result<Deposit> create_row(const vault::Vault& vault, vault::Draft& draft, vault::Record record) const;
-  Result<Deposit> apply_to_row(const vault::Vault& vault, vault::Draft& draft, const IsHidden& is_hidden) const;
+  Result<Deposit> apply_to_row(const vault::Vault& vault, vault::Draft& draft, const Shown& shown) const;
 
   const agreement::Plan* plan_;
   agreement::CollectionIndex collection_;

@@ -52,8 +52,8 @@ def test_a_read_by_id_discloses_an_id_that_has_a_category(base, agreement):
 
 
 def test_a_field_that_no_flow_gives_is_still_known_to_the_trustee(base, agreement):
-    assert agreement(base.replace(", served-by: [app-us, oracle]", ""), "ask", "who can learn user.government_id").startswith(
-        "One party can learn user.government_id: 'oracle'")
+    text = base.replace(", served-by: [app-us, oracle]", "").replace("from: [app-us, oracle]", "from: [app-us]")
+    assert agreement(text, "ask", "who can learn user.government_id").startswith("One party can learn user.government_id: 'oracle'")
 
 
 def test_an_ended_agreement_does_not_claim_that_nothing_leaves(base, agreement):

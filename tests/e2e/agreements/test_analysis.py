@@ -235,7 +235,7 @@ def test_an_adopted_agreement_that_a_corrected_check_refuses_can_still_be_read(d
     old.write_text(old.read_text().replace("prohibitions:\n", "prohibitions:\n  - {never: user.job_title, to: {party: vault}}\n")
                    .replace("role: trustee,", "role: trustee, shares-with: vault,")
                    .replace("parties:\n", "parties:\n  vault: {role: recipient, country: US}\n")
-                   .replace("served-by: [app-us, oracle]", "served-by: [treasury]"))
+                   .replace("served-by: [app-us, oracle]", "served-by: [treasury]").replace("from: [app-us, oracle]", "from: [app-us]"))
     refused = run("agreement", "check", old, check=False)
     assert refused.returncode == 1 and "holds the vault and its keys" in refused.stdout
     assert "a corrected check" in run("agreement", "show", old).stderr

@@ -37,6 +37,8 @@ def unstarted(tmp_path):
 
 def test_a_decline_survives_a_kill_and_only_its_party_withdraws_it(holdfast):
     path = propose(holdfast, holdfast.agreement(2))
+    for party in ("oracle", "treasury"):  # A party's first request logs its certificate.
+        assert holdfast.client(party).call("GET", path).status == 200
     size = holdfast.client("oracle").call("GET", "/log/checkpoint").body
     told = decline(holdfast, "treasury", path).json()
     assert (reasons(told), told["blocked"], told["complete"]) == ({"treasury": "The limit is too high"}, True, False)

@@ -299,6 +299,8 @@ def test_a_bulk_threshold_counts_categorised_subject_ids_and_refuses_keys_that_i
         collection = "  players: {from: [bytedance], keep: 1y, fields: {nick: {type: text, category: user.content}}, find-by: {nick: exact}}\n"
         flow = "  lobby: {to: bytedance, use: essential.service, gives: {players: {nick: clear}}, finds: players.nick}\n"
         text = text.replace("collections:\n", "collections:\n" + collection, 1).replace("flows:\n", "flows:\n" + flow, 1)
+        # Its writes would confirm the ids that another party supplied, which no limit can count.
+        text = re.sub(r"from: \[app-us.*\]", "from: [bytedance]", text).replace(", served-by: [app-us, oracle]", "")
         return BULK[bulk](text.replace("subjects: {country: US,", "subjects: {country: US, id-category: user.contact.phone_number,"))
 
     def with_shared_keys(text):

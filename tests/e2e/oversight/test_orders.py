@@ -135,7 +135,7 @@ def test_a_stolen_certificate_gets_in_no_more(one):
 def test_the_log_has_each_certificate_of_a_party_once_and_none_of_a_subject(one):
     def logged():
         changes = json.loads(one.report("--json"))["changes"]
-        return [each["by"] for each in changes if each["kind"] == "certificate.used"]
+        return [each["what"].split()[1].rstrip(",") for each in changes if each["kind"] == "certificate.used"]
 
     assert one.subject_client("ana").call("GET", "/v1/subjects/ana/export").status == 200
     one.stop()

@@ -177,6 +177,7 @@ def test_an_auditors_tail_fetches_each_bundle_once(one):
         lines = one.client().call("GET", "/metrics").body.decode().splitlines()
         return sum(float(line.split()[-1]) for line in lines if line.startswith("holdfast_requests_total") and "/log/private/" in line)
 
+    assert one.client("treasury").call("GET", "/v1/status").status == 200  # Its first request logs its certificate.
     assert one.app.call("POST", "/v1/flows/account/batch", '"ida"\n' * 300, {"Content-Type": "application/x-ndjson"}).status == 200
     entries = leaves(one, "--as", "treasury")
     assert sum(entry["kind"] == "released" and "subject" in entry for entry in entries) == 300

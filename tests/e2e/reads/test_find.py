@@ -263,7 +263,7 @@ def test_who_was_there_before_is_found_and_misses_run_out(holdfast):
     changes = run("agreement", "diff", holdfast.folder / "agreement-1.yaml", holdfast.folder / "agreement-3.yaml", check=False)
     assert "people are found by profile.email as email; before: not at all" in " ".join(changes.stdout.split())
     asked = run("agreement", "ask", "can treasury learn user.contact.email?", holdfast.folder / "agreement-3.yaml").stdout
-    assert asked.startswith("Yes") and "finds people by profile.email" in " ".join(asked.split())
+    assert asked.startswith("Yes") and "profile.email by lookup" in asked
 
 
 def test_a_row_by_whose_value_nobody_could_be_found_is_told(found):

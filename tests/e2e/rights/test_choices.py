@@ -159,7 +159,7 @@ def test_the_agreement_tells_who_must_consent(one, tmp_path):
     other.write_text(text.replace("basis: consent", "basis: contract"))
     assert "covers only people who consented (basis 'consent')" in run("agreement", "show", draft).stdout
     asked = run("agreement", "ask", "can app-us learn user.contact.email by letters?", draft)
-    assert "with their consent" in asked.stdout
+    assert "with the person's consent" in asked.stdout
     changes = run("agreement", "diff", draft, other, check=False)
     assert changes.returncode == 1 and "flow 'letters' covers everyone except people who objected" in changes.stdout
 

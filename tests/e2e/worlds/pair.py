@@ -100,8 +100,8 @@ class Pair:
         # The frozen clock is ahead of the real one, because a timed wait for a moment in the past would spin.
         self.start_ms = (int(time.time()) // 86_400 + 2) * 86_400 * SECOND_MS
         self.secrets, self.signed, self.requests = None, [], 0
-        #: The operations that were called, and those that succeeded.
-        self.called, self.succeeded = set(), set()
+        #: The operations that had a successful response.
+        self.succeeded = set()
 
     def find_leak(self):
         """Describes the first difference that the party observes; None if there is none."""
@@ -183,7 +183,6 @@ class Pair:
             path += f"?{urllib.parse.urlencode(query)}" if query else ""
             world.tick()
             answer = world.clients[PARTY].call(method, path, body, {**(headers or {}), **ticket})
-            self.called.add(operation)
             self.succeeded |= {operation} if answer.status < 300 else set()
             seen.append((f"{method} {path} {str(body or '')[:300]} {headers or ''}", describe(answer)))
             return answer

@@ -19,6 +19,18 @@ def test_if_match_takes_a_list(scenario):
     assert scenario.read("ana").json() == {"profile": {"zip": "10001", "language": "fr"}}
 
 
+def test_a_recipient_s_tag_follows_only_what_it_receives(scenario):
+    def tag():
+        return scenario.operator.call("GET", "/v1/flows/parcels/subjects/ana").headers["ETag"]
+
+    scenario.put("ana", language="en")
+    seen = tag()
+    assert scenario.put("ana", {"If-Match": seen}, "PATCH", zip="10001").status == 200
+    assert tag() == seen
+    assert scenario.put("ana", {"If-Match": seen}, "PATCH", language="fr").status == 200
+    assert scenario.put("ana", {"If-Match": seen}, "PATCH", language="de").status == 412
+
+
 def test_an_erasure_with_a_condition_that_cannot_hold_erases_nobody(scenario):
     scenario.put("ana", language="en")
     assert scenario.erase("ana", {"If-Match": '"999"'}).code == "request.precondition"

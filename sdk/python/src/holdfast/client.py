@@ -21,7 +21,7 @@ from .lines import row_of
 from .proxy import Default, Route
 from .queries import QueryPage, QueryResult, query_page_of
 from .receipts import Notice, Receipt, with_private
-from .release import Release, Version, data_in, referenced_in, version_in, with_referenced
+from .release import Release, Version, data_in, referenced_in, version_in
 from .replay import Replay
 from .tickets import Ticket, never_opens, require_ticket
 from .transport import Answer, Call, Transport
@@ -271,9 +271,8 @@ def _release(answer: Answer) -> Release:
     data = answer.said()
     if "Holdfast-Receipt" not in answer.headers:
         raise no_answer(answer.status)
-    release = Release(data, int(answer.headers["Holdfast-Receipt"]), answer.headers["Holdfast-Salt"], body,
-                      version_in(answer.headers.get("ETag")), answer.headers.get("Holdfast-Pseudonym"))
-    return with_referenced(release, referenced_in(answer))
+    return Release(data, int(answer.headers["Holdfast-Receipt"]), answer.headers["Holdfast-Salt"], body,
+                   version_in(answer.headers.get("ETag")), answer.headers.get("Holdfast-Pseudonym"), referenced=referenced_in(answer))
 
 
 def _record_path(collection: str, subject: str, key: str) -> str:
@@ -448,8 +447,8 @@ class Holdfast:
         answer = self._send(Call("POST", f"/v1/flows/{_segment('flow', flow)}/find", dict(JSON_TYPE), _record_json(values)))
         text = answer.body.decode()
         said = answer.said()
-        found = Found(said["data"], said["receipt"], said["salt"], data_in(text), pseudonym=said.get("pseudonym"), subject=said.get("subject"))
-        return with_referenced(found, said.get("referenced", []))
+        return Found(said["data"], said["receipt"], said["salt"], data_in(text), pseudonym=said.get("pseudonym"), subject=said.get("subject"),
+                     referenced=said.get("referenced", []))
 
     def records(self, flow: str, subject: str, collection: str, *, newest: Optional[int] = None, after: Optional[str] = None,
                 before: Optional[str] = None, since: Union[datetime.datetime, str, None] = None,

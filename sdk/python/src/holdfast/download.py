@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from typing import Dict, Iterator, List, Optional, Tuple, TypeVar, Union
 
 from .errors import Failed, Invalid, Unavailable, no_answer
-from .release import referenced_in
+from .release import nobody, referenced_in
 from .transport import Answer, OpenBody
 
 #: The first and the last byte, both included as in HTTP. None stands for the file's last byte. A text is the value of a Range header.
@@ -119,7 +119,7 @@ class Download(_Streamed):
     sha256: str
     body: str
     pseudonym: Optional[str] = None
-    referenced: Optional[List[str]] = field(default_factory=list, hash=False)
+    referenced: Optional[List[str]] = field(default_factory=nobody, hash=False)
 
 
 @dataclass(frozen=True)

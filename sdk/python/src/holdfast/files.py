@@ -4,6 +4,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import List, Optional
 
+from .release import nobody
+
 
 @dataclass(frozen=True)
 class FileDescription:
@@ -51,4 +53,4 @@ class FileLink:
     salt: str
     body: str
     pseudonym: Optional[str] = None
-    referenced: Optional[List[str]] = field(default_factory=list, hash=False)
+    referenced: Optional[List[str]] = field(default_factory=nobody, hash=False)

@@ -5,7 +5,7 @@ import json
 from dataclasses import dataclass
 from typing import Any, List, Mapping, Optional
 
-from .release import Release, data_in, version_in, with_referenced
+from .release import Release, data_in, version_in
 
 
 @dataclass(frozen=True)
@@ -37,6 +37,6 @@ def query_page_of(page: Mapping[str, Any], text: str) -> QueryPage:
         start = text.index("{", end)
         end = decoder.raw_decode(text, start)[1]
         optional = {name: record.get(name) for name in ("pseudonym", "subject", "key", "deposited", "erased_subject", "held_until")}
-        result = QueryResult(record["data"], record["receipt"], record["salt"], data_in(text[start:end]), version_in(record.get("etag")), **optional)
-        results.append(with_referenced(result, record.get("referenced", [])))
+        results.append(QueryResult(record["data"], record["receipt"], record["salt"], data_in(text[start:end]), version_in(record.get("etag")),
+                                   referenced=record.get("referenced", []), **optional))
     return QueryPage(results, page.get("next"))

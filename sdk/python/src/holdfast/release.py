@@ -1,14 +1,20 @@
 """Releases, and the parts of a response that they are made of."""
 from __future__ import annotations
 
+import dataclasses
 import re
+import sys
 from dataclasses import dataclass, field
-from typing import Any, List, Optional, TypeVar, Union
+from typing import Any, List, Optional, Union
 
 from .transport import Answer
 
 #: Of a record, as it was answered: for `if_version`, and nothing to count with.
 Version = Union[int, str]
+
+
+def nobody() -> Optional[List[str]]:
+    return []
 
 
 @dataclass(frozen=True)
@@ -30,16 +36,9 @@ class Release:
     body: str
     version: Optional[Version] = None
     pseudonym: Optional[str] = None
-    # It is no argument, because the positional arguments of the subclasses must keep their places.
-    referenced: Optional[List[str]] = field(default_factory=list, init=False, hash=False)
-
-
-Kind = TypeVar("Kind", bound=Release)
-
-
-def with_referenced(release: Kind, referenced: Optional[List[str]]) -> Kind:
-    object.__setattr__(release, "referenced", referenced)
-    return release
+    if sys.version_info >= (3, 10):
+        _: dataclasses.KW_ONLY  # The positional arguments of the subclasses keep their places.
+    referenced: Optional[List[str]] = field(default_factory=nobody, hash=False)
 
 
 def referenced_in(answer: Answer) -> Optional[List[str]]:

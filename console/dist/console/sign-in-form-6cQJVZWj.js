@@ -1,1 +1,0 @@
-import{u as t,a}from"./main-C6mcKoQA.js";import{a as n,K as r}from"./key-form-UJQ_Qh8s.js";function m({only:o}){const s=t().t.signIn;return a(r,{label:s.party.go,act:n,instead:"holdfast console",...o&&{only:o}})}export{m as S};
