@@ -295,12 +295,10 @@ BULK = {
 @pytest.mark.parametrize("bulk", BULK)
 def test_a_bulk_threshold_counts_categorised_subject_ids_and_refuses_keys_that_it_cannot_count(tmp_path, bulk):
     def with_players(text):
-        # No field of this flow is contact data, so only the id that a lookup returns can count.
-        collection = "  players: {from: [bytedance], keep: 1y, fields: {nick: {type: text, category: user.content}}, find-by: {nick: exact}}\n"
-        flow = "  lobby: {to: bytedance, use: essential.service, gives: {players: {nick: clear}}, finds: players.nick}\n"
+        # No field of this flow is contact data, so only the id that a read confirms can count.
+        collection = "  players: {from: [app-us], keep: 1y, fields: {nick: {type: text, category: user.content}}}\n"
+        flow = "  lobby: {to: bytedance, use: essential.service, gives: {players: {nick: clear}}}\n"
         text = text.replace("collections:\n", "collections:\n" + collection, 1).replace("flows:\n", "flows:\n" + flow, 1)
-        # Its writes would confirm the ids that another party supplied, which no limit can count.
-        text = re.sub(r"from: \[app-us.*\]", "from: [bytedance]", text).replace(", served-by: [app-us, oracle]", "")
         return BULK[bulk](text.replace("subjects: {country: US,", "subjects: {country: US, id-category: user.contact.phone_number,"))
 
     def with_shared_keys(text):
@@ -317,10 +315,8 @@ def test_a_bulk_threshold_counts_categorised_subject_ids_and_refuses_keys_that_i
     try:
         one.adopt(edit=with_players)
         operator = one.client("bytedance")
-        bring_in(operator, "players", [{"subject": f"id-{nick}", "nick": nick} for nick in "abcd"])
-        found = [operator.call("POST", "/v1/flows/lobby/find", json.dumps({"players.nick": nick}), {"Content-Type": "application/json"})
-                 for nick in "abcad"]
-        assert [each.status for each in found] == [200, 200, 200, 200, 429] and found[0].json()["subject"] == "id-a"
+        bring_in(one.client("app-us"), "players", [{"subject": f"id-{nick}", "nick": nick} for nick in "abcd"])
+        assert [disclose(operator, "lobby", f"id-{nick}").status for nick in "abcad"] == [200, 200, 200, 200, 429]
         assert one.verify().returncode == 0
     finally:
         one.stop()
