@@ -90,18 +90,18 @@ deps-bench: deps
 FIRST = @[[ -e build/$(1)/build.ninja ]] || echo 'Compiling takes some $(2) minutes the first time, with 2 cores; [done/all] shows how far it is.'
 
 build: deps
-	$(call FIRST,release,5)
+	$(call FIRST,release,13)
 	cmake --preset release
 	cmake --build --preset release --target holdfast holdfast-sealed-worker
 
 # With what tests, benchmarks and the example run.
 everything: deps
-	$(call FIRST,release,8)
+	$(call FIRST,release,15)
 	cmake --preset release
 	cmake --build --preset release
 
 check: deps
-	$(call FIRST,release,20)
+	$(call FIRST,release,25)
 	cmake --preset release
 	cmake --build --preset release --target holdfast holdfast-sealed-worker unit_tests
 	ctest --preset release -L 'unit|plain|smoke' -E '^storage_rados$$' -j $$(( 2 * $(JOBS) ))
@@ -136,7 +136,7 @@ test-release: deps-test everything $(SLOW_SYNC)
 	MAKEFLAGS= $(SLOWLY) ctest --preset release -LE unit -j $(JOBS)
 
 test-sanitized: deps-test $(SLOW_SYNC)
-	$(call FIRST,fuzz,10)
+	$(call FIRST,fuzz,25)
 	$(BUILD_SANITIZED)
 	$(SLOWLY) HOLDFAST_FUZZ_SECONDS=$(FUZZ_SECONDS) ctest --test-dir build/fuzz --output-on-failure -j $$(( 2 * $(JOBS) ))
 

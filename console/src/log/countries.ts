@@ -48,7 +48,8 @@ export function sumByCountry(shares: Share[], home: string[], also: string[] = [
   const codes = [...new Set([...shares.flatMap(({ countries }) => countries), ...also])].sort();
   const totals = codes.map((country): CountryTotal => {
     const own = shares.filter(({ countries }) => countries.includes(country));
-    const sum = (member: "releases" | "handovers" | "counts" | "records" | "bytes"): number => own.reduce((all, share) => all + (share[member] ?? 0), 0);
+    const sum = (member: "releases" | "handovers" | "counts" | "records" | "bytes"): number =>
+      own.reduce((all, share) => all + (share[member] ?? 0), 0);
     const isPartial = own.some((share) => share.isPartial);
     return {
       country,

@@ -6,7 +6,8 @@ export const notChecked = {
   gaps: {
     limits: "that releases stay within the limits and legal thresholds on people, devices, records, lookups and counts",
     budgets: "that aggregates stay within their privacy budgets",
-    suspensions: "that a suspended party, flow or module is not used, also by a workload, and that a party whose certificates are revoked gets no data",
+    suspensions:
+      "that a suspended party, flow or module is not used, also by a workload, and that a party whose certificates are revoked gets no data",
     orders: "that each order is authentic, valid and signed by the required parties",
     emergencies: "that an emergency flow is used only in an emergency that was properly declared and reviewed",
     tickets: "that tickets are properly requested and approved, and that each release by request has one",

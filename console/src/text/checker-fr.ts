@@ -5,7 +5,8 @@ export const notChecked: typeof english.notChecked = {
   gaps: {
     limits: "que les envois respectent les limites et les seuils légaux de personnes, d’appareils, d’enregistrements, de recherches et de comptages",
     budgets: "que les agrégats respectent leur budget de confidentialité",
-    suspensions: "qu’aucune partie, aucun flux et aucun module suspendu n’est utilisé, y compris par un service confiné, et qu’une partie dont tous les certificats sont révoqués ne reçoit rien",
+    suspensions:
+      "qu’aucune partie, aucun flux et aucun module suspendu n’est utilisé, y compris par un service confiné, et qu’une partie dont tous les certificats sont révoqués ne reçoit rien",
     orders: "que chaque ordre est authentique, valide et signé par les parties requises",
     emergencies: "qu’un flux d’urgence ne sert que pendant une urgence dûment déclarée et examinée",
     tickets: "que les tickets sont dûment demandés et approuvés, et que chaque envoi sur demande en a un",

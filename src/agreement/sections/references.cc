@@ -63,10 +63,10 @@ std::vector<FieldIndex> hidden_references(const Plan& plan, const Flow& flow, Co
     return out;
   }
   const std::vector<Field>& fields = plan.collections[collection].fields;
-  for (FieldIndex field = 0; field < fields.size(); ++field) {
+  for (std::size_t field = 0; field < fields.size(); ++field) {
     if (fields[field].is_reference() && fields[field].on_erasure != OnErasure::blank &&
         given_form(plan, flow, fields[field]).kind == Form::Kind::redacted) {
-      out.push_back(field);
+      out.push_back(static_cast<FieldIndex>(field));
     }
   }
   return out;
