@@ -5,8 +5,11 @@ import ssl
 
 import pytest
 
-from holdfast import disclose, run
+from holdfast import BINARY, disclose, run
 from raw import Wire
+
+#: The sanitized build has no worker for sealed modules.
+HAS_WORKER = BINARY.with_name("holdfast-sealed-worker").exists()
 
 
 def test_each_party_gets_its_own_form(shared):
@@ -44,7 +47,7 @@ def test_a_release_is_proved_by_its_receipt(shared):
         ("bytedance", "marketing", 403, "flow.unknown"),
         ("bytedance", "account", 403, "flow.party"),
         ("treasury", "account", 403, "flow.party"),
-        ("app-us", "feed", 403, "module.none"),
+        ("app-us", "feed", *((403, "module.none") if HAS_WORKER else (501, "flow.kind.unavailable"))),
     ],
 )
 def test_what_is_not_agreed_is_refused(shared, profile, flow, status, code):
