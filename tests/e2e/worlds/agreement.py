@@ -109,6 +109,7 @@ def amend(chance, first):
         messages["indexes"] = {name: index for name, index in messages["indexes"].items() if "peer" not in index.get("by", ())}
     if change == "policy":
         messages["fields"]["cc"]["on-erasure"] = "remove"
+        messages["indexes"]["oldest"] = {"order": "oldest"}  # The status shows this build, whose pass also rewrites the records.
     grant_access(chance, document, AMENDED)
     return document
 

@@ -155,6 +155,7 @@ class Pair:
             wanted = {"flow": TICKET_FLOW, "purpose": "a lost login", "subjects": 1 if self.state == SPENT else 20}
             headers["Holdfast-Ticket"] = str(world.must(PARTY, "POST", "/v1/tickets", json.dumps(wanted), JSON).json()["ticket"])
             world.order("ticket", "approve", headers["Holdfast-Ticket"])
+        if self.state == SPENT:
             world.must(PARTY, "GET", f"/v1/flows/{TICKET_FLOW}/subjects/counted", None, headers)
         if self.state == SUSPENDED:
             world.order("suspend", PARTY)
