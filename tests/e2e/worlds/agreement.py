@@ -79,7 +79,7 @@ def make_flow(chance, collections, name):
     if flow.keys() & {"finds", "queries", "counts"}:
         limits.append(f"{chance.choice((8, 1000, 1000))} misses per hour")
     has_files = any(FIELDS[each].get(field) == "file" and form == "clear" for each in names for field, form in flow["gives"][each].items())
-    if has_files and name == "copies":
+    if has_files and name in ("copies", "account"):
         flow["links"] = "1h"
     return {**flow, **({"limit": limits} if limits else {})}
 
@@ -107,10 +107,11 @@ def amend(chance, first):
     if change == "reference":
         messages["fields"]["sender"] = messages["fields"].pop("peer")
         messages["indexes"] = {name: index for name, index in messages["indexes"].items() if "peer" not in index.get("by", ())}
-    if change == "policy":
-        messages["fields"]["cc"]["on-erasure"] = "remove"
-        messages["indexes"]["oldest"] = {"order": "oldest"}  # The status shows this build, whose pass also rewrites the records.
     grant_access(chance, document, AMENDED)
+    # Records get a new `on-erasure` in the background at no fixed time, and the version of a record without a key counts that write.
+    sees_versions = any(PARTY in terms["from"] and "key" not in terms for terms in document["collections"].values())
+    if change == "policy" and not sees_versions:
+        messages["fields"]["cc"]["on-erasure"] = "remove"
     return document
 
 

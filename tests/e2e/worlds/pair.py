@@ -67,10 +67,13 @@ class World(campaign.Server):
         for field, text in files.items():
             self.must(DEPOSITOR, "PUT", f"{path}/files/{field}?name={urllib.parse.quote(text)}", text.encode(), {"Content-Type": "text/plain"})
 
-    def wait_for_indexes(self):
+    def wait_for_indexes(self, document):
+        """The status can still list the earlier version's indexes just after an adoption."""
+        names = [f'"{collection}.{index}"' for collection, terms in document["collections"].items() for index in terms.get("indexes", ())]
+
         def are_complete():
             status = self.must(TRUSTEE, "GET", "/v1/status").body.decode()
-            return "building" not in status and "migrating" not in status
+            return all(name in status for name in names) and "building" not in status and "migrating" not in status
 
         self.wait_for(are_complete)
 
@@ -129,7 +132,7 @@ class Pair:
             question = {"question": f"what can {PARTY} learn", "draft": text_of(self.versions[-1])}
             answer = base.must(OVERSEER, "POST", "/v1/drafts/ask", json.dumps(question), JSON).json()
             self.secrets = Secrets(self.chance, self.versions, answer, self.state)
-            base.wait_for_indexes()
+            base.wait_for_indexes(self.versions[0])
             # An export lists indices, so its size would depend on the earlier entries unless all indices have four digits.
             padding = {"op": "increment", "collection": "wallets", "key": f"{WAVERER}-1", "fields": {"balance": 1}}
             for _ in range(10):
@@ -145,7 +148,7 @@ class Pair:
         flows = self.versions[-1]["flows"]
         if len(self.versions) > 1:
             world.must(TRUSTEE, "POST", "/v1/agreement", self.signed[1], {"Content-Type": "text/plain"})
-        world.wait_for_indexes()
+        world.wait_for_indexes(self.versions[-1])
         for person in [WAVERER] * (self.secrets.has_waverer and side == 0) + [RESTRICTED] + ["ben"] * self.is_ben_restricted:
             world.must(TRUSTEE, "PUT", f"/v1/subjects/{person}/restriction")
         world.must(TRUSTEE, "PUT", f"/v1/subjects/ben/choices/{USE}", '{"choice": "objected"}', JSON)

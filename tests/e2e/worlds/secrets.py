@@ -1,7 +1,7 @@
 """The records of both worlds. Every difference between them is derived from the answer of `ask`."""
 from typing import NamedTuple
 
-from .agreement import FIELDS, HELD, KEY, KEYED, REFERENCES, SPENT, SUSPENDED, kind_of
+from .agreement import FIELDS, HELD, KEY, KEYED, REFERENCES, SPENT, SUSPENDED
 
 #: They are the same in both worlds. Tickets are spent on `counted`, `ben` is restricted or has objected, and the party may erase `leaver`.
 BYSTANDERS = ("ana", "ben", "counted", "leaver")
@@ -84,8 +84,7 @@ class Secrets:
         kind, now = FIELDS[collection][field], self.last["collections"][collection]["fields"].get(field)
         if now is None:
             return kind not in REFERENCES or not any("declared a reference that this one does not" in note for note in self.notes)
-        # An upload is a write of its own, and so is the rewrite of a record for a new `on-erasure`.
-        return not ((kind == "file" or kind_of(now) != kind) and known.has(ACTIVITY))
+        return not (kind == "file" and known.has(ACTIVITY))  # An upload is a write of its own.
 
     def other_value(self, kind, value, forms, choices):
         """A value that has the same generalised forms as `value`; `value` itself if there is none."""
