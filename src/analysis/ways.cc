@@ -89,7 +89,7 @@ class WayLister {
       ways_.push_back({to, flow ? flow->name : "", flow && flow->request, channel.line, {}, {}});
       first_channels_.push_back(&channel);
     }
-    item.channel = to_string(channel.kind);
+    item.channel = channel.kind;
     item.while_suspended = !closes_on_suspension(channel.kind);
     item.while_restricted = !closes_on_restriction(plan_, channel);
     ways_[place->second].items.push_back(std::move(item));
@@ -102,8 +102,9 @@ class WayLister {
       for (const Way::Item& item : way.items) {
         std::string text = item.form == "clear" ? item.name : fmt::format("{} as {}", item.name, item.form);
         if (known.contains(text)) continue;
-        if (item.channel == "lookup" || item.channel == "query" || item.channel == "count")
-          text += fmt::format(" by {}", item.channel);
+        using enum Channel::Kind;
+        if (item.channel == lookup || item.channel == query || item.channel == count)
+          text += fmt::format(" by {}", to_string(item.channel));
         const bool is_other = item.category.empty() && !asked_.question->category.empty();
         if (item.is_own == is_own && known.insert(text).second)
           shown.push_back(text + (is_own ? " (its own)" : is_other ? " (uncategorised)" : ""));
@@ -163,7 +164,7 @@ boost::json::array ways_json(const std::vector<Way>& ways) {
       carries.push_back(boost::json::object{{"name", item.name},
                                             {"category", item.category},
                                             {"form", item.form},
-                                            {"channel", item.channel},
+                                            {"channel", to_string(item.channel)},
                                             {"own", item.is_own},
                                             {"while_suspended", item.while_suspended},
                                             {"while_restricted", item.while_restricted}});

@@ -18,7 +18,7 @@ struct Way {
     std::string name;      ///< "profile.email", "subject ids"
     std::string category;  ///< empty if it is uncategorised
     std::string form;      ///< "clear", "token", "first 3", "aggregate"
-    std::string_view channel;
+    agreement::Channel::Kind channel{};
     bool is_own = false;  ///< the recipient is the collection's only depositor
     bool while_suspended = false, while_restricted = false;
   };

@@ -205,6 +205,15 @@ std::vector<Datum> logged_data(const Plan& plan, const Channel& channel) {
   return out;
 }
 
+/// A request by id confirms an id that the recipient has guessed. That matters if ids have a category, unless the
+/// recipient supplied every id itself.
+std::vector<Datum> with_confirmed_id(const Plan& plan, const Channel& channel, std::vector<Datum> out,
+                                     std::uint32_t revision = 3) {
+  if (!plan.id_category.empty() && has_other_source(plan, *channel.to))
+    out.push_back(added_in(revision, about_person(Datum::Kind::subject_id, channel)));
+  return out;
+}
+
 /// The result of a write confirms a guess: `unchanged`, a conflict, an ETag or an overflow. A depositor can repeat
 /// that for every field, so it learns the whole collection.
 std::vector<Datum> confirmed_by_deposits(const Plan& plan, const Channel& channel) {
@@ -227,30 +236,17 @@ std::vector<Datum> confirmed_by_deposits(const Plan& plan, const Channel& channe
     if (std::ranges::none_of(out, is_same))
       out.push_back(added_in(3, field_datum(*channel.collection, field, collection.fields[field].line)));
   }
-  if (!plan.id_category.empty() && has_other_source(plan, *channel.to))
-    out.push_back(added_in(3, about_person(Datum::Kind::subject_id, channel)));
+  out = with_confirmed_id(plan, channel, std::move(out));
   // The version of a record without a key counts the writes to all of the person's collections.
   if (!collection.append_only() && has_other_depositor(plan, *channel.to))
     out.push_back(added_in(3, about_person(Datum::Kind::activity, channel)));
   return out;
 }
 
-/// A read by id confirms an id that the recipient has guessed. That matters if ids have a category, unless the
-/// recipient supplied every id itself.
-std::vector<Datum> confirmed_by_reads(const Plan& plan, const Channel& channel) {
-  std::vector<Datum> out{about_person(Datum::Kind::status, channel)};
-  if (plan.id_category.empty() || !has_other_source(plan, *channel.to)) return out;
-  out.push_back(
-      added_in(has_other_depositor(plan, *channel.to) ? 1 : 3, about_person(Datum::Kind::subject_id, channel)));
-  return out;
-}
-
 /// Exports carry all of this too, but they close during a suspension. An erasure's response counts the person's records
 /// under each legal hold, and a count by person discloses every field (carried_by_count).
 std::vector<Datum> shown_by_requests(const Plan& plan, const Channel& channel) {
-  std::vector<Datum> out{about_person(Datum::Kind::status, channel)};
-  if (!plan.id_category.empty() && has_other_source(plan, *channel.to))
-    out.push_back(added_in(3, about_person(Datum::Kind::subject_id, channel)));
+  std::vector<Datum> out = with_confirmed_id(plan, channel, {about_person(Datum::Kind::status, channel)});
   for (CollectionIndex index = 0; index < plan.collections.size(); ++index) {
     if (!plan.collections[index].legal_hold) continue;
     for (FieldIndex field = 0; field < plan.collections[index].fields.size(); ++field)
@@ -333,7 +329,8 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
     case ChannelKind::deposit_results:
       return confirmed_by_deposits(plan, channel);
     case ChannelKind::flow_errors:
-      return confirmed_by_reads(plan, channel);
+      return with_confirmed_id(plan, channel, {datum(Datum::Kind::status)},
+                               has_other_depositor(plan, *channel.to) ? 1 : 3);
     case ChannelKind::request_results:
       return shown_by_requests(plan, channel);
     case ChannelKind::choices:

@@ -112,6 +112,7 @@ Judged judge(const Plan& plan, const Channel& channel, const Datum& datum) {
     case Channel::Kind::aggregate:
     case Channel::Kind::module_log:
     case Channel::Kind::link:  // The same party passes on exports.
+    case Channel::Kind::request_results:
     case Channel::Kind::shared_exports:
     case Channel::Kind::file_link:
       return Judged::elsewhere;
@@ -139,7 +140,6 @@ Judged judge(const Plan& plan, const Channel& channel, const Datum& datum) {
     case Channel::Kind::change_feed:
     case Channel::Kind::deposit_results:
     case Channel::Kind::choices:
-    case Channel::Kind::request_results:
     case Channel::Kind::notices:
     case Channel::Kind::receipts:
       break;
@@ -281,7 +281,6 @@ void check_channels(const Prohibition& prohibition, const Target& target, const 
   std::set<std::tuple<PartyIndex, std::string, std::uint32_t>> reported;
   for (const Channel& channel : plan.channels) {
     if (!channel.to || (channel.kind == Channel::Kind::exports && exports_reported)) continue;
-    if (channel.kind == Channel::Kind::request_results) continue;  // The party's exports carry more.
     if (is_bulk && is_counted(prohibition, plan, channel)) continue;
     const auto nearest = target.nearest(*channel.to, spread);
     if (!nearest) continue;

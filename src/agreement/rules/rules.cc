@@ -83,7 +83,6 @@ Treatment treatment_of(Channel::Kind kind) {
     case Kind::deposit_results:
     case Kind::exports:
     case Kind::choices:
-    case Kind::request_results:
     case Kind::notices:
     case Kind::custody:
     case Kind::receipts:
@@ -94,6 +93,7 @@ Treatment treatment_of(Channel::Kind kind) {
     case Kind::workload_audit:
       return Treatment::uncounted;
     case Kind::link:
+    case Kind::request_results:
     case Kind::shared_exports:
     case Kind::file_link:
     case Kind::log:
@@ -153,7 +153,6 @@ class Holder {
       if (!reached) continue;
       for (const Datum& datum : carried_by(plan_, channel)) {
         if (returns_own_data(plan_, channel, datum)) continue;
-        if (channel.kind == Channel::Kind::request_results && datum.revision > 1) continue;  // Exports carry it too.
         if (channel.kind == Channel::Kind::query && datum.kind == Datum::Kind::field) continue;  // It is an outlet.
         // A corrected check must not change the limits of an adopted agreement, so it adds no exit.
         const bool is_released =

@@ -54,6 +54,12 @@ std::uint64_t version_of(ByteView payload) {
   return (ByteReader(hash.view()).u64() >> 12) + 1;
 }
 
+void append_member_name(std::string& json, const agreement::Collection& collection) {
+  if (json.size() > 1) json.push_back(',');
+  append_json_string(json, collection.name);
+  json.push_back(':');
+}
+
 /// Step 4 to 6 for one collection: opens, decrypts, forms and inspects; appends `"name":…`. Answers the records given.
 Result<std::uint64_t> form_collection(const Trustee::Impl& self, const vault::Subject& subject,
                                       const agreement::Plan& plan, agreement::CollectionIndex index,
@@ -62,9 +68,7 @@ Result<std::uint64_t> form_collection(const Trustee::Impl& self, const vault::Su
   const agreement::Collection& collection = plan.collections[index];
   std::string& json = out.payload;
   const std::size_t start = json.size();
-  if (json.size() > 1) json.push_back(',');
-  append_json_string(json, collection.name);
-  json.push_back(':');
+  append_member_name(json, collection);
   if (collection.append_only()) json.push_back('[');
   std::uint64_t given = 0;
   Result<void> formed;
@@ -99,8 +103,7 @@ bool is_recipient_version(const Trustee::Impl& self, const Active& active, const
       continue;
     }
     std::string payload = "{";
-    append_json_string(payload, collection.name);
-    payload.push_back(':');
+    append_member_name(payload, collection);
     const auto formed =
         ReferencedPeople(self, flow)
             .form(payload, collection, active.formers[index].front(), {},
