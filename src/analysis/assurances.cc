@@ -55,7 +55,7 @@ void add_declared(const Plan& plan, const Workload& workload, std::vector<Assura
                             workload.name, workload.collects.empty() ? "" : "only ", collected_text(plan, workload))});
   }
   for (const Destination& each : workload.destinations) {
-    out.push_back({false, fmt::format("It rests on the parties' word that {} is behind {}, destination '{}' of "
+    out.push_back({false, fmt::format("It relies on the parties' statement that {} operates {}, destination '{}' of "
                                       "workload '{}', and uses the data only for {}. Holdfast cannot see who reads it "
                                       "there.",
                                       party_and_countries(plan, each.party), each.address(), each.name, workload.name,

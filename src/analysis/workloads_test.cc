@@ -123,7 +123,7 @@ TEST(Workloads, AssurancesSeparateEnforcementFromAPartysWord) {
                               HasSubstr("from 192.0.2.0/24"), Not(HasSubstr("word"))));
   EXPECT_THAT(declared,
               AllOf(HasSubstr("serves only subjects"), HasSubstr("collects only user.name"),
-                    HasSubstr("'mailer' (IE) is behind mail.example:587"), HasSubstr("only 'partner' (GB) connects"),
+                    HasSubstr("'mailer' (IE) operates mail.example:587"), HasSubstr("only 'partner' (GB) connects"),
                     HasSubstr("'desk' is operated by 'keeper'"), Not(HasSubstr("'backend' is operated by"))));
 }
 

@@ -68,7 +68,7 @@ void add_trustee(std::vector<MetricFamily>& out, trustee::Trustee& trustee) {
   out.push_back(single("holdfast_agreement_adopted", "1 when an agreement is in force.", MetricType::Gauge,
                        trustee.has_agreement() ? 1 : 0));
   MetricFamily amount = family("holdfast_limit_amount", "What a limit of the agreement allows.", MetricType::Gauge);
-  MetricFamily left = family("holdfast_limit_left", "What is left of a limit now.", MetricType::Gauge);
+  MetricFamily left = family("holdfast_limit_left", "Remaining amount of a limit.", MetricType::Gauge);
   for (const auto& budget : trustee.budgets()) {
     add(amount, static_cast<double>(budget.amount), {{"limit", budget.limit}});
     add(left, static_cast<double>(budget.amount - std::min(budget.spent, budget.amount)), {{"limit", budget.limit}});

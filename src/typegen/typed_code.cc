@@ -50,7 +50,7 @@ std::pair<TypeNames, Notes> released(FieldType type) {
       return {kString, {"a subject's id"}};
     case FieldType::file:
       return {{"{ id: string; name: string; type: string; size: number; sha256: string }", "dict[str, object]"},
-              {"describes a file, whose bytes are uploaded and downloaded apart from the record"}};
+              {"describes a file, whose content is uploaded and downloaded separately from the record"}};
     case FieldType::json:
       return {{"unknown", "object"}, {"any JSON value"}};
     case FieldType::float_:
@@ -59,7 +59,7 @@ std::pair<TypeNames, Notes> released(FieldType type) {
       // The compiler stops `value + 1`, which would put a 1 behind the digits of a text.
       return {
           {"number | string", "int"},
-          {"a text of its digits beyond Number.MAX_SAFE_INTEGER: take Number(it), or BigInt(it) for all digits", ""}};
+          {"a string of digits beyond Number.MAX_SAFE_INTEGER; convert with Number(), or BigInt() for all digits", ""}};
     case FieldType::decimal:
       return {kString, {"exact, as \"12.5\""}};
     case FieldType::boolean:
@@ -83,12 +83,12 @@ std::pair<TypeNames, Notes> deposited(FieldType type) {
   switch (type) {
     case FieldType::integer:
       return {{"number | bigint | string", "Union[int, str]"},
-              {"beyond Number.MAX_SAFE_INTEGER as a BigInt or a text of its digits", ""}};
+              {"beyond Number.MAX_SAFE_INTEGER, pass a BigInt or a string of digits", ""}};
     case FieldType::decimal:
       return {
           {"number | string", "Union[float, str, _Decimal]"},
-          {"as \"12.50\"; round what was computed, as with toFixed(2): 0.1 + 0.2 has 17 digits, and is refused",
-           "as \"12.50\"; round what was computed, as with round(price, 2): 0.1 + 0.2 has 17 digits, and is refused"}};
+          {"as \"12.50\"; round computed values, e.g. with toFixed(2): 0.1 + 0.2 has 17 digits and is rejected",
+           "as \"12.50\"; round computed values, e.g. with round(price, 2): 0.1 + 0.2 has 17 digits and is rejected"}};
     case FieldType::time:
       return {{"Date | string", "Union[str, _datetime]"},
               {"as \"2026-01-31T12:00:00Z\"", "with a time zone, or as \"2026-01-31T12:00:00Z\""}};

@@ -73,8 +73,7 @@ std::string how_to_pass_over(const agreement::Collection& collection, const std:
   for (const std::string& column : header) {
     if (!column.empty() && find_field(collection, column)) fitting.push_back(column);
   }
-  const std::string only =
-      fitting.empty() ? "" : fmt::format("--only {} skips the others; ", fmt::join(fitting, ","));
+  const std::string only = fitting.empty() ? "" : fmt::format("--only {} skips the others; ", fmt::join(fitting, ","));
   return "; " + only + "--map FIELD=COLUMN selects the columns to import";
 }
 
@@ -285,8 +284,8 @@ std::vector<Error> RowMapper::append(const TableRow& row, std::string& out) {
   const auto is_empty = [](const std::string& cell) { return cell.empty(); };
   if (cells.size() < width_ || !std::ranges::all_of(cells.subspan(width_), is_empty)) {
     return {{Code::invalid, "cli.import.width", "",
-             fmt::format("the row has {} cells, but the header has {}; check for a missing quote or separator", cells.size(),
-                         width_)}};
+             fmt::format("the row has {} cells, but the header has {}; check for a missing quote or separator",
+                         cells.size(), width_)}};
   }
   if (is_sum(row)) return {with_field(total(), "subject")};
   values_.resize(targets_.size());
@@ -355,8 +354,8 @@ Result<std::string> RowMapper::read_name(const Target& target, std::string_view 
   }
   if (!nothing && (is_nothing(shown) || is_mark(shown))) {
     return fail(Code::invalid, "cli.import.empty", "",
-                "the cell holds a placeholder for no value, but a value is required; if it is a real id or key, use "
-                "--null to list the words that do mean no value");
+                "a value is required, but the cell holds a null placeholder; if it is a real id or key, use "
+                "--null to list only the words that mean null");
   }
   if (is_spreadsheet_damage(shown)) {
     return fail(Code::invalid, "cli.import.rounded", "",

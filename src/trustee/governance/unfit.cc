@@ -111,7 +111,7 @@ Result<Prepared> list_unfit(Trustee::Impl& self, const Caller& caller, const Sub
   HF_TRY(const auto refused, self.store.get_blob(kRefusedBlob));
   const auto none = [] {
     return fail(Code::not_found, "agreement.unfit.none", "",
-                "there are no unfit values: none caused an adoption to be refused, and none violates this "
+                "no invalid values were found: none blocked an adoption, and none violates this "
                 "collection's 'find-by'");
   };
   agreement::PlanPtr next = active->plan;

@@ -29,7 +29,7 @@ Result<const agreement::Workload*> own_workload(const agreement::Plan& plan, con
   const agreement::Workload* workload = plan.find_workload(name);
   if (workload && caller.is_gateway && plan.parties[workload->party].name == caller.name) return workload;
   return fail(Code::refused, "caller.gateway", caller.name,
-              "only the gateway of a workload in the agreement in force can do this, for that workload");
+              "only this workload's gateway can make this request, and the workload must be in the agreement in force");
 }
 
 /// A restored log may lack the instance, or have given its index to another machine. The gateway then registers again,

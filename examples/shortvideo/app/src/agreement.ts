@@ -21,7 +21,7 @@ export interface Flows {
       /** as "1990-04-01" */
       joined?: string;
       role?: string;
-      /** describes a file, whose bytes are uploaded and downloaded apart from the record */
+      /** describes a file, whose content is uploaded and downloaded separately from the record */
       avatar?: { id: string; name: string; type: string; size: number; sha256: string };
     };
   };
@@ -44,7 +44,7 @@ export interface Flows {
     profile: {
       handle?: string;
       name?: string;
-      /** describes a file, whose bytes are uploaded and downloaded apart from the record */
+      /** describes a file, whose content is uploaded and downloaded separately from the record */
       avatar?: { id: string; name: string; type: string; size: number; sha256: string };
     };
   };
@@ -53,7 +53,7 @@ export interface Flows {
     posts: {
       id?: string;
       video?: string;
-      /** describes a file, whose bytes are uploaded and downloaded apart from the record */
+      /** describes a file, whose content is uploaded and downloaded separately from the record */
       upload?: { id: string; name: string; type: string; size: number; sha256: string };
       caption?: string;
       tags?: string[];
@@ -133,7 +133,7 @@ export interface Collections {
     joined?: string | null;
     password?: string | null;
     role?: string | null;
-    /** describes a file, whose bytes are uploaded and downloaded apart from the record */
+    /** describes a file, whose content is uploaded and downloaded separately from the record */
     avatar?: { id: string; name: string; type: string; size: number; sha256: string } | null;
   };
   views: {
@@ -149,7 +149,7 @@ export interface Collections {
   };
   posts: {
     video?: string | null;
-    /** describes a file, whose bytes are uploaded and downloaded apart from the record */
+    /** describes a file, whose content is uploaded and downloaded separately from the record */
     upload?: { id: string; name: string; type: string; size: number; sha256: string } | null;
     caption?: string | null;
     tags?: string[] | null;

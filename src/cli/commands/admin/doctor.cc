@@ -301,7 +301,8 @@ void Doctor::examine_certificate(const std::string& name, const std::string& pat
                fmt::format("if today is not {}, only correct the clock. Otherwise: {}", today, mend));
   }
   if (facts->not_before > SystemClock().now()) return bad(name, path + " is not valid yet", "correct the clock");
-  if (left < kExpiresSoonMs) return warn(name, fmt::format("{} expires on {}", path, day), renewal.empty() ? mend : renewal);
+  if (left < kExpiresSoonMs)
+    return warn(name, fmt::format("{} expires on {}", path, day), renewal.empty() ? mend : renewal);
   good(name,
        fmt::format("{}, until {}{}{}", path, day, facts->names.empty() ? "" : ": ", fmt::join(facts->names, ", ")));
 }
@@ -408,8 +409,8 @@ double statistic_in(const std::string& metrics, std::string_view name) {
 /// The running server's own report comes first, because its unit or container can forbid what this shell may do.
 void Doctor::examine_jail() {
   constexpr const char* kServiceMend =
-      "the start of the server's log names the cause (sealed.jail.weak, sealed.worker.…). Allow what is missing in its "
-      "unit or container, and restart it; see 'The sandbox' in sealed-modules.md";
+      "the start of the server's log names the cause (sealed.jail.weak, sealed.worker.…). Grant the missing "
+      "permission in its unit or container, and restart it; see 'The sandbox' in sealed-modules.md";
   if (statistic_in(server_metrics_, "sealed_unavailable") > 0) {
     return warn("sealed modules", "the running server cannot run them", kServiceMend);
   }
@@ -527,7 +528,7 @@ bool Doctor::examine_server() {
   http.ca_file =
       fs::exists(dir_.authority_certificate(), ignored) ? dir_.authority_certificate() : config_.tls.client_ca;
   if (const auto usable = fetch::require_authority(http.ca_file); !usable) {
-    bad("server", "not asked, because there is no certificate authority to verify it with: " + usable.error().text(),
+    bad("server", "not checked, because there is no certificate authority to verify it with: " + usable.error().text(),
         "restore that file");
     return false;
   }

@@ -246,7 +246,7 @@ void print_draft(const Drafted& drafted, const NewOptions& options) {
   for (const importer::draft::ProposedCollection& each : proposal.collections)
     print_line(to_plain(fmt::format("  {:{}}  {}", each.name, width, each.reason)));
   print_remarks(
-      "Unsure, so stored as 'user' and released by no flow. Edit the draft, or use --category "
+      "Category uncertain, so stored as 'user' and excluded from all flows. Edit the draft, or use --category "
       "TABLE.COLUMN=CATEGORY:",
       proposal.unsure);
   print_remarks("To check:", proposal.doubts);
@@ -314,7 +314,7 @@ void add_source_options(CLI::App& command, NewOptions& options) {
   add("--timezone", options.timezone, "Time zone of times that have none, such as Europe/Berlin (default: UTC)");
   add("--encoding", options.files.encoding, "Character encoding of the files that are not UTF-8, such as windows-1252");
   add("--separator", options.files.separator, "Column separator of the files (default: detected)");
-  command.add_flag("--no-sample", options.no_sample, "Go by names and declared types alone, and examine no values")
+  command.add_flag("--no-sample", options.no_sample, "Use only column names and declared types; do not examine values")
       ->group("Tables");
 }
 

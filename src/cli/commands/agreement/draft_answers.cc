@@ -60,7 +60,7 @@ class Interview {
     HF_TRY(out_.keep, answer({"--keep", "How long records are kept", flags_.keep, "5y", check_keep_answer}));
     if (asks_ && !defaults_.keyed_parties.empty())
       fmt::print(stderr, "Found the keys of {}.\n", to_plain(importer::list_names(defaults_.keyed_parties)));
-    HF_CHECK(add_signer(Role::operator_, flags_.operator_name, "company", "the company whose users these are"));
+    HF_CHECK(add_signer(Role::operator_, flags_.operator_name, "company", "the company that operates the service"));
     HF_CHECK(add_signer(Role::trustee, flags_.trustee, "custodian", "which runs Holdfast and holds the data"));
     HF_CHECK(add_signer(Role::overseer, flags_.overseer, "auditor", "which checks the log"));
     HF_CHECK(add_depositor());
@@ -183,7 +183,7 @@ void add_answer_options(CLI::App& command, AnswerFlags& flags) {
     command.add_option(name, value, what)->allow_extra_args(false)->group("Answers");
   };
   add("--country", flags.country, "Country in which the subjects live, such as DE");
-  add("--operator", flags.operator_name, "Short name of the company whose users these are (default: company)");
+  add("--operator", flags.operator_name, "Short name of the company that operates the service (default: company)");
   add("--trustee", flags.trustee, "Short name of the party that holds the data (default: custodian)");
   add("--overseer", flags.overseer, "Short name of the party that checks the log (default: auditor)");
   add("--app", flags.app,

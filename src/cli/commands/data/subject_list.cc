@@ -30,7 +30,8 @@ class ListSender {
 
   /// Sends the list as it is read.
   Result<SubjectAnswers> stream(const std::string& path) {
-    HF_CHECK(importer::read_id_list(path, call_.encoding, call_.ids_alone, [this](importer::IdLine line) { return add(line); }));
+    HF_CHECK(importer::read_id_list(path, call_.encoding, call_.ids_alone,
+                                    [this](importer::IdLine line) { return add(line); }));
     HF_CHECK(send());
     return answers_;
   }
@@ -41,11 +42,12 @@ class ListSender {
     std::signal(SIGPIPE, SIG_IGN);  // a reader who leaves must not stop the list
     notice_.emplace("nothing was " + call_.done);
     std::deque<importer::IdLine> lines;
-    auto sent = importer::read_id_list(path, call_.encoding, call_.ids_alone, [&](importer::IdLine line) -> Result<void> {
-      if (call_.check_line) HF_CHECK(call_.check_line(line));
-      lines.push_back(std::move(line));
-      return {};
-    });
+    auto sent =
+        importer::read_id_list(path, call_.encoding, call_.ids_alone, [&](importer::IdLine line) -> Result<void> {
+          if (call_.check_line) HF_CHECK(call_.check_line(line));
+          lines.push_back(std::move(line));
+          return {};
+        });
     if (!sent) return with_outcome(std::move(sent).error(), "nothing was " + call_.done);
     if (lines.size() > 1 && importer::is_column_name(lines.front().json)) {
       print_warning(fmt::format(R"(line {} was skipped as a header; if it is an id, write it as {{"subject": "ID"}})",
@@ -94,7 +96,8 @@ class ListSender {
            client_.stream("POST", call_.path, std::exchange(body_, {}), std::move(headers),
                           [this](ByteView piece) { return take(piece); }));
     answers_.workloads = response.header("holdfast-workloads");
-    if (!waiting_.empty()) return fail(Code::corrupt, "cli.answer", "", "the server did not answer every line");
+    if (!waiting_.empty())
+      return fail(Code::corrupt, "cli.answer", "", "the server's response does not have a result for every line");
     try {
       progress_.update(0, answers_.good + answers_.bad());
     } catch (const std::system_error&) {

@@ -43,14 +43,15 @@ Result<DevFolder> DevFolder::open(InitOptions wish) {
   std::error_code ignored;
   const bool there = std::filesystem::exists(dir.config(), ignored);
   if (there && !std::filesystem::exists(trial_mark(dir), ignored)) {
-    return fail(Code::conflict, "cli.dev.folder", dir.path(),
-                "this is a real working directory, which must not be used for testing; choose another folder with --keep");
+    return fail(
+        Code::conflict, "cli.dev.folder", dir.path(),
+        "this is a real working directory, which must not be used for testing; choose another folder with --keep");
   }
   if (!there) {
     HF_CHECK(make_workdir(wish));
     HF_CHECK(write_file(trial_mark(dir),
-                        "Made by 'holdfast dev': the keys of all parties lie here, on one machine.\n"
-                        "Nothing here proves anything. Never put real people's data in.\n"));
+                        "Created by 'holdfast dev'. All parties' keys are stored on this one machine.\n"
+                        "The audit log therefore proves nothing. Never store real personal data here.\n"));
   }
   HF_TRY(std::string log_key, read_file(dir.log_verifier_key(), 4096));
   while (log_key.ends_with('\n')) log_key.pop_back();
