@@ -408,19 +408,25 @@ TEST(Window, OfTheCalendar) {
   EXPECT_EQ(rolling_length(Limit::Window::month, 12), rolling_length(Limit::Window::year, 1));
 }
 
-TEST_F(LedgerTest, JudgesHundredsOfThousandsOfReleasesASecond) {
+// The bound is a ratio, because sanitizers and the machine change both times by more than a regression would.
+TEST_F(LedgerTest, JudgingAReleaseCostsLessThanEncodingIt) {
   ASSERT_EQ(put(adoption(text(1), 1)), "");
   const Entry entry = account(1);
-  constexpr int count = 500'000;
-  const std::clock_t start = std::clock();  // this process's own time, not that of others beside it
-  for (int i = 0; i < count; ++i) {
-    ASSERT_TRUE(ledger.admit(entry));
-    ledger.apply(index++, entry);
+  std::clock_t judging = 0, encoding = 0;  // this process's own time, not that of others beside it
+  for (int round = 0; round < 100; ++round) {
+    const std::clock_t start = std::clock();
+    for (int i = 0; i < 5000; ++i) {
+      ASSERT_TRUE(ledger.admit(entry));
+      ledger.apply(index++, entry);
+    }
+    const std::clock_t judged = std::clock();
+    for (int i = 0; i < 500; ++i) ASSERT_FALSE(entry.encode().empty());
+    judging += judged - start;
+    encoding += 10 * (std::clock() - judged);
   }
-  const double seconds = static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
-  RecordProperty("entries_per_second", static_cast<int>(count / seconds));
-  std::cout << static_cast<int>(count / seconds) << " entries/s\n";
-  EXPECT_LT(seconds, 5);
+  const double ratio = static_cast<double>(judging) / static_cast<double>(encoding);
+  std::cout << "judging takes " << ratio << " times as long as encoding\n";
+  EXPECT_LT(ratio, 1);
 }
 
 }  // namespace
