@@ -173,12 +173,13 @@ asan: deps
 	cmake --build --preset asan --target unit_tests
 	ctest --preset asan -L 'unit|plain' -E '^sealed$$' -j $(JOBS)
 
-# Not those that fork a process with threads: this sanitizer ends it.
+# This sanitizer ends a child that a process with threads has forked, so those tests are skipped. Most of the RocksDB engine's tests
+# fork, and the sanitizer cannot see Debian's RocksDB synchronise.
 tsan: export TSAN_OPTIONS := suppressions=$(CURDIR)/tests/fault/tsan.supp detect_deadlocks=0 exitcode=66
 tsan: deps-test
 	cmake --preset tsan
 	cmake --build --preset tsan --target unit_tests holdfast holdfast-sealed-worker
-	GTEST_FILTER='-Durability.*:*Kill9*' ctest --test-dir build/tsan -L unit --output-on-failure -j $(JOBS)
+	GTEST_FILTER='-*Kill9*' ctest --test-dir build/tsan -L unit -E '^storage_rocksdb' --output-on-failure -j $(JOBS)
 	HOLDFAST_BINARY=$(CURDIR)/build/tsan/bin/holdfast $(PYTHON) tests/fault/races.py 60
 
 fuzz: deps-test
