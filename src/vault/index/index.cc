@@ -288,15 +288,20 @@ Result<Found> Vault::Impl::find(const Lookups* now, std::span<const Wanted> want
   if (!fewest) return none();
   if (fewest->size() > kSameMax) return several();
   std::optional<Impl::Match> best;
+  std::optional<decltype(Impl::Match::closeness)> closest_excluded;
   bool tied = false;
   for (const LockerId& locker : *fewest) {
     HF_TRY(auto match, this->match(locker, plain));
     if (!match || (best && match->closeness < best->closeness)) continue;
-    if (includes && !includes(match->found.subject.pseudonym())) continue;
+    if (includes && !includes(match->found.subject.pseudonym())) {
+      closest_excluded = std::max(closest_excluded, std::optional(match->closeness));
+      continue;
+    }
     tied = best && match->closeness == best->closeness;
     best = std::move(match);
   }
-  if (!best) return none();
+  // An excluded person's own spelling must not find somebody else, because apps sign people in by lookups.
+  if (!best || closest_excluded > best->closeness) return none();
   if (tied) return several();
   return std::move(best->found);
 }

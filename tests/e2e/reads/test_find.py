@@ -100,6 +100,10 @@ def test_spellings_of_other_languages(found):
     for name in ("sıla", "sila"):  # different names under one index key
         assert found.deposit(app, name.replace("ı", "y"), occupation=name).status == 201
     assert [find(app, occupation=typed).json()["subject"] for typed in ("Sıla", "Sila")] == ["syla", "sila"]
+    assert find(app, occupation="SILA").json()["subject"] == "sila"
+    assert app.call("PUT", "/v1/subjects/sila/restriction").status in (200, 204)
+    assert find(app, occupation="SILA").code == "vault.find.none", "a restriction must not redirect a sign-in"
+    assert find(app, occupation="Sıla").json()["subject"] == "syla"
 
 
 def test_a_token_is_found_only_as_it_is(tmp_path):
