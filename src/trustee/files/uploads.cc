@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "trustee/files/links.h"
 #include "trustee/held.h"
+#include "trustee/read/release.h"
 #include "trustee/write/record_write.h"
 #include "trustee/write/rows.h"
 #include "vault/files/file_segments.h"
@@ -281,28 +282,32 @@ Result<vault::Subject> open_upload_owner(Trustee::Impl& self, const Caller& call
 }
 
 /// Nothing if there is no such record.
-Result<std::optional<std::uint64_t>> record_version(const Trustee::Impl& self, const vault::Subject& owner,
-                                                    const agreement::Collection& collection,
-                                                    const std::optional<std::string>& key) {
-  const auto record = key ? self.vault->records().read_row(owner, retention_of(collection), *key)
-                          : self.vault->records().read(owner, retention_of(collection));
+Result<std::optional<vault::StoredRecord>> stored_record(const Trustee::Impl& self, const vault::Subject& owner,
+                                                         const agreement::Collection& collection,
+                                                         const std::optional<std::string>& key) {
+  auto record = key ? self.vault->records().read_row(owner, retention_of(collection), *key)
+                    : self.vault->records().read(owner, retention_of(collection));
   if (!record && !vault::is_without_record(record.error())) return tl::unexpected<Error>(record.error());
-  return record ? std::optional(record->version) : std::nullopt;
+  return record ? std::optional(*std::move(record)) : std::nullopt;
 }
 
-bool is_satisfied(const Precondition& given, std::optional<std::uint64_t> version) {
+bool is_satisfied(const Trustee::Impl& self, const Active& active, const agreement::Collection& collection,
+                  const Precondition& given, const std::optional<vault::StoredRecord>& record) {
   switch (given.expect.kind) {
     case vault::Expect::Kind::anything:
       return true;
     case vault::Expect::Kind::absent:
-      return !version;
+      return !record;
     case vault::Expect::Kind::present:
-      return version.has_value();
+      return record.has_value();
     case vault::Expect::Kind::version:
       break;
   }
-  const auto matches = [&](const KnownVersion& each) { return each.version == version; };
-  return given.expect.version == version || std::ranges::any_of(given.alternatives, matches);
+  const auto matches = [&](const KnownVersion& tag) {
+    return tag.version == record->version ||
+           is_recipient_version(self, active, collection, *record, tag.version, tag.view);
+  };
+  return record && (matches({given.expect.version, given.seen}) || std::ranges::any_of(given.alternatives, matches));
 }
 
 /// It logs no refusal, because whoever has the link may be anybody.
@@ -335,17 +340,20 @@ Task<std::unique_ptr<Upload>> Uploads::begin(Caller caller, NewUpload wanted) {
     co_return fail(Code::invalid, "file.name", "", "a file name must be at most 1024 bytes of UTF-8");
   const auto create = [&]() -> Result<std::unique_ptr<Upload>> {
     HF_TRY(vault::Subject owner, open_upload_owner(*impl_, caller, wanted));
-    HF_TRY(const auto version, record_version(*impl_, owner, collection, wanted.place.key));
+    HF_TRY(const auto record, stored_record(*impl_, owner, collection, wanted.place.key));
     // A PUT is checked only at its end, where a retry gets the first response although the version has changed.
-    if (wanted.is_resumable && !is_satisfied(wanted.precondition, version)) return vault::wrong_version();
-    const bool needs_record = wanted.place.key && version;
+    if (wanted.is_resumable && !is_satisfied(*impl_, *active, collection, wanted.precondition, record))
+      return vault::wrong_version();
+    const bool needs_record = wanted.place.key && record;
     const UnixMillis latest = impl_->clock.now() + std::chrono::milliseconds(agreement::kLinkLifetimeMax).count();
     UploadState state{caller.name, std::move(wanted), latest, Stage::receiving, needs_record, 0, {}};
     auto upload = std::make_unique<RunningUpload>(*impl_, trustee_.writes(), std::move(state), std::move(owner));
     HF_CHECK(upload->create());
     return upload;
   };
-  co_return co_await await_job(impl_->role.leader().files.upload_threads(), create);
+  auto out = co_await await_job(impl_->role.leader().files.upload_threads(), create);
+  if (!out) impl_->note_failed_write(caller.name, out.error());
+  co_return out;
 }
 
 Task<std::unique_ptr<Upload>> Uploads::resume(Caller caller, std::string token) {

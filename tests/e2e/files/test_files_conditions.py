@@ -1,14 +1,17 @@
 """Preconditions on downloads and uploads, and what the end of an upload means."""
+import json
+
 import pytest
 
 from media import TUS, Media, download_path, start_media, stored_files, upload_path
 
 AVATAR = "members.avatar"
+NAMES = "flows:\n  names: {to: treasury, use: essential.service, gives: {members: {name: clear}}}\n"
 
 
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
-    one = start_media(tmp_path_factory.mktemp("conditions"))
+    one = start_media(tmp_path_factory.mktemp("conditions"), lambda text: text.replace("flows:\n", NAMES, 1))
     yield one
     verdict = one.verify()
     one.stop()
@@ -85,6 +88,22 @@ def test_a_resumable_upload_checks_its_condition_at_both_ends(app):
     assert app.browser.call("PATCH", first, b"one", {**chunk, **condition}).status == 204
     assert (app.send(second, 0, b"two").code, app.offset(second)) == ("vault.record.version", None)
     assert app.download(AVATAR, "careful").body == b"one"
+
+
+def test_a_resumable_upload_accepts_the_etag_that_a_recipient_has_read(server, app):
+    app.call("PUT", "/v1/collections/members/subjects/seen", {"name": "Ada"})
+    condition = {"If-Match": server.client("treasury").call("GET", "/v1/flows/names/subjects/seen").headers["ETag"]}
+    assert app.send(create(app, "seen", condition).json()["path"], 0, b"one").status == 204
+    app.call("PATCH", "/v1/collections/members/subjects/seen", {"name": "Ida"})
+    assert create(app, "seen", condition).status == 412
+
+
+def test_a_wrong_guess_in_an_upload_is_logged(tmp_path):
+    server = start_media(tmp_path)
+    refused = create(Media(server), "guessed", {"If-Match": "*"})
+    assert refused.status == 412
+    server.wait_for(lambda: refused.code in {each["reason"] for each in json.loads(server.report("--json"))["refusals"]})
+    server.stop()
 
 
 def test_only_an_unguarded_and_finished_upload_brings_an_erased_person_back(server, app):
