@@ -37,6 +37,17 @@ bool Certificates::is_blocked(std::string_view party, const Orders& orders, Unix
   });
 }
 
+std::vector<std::string> Certificates::users_of(const Order& order) const {
+  std::vector<std::string> out;
+  for (const auto& entry : by_party_) {
+    const auto is_named = [&](const Known& each) {
+      return names_certificate(order, entry.first, each.used.serial, each.used.issued);
+    };
+    if (std::ranges::any_of(entry.second.certificates, is_named)) out.push_back(entry.first);
+  }
+  return out;
+}
+
 void Certificates::add(const std::string& party, const evidence::CertificateUsed& used, const Orders& orders) {
   std::deque<Known>& certificates = by_party_[party].certificates;
   if (certificates.size() == kKeptMax) certificates.pop_front();

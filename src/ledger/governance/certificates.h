@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "ledger/governance/orders.h"
 
@@ -18,6 +19,8 @@ class Certificates {
   bool knows(std::string_view party, const Hash& certificate) const;
   /// True if the log has credentials of `party`, or an order blocks its certificates, and it has none that works.
   bool is_blocked(std::string_view party, const Orders& orders, UnixMillis at) const;
+  /// The parties that have used a certificate that `order` names.
+  std::vector<std::string> users_of(const Order& order) const;
 
   void add(const std::string& party, const evidence::CertificateUsed& used, const Orders& orders);
   /// A party that signs in to the console with its signing key needs no certificate until then.

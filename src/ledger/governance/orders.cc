@@ -303,6 +303,14 @@ void Ledger::State::take_order(std::uint64_t index, const evidence::Entry& entry
   emergencies.take(taken);
   tickets.take(taken);
   interruptions.take_order(*plan, taken.says, index, taken.since);
+  if (taken.says.what == Order::What::certificate && taken.says.party.empty()) {
+    // The links that a stolen certificate has made must end, also if the order does not name its party.
+    Order of_party = taken.says;
+    for (std::string& party : certificates.users_of(taken.says)) {
+      of_party.party = std::move(party);
+      interruptions.take_order(*plan, of_party, index, taken.since);
+    }
+  }
   const bool changes_certificates = is_of_certificate(taken.says.what) || taken.says.does == Order::Does::resume;
   orders.take(std::move(taken));
   if (changes_certificates) certificates.apply(orders);

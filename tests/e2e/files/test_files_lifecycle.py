@@ -123,6 +123,8 @@ EVENTS: dict[str, tuple[Step, Step]] = {
     "party-suspension": (lambda site, _: site.order("suspend", "app-us"), lambda site, _: site.order("resume", "app-us")),
     "flow-suspension": (lambda site, _: site.order("suspend", "--flow", "watch"), lambda site, _: site.order("resume", "--flow", "watch")),
     "revocation": (lambda site, _: site.order("revoke", "app-us"), lambda site, _: site.renew_certificate()),
+    "certificate-revocation": (lambda site, _: site.order("revoke", "--certificate", site.dir / "clients/app-us.crt"),
+                               lambda site, _: site.renew_certificate()),
 }
 
 
@@ -167,7 +169,7 @@ def test_the_party_itself_can_finish_an_upload_that_has_ended_for_the_browser(si
     assert site.app.download("members.avatar", who).body == SMALL
 
 
-@pytest.mark.parametrize("event", ["party-suspension", "revocation"])
+@pytest.mark.parametrize("event", ["party-suspension", "revocation", "certificate-revocation"])
 def test_own_links_end_with_the_party_that_opened_the_session(site: Site, event: str) -> None:
     who, console = f"session-{event}", Client(site.ready["console_url"], None)
     site.app.upload("members.avatar", who, SMALL)
