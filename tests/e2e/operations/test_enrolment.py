@@ -60,7 +60,7 @@ def enrolled(one, party, directory, *options):
 
 
 def order(one, *words):
-    run(*words, "--key", one.folder / "oracle.key", "--dir", one.dir)
+    return run(*words, "--key", one.folder / "oracle.key", "--dir", one.dir)
 
 
 def may_call(profile):
@@ -192,7 +192,8 @@ def test_a_revocation_covers_every_renewal_and_open_invitations(server, tmp_path
             assert result("key", "renew", "--force", "--dir", after)["renewed"]
         serials = [openssl("x509", "-noout", "-serial", "-in", each / "clients/app-us.crt").decode().strip()[7:] for each in generations]
         assert len(set(serials)) == 3 and all(map(may_call, generations))
-        order(server, "revoke", "--certificate", serials[revoked])
+        assert "is mistyped" in order(server, "revoke", "--certificate", serials[revoked][:-1]).stderr
+        assert "is mistyped" not in order(server, "revoke", "--certificate", serials[revoked]).stderr
         assert not any(map(may_call, generations))
 
     shutil.copy(server.dir / "clients/app-us.crt", tmp_path / "original.crt")

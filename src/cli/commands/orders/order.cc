@@ -95,8 +95,14 @@ Result<void> require_client_certificate(const OrderOptions& options) {
 }
 
 /// This is only a warning, because the CA may have been replaced since this machine saved it, and the order is urgent.
-void warn_of_other_issuer(const OrderOptions& options, const std::string& authority_path) {
+void warn_of_unknown_certificate(const OrderOptions& options, const std::string& authority_path) {
   const std::string& certificate = options.certificate_pem;
+  const std::string serial = serial_of(options);
+  if (!read_serial(certificate) && ((serial.size() != 32 && serial.size() != 40) || serial.starts_with('0'))) {
+    print_warning(
+        fmt::format("Holdfast's serial numbers have 32 or 40 digits. If {} is mistyped, this order has no effect",
+                    to_plain(options.certificate)));
+  }
   const std::string authority = read_file(authority_path).value_or("");
   if (!pki::read_certificate(certificate) || authority.empty() || pki::is_issued_by(certificate, authority)) return;
   print_warning(fmt::format("{} was not issued by the CA in {}. If it belongs to another server, this order has no effect",
@@ -352,7 +358,7 @@ Result<int> order(OrderOptions options, Order::Does does, bool as_json) {
     orders.push_back(std::move(one));
   } else {
     HF_TRY(Order one, order_of(options, does, now));
-    if (counter && !options.certificate.empty()) warn_of_other_issuer(options, counter->authority());
+    if (counter && !options.certificate.empty()) warn_of_unknown_certificate(options, counter->authority());
     orders.push_back(std::move(one));
   }
   if (orders.size() > 1 && !options.out.empty()) {
