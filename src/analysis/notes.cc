@@ -53,7 +53,8 @@ std::vector<std::string> objection_notes(const Plan& plan) {
   std::vector<std::string> out;
   for (const Objection& objection : plan.objections) {
     out.push_back(
-        "this agreement continues to apply if it is already in force, but a corrected check refuses to adopt it: " +
+        "this agreement continues to apply if it is already in force, but a corrected check refuses to adopt it: "
+        "line " +
         objection.finding.text());
   }
   return out;

@@ -94,6 +94,7 @@ export const dataModel = {
       count: (flow: string) => `Exact counts through “${flow}”`,
       reference: (flow: string) => `People named in others’ records, through “${flow}”`,
     } as Record<string, (flow: string) => string>,
+    anybody: "possibly all",
     unnamed: "Counts and queries without results are logged without the people concerned, so the figures on people do not include them.",
   },
 

@@ -94,6 +94,7 @@ export const dataModel: typeof english.dataModel = {
       count: (flow) => `Comptages exacts par « ${flow} »`,
       reference: (flow) => `Personnes désignées dans les fiches d’autrui, par « ${flow} »`,
     },
+    anybody: "peut-être toutes",
     unnamed:
       "Les comptages et les requêtes sans résultat sont inscrits sans les personnes concernées. Les nombres de personnes ne les incluent donc pas.",
   },

@@ -358,7 +358,7 @@ export const en = {
       }
     },
     effect: {
-      party: (name: string) => `Flows, exports and listings to ${name} are refused, and transfers in progress stop within a second. ${name} can still deposit data, which shows whether an id exists, and read the public log. Parties that share data with it are not suspended.`,
+      party: (name: string) => `Flows, exports and listings to ${name} are refused, and transfers in progress stop within a second. ${name} can still deposit data, which lets it test guesses about stored ids and values, and read the public log. Parties that share data with it are not suspended.`,
       flow: (name: string) => `Requests to “${name}” are refused. Other flows continue.`,
       module: (name: string) => `“${name}” stops running. Flows that need it or its results are refused.`,
       certificate: () => "Requests with this certificate are refused, and its open connections are closed.",
@@ -835,7 +835,7 @@ export const en = {
         aggregate: "Receives statistics about many people", "module-log": "Reads the log of a sealed program, which may include your data",
         "flow-errors": "Can tell from error messages whether you have data here, paused it or objected", listing: "Can list the ids of the people whose data is stored",
         count: "Receives exact counts that include your records", "shared-exports": "Passes on other people’s exports, with the records that you share with them",
-        "change-feed": "Can see whose data changes, and when", "deposit-results": "Can tell, when it adds data, whether an id, a key or a value is already stored",
+        "change-feed": "Can see whose data changes, and when", "deposit-results": "Can find out your stored values by testing guesses when it adds data",
         references: "Can tell from its log entries or counts which records name the same person",
         choices: "Can read and change your choices, and end a pause", "request-results": "Can tell, when it forwards a request, whether you have data here and what a legal hold keeps",
         notices: "Is notified when your data is deleted, if it received any", custody: "Stores your data and its encryption keys", receipts: "Reads the private parts of its own log entries",

@@ -355,7 +355,7 @@ const texts: Texts = {
       }
     },
     effect: {
-      party: (name) => `Les flux, les exports et les listes vers ${name} sont refusés. Ce qui est en route s’arrête en une seconde. ${name} peut encore déposer des données, ce qui révèle si un identifiant existe, et lire le journal public. Les parties qui lui transmettent des données ne sont pas suspendues.`,
+      party: (name) => `Les flux, les exports et les listes vers ${name} sont refusés. Ce qui est en route s’arrête en une seconde. ${name} peut encore déposer des données, ce qui permet de tester des hypothèses sur les identifiants et les valeurs enregistrés, et lire le journal public. Les parties qui lui transmettent des données ne sont pas suspendues.`,
       flow: (name) => `Rien ne passe plus par « ${name} ». Les autres flux continuent.`,
       module: (name) => `« ${name} » ne tourne plus, et rien de ce qu’il a fait ne sort. Les flux qui en ont besoin sont refusés.`,
       certificate: () => "Qui vient avec ce certificat n’entre plus, et les connexions ouvertes prennent fin.",
@@ -821,7 +821,7 @@ const texts: Texts = {
         aggregate: "Reçoit des totaux sur de nombreuses personnes", "module-log": "Lit le journal d’un programme scellé, qui peut mentionner vos données",
         "flow-errors": "Voit aux erreurs si l’on vous connaît, si vos données sont en pause ou si vous avez dit non", listing: "Peut lister les identifiants des personnes dont les données sont gardées",
         count: "Reçoit des comptages exacts qui incluent vos fiches", "shared-exports": "Transmet les exports d’autres personnes, avec les fiches que vous avez en commun",
-        "change-feed": "Peut suivre quelles personnes ont des données qui changent, et quand", "deposit-results": "Voit, en déposant des données, si un identifiant, une clé ou une valeur est déjà enregistrée",
+        "change-feed": "Peut suivre quelles personnes ont des données qui changent, et quand", "deposit-results": "Peut découvrir vos valeurs enregistrées en testant des hypothèses lorsqu’il dépose des données",
         references: "Voit à ses entrées du journal ou à ses comptages quelles fiches désignent la même personne",
         choices: "Peut lire et modifier vos choix, et mettre fin à une pause", "request-results": "Voit, en transmettant une demande, si l’on vous connaît et ce que garde une conservation légale",
         notices: "Apprend que vos données sont supprimées, s’il en a reçu", custody: "Garde vos données et leurs clés", receipts: "Lit les parties privées de ses propres entrées",

@@ -285,10 +285,12 @@ Result<void> Ledger::State::by_ticket(const agreement::Flow& flow, const std::op
 Result<void> Ledger::State::within_ticket(const std::optional<std::uint64_t>& number, const Pseudonym& subject) const {
   const Ticket* const ticket = number ? tickets.find(*number) : nullptr;
   if (!ticket || ticket->subjects < ticket->subjects_most || tickets.counts(*number, subject)) return {};
-  return fail(Code::refused, "ticket.spent", ticket->flow,
-              name_of(*number) + " has reached its limit on subjects (" + std::to_string(ticket->subjects_most) +
-                  "); those can still be read. For others, request another ticket: holdfast ticket ask " +
-                  ticket->flow);
+  return fail(
+      Code::refused, "ticket.spent", ticket->flow,
+      name_of(*number) + " has reached its limit on subjects (" + std::to_string(ticket->subjects_most) +
+          "); those can still be read. People whom their records reference count too. For more, request another "
+          "ticket: holdfast ticket ask " +
+          ticket->flow);
 }
 
 void Ledger::State::take_ticket(std::uint64_t index, const evidence::Entry& entry, const evidence::TicketAsked& asked) {

@@ -11,7 +11,10 @@ export function Channels({ all, plan }: { all: Standing[]; plan: Plan }): VNode 
   const { t: { myData: { channels: t }, agreement, ends, files }, countries } = useWords();
   const isExpired = (one: Standing): boolean => one["in-force"] && plan.flows.some((flow) => flow.name === one.flow && hasEnded(lastDayOf(plan, flow), Date.now()));
   // An expired flow refuses every request alike. Its other channels stay listed, because they may have carried data before.
-  const channels = all.filter((one) => !(one.channel === "flow-errors" && isExpired(one)));
+  const open = all.filter((one) => !(one.channel === "flow-errors" && isExpired(one)));
+  // Several flows or indexes can give one party the same line.
+  const lineOf = (one: Standing): string => JSON.stringify([one.to, one.channel, one.channel in t.does || one.does, one.collection ?? one.flow, one["in-force"], isExpired(one)]);
+  const channels = [...new Map(open.map((one) => [lineOf(one), one])).values()];
   if (channels.length === 0) return null;
   const describe = ({ channel, does, linkable, flow, collection }: Standing): VNode => {
     const known = channel === "file-link" ? files.mine.holdersCan : t.does[channel === "log" && linkable ? "linkable-log" : channel], name = collection ?? flow;

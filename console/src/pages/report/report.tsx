@@ -80,6 +80,7 @@ function Recipient({ of, told, sources }: { of: RecipientTold; told: Told; sourc
   const counted = (count: Figure, releases: number): string => (count === null ? common.partial.unknown : count === 0 && releases > 0 ? "–" : number(count));
   const name = plain(of.party.name), isRepeated = told.recipients.some((other) => other !== of && other.party.name === of.party.name);
   const disclosures = told.disclosures.filter(({ from }) => of.figures.includes(from.figure));
+  const isInCounts = (name: string): boolean => disclosures.some(({ channel, learned }) => channel === "count" && learned.some(({ category }) => category === name));
   const label = isRepeated ? `${name} (${[plain(of.party.legal_name ?? ""), countries(of.party.countries ?? [])].filter(Boolean).join(", ")})` : name;
   return (
     <section aria-label={label}>
@@ -90,7 +91,7 @@ function Recipient({ of, told, sources }: { of: RecipientTold; told: Told; sourc
         : t.sum(of.releases, number(of.releases), common.records(of.records, number(of.records)), of.subjects, number(of.subjects), bytes(of.bytes))}</p>}
       <Table name={label + common.colon + t.category} heads={[[t.category], [t.form], [t.people, true], [t.disclosures, true]]}>
         {of.categories.map(({ category, forms, subjects, releases }) => (
-          <tr key={category}><th scope="row">{category ? term(category) : <>{t.uncategorised}<small>{t.uncategorisedText}</small></>}</th><td>{forms.map(formOf)}</td><td class="n">{counted(subjects, releases)}</td><td class="n">{number(releases)}</td></tr>
+          <tr key={category}><th scope="row">{category ? term(category) : <>{t.uncategorised}<small>{t.uncategorisedText}</small></>}</th><td>{forms.map(formOf)}</td><td class="n">{isInCounts(category) ? common.dataModel.report.anybody : counted(subjects, releases)}</td><td class="n">{number(releases)}</td></tr>
         ))}
       </Table>
       {of.releases > 0 && <Table name={label + common.colon + t.flow} heads={[[t.flow], [t.use], [t.releases, true], [t.records, true], [t.people, true], [t.first], [t.last], [t.entries]]}>
