@@ -291,23 +291,30 @@ Result<std::optional<vault::StoredRecord>> stored_record(const Trustee::Impl& se
   return record ? std::optional(*std::move(record)) : std::nullopt;
 }
 
-bool is_satisfied(const Trustee::Impl& self, const Active& active, const agreement::Collection& collection,
-                  const Precondition& given, const std::optional<vault::StoredRecord>& record) {
+/// An upload stores only version numbers, so the stored version stands in for the ETag of a recipient's read.
+void resolve_recipient_tags(const Trustee::Impl& self, const Active& active, const agreement::Collection& collection,
+                            const vault::StoredRecord& record, Precondition& given) {
+  if (given.expect.kind != vault::Expect::Kind::version) return;
+  const auto matches = [&](const KnownVersion& tag) {
+    return is_recipient_version(self, active, collection, record, tag.version, tag.view);
+  };
+  if (matches({given.expect.version, given.seen}) || std::ranges::any_of(given.alternatives, matches))
+    given.alternatives.push_back({record.version});
+}
+
+bool is_satisfied(const Precondition& given, std::optional<std::uint64_t> version) {
   switch (given.expect.kind) {
     case vault::Expect::Kind::anything:
       return true;
     case vault::Expect::Kind::absent:
-      return !record;
+      return !version;
     case vault::Expect::Kind::present:
-      return record.has_value();
+      return version.has_value();
     case vault::Expect::Kind::version:
       break;
   }
-  const auto matches = [&](const KnownVersion& tag) {
-    return tag.version == record->version ||
-           is_recipient_version(self, active, collection, *record, tag.version, tag.view);
-  };
-  return record && (matches({given.expect.version, given.seen}) || std::ranges::any_of(given.alternatives, matches));
+  const auto matches = [&](const KnownVersion& each) { return each.version == version; };
+  return given.expect.version == version || std::ranges::any_of(given.alternatives, matches);
 }
 
 /// It logs no refusal, because whoever has the link may be anybody.
@@ -341,10 +348,12 @@ Task<std::unique_ptr<Upload>> Uploads::begin(Caller caller, NewUpload wanted) {
   const auto create = [&]() -> Result<std::unique_ptr<Upload>> {
     HF_TRY(vault::Subject owner, open_upload_owner(*impl_, caller, wanted));
     HF_TRY(const auto record, stored_record(*impl_, owner, collection, wanted.place.key));
+    const auto version = record ? std::optional(record->version) : std::nullopt;
+    if (wanted.is_resumable && record)
+      resolve_recipient_tags(*impl_, *active, collection, *record, wanted.precondition);
     // A PUT is checked only at its end, where a retry gets the first response although the version has changed.
-    if (wanted.is_resumable && !is_satisfied(*impl_, *active, collection, wanted.precondition, record))
-      return vault::wrong_version();
-    const bool needs_record = wanted.place.key && record;
+    if (wanted.is_resumable && !is_satisfied(wanted.precondition, version)) return vault::wrong_version();
+    const bool needs_record = wanted.place.key && version;
     const UnixMillis latest = impl_->clock.now() + std::chrono::milliseconds(agreement::kLinkLifetimeMax).count();
     UploadState state{caller.name, std::move(wanted), latest, Stage::receiving, needs_record, 0, {}};
     auto upload = std::make_unique<RunningUpload>(*impl_, trustee_.writes(), std::move(state), std::move(owner));
