@@ -37,12 +37,14 @@ FIRST_GROUP = 47000  # each server runs in a group of its own, by which nftables
 class Failover:
     def __init__(self, folder, ceph, seed, takeover=None, cuts=False):
         self.ceph, self.seed, self.cuts, self.choose = ceph, seed, cuts, random.Random(seed)
+        self.ahead = set()  # The servers with these numbers run with a clock that is ahead.
         first = use(Holdfast(folder), ceph, f"failover-{seed}", takeover)
         self.start(first, 0)
         first.adopt(edit=lambda _: judge.agreement(first, 1))
         self.servers, self.memory, self.loads = Servers(first, start=self.start), judge.Memory(), []
 
     def start(self, server, number):
+        self.ahead.discard(number)
         own = os.getgid()
         os.setgid(FIRST_GROUP + number if self.cuts else own)
         try:
@@ -53,6 +55,8 @@ class Failover:
     def run(self, kind):
         leader, *followers = self.servers.settle()
         known = set(self.memory.subjects)
+        # Any takeover by such a server lets the links of uploads expire, also in a later run.
+        self.memory.clips.may_expire = bool(self.ahead)
         self.work(self.servers)
         getattr(self, kind)(leader, self.choose.choice(followers))
         self.finish()
@@ -125,6 +129,7 @@ class Failover:
                                  HOLDFAST_FAULT_DATA=str(server.dir / "data")):
                 self.start(server, number)
             assert control[campaign.LOADED]
+            self.ahead.add(number)
         self.work(self.servers.settle())
         self.kill_leader(*self.servers.settle()[:2])
         self.work(self.servers.settle())
