@@ -167,12 +167,12 @@ class Demo:
 
     def keep_running(self) -> None:
         heading("Everything is still running")
-        print(f"The site   {self.url}, as admin with the password {self.password}\n"
-              f"Commands   as root: cd {self.folder}; export HOLDFAST_DIR=hf PATH={self.deployment.binary.parent}:$PATH\n"
-              "           holdfast workload list --as treasury\n"
-              "           holdfast console --as treasury\n"
-              "Mail that the site sends appears here. Ctrl-C stops everything and removes the folder.")
         with contextlib.suppress(KeyboardInterrupt):
+            print(f"The site   {self.url}, as admin with the password {self.password}\n"
+                  f"Commands   as root: cd {self.folder}; export HOLDFAST_DIR=hf PATH={self.deployment.binary.parent}:$PATH\n"
+                  "           holdfast workload list --as treasury\n"
+                  "           holdfast console --as treasury\n"
+                  "Mail that the site sends appears here. Ctrl-C stops everything and removes the folder.")
             while True:
                 mail = self.mail.inbox.get()
                 print(f"\nTo: {mail.to}\nSubject: {mail.subject}\n{mail.body}")
