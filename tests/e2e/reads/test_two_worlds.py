@@ -58,3 +58,14 @@ def test_random_values_are_compared_by_length_and_equality():
     assert find_difference(normalised(one, two, one), normalised(one, two, two))
     assert find_difference(normalised(one), normalised(one + "a"))
     assert find_difference(normalised({"etag": '"7"'}), normalised({"etag": '"8"'}))
+
+
+def test_referenced_people_are_compared_in_the_order_of_their_pseudonyms_only():
+    def normalised(known, referenced):
+        return Normaliser([], 0).normalise([known, {"referenced": referenced}])
+
+    one, two = "a" * 21 + "A", "b" * 21 + "A"
+    assert normalised(one, [one, two]) == normalised(two, [one, two])
+    assert normalised(one, [one]) != normalised(one, [two])
+    with pytest.raises(AssertionError):
+        normalised(one, [two, one])

@@ -3,9 +3,11 @@
 Salts, hashes, signatures, pseudonyms, tokens and cursors are random, so only their lengths count, and which of them are equal.
 Indices of entries count from the first test request. Everything else must be equal as it is.
 """
+import base64
 import collections
 import io
 import json
+import math
 import re
 import zipfile
 
@@ -50,7 +52,17 @@ class Normaliser:
     def label(self, match):
         return f"<{len(match[0])} characters, number {self.number(match[0])}>"
 
+    def in_known_order(self, people):
+        """The people whom a release references are in the order of their pseudonyms, which is random. No other order is exempt."""
+        def pseudonym(each):
+            return each if isinstance(each, str) else each["public"].get("subject") or each["private part"]["body"]["subject"]
+
+        assert people == sorted(people, key=lambda each: base64.urlsafe_b64decode(pseudonym(each) + "=="))
+        return sorted(people, key=lambda each: (self.labels.get(pseudonym(each), math.inf), "" if isinstance(each, str) else each["public"]["reference"]))
+
     def normalise(self, value, name=""):
+        if name in ("referenced", "holdfast-referenced"):
+            value = self.in_known_order(value.split(", ") if isinstance(value, str) else value)
         if isinstance(value, dict):
             return {key: self.normalise(each, key) for key, each in value.items() if key not in SKIPPED_MEMBERS}
         if isinstance(value, list):

@@ -91,6 +91,22 @@ class World(campaign.Server):
             at = end
         return entries
 
+    def read_entries(self, entries, first):
+        """What the party sees of each entry but the refusals. The entries of the people whom one release references form one item."""
+        seen, groups = [], {}
+        for index, entry in enumerate(entries[first:], first):
+            if entry["kind"] == "refused":
+                continue
+            private = self.clients[PARTY].call("GET", f"/v1/entries/{index}/private") if "private" in entry else None
+            item = {"public": entry, "private part": private and describe(private)}
+            if "reference" not in entry:
+                seen.append((f"entry {index}", item))
+                continue
+            if entry["digest"] not in groups:
+                seen.append((f"entry {index}", {"referenced": groups.setdefault(entry["digest"], [])}))
+            groups[entry["digest"]].append(item)
+        return seen
+
 
 class Pair:
     """`installation` is a Holdfast that has never run. `binary` is the server, which also answers `ask`."""
@@ -204,9 +220,6 @@ class Pair:
         with world.running():  # A stop logs the refusals that were only counted so far.
             entries = world.read_log()
             seen.append(("the refusals in the log", count_refusals(entries[first:])))
-            for index, entry in enumerate(entries[first:], first):
-                if entry["kind"] != "refused":
-                    private = world.clients[PARTY].call("GET", f"/v1/entries/{index}/private") if "private" in entry else None
-                    seen.append((f"entry {index}", {"public": entry, "private part": private and describe(private)}))
+            seen += world.read_entries(entries, first)
         normaliser = Normaliser(entries, first)
         return [(request, normaliser.normalise(observed)) for request, observed in seen]
