@@ -202,7 +202,7 @@ image: deb
 	  $(foreach name,holdfast $(if $(RADOS),holdfast-rados),build/release/$(name)_$(PACKAGE_SUFFIX).deb)
 
 demo: deps
-	$(call FIRST,release,6)
+	$(call FIRST,release,13)
 	cmake --preset release
 	cmake --build --preset release --target holdfast holdfast-sealed-worker shortvideo_views shortvideo_modules shortvideo_trainer \
 	  shortvideo_ranker shortvideo_quality
@@ -210,7 +210,7 @@ demo: deps
 
 demo-app: deps
 	@$(call INSTALL,$(filter-out $(NODE_PACKAGES),nodejs npm) ffmpeg $(if $(CONFINED),$(WORKLOAD_PACKAGES)))
-	$(call FIRST,release,6)
+	$(call FIRST,release,13)
 	cmake --preset release
 	cmake --build --preset release --target holdfast holdfast-sealed-worker shortvideo_views shortvideo_modules
 	@CONFINED='$(CONFINED)' examples/shortvideo/app/demo.sh build/release
