@@ -57,8 +57,11 @@ class Normaliser:
         def pseudonym(each):
             return each if isinstance(each, str) else each["public"].get("subject") or each["private part"]["body"]["subject"]
 
+        def place(each):
+            return self.labels.get(pseudonym(each), math.inf), "" if isinstance(each, str) else each["public"]["reference"]
+
         assert people == sorted(people, key=lambda each: base64.urlsafe_b64decode(pseudonym(each) + "=="))
-        return sorted(people, key=lambda each: (self.labels.get(pseudonym(each), math.inf), "" if isinstance(each, str) else each["public"]["reference"]))
+        return sorted(people, key=place)
 
     def normalise(self, value, name=""):
         if name in ("referenced", "holdfast-referenced"):
