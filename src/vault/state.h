@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "storage/store.h"
 #include "vault/index/index.h"
+#include "vault/index/named_locks.h"
 #include "vault/lifecycle/migration.h"
 #include "vault/schema.h"
 
@@ -42,13 +43,15 @@ struct FinishedState {
 
 /// The entries of the record index.
 struct EntryState {
-  /// Held from the first entry that a commit writes to the last that it deletes, and by whatever else changes entries.
+  /// A commit locks its owners and unique values, from the first entry that it writes to the last that it deletes.
+  /// Maintenance locks everything.
+  NamedLocks locks;
   std::mutex mutex;
-  /// Guarded by `mutex`. Owners whose entries may be wrong.
+  /// Owners whose entries may be wrong. Guarded by all of `locks`, or by some of them together with `mutex`.
   std::set<LockerId> unsettled;
-  /// Written under `mutex`, read without it.
+  /// Written like `unsettled`, read without a lock.
   std::atomic<bool> has_unsettled = false;
-  /// Written under `mutex` or SchemaState::mutex, read without either.
+  /// Written under `locks` or SchemaState::mutex, read without either.
   std::atomic<bool> has_entries = false;
   /// Needs no lock.
   mutable std::atomic<UnixMillis> last_stamp = 0;
@@ -109,8 +112,8 @@ struct StoreLocks {
   std::mutex todo;
   /// One rotation of the root key at a time.
   std::mutex rotation;
-  /// Held from the look at who has a value until the record that takes it is on disk.
-  std::mutex unique;
+  /// A unique lookup value is locked from the check of who has it until the record that takes it is on disk.
+  NamedLocks unique;
   /// One scrub of the index's locker at a time.
   std::mutex scrub;
 };

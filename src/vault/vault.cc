@@ -234,12 +234,14 @@ Result<Subject> Vault::open_or_create(std::string_view subject_id) {
   return std::move(open_or_create(std::span(&subject_id, 1)).front());
 }
 
-std::vector<Result<Subject>> Vault::Impl::open_or_create(std::span<const LockerId> lockers) {
+std::vector<Result<Subject>> Vault::Impl::open_or_create(std::span<const LockerId> lockers,
+                                                         const MayCreate& may_create) {
   const BeforeRead before = before_read();
   std::vector<std::optional<std::pair<Subject, Bytes>>> made(lockers.size());
   const auto stored = wrapped_keys.find_or_add(lockers, [&](std::size_t i) -> Result<Bytes> {
     // This runs after the lookup, so a key that is absent because it was just shredded is not replaced.
     if (is_erasing(lockers[i])) return still_erasing();
+    if (may_create && !may_create(i)) return unknown_subject();
     HF_TRY(auto fresh, make_subject(lockers[i]));
     return made[i].emplace(std::move(fresh)).second;
   });
@@ -257,24 +259,29 @@ std::vector<Result<Subject>> Vault::Impl::open_or_create(std::span<const LockerI
 }
 
 std::vector<Result<Subject>> Vault::open_or_create(std::span<const std::string_view> subject_ids) {
+  return impl_->open_all(subject_ids, [](std::size_t) { return true; });
+}
+
+std::vector<Result<Subject>> Vault::Impl::open_all(std::span<const std::string_view> subject_ids,
+                                                   const MayCreate& may_create) {
   std::vector<Result<Subject>> out;
   out.reserve(subject_ids.size());
   std::vector<LockerId> uncached;
   std::vector<std::size_t> positions, repeated;  // in `out`: of each uncached locker, and of ids that came before
   std::unordered_set<LockerId, FixedHasher> seen;
-  const Gate::Pass pass(impl_->gate);
+  const Gate::Pass pass(gate);
 
   for (const std::string_view id : subject_ids) {
     if (auto valid = check_subject_id(id); !valid) {
       out.emplace_back(tl::unexpected(std::move(valid).error()));
       continue;
     }
-    if (is_hold_id(id)) {
+    if (is_hold_id(id) && may_create(out.size())) {
       out.emplace_back(hold_closed());
       continue;
     }
     const LockerId locker = locker_of(id);
-    if (auto cached = impl_->open_cached(locker)) {
+    if (auto cached = open_cached(locker)) {
       out.emplace_back(std::move(*cached));
       continue;
     }
@@ -284,17 +291,17 @@ std::vector<Result<Subject>> Vault::open_or_create(std::span<const std::string_v
     out.emplace_back(Subject());
   }
   if (!uncached.empty()) {
-    auto opened = impl_->open_or_create(uncached);
+    auto opened = open_or_create(uncached, [&](std::size_t n) { return may_create(positions[n]); });
     for (std::size_t n = 0; n < opened.size(); ++n) out[positions[n]] = std::move(opened[n]);
   }
   for (const std::size_t i : repeated) {
     const LockerId locker = locker_of(subject_ids[i]);
-    out[i] = std::move(impl_->open_or_create({&locker, 1}).front());
+    out[i] = std::move(open_or_create({&locker, 1}, [&](std::size_t) { return may_create(i); }).front());
   }
   for (std::size_t i = 0; i < out.size(); ++i) {
     if (!out[i]) continue;
     out[i]->id_ = subject_ids[i];
-    if (impl_->is_erasing(out[i]->locker())) out[i] = still_erasing();
+    if (is_erasing(out[i]->locker())) out[i] = still_erasing();
   }
   return out;
 }

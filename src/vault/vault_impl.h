@@ -142,8 +142,11 @@ struct Vault::Impl {
   BeforeRead before_read() const { return {finished.erasures, keys.generation()}; }
   /// Wipes `raw`, the subject's unwrapped key.
   Subject open_with(const LockerId& locker, Bytes& raw, const BeforeRead& before) const;
+  /// Takes a position in the list. Without it, every missing subject is created.
+  using MayCreate = std::function<bool(std::size_t)>;
   /// The lockers must be distinct. The caller holds a pass of the gate.
-  std::vector<Result<Subject>> open_or_create(std::span<const LockerId> lockers);
+  std::vector<Result<Subject>> open_or_create(std::span<const LockerId> lockers, const MayCreate& may_create = {});
+  std::vector<Result<Subject>> open_all(std::span<const std::string_view> subject_ids, const MayCreate& may_create);
   Result<Bytes> data_key(const LockerId& locker) const;
   Result<Bytes> unwrap(const LockerId& locker, ByteView wrapped) const;
   /// A new data key and its wrapped form, not yet stored.
@@ -198,6 +201,8 @@ struct Vault::Impl {
   using StoredVisitor = std::function<Result<bool>(const RecordName&, std::uint64_t version, const Record& stored)>;
   Result<void> visit_stored(const Subject& subject, const StoredVisitor& visit) const;
   Draft new_draft(Subject subject, storage::Version version) const;
+  using TargetsOf = std::function<std::span<const Target>(std::size_t)>;
+  std::vector<Result<Draft>> begin_drafts(std::vector<Result<Subject>> subjects, const TargetsOf& targets_of) const;
 
   // ---- appending.cc
   class Appender;
@@ -258,8 +263,10 @@ struct Vault::Impl {
   /// True if the collection's records of this draft's subject may have entries.
   Result<bool> may_have_entries(const Draft& draft, CollectionId collection) const;
   Result<bool> is_value_taken(const Draft& draft, const RecordIndex& index, ByteView prefix, ByteView record) const;
-  /// These and all of the following need entry_state.mutex. The first runs before the records are written.
-  void write_new_entries(std::span<const Draft> drafts, std::span<const std::size_t> which,
+  /// What a commit of these drafts locks in entry_state.locks.
+  static NamedLocks::Names entry_lock_names(std::span<const Draft> drafts, std::span<const std::size_t> which);
+  /// These and all of the following need those locks. The first runs before the records are written.
+  void write_new_entries(std::span<const Draft> drafts, std::span<const std::size_t> which, unsigned slot,
                          std::vector<Result<void>>& out);
   void delete_old_entries(std::span<const Draft> drafts, std::span<const std::size_t> which,
                           std::span<const Result<void>> out);
@@ -271,8 +278,10 @@ struct Vault::Impl {
   Result<void> sync_entries(ByteView prefix, WantedEntries wanted, storage::LockerChange& change) const;
   /// Makes all of an owner's entries agree with its records.
   Result<void> sync_owner(const LockerId& locker, storage::LockerChange& change) const;
+  void note_unsettled(std::span<const Draft> drafts, std::span<const std::size_t> which);
   Result<void> load_unsettled();
-  /// These two take entry_state.mutex themselves.
+  Result<void> delete_unsettled_items(storage::LockerChange& change) const;
+  /// These two take entry_state.locks themselves.
   Result<void> settle();
   Result<void> delete_owned_entries(std::span<const LockerId> lockers);
 
@@ -338,7 +347,7 @@ struct Vault::Impl {
   /// an entry without its record, which finds nobody, and never a record without its entry. `unique` is locked if need
   /// be.
   void index_before(std::span<const Draft> drafts, std::span<const std::size_t> which, std::vector<Result<void>>& out,
-                    std::unique_lock<std::mutex>& unique);
+                    std::optional<NamedLocks::Guard>& unique);
   /// Takes out what was replaced. What stays, as after a crash, finds nobody and goes with the subject.
   void index_after(std::span<const CommittedLookups> committed);
   Result<void> unindex(std::span<const LockerId> lockers);

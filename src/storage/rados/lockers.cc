@@ -532,6 +532,13 @@ void RadosLockers::run(std::vector<Work> works) {
 
 void RadosLockers::apply(std::span<const LockerChange> changes, std::span<const std::size_t> which,
                          std::vector<Result<Version>>& results, bool places) {
+  // Concurrent commits write to the index's locker, and each that lost the race would send its whole change again.
+  // Correctness does not depend on this lock, so a writer does not wait long behind one that cannot reach the cluster.
+  std::unique_lock<std::timed_mutex> turn;
+  if (which.size() == 1 && changes[which.front()].expected == kAnyVersion) {
+    const std::size_t stripe = changes[which.front()].locker.bytes.back() % unconditional_writers_.size();
+    turn = std::unique_lock(unconditional_writers_[stripe], std::chrono::seconds(1));
+  }
   std::vector<Work> works;
   std::unordered_map<LockerId, std::size_t, FixedHasher> place;
   for (const std::size_t i : which) {

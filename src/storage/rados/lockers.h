@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <deque>
 #include <functional>
 #include <mutex>
@@ -84,6 +85,7 @@ class RadosLockers {
   const char letter_;
   const std::uint64_t first_page_;  ///< items
   ShelfKeys* const secrets_;
+  std::array<std::timed_mutex, 16> unconditional_writers_;  ///< by the last byte of the locker
   mutable std::mutex seen_mutex_;
   mutable std::unordered_map<LockerId, Seen, FixedHasher> seen_;
 };

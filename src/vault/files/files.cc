@@ -80,9 +80,9 @@ Result<void> Files::save_upload(const Subject& owner, const StoredFileId& id, Un
       {file_item('u', id), record_entries::sealed_item(impl_->index_key, file_item('u', id), status)});
   change.puts.push_back({file_item('v', id), std::move(sealed)});
   // The record may have lost the file already, while the unfinished upload kept it from being freed.
-  std::unique_lock lock(impl_->entry_state.mutex, std::defer_lock);
+  std::optional<NamedLocks::Guard> lock;
   if (is_finished) {
-    lock.lock();
+    lock.emplace(impl_->entry_state.locks, NamedLocks::Names());
     change.puts.push_back({file_item('g', id), {}});
     change.deletes.push_back(owner_prefix + Bytes(id.view()));
   } else {
@@ -113,7 +113,7 @@ Result<void> Files::drop_uploads(std::span<const StoredFileId> ids) {
     change.deletes.push_back(file_item('v', id));
     change.puts.push_back({file_item('g', id), {}});
   }
-  const std::lock_guard lock(impl_->entry_state.mutex);
+  const NamedLocks::Guard lock(impl_->entry_state.locks, NamedLocks::Names());
   return index_items::write_entries(impl_->store, std::move(change));
 }
 
@@ -137,7 +137,7 @@ Result<std::vector<StoredFileId>> Vault::Impl::find_unneeded_files(bool& has_mor
   std::vector<StoredFileId> out;
   if (doubtful.items.empty()) return out;
   // No commit is under way while the lock is held, so no 'g' item is deleted that a commit has just written again.
-  const std::lock_guard lock(entry_state.mutex);
+  const NamedLocks::Guard lock(entry_state.locks);
   storage::LockerChange needed = index_items::index_change();
   for (const storage::Item& item : doubtful.items) {
     HF_TRY(const bool is_needed, is_file_needed(file_of(item.key)));

@@ -84,7 +84,7 @@ void Vault::Impl::end_lookups(Draft& draft, CollectionId collection) const {
 }
 
 void Vault::Impl::index_before(std::span<const Draft> drafts, std::span<const std::size_t> which,
-                               std::vector<Result<void>>& out, std::unique_lock<std::mutex>& unique) {
+                               std::vector<Result<void>>& out, std::optional<NamedLocks::Guard>& unique) {
   const auto is_unique = [](const LookupChange& change) {
     return change.fresh && finds_somebody(change.plain) && change.each->lookup.unique;
   };
@@ -94,7 +94,9 @@ void Vault::Impl::index_before(std::span<const Draft> drafts, std::span<const st
       if (is_unique(each)) claims.push_back({each.each, each.plain, each.value});
     }
   }
-  if (!claims.empty()) unique.lock();
+  NamedLocks::Names values;
+  for (const PlainWanted& each : claims) values.push_back(std::hash<std::string>{}(each.plain));
+  if (!values.empty()) unique.emplace(locks.unique, std::move(values));
   const std::vector<bool> unindexed = are_unindexed(claims);
   std::size_t claim = 0;
   LockerChange change = index_change();

@@ -1,5 +1,7 @@
 #include "vault/index/index_items.h"
 
+#include <algorithm>
+
 #include "base/hash.h"
 #include "vault/keys/cipher.h"
 #include "vault/vault_impl.h"
@@ -16,7 +18,9 @@ Bytes sealed(const Key256& key, ByteView item_key, ByteView plaintext) {
 }  // namespace
 
 Bytes mac(const Key256& key, char purpose, std::initializer_list<ByteView> parts, std::size_t size) {
+  constexpr std::size_t kUsualBytes = 128;
   Bytes data(1, purpose);
+  data.reserve(kUsualBytes);
   for (const ByteView part : parts) data.append(part);
   return Bytes(hmac_sha256(key.view(), data).view().substr(0, size));
 }
@@ -60,6 +64,8 @@ void add_bounds(storage::LockerChange& change) {
 Result<void> write_entries(storage::Store& store, storage::LockerChange change) {
   if (change.puts.empty() && change.deletes.empty()) return {};
   add_bounds(change);
+  // The keys are hashes. In their order, each insert finds most of its path through the memtable in the CPU's cache.
+  std::ranges::stable_sort(change.puts, {}, &storage::Item::key);
   HF_CHECK(store.apply({&change, 1}).front());
   return {};
 }

@@ -20,14 +20,20 @@ Result<void> write_if_full(storage::Store& store, storage::LockerChange& change)
   return index_items::write_entries(store, std::exchange(change, index_items::index_change()));
 }
 
+bool is_unique_entry(const RecordIndex& index, const IndexEntry& entry) {
+  return index.unique && entry.key.starts_with("q" + index.id);
+}
+
 bool has_value(const std::vector<IndexEntry>& entries, ByteView prefix) {
   return std::ranges::any_of(entries, [&](const IndexEntry& entry) { return entry.key.starts_with(prefix); });
 }
 
-storage::Item unsettled_item(const Key256& key, const std::set<LockerId>& lockers) {
-  Bytes list;
+/// Each of the commits that run at one time has an item of its own.
+storage::Item unsettled_item(const Key256& key, const std::set<LockerId>& lockers, unsigned slot = 0) {
+  Bytes item_key(kUnsettledItem), list;
+  if (slot > 0) put_u32(item_key, slot);
   for (const LockerId& locker : lockers) list.append(locker.view());
-  return {Bytes(kUnsettledItem), record_entries::sealed_item(key, kUnsettledItem, list)};
+  return {item_key, record_entries::sealed_item(key, item_key, list)};
 }
 
 }  // namespace
@@ -96,7 +102,7 @@ Result<void> Vault::Impl::note_entries(Draft& draft, const RecordName& name, con
   for (std::size_t i = 0; declared && !draft.subject().is_hold() && i < declared->indexes.size(); ++i) {
     const RecordIndex& index = declared->indexes[i];
     for (const IndexEntry& entry : entries) {
-      if (!index.unique || !entry.key.starts_with("q" + index.id)) continue;
+      if (!is_unique_entry(index, entry)) continue;
       Bytes value = entry.key.substr(0, record_entries::kValuePrefixBytes);
       // A record keeps a value that it has, even if it shared that value before the index was unique.
       if (has_value(earlier, value) && !draft.claims_.contains(value)) continue;
@@ -154,7 +160,33 @@ Result<bool> Vault::Impl::is_value_taken(const Draft& draft, const RecordIndex& 
 
 // ---- Commits
 
-void Vault::Impl::write_new_entries(std::span<const Draft> drafts, std::span<const std::size_t> which,
+// A value that a record keeps is locked too. Its entry may be replaced, and a concurrent check could miss both.
+NamedLocks::Names Vault::Impl::entry_lock_names(std::span<const Draft> drafts, std::span<const std::size_t> which) {
+  const std::hash<ByteView> hash;
+  NamedLocks::Names out;
+  for (const std::size_t i : which) {
+    out.push_back(hash(drafts[i].subject().locker().view()));
+    for (const auto& [prefix, record] : drafts[i].indexed_) {
+      const CollectionSchema* const declared = drafts[i].schema_ ? drafts[i].schema_->find(record.collection) : nullptr;
+      if (!declared) continue;
+      for (const RecordIndex& index : declared->indexes) {
+        for (const IndexEntry& entry : record.entries) {
+          if (is_unique_entry(index, entry))
+            out.push_back(hash(ByteView(entry.key).substr(0, record_entries::kValuePrefixBytes)));
+        }
+      }
+    }
+  }
+  return out;
+}
+
+void Vault::Impl::note_unsettled(std::span<const Draft> drafts, std::span<const std::size_t> which) {
+  const std::lock_guard lock(entry_state.mutex);
+  for (const std::size_t i : which) entry_state.unsettled.insert(drafts[i].subject().locker());
+  entry_state.has_unsettled = true;
+}
+
+void Vault::Impl::write_new_entries(std::span<const Draft> drafts, std::span<const std::size_t> which, unsigned slot,
                                     std::vector<Result<void>>& out) {
   std::set<Bytes> claimed;
   std::set<LockerId> owners;
@@ -169,11 +201,14 @@ void Vault::Impl::write_new_entries(std::span<const Draft> drafts, std::span<con
     return {};
   };
   for (const std::size_t i : which) out[i] = check(drafts[i]);
-  owners.insert(entry_state.unsettled.begin(), entry_state.unsettled.end());
+  {
+    const std::lock_guard lock(entry_state.mutex);
+    owners.insert(entry_state.unsettled.begin(), entry_state.unsettled.end());
+  }
   entry_state.has_entries = true;
   const auto write = [&]() -> Result<void> {
     storage::LockerChange change = index_items::index_change();
-    change.puts.push_back(unsettled_item(index_key, owners));
+    change.puts.push_back(unsettled_item(index_key, owners, slot));
     for (const std::size_t i : which) {
       if (!out[i]) continue;
       for (const auto& [prefix, record] : drafts[i].indexed_) {
@@ -186,8 +221,7 @@ void Vault::Impl::write_new_entries(std::span<const Draft> drafts, std::span<con
   const Result<void> written = write();
   if (written) return;
   for (const std::size_t i : which) out[i] = written;
-  entry_state.unsettled = std::move(owners);
-  entry_state.has_unsettled = true;
+  note_unsettled(drafts, which);
 }
 
 Result<void> Vault::Impl::undo_entries(const Draft& draft, storage::LockerChange& change) const {
@@ -222,9 +256,7 @@ void Vault::Impl::delete_old_entries(std::span<const Draft> drafts, std::span<co
     }
     return index_items::write_entries(store, std::move(change));
   };
-  if (tidy()) return;
-  for (const std::size_t i : which) entry_state.unsettled.insert(drafts[i].subject().locker());
-  entry_state.has_unsettled = true;
+  if (!tidy()) note_unsettled(drafts, which);
 }
 
 // ---- Repairs
@@ -277,22 +309,29 @@ Result<void> Vault::Impl::sync_owner(const LockerId& locker, storage::LockerChan
 
 Result<void> Vault::Impl::load_unsettled() {
   HF_TRY(entry_state.has_entries, has_index_item("p"));
-  HF_TRY(const auto item, store.get(storage::Shelf::records, kIndexLocker, kUnsettledItem));
-  if (!item) return {};
-  HF_TRY(const Bytes list, index_items::opened(index_key, kUnsettledItem, *item));
-  for (ByteReader in(list); in.left() >= LockerId::kSize;)
-    entry_state.unsettled.insert(LockerId::from(in.take(LockerId::kSize)).value_or(LockerId()));
-  entry_state.has_unsettled = !entry_state.unsettled.empty();
-  return {};
+  return visit_index_items(kUnsettledItem, [this](const storage::Item& item) -> Result<bool> {
+    HF_TRY(const Bytes list, index_items::opened(index_key, item.key, item.value));
+    for (ByteReader in(list); in.left() >= LockerId::kSize;)
+      entry_state.unsettled.insert(LockerId::from(in.take(LockerId::kSize)).value_or(LockerId()));
+    entry_state.has_unsettled = !entry_state.unsettled.empty();
+    return true;
+  });
+}
+
+Result<void> Vault::Impl::delete_unsettled_items(storage::LockerChange& change) const {
+  return visit_index_items(kUnsettledItem, [&change](const storage::Item& item) -> Result<bool> {
+    change.deletes.push_back(item.key);
+    return true;
+  });
 }
 
 Result<void> Vault::Impl::settle() {
   if (!entry_state.has_unsettled) return {};
   const Gate::Pass pass(gate);
-  const std::lock_guard lock(entry_state.mutex);
+  const NamedLocks::Guard lock(entry_state.locks);
   storage::LockerChange change = index_items::index_change();
   for (const LockerId& locker : entry_state.unsettled) HF_CHECK(sync_owner(locker, change));
-  change.deletes.emplace_back(kUnsettledItem);
+  HF_CHECK(delete_unsettled_items(change));
   HF_CHECK(index_items::write_entries(store, std::move(change)));
   entry_state.unsettled.clear();
   entry_state.has_unsettled = false;
@@ -301,13 +340,14 @@ Result<void> Vault::Impl::settle() {
 
 Result<void> Vault::Impl::delete_owned_entries(std::span<const LockerId> lockers) {
   if (!entry_state.has_entries) return {};
-  const std::lock_guard lock(entry_state.mutex);
+  const NamedLocks::Guard lock(entry_state.locks);
   storage::LockerChange change = index_items::index_change();
   for (const LockerId& locker : lockers) {
     HF_CHECK(sync_entries(record_entries::owned_prefix(index_key, locker), {}, change));
     entry_state.unsettled.erase(locker);
   }
-  change.puts.push_back(unsettled_item(index_key, entry_state.unsettled));  // It may name an erased subject.
+  HF_CHECK(delete_unsettled_items(change));  // They may name an erased subject.
+  change.puts.push_back(unsettled_item(index_key, entry_state.unsettled));
   return index_items::write_entries(store, std::move(change));
 }
 

@@ -60,7 +60,7 @@ Result<void> Queries::set_schema(Schema schema) {
     const std::lock_guard lock(impl_->schema_state.mutex);
     if (!impl_->schema_state.indexes) {
       HF_TRY(const auto item, impl_->store.get(storage::Shelf::records, kIndexLocker, kIndexStateItem));
-      const std::lock_guard entries(impl_->entry_state.mutex);
+      const NamedLocks::Guard entries(impl_->entry_state.locks);
       HF_CHECK(impl_->load_unsettled());
       impl_->schema_state.indexes = parse_state_of_indexes(item.value_or(Bytes()));
     }
@@ -95,7 +95,7 @@ Result<void> Vault::Impl::sync_owners(std::span<const LockerId> lockers) {
   while (!lockers.empty()) {
     {
       const Gate::Pass pass(gate);
-      const std::lock_guard lock(entry_state.mutex);
+      const NamedLocks::Guard lock(entry_state.locks);
       const auto until = std::chrono::steady_clock::now() + kLockedFor;
       storage::LockerChange change = index_items::index_change();
       for (; !lockers.empty() && std::chrono::steady_clock::now() < until; lockers = lockers.subspan(1)) {

@@ -165,7 +165,8 @@ Result<void> Vault::Impl::find_known(Draft& draft, const Retention& retention, s
     }
     return {};
   };
-  if (chunk_count > kChunksPerLookup * rows.size()) {
+  // The draft has the last chunk, so one lookup in it needs no read.
+  if (chunk_count > kChunksPerLookup * rows.size() || (chunk_count == 0 && rows.size() == 1)) {
     for (const EncodedRow& each : rows) {
       HF_TRY(auto row, locate_row(draft.subject(), &draft, collection, each.key, kept));
       if (row) HF_CHECK(compare(each.key, std::move(row->stored)));

@@ -67,6 +67,8 @@ class Draft {
   const Subject& subject() const { return subject_; }
   /// Nothing to write: every deposit in it was there already.
   bool empty() const { return change_.puts.empty() && change_.deletes.empty(); }
+  /// As Vault::has_records, once the draft is committed.
+  bool has_records() const { return change_.expected != 0 || !empty(); }
   /// What it holds in memory, about.
   std::size_t size_bytes() const;
 
@@ -92,6 +94,12 @@ struct Target {
   bool has_rows = false;
 };
 
+struct DraftRequest {
+  std::string_view subject_id;
+  bool may_create = false;
+  std::vector<Target> targets{};
+};
+
 /// Changes a subject's records.
 class Drafts {
  public:
@@ -103,6 +111,8 @@ class Drafts {
   /// the encoded record that each subject is expected to get, whose unique values are then looked up too.
   std::vector<Result<Draft>> begin(std::vector<Result<Subject>> subjects, const Target&,
                                    std::span<const ByteView> records = {}) const;
+  /// Opens the subjects too, who must be distinct. Errors: those of Vault::open and Vault::open_or_create.
+  std::vector<Result<Draft>> begin(std::span<const DraftRequest> requests);
   /// As the draft would leave them.
   Result<StoredRecord> read(const Draft&, const Retention&) const;
   Result<StoredRecord> read_row(const Draft&, const Retention&, ByteView key) const;

@@ -78,25 +78,31 @@ Result<Draft> Drafts::begin(Subject subject) const {
   return impl_->new_draft(std::move(subject), version);
 }
 
-std::vector<Result<Draft>> Drafts::begin(std::vector<Result<Subject>> subjects, const Target& target,
-                                         std::span<const ByteView> records) const {
-  HF_ASSERT(records.empty() || records.size() == subjects.size());
-  const std::vector<Bytes> keys{target.has_rows ? chunk_item(target.collection, kTail) : record_item(target.collection),
-                                name_item(target.collection)};
+std::vector<Result<Draft>> Vault::Impl::begin_drafts(std::vector<Result<Subject>> subjects,
+                                                     const TargetsOf& targets_of) const {
   std::vector<storage::LockerRead> reads;
   reads.reserve(subjects.size());
-  for (const Result<Subject>& subject : subjects) {
-    if (subject) reads.push_back({subject->locker(), keys});
+  for (std::size_t i = 0; i < subjects.size(); ++i) {
+    if (!subjects[i]) continue;
+    std::vector<Bytes> item_keys;
+    item_keys.reserve(2);
+    for (const Target& target : targets_of(i)) {
+      item_keys.push_back(target.has_rows ? chunk_item(target.collection, kTail) : record_item(target.collection));
+      item_keys.push_back(name_item(target.collection));
+    }
+    reads.push_back({subjects[i]->locker(), std::move(item_keys)});
   }
-  auto contents = impl_->store.fetch(Shelf::records, reads);
-  auto next = contents.begin();
+  auto contents = store.fetch(Shelf::records, reads);
+  std::size_t next = 0;
   const auto draft_for = [&](Result<Subject>& opened) -> Result<Draft> {
     HF_TRY(Subject subject, std::move(opened));
-    HF_TRY(storage::LockerContent content, std::move(*next++));
-    Draft draft = impl_->new_draft(std::move(subject), content.version);
-    for (const Bytes& key : keys) {
+    std::vector<Bytes> item_keys = std::move(reads[next].keys).value_or(std::vector<Bytes>());
+    HF_TRY(storage::LockerContent content, std::move(contents[next++]));
+    Draft draft = new_draft(std::move(subject), content.version);
+    draft.fetched_.reserve(item_keys.size());
+    for (Bytes& key : item_keys) {
       const auto item = std::ranges::find(content.items, key, &storage::Item::key);
-      draft.fetched_.emplace_back(key,
+      draft.fetched_.emplace_back(std::move(key),
                                   item == content.items.end() ? std::nullopt : std::optional(std::move(item->value)));
     }
     return draft;
@@ -104,8 +110,24 @@ std::vector<Result<Draft>> Drafts::begin(std::vector<Result<Subject>> subjects, 
   std::vector<Result<Draft>> out;
   out.reserve(subjects.size());
   for (Result<Subject>& subject : subjects) out.push_back(draft_for(subject));
+  return out;
+}
+
+std::vector<Result<Draft>> Drafts::begin(std::vector<Result<Subject>> subjects, const Target& target,
+                                         std::span<const ByteView> records) const {
+  HF_ASSERT(records.empty() || records.size() == subjects.size());
+  auto out = impl_->begin_drafts(std::move(subjects), [&](std::size_t) { return std::span(&target, 1); });
   impl_->note_unindexed(out, target.collection, records);
   return out;
+}
+
+std::vector<Result<Draft>> Drafts::begin(std::span<const DraftRequest> requests) {
+  std::vector<std::string_view> ids;
+  ids.reserve(requests.size());
+  for (const DraftRequest& request : requests) ids.push_back(request.subject_id);
+  const auto may_create = [&](std::size_t i) { return requests[i].may_create && !is_hold_id(ids[i]); };
+  return impl_->begin_drafts(impl_->open_all(ids, may_create),
+                             [&](std::size_t i) { return std::span(requests[i].targets); });
 }
 
 Result<std::optional<Bytes>> Vault::Impl::load_stored(const Draft& draft, ByteView item_key) const {
@@ -214,17 +236,16 @@ std::vector<Result<void>> Drafts::commit(std::vector<Draft> drafts) {
     }
     of.push_back(i);
   }
-  std::unique_lock unique(impl_->locks.unique, std::defer_lock);
+  std::optional<NamedLocks::Guard> unique, entries;
   if (lookups) {
     impl_->index_before(drafts, of, out, unique);
     std::erase_if(of, [&out](std::size_t i) { return !out[i]; });
   }
   std::vector<std::size_t> indexed;
   std::ranges::copy_if(of, std::back_inserter(indexed), [&](std::size_t i) { return !drafts[i].indexed_.empty(); });
-  std::unique_lock entries(impl_->entry_state.mutex, std::defer_lock);
   if (!indexed.empty()) {
-    entries.lock();
-    impl_->write_new_entries(drafts, indexed, out);
+    entries.emplace(impl_->entry_state.locks, Vault::Impl::entry_lock_names(drafts, indexed));
+    impl_->write_new_entries(drafts, indexed, entries->slot(), out);
     for (auto* list : {&of, &indexed}) std::erase_if(*list, [&out](std::size_t i) { return !out[i]; });
   }
   for (const std::size_t i : of) changes.push_back(std::move(drafts[i].change_));
@@ -243,7 +264,7 @@ std::vector<Result<void>> Drafts::commit(std::vector<Draft> drafts) {
       out[of[i]] = tl::unexpected(std::move(applied[i]).error());
     }
   }
-  if (unique) unique.unlock();
+  unique.reset();
   if (entries) impl_->delete_old_entries(drafts, indexed, out);
   if (!committed.empty()) impl_->index_after(committed);
   return out;
