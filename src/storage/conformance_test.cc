@@ -288,6 +288,14 @@ TEST_P(Conformance, fetch_returns_versions_and_items_in_the_order_of_the_reads) 
     EXPECT_EQ(found[3]->items[1].key, "2099");
     EXPECT_EQ(found[4]->items[0].key, "1050");
     EXPECT_EQ(found.back()->items[0].value, "of 1001");
+    // An engine may take another path if all reads name their keys.
+    std::erase_if(reads, [](const LockerRead& read) { return !read.keys; });
+    const auto named = store_->fetch(shelf, reads);
+    EXPECT_EQ(named.at(0)->version, 2u);
+    ASSERT_EQ(named.at(1)->items.size(), 2u);
+    EXPECT_EQ(named[1]->items[0].value, "later");
+    EXPECT_TRUE(named.at(2)->items.empty() && named[2]->version == 0);
+    EXPECT_EQ(named.back()->items.at(0).key, "1001");
     EXPECT_TRUE(apply(put(id(2), "k", "v", found[1]->version, shelf)));
     EXPECT_TRUE(apply(put(id(1), "k", "v", found[0]->version, shelf)));
     EXPECT_TRUE(

@@ -22,6 +22,7 @@
 #include "storage/rocksdb/files.h"
 #include "storage/rocksdb/format.h"
 #include "storage/rocksdb/look.h"
+#include "storage/rocksdb/memtable.h"
 #include "storage/rocksdb/tables.h"
 #include "storage/rocksdb/wal.h"
 #include "storage/rocksdb/wal_end.h"
@@ -89,6 +90,7 @@ rocksdb::ColumnFamilyOptions family_options(FamilyKind kind, const RocksShared& 
     // Hardly anything of these is read again, and each backup flushes a small table of the log: merged in larger lots.
     options.level0_file_num_compaction_trigger = 12;
   }
+  options.memtable_factory = with_direct_comparison(options.memtable_factory);
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   return options;
 }
@@ -341,6 +343,24 @@ Result<std::optional<Bytes>> RocksInstance::get(std::size_t family, ByteView key
   if (status.IsNotFound()) return std::optional<Bytes>();
   if (!status.ok()) return tl::unexpected<Error>(error(status));
   return std::optional<Bytes>(Bytes(value.data(), value.size()));
+}
+
+std::vector<Result<std::optional<Bytes>>> RocksInstance::get_many(std::size_t family,
+                                                                  const std::vector<Bytes>& keys) const {
+  std::vector<Result<std::optional<Bytes>>> out(keys.size());
+  if (families_[family] == nullptr || keys.empty()) return out;
+  const std::vector<rocksdb::Slice> slices(keys.begin(), keys.end());
+  std::vector<rocksdb::PinnableSlice> values(keys.size());
+  std::vector<rocksdb::Status> statuses(keys.size());
+  db_->MultiGet(rocksdb::ReadOptions(), families_[family], keys.size(), slices.data(), values.data(), statuses.data());
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (statuses[i].ok()) {
+      out[i]->emplace(values[i].data(), values[i].size());
+    } else if (!statuses[i].IsNotFound()) {
+      out[i] = get(family, keys[i]);  // One damaged block can fail the keys of other blocks too.
+    }
+  }
+  return out;
 }
 
 Result<void> RocksInstance::write(rocksdb::WriteBatch& batch) {

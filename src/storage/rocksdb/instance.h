@@ -68,6 +68,7 @@ class RocksInstance {
 
   /// Nothing when absent.
   Result<std::optional<Bytes>> get(std::size_t family, ByteView key) const;
+  std::vector<Result<std::optional<Bytes>>> get_many(std::size_t family, const std::vector<Bytes>& keys) const;
   /// All of `batch` or none; synced on return. Concurrent callers share syncs. A write that failed is the last: what of
   /// it is on disk is found out by the next start, and nothing may be acknowledged on top of it before.
   Result<void> write(rocksdb::WriteBatch& batch);

@@ -8,13 +8,6 @@ namespace {
 
 constexpr std::size_t kBatchBytesMax = 32u << 20;
 
-Bytes item_key(const LockerId& id, ByteView key) {
-  Bytes whole;
-  whole.reserve(LockerId::kSize + key.size());
-  whole.append(id.view()).append(key);
-  return whole;
-}
-
 Bytes encode(const LockerState& state) {
   Bytes out;
   put_u64(out, state.changes);
@@ -47,6 +40,13 @@ const std::vector<FamilySpec>& keys_families() {
   return families;
 }
 
+Bytes RocksLockers::item_key(const LockerId& id, ByteView key) {
+  Bytes whole;
+  whole.reserve(LockerId::kSize + key.size());
+  whole.append(id.view()).append(key);
+  return whole;
+}
+
 std::size_t RocksLockers::stripe(const LockerId& id) const { return std::hash<ByteView>{}(id.view()) % kStripes; }
 
 RocksLockers::Locks RocksLockers::lock(std::vector<std::size_t> stripes) {
@@ -76,7 +76,11 @@ Result<LockerState> RocksLockers::locked_state(const LockerId& id) const {
 }
 
 Result<LockerState> RocksLockers::stored_state(const LockerId& id) const {
-  HF_TRY(const std::optional<Bytes> stored, instance_.get(states_, id.view()));
+  return state_from(instance_.get(states_, id.view()));
+}
+
+Result<LockerState> RocksLockers::state_from(const Result<std::optional<Bytes>>& read) const {
+  HF_TRY(const std::optional<Bytes> stored, read);
   if (!stored) return LockerState{};
   return decode_locker(*stored, instance_.path());
 }

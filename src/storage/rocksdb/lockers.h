@@ -20,6 +20,8 @@ class RocksLockers {
 
   Result<std::optional<Bytes>> get(const LockerId& id, ByteView key) const;
   Result<LockerState> state(const LockerId& id) const;  ///< does not wait for a write to this locker
+  /// As Store::fetch, for reads that name their keys.
+  std::vector<Result<LockerContent>> fetch(std::span<const LockerRead> reads) const;
   /// The changes at `which`, under one sync; their results go to the same places. `places`: as MovableStore::place.
   void apply(std::span<const LockerChange> changes, std::span<const std::size_t> which,
              std::vector<Result<Version>>& results, bool places = false);
@@ -51,6 +53,10 @@ class RocksLockers {
   /// With the locker's stripe locked.
   Result<LockerState> locked_state(const LockerId& id) const;
   Result<LockerState> stored_state(const LockerId& id) const;
+  Result<LockerState> state_from(const Result<std::optional<Bytes>>& read) const;
+  static Bytes item_key(const LockerId& id, ByteView key);
+  void fetch_versions(std::span<const LockerRead> reads, std::span<Result<LockerContent>> out) const;
+  void fetch_items(std::span<const LockerRead> reads, std::span<Result<LockerContent>> out) const;
   Locks lock(std::vector<std::size_t> stripes);
   Result<void> compact(std::span<const LockerId> ids);
   /// An empty bound is open.

@@ -66,6 +66,11 @@ class RocksStore final : public MovableStore {
     return state.version();
   }
 
+  std::vector<Result<LockerContent>> fetch(Shelf shelf, std::span<const LockerRead> reads) const override {
+    const bool names_keys = std::ranges::all_of(reads, [](const LockerRead& read) { return read.keys.has_value(); });
+    return names_keys && reads.size() > 1 ? lockers(shelf).fetch(reads) : Store::fetch(shelf, reads);
+  }
+
   std::vector<Result<Version>> apply(std::span<const LockerChange> changes) override { return apply(changes, false); }
   std::vector<Result<Version>> place(std::span<const LockerChange> changes) override { return apply(changes, true); }
   std::vector<Result<Version>> apply(std::span<const LockerChange> changes, bool places) {
