@@ -122,4 +122,8 @@ if(HOLDFAST_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT HOLDFAST_SANITI
   foreach(library cli cli_commands cli_evidence cli_frame cli_workdir typegen importer_draft analysis page config pki openid witness)
     target_compile_options(${library} PRIVATE -Os)
   endforeach()
+  # Each imported row calls many small functions of these. Under -fPIC, g++ otherwise inlines none that is exported.
+  foreach(library base written importer_table vault)
+    target_compile_options(${library} PRIVATE -fno-semantic-interposition)
+  endforeach()
 endif()

@@ -143,6 +143,10 @@ bool is_utf8(std::string_view text) {
   const auto* at = reinterpret_cast<const utf8proc_uint8_t*>(text.data());
   auto left = static_cast<utf8proc_ssize_t>(text.size());
   while (left > 0) {
+    if (left >= 8 && (at[0] | at[1] | at[2] | at[3] | at[4] | at[5] | at[6] | at[7]) < 0x80) {
+      at += 8, left -= 8;
+      continue;
+    }
     if (*at < 0x80) {
       ++at, --left;
       continue;

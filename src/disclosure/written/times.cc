@@ -111,6 +111,7 @@ std::optional<std::string> read_offset(std::string_view text) {
 
 /// A date's midnight, as spreadsheets write it behind each of a column.
 std::string_view without_midnight(std::string_view cell) {
+  if (cell.find(' ') == std::string_view::npos) return cell;
   for (const std::string_view midnight : {" 0:00", " 00:00", " 0:00:00", " 00:00:00", " 12:00 AM", " 12:00:00 AM"}) {
     if (cell.ends_with(midnight)) return cell.substr(0, cell.size() - midnight.size());
   }
@@ -126,7 +127,7 @@ struct DateParts {
 };
 std::optional<DateParts> take_date(std::string_view& cell) {
   DateParts out;
-  const std::size_t digits = std::min(cell.find_first_not_of("0123456789"), cell.size());
+  const std::size_t digits = static_cast<std::size_t>(std::ranges::find_if_not(cell, is_digit) - cell.begin());
   if (digits == 8) {  // 19900228 and 28021990: no month is 19, and nobody was born in the year 2802
     const int year = take_digits(cell, 4, 4), rest = take_digits(cell, 4, 4);
     out.year_first = year >= 1850 && year <= 2100;
@@ -228,9 +229,8 @@ Result<Zone> Zone::parse(const std::string& text) {
   std::error_code ignored;
   const bool named = !text.empty() && text.front() != '/' && text.find("..") == std::string::npos;
   if (!named || !std::filesystem::is_regular_file(place, ignored)) {
-    return fail(
-        Code::invalid, "cli.import.timezone", text,
-        "unknown time zone; expected UTC, an offset such as +02:00, or a name such as Europe/Berlin");
+    return fail(Code::invalid, "cli.import.timezone", text,
+                "unknown time zone; expected UTC, an offset such as +02:00, or a name such as Europe/Berlin");
   }
   ::setenv("TZ", (":" + text).c_str(), 1);
   ::tzset();
@@ -339,16 +339,19 @@ Result<std::string> read_time(std::string_view cell, const std::optional<Zone>& 
     const bool counted = cell.size() >= 9 && std::ranges::all_of(cell, is_digit);
     if (counted) {
       return fail(Code::invalid, "cli.import.time", "",
-                  cell.size() > 11 ? "the value looks like milliseconds since 1970; use --date-format FIELD=unix-ms to read it"
-                                   : "the value looks like seconds since 1970; use --date-format FIELD=unix to read it");
+                  cell.size() > 11
+                      ? "the value looks like milliseconds since 1970; use --date-format FIELD=unix-ms to read it"
+                      : "the value looks like seconds since 1970; use --date-format FIELD=unix to read it");
     }
     return fail(Code::invalid, "cli.import.time", "", "expected a time such as 2026-12-01 10:00:00+00:00");
   };
   const bool seconds = has_shape(cell.substr(std::min<std::size_t>(16, cell.size())), ":99");
   if (!has_shape(cell, "9999-99-99") || cell.size() < 16 || !has_shape(cell.substr(11), "99:99")) return not_one();
   if (cell[10] != 'T' && cell[10] != 't' && cell[10] != ' ') return not_one();
-  const auto local = existing_time(
-      fmt::format("{}T{}{}", cell.substr(0, 10), cell.substr(11, 5), seconds ? cell.substr(16, 3) : ":00"));
+  std::string spelt(cell.substr(0, seconds ? 19 : 16));
+  spelt[10] = 'T';
+  if (!seconds) spelt += ":00";
+  const auto local = existing_time(std::move(spelt));
   if (!local) return fail(Code::invalid, "cli.import.time", "", "this date or time of day does not exist");
   std::string_view rest = cell.substr(seconds ? 19 : 16);
   std::string parts;
@@ -412,8 +415,9 @@ Result<UnixMillis> count_of(std::string_view cell, bool milliseconds) {
     return milliseconds ? number : number * 1000;
   }
   if (!milliseconds && cell.size() > 11 && std::ranges::all_of(cell, is_digit)) {
-    return fail(Code::invalid, "cli.import.format", "",
-                "the value looks like milliseconds since 1970, not seconds; use --date-format FIELD=unix-ms to read it");
+    return fail(
+        Code::invalid, "cli.import.format", "",
+        "the value looks like milliseconds since 1970, not seconds; use --date-format FIELD=unix-ms to read it");
   }
   return fail(Code::invalid, "cli.import.format", "", "the cell does not match the given format");
 }

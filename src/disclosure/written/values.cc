@@ -121,6 +121,7 @@ bool has_exponent(std::string_view cell) {
 
 /// As -1234.5. A sign that occurs once, before three digits, may stand before decimals or between thousands.
 Result<std::string> read_number(std::string_view cell, bool whole, const Writing& writing) {
+  if (!cell.empty() && std::ranges::all_of(cell, is_digit)) return std::string(cell);
   const auto parts = take_apart(cell);
   if (!parts && !whole) {
     if (auto small = without_exponent(cell)) return *std::move(small);
@@ -153,8 +154,7 @@ Result<std::string> read_number(std::string_view cell, bool whole, const Writing
     const std::uint64_t against = decimal == '.' ? writing.column.comma : writing.column.point;
     if (with_decimals && thousands && against > 0) {
       return fail(Code::invalid, "cli.import.number", "",
-                  fmt::format("row {} of this column does not match --decimal, so this number is ambiguous",
-                              against));
+                  fmt::format("row {} of this column does not match --decimal, so this number is ambiguous", against));
     }
     return join(*parts, signs + (is_decimal ? 0 : 1));
   }
@@ -231,10 +231,9 @@ tl::unexpected<Error> no_date(std::string_view cell, const Signs& column) {
   }
   const bool word = std::ranges::any_of(cell, [](char c) { return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z'); });
   if (word && cell.find(':') == std::string_view::npos) {
-    return fail(
-        Code::invalid, "cli.import.date", "",
-        "expected a date written YYYY-MM-DD, with the month as a number; format the column as a date in the "
-        "spreadsheet, and save it again");
+    return fail(Code::invalid, "cli.import.date", "",
+                "expected a date written YYYY-MM-DD, with the month as a number; format the column as a date in the "
+                "spreadsheet, and save it again");
   }
   return fail(Code::invalid, "cli.import.date", "",
               "expected a date written YYYY-MM-DD; if the whole column uses another format, specify it with "
@@ -288,9 +287,10 @@ Result<std::string> read_boolean(std::string_view cell, const Writing& writing) 
   }
   if (is_one_of(word, yes)) return std::string("true");
   if (is_one_of(word, no)) return std::string("false");
-  return fail(Code::invalid, "cli.import.boolean", "",
-              fmt::format("expected true or false, yes or no, 1 or 0; to use other words, specify them with --boolean {}",
-                          words_with(word)));
+  return fail(
+      Code::invalid, "cli.import.boolean", "",
+      fmt::format("expected true or false, yes or no, 1 or 0; to use other words, specify them with --boolean {}",
+                  words_with(word)));
 }
 
 /// Letters of Central Europe or of Cyrillic that were read as windows-1252 became signs within words, or rows of
@@ -330,7 +330,7 @@ std::string_view without_figure(std::string_view id) {
 bool is_nothing(std::string_view cell) {
   constexpr std::array<std::string_view, 14> words{"NULL", "null", "\\N", "NaN", "nan",  "None", "NaT",
                                                    "<NA>", "NA",   "N/A", "n/a", "#N/A", "#NV",  "nil"};
-  return cell.size() <= 4 && is_one_of(cell, words);
+  return cell.size() <= 4 && std::ranges::none_of(cell, is_digit) && is_one_of(cell, words);
 }
 
 bool is_spreadsheet_damage(std::string_view cell) {
@@ -430,7 +430,7 @@ bool is_total(std::string_view id) {
                                                    "總計",
                                                    "合計"};
   id = without_figure(id);
-  return id.size() <= 24 && is_one_of(disclosure::fold_case(id), words);
+  return id.size() <= 24 && std::ranges::none_of(id, is_digit) && is_one_of(disclosure::fold_case(id), words);
 }
 
 bool is_mark(std::string_view id) {
@@ -525,6 +525,7 @@ static std::string with_point(std::string number) {
 }
 
 bool is_two_numbers(std::string_view text) {
+  if (std::ranges::all_of(text, is_digit)) return false;
   Writing point, comma;
   point.decimal = ".";
   comma.decimal = ",";

@@ -42,7 +42,7 @@ class Chunker {
     next.number = chunk_.number + 1;
     next.file_bytes = chunk_.file_bytes;
     std::swap(next, chunk_);
-    rows_ = std::min(4 * rows_, kChunkRows);
+    rows_ = std::min(2 * rows_, kChunkRows);
     return take_(std::move(next));
   }
 

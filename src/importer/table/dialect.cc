@@ -20,7 +20,12 @@ Rows first_rows(std::string_view text, char separator) {
     if (rows.size() < kHeaderRowsMax) rows.push_back(std::move(cells));
   });
   // A quote that is not closed may be so further down; whoever reads the table tells of what is wrong.
-  if (parser.feed(text)) (void)parser.finish();
+  while (!text.empty()) {
+    const std::string_view line = text.substr(0, std::min(text.find('\n'), text.size()) + 1);
+    if (!parser.feed(line) || rows.size() == kHeaderRowsMax) return rows;
+    text.remove_prefix(line.size());
+  }
+  (void)parser.finish();
   return rows;
 }
 

@@ -69,6 +69,7 @@ void FormulaGuards::look(std::string_view cell) {
 }
 
 std::string_view FormulaGuards::without(std::string_view cell) const {
+  if (!has_guard_sign(cell) && !cell.starts_with('\t')) return cell;
   return has_certain_guard(cell) || (everywhere_ && has_possible_guard(cell)) ? cell.substr(1) : cell;
 }
 

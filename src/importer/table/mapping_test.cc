@@ -354,7 +354,8 @@ TEST_F(Chunks, seconds_are_no_milliseconds) {
       << "also where others of the column are milliseconds";
   options.formats = {"at=unix"};
   ASSERT_TRUE(read("subject,at\n1,1764583200000\n", options));
-  EXPECT_NE(chunks_[0].problems[0].detail.find("at=unix-ms to read"), std::string::npos) << chunks_[0].problems[0].detail;
+  EXPECT_NE(chunks_[0].problems[0].detail.find("at=unix-ms to read"), std::string::npos)
+      << chunks_[0].problems[0].detail;
 }
 
 TEST_F(Chunks, what_databases_write_with_tabs_is_read_with_its_backslashes) {
@@ -754,7 +755,8 @@ TEST_F(Chunks, rows_before_a_break_are_handed_on_and_the_break_is_told) {
 
 TEST_F(Chunks, a_long_file_is_cut_into_numbered_chunks) {
   std::string content = "subject,email\n";
-  const std::vector<std::size_t> sizes{kFirstChunkRows, 4 * kFirstChunkRows, kChunkRows, kChunkRows, 10};
+  const std::vector<std::size_t> sizes{
+      kFirstChunkRows, 2 * kFirstChunkRows, 4 * kFirstChunkRows, 8 * kFirstChunkRows, kChunkRows, kChunkRows, 10};
   for (std::size_t i = 0; i < std::accumulate(sizes.begin(), sizes.end(), std::size_t{0}); ++i) {
     content += std::to_string(i) + ",x\n";
   }

@@ -200,17 +200,17 @@ Result<void> TextFile::find_encoding(const std::string& given) {
   }
   decoder_ = Decoder::open(encoding_);
   if (decoder_) return {};
-  return fail(
-      Code::invalid, "cli.import.encoding", encoding_,
-      "unknown encoding; expected a name such as utf-8, windows-1252 or iso-8859-2 (iconv -l lists them all)");
+  return fail(Code::invalid, "cli.import.encoding", encoding_,
+              "unknown encoding; expected a name such as utf-8, windows-1252 or iso-8859-2 (iconv -l lists them all)");
 }
 
 /// All of it, then from its begin.
 Result<void> TextFile::look_through(const std::string& given) {
   const bool code_page = decoder_ && !encoding_.starts_with("UTF-");
   if (code_page && is_mostly_utf8(path_)) {
-    return fail(Code::invalid, "cli.import.encoding", path_,
-                fmt::format("this file is UTF-8, and reading it as {} would garble its letters; omit --encoding", given));
+    return fail(
+        Code::invalid, "cli.import.encoding", path_,
+        fmt::format("this file is UTF-8, and reading it as {} would garble its letters; omit --encoding", given));
   }
   for (bool more = true; more;) {
     const auto piece = next();
@@ -245,16 +245,17 @@ Error TextFile::not_in_encoding() const {
   const std::string place = fmt::format("{}:line {}", path_, line);
   if (decoder_) {
     return {Code::invalid, "cli.import.encoding", place,
-            fmt::format(
-                "this line is not valid {}; save the file as UTF-8 (Excel: CSV UTF-8), or name its encoding with --encoding",
-                encoding_)};
+            fmt::format("this line is not valid {}; save the file as UTF-8 (Excel: CSV UTF-8), or name its encoding "
+                        "with --encoding",
+                        encoding_)};
   }
   Letters letters;
   letters.count(text_);
   letters.count(raw_);
   if (letters.mostly_utf8()) {
-    return {Code::invalid, "cli.import.encoding", place,
-            "the file is mostly UTF-8, but this line is not: the file mixes two encodings, or is damaged; fix this line"};
+    return {
+        Code::invalid, "cli.import.encoding", place,
+        "the file is mostly UTF-8, but this line is not: the file mixes two encodings, or is damaged; fix this line"};
   }
   const std::string readings = readings_of(raw_);
   return {Code::invalid, "cli.import.encoding", place,
@@ -264,7 +265,7 @@ Error TextFile::not_in_encoding() const {
 }
 
 Result<std::string_view> TextFile::next() {
-  lines_ += static_cast<std::uint64_t>(std::ranges::count(text_, '\n'));
+  for (std::size_t at = text_.find('\n'); at != std::string::npos; at = text_.find('\n', at + 1)) ++lines_;
   text_.clear();
   while (text_.empty() && !failed_) {
     if (!file_.at_end()) HF_CHECK(read_piece());
