@@ -750,6 +750,60 @@ paths:
         '415': {$ref: '#/components/responses/Media'}
         '500': {$ref: '#/components/responses/Failed'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/writes:
+    post:
+      tags: [collections]
+      operationId: writeMany
+      summary: Stream writes for many subjects
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      description: |
+        Each line is a `Write` with a `subject`, or an erasure. A subject's lines apply in their order, and a bad line fails alone.
+        The server applies up to 2,048 lines or 1 MiB at a time, and reads on only after it has sent their outcomes. Read the response
+        while you send a longer body.
+
+        A line without an outcome may or may not have been applied. Send the same body again with the same `Idempotency-Key`, and
+        no line is applied twice.
+      requestBody:
+        required: true
+        content:
+          application/x-ndjson:
+            schema: {type: string}
+            example: |
+              {"subject": "person-1", "op": "create", "collection": "views", "key": "17", "fields": {"video": "v-1"}}
+              {"subject": "person-2", "op": "erase"}
+      responses:
+        '200':
+          description: One JSON object for each line that is not empty, in the same order.
+          headers: {Holdfast-Workloads: {$ref: '#/components/headers/Workloads'}}
+          content:
+            application/x-ndjson:
+              schema:
+                type: object
+                properties:
+                  line: {type: integer, description: 'From 1. An error without it ends the request, and the response then breaks off'}
+                  outcome: {enum: [created, replaced, unchanged, removed, erased]}
+                  receipt: {type: integer, description: Deposits into one collection can share an entry}
+                  etag: {type: string, description: 'Absent after `create` and `remove`, and possibly if a later line replaces the record'}
+                  asked: {type: integer, description: The receipt number of the erasure request}
+                  done: {type: integer, description: The receipt number of the completed erasure}
+                  held: {type: boolean, description: Present and false if the erased subject had no records}
+                  kept: {$ref: '#/components/schemas/Kept'}
+                  replayed: {type: boolean, description: Present and true if an earlier attempt erased the subject}
+                  error:
+                    type: object
+                    required: [status, code, detail]
+                    properties: {status: {type: integer}, code: {type: string}, detail: {type: string}, where: {type: string}, retry_after: {type: integer}}
+              examples:
+                created: {value: {line: 1, outcome: created, receipt: 89}}
+                erased: {value: {line: 2, outcome: erased, asked: 90, done: 92}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '415': {$ref: '#/components/responses/Media'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/collections/{collection}/sync:
     parameters: [{$ref: '#/components/parameters/collection'}]
     get:

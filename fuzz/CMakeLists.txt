@@ -68,6 +68,7 @@ holdfast_fuzz(request server/http/request_fuzz.cc ALSO server/http/request.cc se
 holdfast_fuzz(file_fields server/files/file_fields_fuzz.cc ALSO server/files/file_fields.cc trustee/files/file_name.cc USES base fmt::fmt)
 holdfast_fuzz(stored_file base/stored_file_fuzz.cc USES base)
 holdfast_fuzz(batch_lines server/http/batch_lines_fuzz.cc ALSO server/http/batch_lines.cc USES base Boost::json)
+holdfast_fuzz(write_list server/routes/write_list_fuzz.cc ALSO server/routes/write_list.cc server/http/fields.cc USES vault Boost::json fmt::fmt)
 holdfast_fuzz(certificates pki/certificates_fuzz.cc ALSO pki/certificates.cc trustee/caller.cc USES base OpenSSL::Crypto fmt::fmt)
 holdfast_fuzz(enrolment pki/enrolment_fuzz.cc ALSO pki/armour.cc pki/certificates.cc pki/invitation.cc pki/signing_request.cc trustee/caller.cc
               USES agreement base OpenSSL::Crypto Boost::json fmt::fmt)

@@ -100,6 +100,8 @@ struct Trustee::Impl {
   Task<evidence::Appended> append(evidence::Entry entry);
   /// The same for many under one sync. Only the leader can.
   Async<std::vector<Result<evidence::Appended>>> append_many(std::vector<evidence::Entry> entries);
+  /// The same for a thread that may block.
+  std::vector<Result<evidence::Appended>> append_entries(std::vector<evidence::Entry> entries);
   /// Blocks; for job threads.
   Result<evidence::Appended> append_now(std::string party, evidence::Event event);
   /// The same for many under one sync.

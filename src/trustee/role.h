@@ -47,6 +47,8 @@ struct LeaderRole {
   KeyUpkeep key_upkeep;
   Sweeper sweeper;
   FileWork files;
+  /// Runs the parts of batches at low priority. There are two for each core, because a part often waits for a sync.
+  boost::asio::thread_pool batch_threads;
 };
 
 /// What only a server that follows another's log has.

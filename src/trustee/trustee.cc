@@ -41,7 +41,8 @@ LeaderRole::LeaderRole(Trustee::Impl& self)
       erasures([&self](std::span<const AskedErasure> asked) { return self.erase_together(asked); }),
       key_upkeep(self),
       sweeper(self),
-      files(self) {}
+      files(self),
+      batch_threads(std::max(4u, 2 * std::thread::hardware_concurrency())) {}
 
 Trustee::Impl::Impl(storage::Store& s, vault::RootKeys& r, const Clock& c, TrusteeOptions o, LeaderLink* leader)
     : store(s),
@@ -57,7 +58,7 @@ struct Trustee::Facades {
   Trustee& trustee;
   Impl& impl;
   Reads reads{impl};
-  Writes writes{impl};
+  Writes writes{trustee, impl};
   Uploads uploads{trustee, impl};
   Downloads downloads{trustee, impl};
   Rights rights{trustee, impl};
@@ -98,6 +99,7 @@ Trustee::~Trustee() {
   impl_->jobs.join();
   impl_->readers.join();
   if (leader) {
+    leader->batch_threads.join();
     leader->giving_orders.join();
     leader->signing.join();
     leader->erasures.join();
@@ -340,6 +342,18 @@ Async<std::vector<Result<evidence::Appended>>> Trustee::Impl::append_many(std::v
   co_return answers;
 }
 
+std::vector<Result<evidence::Appended>> Trustee::Impl::append_entries(std::vector<evidence::Entry> entries) {
+  using Answers = std::vector<Result<evidence::Appended>>;
+  if (entries.empty()) return {};
+  const auto promise = std::make_shared<std::promise<Answers>>();
+  log().append_many(std::move(entries), [promise](Answers answers) { promise->set_value(std::move(answers)); });
+  Answers out = promise->get_future().get();
+  for (const auto& answer : out) {
+    if (!answer) watch(answer.error());
+  }
+  return out;
+}
+
 Result<evidence::Appended> Trustee::Impl::append_now(std::string party, evidence::Event event) {
   // Between reading the version in force and the entry's turn another agreement may be adopted: then once more.
   for (int tries = 0;; ++tries) {
@@ -357,12 +371,9 @@ std::vector<Result<evidence::Appended>> Trustee::Impl::append_all(const std::vec
   if (!now) return Answers(all.size(), tl::unexpected<Error>(now.error()));
   std::vector<evidence::Entry> entries;
   for (const Said& said : all) entries.push_back(entry(**now, said.party, said.event));
-  const auto promise = std::make_shared<std::promise<Answers>>();
-  log().append_many(std::move(entries), [promise](Answers answers) { promise->set_value(std::move(answers)); });
-  Answers out = promise->get_future().get();
+  Answers out = append_entries(std::move(entries));
   for (std::size_t i = 0; i < out.size(); ++i) {
     if (out[i]) continue;
-    watch(out[i].error());
     if (ledger::is_of_other_agreement(out[i].error())) out[i] = append_now(all[i].party, all[i].event);
   }
   return out;

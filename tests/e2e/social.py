@@ -161,6 +161,11 @@ class App:
     def write(self, subject, *writes, **options):
         return self.call("POST", f"/v1/subjects/{quoted(subject)}/writes", {"writes": writes}, **options)
 
+    def stream(self, lines, key=None):
+        """Sends writes for many people, and returns their outcomes."""
+        headers = {"Content-Type": "application/x-ndjson", **({"Idempotency-Key": key} if key else {})}
+        return self.call("POST", "/v1/writes", "".join(json.dumps(line) + "\n" for line in lines), headers).lines()
+
     def query(self, index, where=None, flow="social", status=200, **more):
         return self.call("POST", f"/v1/flows/{flow}/query", {"index": index, "where": where or {}, **more}, status=status).json()
 

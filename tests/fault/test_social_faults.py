@@ -10,6 +10,7 @@ import pytest
 import campaign
 import judge
 from circles import FaultyCircle
+from counters import Counters
 from power import PowerCut
 from social import App
 from social_model import Change, caller
@@ -70,6 +71,26 @@ def test_a_crash_or_power_cut_at_any_sync_leaves_a_change_whole_or_absent(server
         if is_acknowledged and is_power_cut:
             break
     assert outcomes == {(False, False), (False, True), (True, True)}
+
+
+def test_a_retry_completes_a_batch_that_a_crash_or_power_cut_interrupted(server: campaign.Server) -> None:
+    """The batch has several parts, so commits run side by side and some of them finish."""
+    chance, interrupted = random.Random(1), 0
+    for sync in range(1, SYNCS + 5):
+        counters = Counters(f"b{sync}", chance, people=1000)
+        server.control.arm(campaign.SYNC, sync, campaign.KILL_BEFORE)
+        try:
+            assert counters.step(server.client("app-us").call, size=350) is None
+        except judge.CUT:
+            interrupted += 1
+        server.kill()
+        server.control.disarm()
+        if sync % 2 == 1:
+            PowerCut(server.journal, server.dir / "data", chance).play("drop")
+        assert counters.judge(server.start(journal=True).client("app-us").call) is None and not counters.pending, f"sync {sync}"
+        if interrupted < sync:
+            break
+    assert interrupted >= 5
 
 
 def adopt(server: campaign.Server, *replacements: tuple[str, str]) -> App:

@@ -31,7 +31,7 @@ std::optional<LineSplitter::Line> LineSplitter::next() {
     const std::string_view raw(buffer_.data() + at_, (ended ? end : buffer_.size()) - at_);
     const std::string_view text = without_cr(raw);
     if (!ended && !finished_) {
-      if (text.size() <= kBatchLineBytesMax && !skipping_) return std::nullopt;
+      if (text.size() <= line_bytes_max_ && !skipping_) return std::nullopt;
       const bool told = std::exchange(skipping_, true);  // drop what came of it; the rest goes when it comes
       at_ = buffer_.size();
       if (told) return std::nullopt;
@@ -41,7 +41,7 @@ std::optional<LineSplitter::Line> LineSplitter::next() {
     at_ = ended ? end + 1 : buffer_.size();
     if (std::exchange(skipping_, false)) continue;
     ++number_;
-    if (text.size() > kBatchLineBytesMax) return Line{number_, {}, true};
+    if (text.size() > line_bytes_max_) return Line{number_, {}, true};
     if (!text.empty()) return Line{number_, text, false};
   }
 }

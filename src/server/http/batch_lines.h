@@ -21,6 +21,8 @@ class LineSplitter {
     bool too_long = false;     ///< then `text` is empty
   };
 
+  explicit LineSplitter(std::size_t line_bytes_max = kBatchLineBytesMax) : line_bytes_max_(line_bytes_max) {}
+
   void feed(std::string_view piece);
   /// No more bytes will come: the last line may lack its end.
   void finish() { finished_ = true; }
@@ -28,6 +30,7 @@ class LineSplitter {
   std::optional<Line> next();
 
  private:
+  std::size_t line_bytes_max_;
   std::string buffer_;
   std::size_t at_ = 0;
   std::uint64_t number_ = 0;

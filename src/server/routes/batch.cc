@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "server/http/problem.h"
+#include "trustee/workloads/workloads.h"
 
 namespace holdfast::server {
 namespace {
@@ -39,12 +40,25 @@ Task<void> answer_batch(Service& service, Exchange& exchange, BatchTerms terms) 
   co_return Result<void>{};
 }
 
-void append_error(std::string& out, const Error& error) {
+void append_error(std::string& out, const Error& error, std::string_view where) {
   const unsigned status = status_of(error, false);
   const int seconds = retry_after_s(error, status);  // as the header says it of a request by itself
-  fmt::format_to(std::back_inserter(out), R"("error":{{"status":{},"code":"{}","detail":{}{}}}}})", status, error.slug,
-                 json_string(error.what), seconds > 0 ? fmt::format(R"(,"retry_after":{})", seconds) : "");
+  fmt::format_to(std::back_inserter(out), R"("error":{{"status":{},"code":"{}","detail":{}{}{}}}}})", status,
+                 error.slug, json_string(error.what), where.empty() ? "" : R"(,"where":)" + json_string(where),
+                 seconds > 0 ? fmt::format(R"(,"retry_after":{})", seconds) : "");
   out.push_back('\n');
+}
+
+void append_erasure(std::string& out, const trustee::Erasure& done) {
+  fmt::format_to(std::back_inserter(out), R"("asked":{},"done":{})", done.asked, done.done);
+  if (!done.had_records) out += R"(,"held":false)";
+  if (!done.kept.empty()) out += R"(,"kept":[)" + done.kept + "]";
+  if (done.is_replayed) out += R"(,"replayed":true)";
+}
+
+void name_unreached_workloads(const Service& service, Exchange& exchange) {
+  const std::vector<std::string> names = service.trustee.workloads().names();
+  if (!names.empty()) exchange.set_field("Holdfast-Workloads", fmt::format("{}", fmt::join(names, ", ")));
 }
 
 }  // namespace holdfast::server

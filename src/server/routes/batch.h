@@ -6,6 +6,7 @@
 
 #include "server/http/batch_lines.h"
 #include "server/routes/routes.h"
+#include "trustee/rights/erasure.h"
 
 namespace holdfast::server {
 
@@ -28,6 +29,10 @@ struct BatchTerms {
 Task<void> answer_batch(Service& service, Exchange& exchange, BatchTerms terms);
 
 /// Ends a line's object, which has begun, with what went wrong.
-void append_error(std::string& out, const Error& error);
+void append_error(std::string& out, const Error& error, std::string_view where = {});
+/// Appends the JSON members that describe an erasure.
+void append_erasure(std::string& out, const trustee::Erasure& done);
+/// Tells the caller of an erasure which workloads it does not reach.
+void name_unreached_workloads(const Service& service, Exchange& exchange);
 
 }  // namespace holdfast::server

@@ -44,10 +44,7 @@ Task<void> write_record(Service& service, Exchange& exchange) {
 
 Task<void> write_several(Service& service, Exchange& exchange) {
   HF_CO_CHECK(exchange.require_media(kJson));
-  if (exchange.is_conditional()) {
-    co_return fail(Code::invalid, "request.precondition", "If-Match",
-                   "nothing was changed: give the condition as 'if_match' of a write");
-  }
+  HF_CO_CHECK(refuse_request_condition(exchange));
   HF_CO_TRY(std::optional<std::string> key, idempotency_key(exchange));
   HF_CO_TRY(const std::string body, co_await exchange.body());
   HF_CO_TRY(std::vector<trustee::Write> writes, parse_writes(body));
@@ -206,6 +203,10 @@ std::vector<Operation> collection_routes() {
        Discloses::by(Via::deposit_results),
        Audience::certificate,
        write_several},
+      {{"POST", "/v1/writes"},
+       Discloses::by(Via::deposit_results, Via::request_results),
+       Audience::certificate,
+       write_stream},
       {{"PATCH", "/v1/collections/{collection}/subjects/{subject}/records/{key}"},
        Discloses::by(Via::deposit_results),
        Audience::certificate,

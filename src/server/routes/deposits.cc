@@ -19,6 +19,12 @@ Result<trustee::Precondition> precondition_of(const Exchange& exchange) {
                             if_given(http::field::if_none_match, exchange.field(http::field::if_none_match)));
 }
 
+Result<void> refuse_request_condition(const Exchange& exchange) {
+  if (!exchange.is_conditional()) return {};
+  return fail(Code::invalid, "request.precondition", "If-Match",
+              "nothing was changed: give the condition as 'if_match' of a write");
+}
+
 std::string_view name_of(trustee::Deposit::Outcome outcome) {
   static constexpr std::string_view kNames[] = {"created", "replaced", "unchanged", "removed"};
   return kNames[static_cast<std::size_t>(outcome)];

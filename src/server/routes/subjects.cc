@@ -62,12 +62,6 @@ Task<void> hinting(Service& service, Exchange& exchange) {
   co_return done;
 }
 
-/// Tells the caller of an erasure which workloads it does not reach.
-void name_unreached_workloads(const Service& service, Exchange& exchange) {
-  const std::vector<std::string> names = service.trustee.workloads().names();
-  if (!names.empty()) exchange.set_field("Holdfast-Workloads", fmt::format("{}", fmt::join(names, ", ")));
-}
-
 Task<void> export_subject(Service& service, Exchange& exchange) {
   HF_CO_TRY(std::vector<std::string> held, co_await subjects_of(service, exchange));
   HF_CO_CHECK(limit_party_export(service, exchange.caller(), held.front()));
@@ -179,12 +173,7 @@ trustee::AnsweredId answered(const Exchange& exchange, const std::string& id, co
   return {id, result && has_matched(*result)};
 }
 
-void append_members(std::string& out, const trustee::Erasure& done) {
-  fmt::format_to(std::back_inserter(out), R"("asked":{},"done":{})", done.asked, done.done);
-  if (!done.had_records) out += R"(,"held":false)";
-  if (!done.kept.empty()) out += R"(,"kept":[)" + done.kept + "]";
-  if (done.is_replayed) out += R"(,"replayed":true)";
-}
+void append_members(std::string& out, const trustee::Erasure& done) { append_erasure(out, done); }
 
 /// True if a retry of this erasure could resolve its ids to other subjects. A subject can erase only its own spelling.
 bool needs_all_spellings(const Service& service, const Exchange& exchange) {

@@ -1,4 +1,6 @@
 // Writes to one subject's records: evidence first, then the records, then the response.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 
@@ -6,8 +8,8 @@
 #include "agreement/sections/deposits.h"
 #include "base/hash.h"
 #include "base/near.h"
-#include "trustee/read/release.h"
 #include "trustee/write/record_write.h"
+#include "vault/lifecycle/lifecycle.h"
 #include "vault/records/answers.h"
 #include "vault/records/drafts.h"
 
@@ -47,13 +49,37 @@ Result<void> refuse_erased_retry(const Trustee::Impl& self, std::string_view sub
               "again, use a new key");
 }
 
+std::vector<Result<void>> refuse_erased_since(const Trustee::Impl& self, std::span<const LockerId> lockers,
+                                              std::uint64_t erasures, std::string_view work) {
+  std::vector<Result<void>> out(lockers.size());
+  if (self.vault->lifecycle().erasures() == erasures) return out;
+  const auto erased = self.vault->lifecycle().last_erasures(lockers);
+  for (std::size_t i = 0; i < lockers.size(); ++i) {
+    if (!erased) {
+      out[i] = tl::unexpected<Error>(erased.error());
+    } else if ((*erased)[i].value_or(0) > erasures) {
+      out[i] = fail(Code::conflict, "subject.erased", "subject",
+                    fmt::format("this subject was erased after the {} began, and the {} does not recreate them; to "
+                                "deposit again, start a new {}",
+                                work, work, work));
+    }
+  }
+  return out;
+}
+
+tl::unexpected<Error> key_reused() {
+  return fail(Code::conflict, "idempotency.reused", "Idempotency-Key",
+              "this idempotency key was already used for a different request; use a new one");
+}
+
 void Trustee::Impl::note_failed_write(const std::string& party, const Error& error, bool is_probe) {
   const bool depends_on_records = error.code == Code::conflict || error.code == Code::not_found ||
                                   error.code == Code::invalid || error.code == Code::refused;
   const auto now = state->active();
   const auto index = now ? now->plan->find_party(party) : std::nullopt;
   if (!depends_on_records || !index) return;
-  if (is_probe || vault::is_taken(error) || agreement::has_other_source(*now->plan, *index))
+  if (is_probe || vault::is_taken(error) || error.slug == "record.overflow" ||
+      agreement::has_other_source(*now->plan, *index))
     role.leader().refusals->note(party, "deposit", {}, {Code::refused, error.slug, error.where, error.what});
 }
 
@@ -129,9 +155,7 @@ Result<DepositRequest> check_writes(Trustee::Impl& self, const Caller& caller, c
   HF_TRY(out.active, self.active());
   Sha256 digest;
   for (std::size_t i = 0; i < writes.size(); ++i) {
-    const auto index = depositable(self, *out.active, caller, writes[i].collection);
-    auto checked =
-        index ? RecordWrite::check(*out.active->plan, *index, writes[i]) : tl::unexpected<Error>(index.error());
+    auto checked = check_write(self, *out.active, caller, writes[i]);
     if (!checked) return of_write(std::move(checked).error(), i, writes.size());
     // A tag depends on the record's content, so it would confirm that an earlier write had guessed a stored value.
     const auto is_same_record = [&](const Write& earlier) {
@@ -178,18 +202,6 @@ Task<vault::Subject> open_for_deposit(Trustee::Impl& self, const DepositRequest&
   co_return co_await await_job(self.jobs, [&] { return self.vault->open_or_create(request.subject); });
 }
 
-/// True if a flow of this collection to the writing party leaves out the reference to `person`.
-bool is_hidden_from_party(const Trustee::Impl& self, const DepositRequest& request,
-                          const agreement::Collection& collection, const vault::Referenced& person) {
-  const agreement::Plan& plan = *request.active->plan;
-  return std::ranges::any_of(plan.flows, [&](const agreement::Flow& flow) {
-    const auto is_given = [&](const auto& given) { return &plan.collections[given.collection] == &collection; };
-    return plan.parties[flow.to].name == request.party && std::ranges::any_of(flow.gives, is_given) &&
-           !self.state->ledger(
-               [&](const ledger::Ledger& ledger) { return ledger.may_use(flow, person.pseudonym, true); });
-  });
-}
-
 /// `draft` stays empty if the request is a retry, whose stored result is returned.
 Result<Deposit> draft_writes(Trustee::Impl& self, const DepositRequest& request, vault::Subject subject,
                              std::optional<vault::Draft>& draft) {
@@ -202,19 +214,11 @@ Result<Deposit> draft_writes(Trustee::Impl& self, const DepositRequest& request,
   if (!request.key.empty()) {
     HF_TRY(const auto known, self.vault->answers().recall(begun.subject(), request.key));
     if (known && known->request == request.digest) return decode_answer(known->answer);
-    if (known)
-      return fail(Code::conflict, "idempotency.reused", "Idempotency-Key",
-                  "this idempotency key was already used for a different request; use a new one");
+    if (known) return key_reused();
   }
   Deposit out;
   for (std::size_t i = 0; i < request.writes.size(); ++i) {
-    const auto is_hidden = [&](const vault::Referenced& person) {
-      return is_hidden_from_party(self, request, request.writes[i].collection(), person);
-    };
-    const auto has_tag = [&](const KnownVersion& tag, const vault::StoredRecord& held) {
-      return is_recipient_version(self, *request.active, request.writes[i].collection(), held, tag.version, tag.view);
-    };
-    auto applied = request.writes[i].apply(*self.vault, begun, {is_hidden, has_tag});
+    auto applied = apply_write(self, *request.active, request.party, request.writes[i], begun);
     if (!applied) return of_write(std::move(applied).error(), i, request.writes.size());
     if (i == 0) out = *std::move(applied);
     if (i > 0) out.further.emplace_back(applied->outcome, applied->version);
@@ -299,8 +303,7 @@ Task<Deposit> Writes::write(Caller caller, std::string subject, std::vector<Writ
     auto out = co_await deposit(*impl_, request);
     // If another agreement came into force before the entry was admitted, the request is judged by that one.
     if (!out && ledger::is_of_other_agreement(out.error()) && tries < 3) continue;
-    if (!out)
-      impl_->note_failed_write(caller.name, out.error(), writes.size() > 1 || out.error().slug == "record.overflow");
+    if (!out) impl_->note_failed_write(caller.name, out.error(), writes.size() > 1);
     co_return out;
   }
 }

@@ -15,6 +15,7 @@
 #include "trustee/write/import_answer.h"
 #include "trustee/write/import_references.h"
 #include "trustee/write/merge.h"
+#include "trustee/write/record_write.h"
 #include "trustee/write/rows.h"
 #include "trustee/write/spelling.h"
 #include "trustee/write/writes.h"
@@ -134,10 +135,7 @@ class ImportStream final : public Import {
       if (!looked_up_) HF_CHECK(look_up());
       const Hash request = received_.finish();
       if (known_ && known_->request == request) return decode_summary(known_->answer);
-      if (known_) {
-        return fail(Code::conflict, "idempotency.reused", "Idempotency-Key",
-                    "this idempotency key was already used for a different request; use a new one");
-      }
+      if (known_) return key_reused();
       HF_CHECK(reader_->finish());
       HF_CHECK(deposit_batch());
       if (terms_.references == ReferenceStep::check) summary_.deferred = report_.json();
@@ -320,27 +318,14 @@ class ImportStream final : public Import {
 
   /// What came for a subject before its erasure does not bring it back, nor does what a retry repeats. One result each.
   std::vector<Result<void>> require_not_erased(std::span<const Group> groups) const {
-    std::vector<Result<void>> out(groups.size());
-    if (self_.vault->lifecycle().erasures() == begun_) return out;
     std::vector<LockerId> lockers;
     lockers.reserve(groups.size());
     for (const Group& group : groups) lockers.push_back(group.locker);
-    const auto erased = self_.vault->lifecycle().last_erasures(lockers);
-    for (std::size_t i = 0; i < groups.size(); ++i) {
-      if (!erased) {
-        out[i] = tl::unexpected<Error>(erased.error());
-      } else if ((*erased)[i].value_or(0) > begun_) {
-        out[i] = fail(Code::conflict, "subject.erased", "subject",
-                      "this subject was erased after the import began, and the import does not recreate them; to "
-                      "deposit again, start a new import");
-      }
-    }
-    return out;
+    return refuse_erased_since(self_, lockers, begun_, "import");
   }
 
   Result<void> require_not_erased(const LockerId& locker) const {
-    const Group alone{{}, locker, {}};
-    return std::move(require_not_erased({&alone, 1}).front());
+    return std::move(refuse_erased_since(self_, {&locker, 1}, begun_, "import").front());
   }
 
   /// Before they are opened, which would make them.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "trustee/held.h"
+#include "trustee/read/release.h"
 #include "trustee/read/view.h"
 #include "trustee/write/findable.h"
 #include "trustee/write/increment.h"
@@ -93,6 +94,17 @@ Result<std::optional<vault::StoredRecord>> if_held(Result<vault::StoredRecord> r
   return tl::unexpected<Error>(std::move(read).error());
 }
 
+/// True if a flow of this collection to the writing party leaves out the reference to `person`.
+bool is_hidden_from_party(const Trustee::Impl& self, const agreement::Plan& plan, const std::string& party,
+                          const agreement::Collection& collection, const vault::Referenced& person) {
+  return std::ranges::any_of(plan.flows, [&](const agreement::Flow& flow) {
+    const auto is_given = [&](const auto& given) { return &plan.collections[given.collection] == &collection; };
+    return plan.parties[flow.to].name == party && std::ranges::any_of(flow.gives, is_given) &&
+           !self.state->ledger(
+               [&](const ledger::Ledger& ledger) { return ledger.may_use(flow, person.pseudonym, true); });
+  });
+}
+
 }  // namespace
 
 Result<RecordWrite> RecordWrite::check(const agreement::Plan& plan, agreement::CollectionIndex index,
@@ -155,12 +167,24 @@ std::optional<Pseudonym> RecordWrite::owner() const {
   return attachment ? std::optional(attachment->owner) : std::nullopt;
 }
 
+std::vector<std::string_view> RecordWrite::referenced_ids() const {
+  std::vector<std::string_view> out;
+  for (const agreement::Field& field : collection().fields) {
+    const Bytes* const value = field.type == agreement::FieldType::subject ? received_.find(field.tag) : nullptr;
+    if (value && !value->empty()) out.push_back(ByteView(*value).substr(1));  // The first byte is the type.
+  }
+  return out;
+}
+
+bool RecordWrite::is_deposit() const {
+  return write_->op != WriteOp::remove && !(write_->op == WriteOp::merge && write_->key);
+}
+
 evidence::Event RecordWrite::event(const Pseudonym& subject) const {
   const std::string& name = collection().name;
+  if (is_deposit()) return evidence::Deposited{name, subject, 1, 1, salted(write_->json).digest};
   if (write_->op == WriteOp::remove) return evidence::RecordRemoved{name, subject};
-  if (write_->op == WriteOp::merge && write_->key)
-    return evidence::RecordCorrected{name, subject, salted(write_->json).digest};
-  return evidence::Deposited{name, subject, 1, 1, salted(write_->json).digest};
+  return evidence::RecordCorrected{name, subject, salted(write_->json).digest};
 }
 
 Result<vault::Record> RecordWrite::changed(const std::optional<vault::StoredRecord>& held, const Shown& shown) const {
@@ -247,6 +271,22 @@ Result<Deposit> RecordWrite::apply(const vault::Vault& vault, vault::Draft& draf
   }
   HF_TRY(const auto outcome, vault.drafts().put(draft, retention, is_blind ? received_ : *record));
   return Deposit{static_cast<Deposit::Outcome>(outcome.kind), outcome.version};
+}
+
+Result<RecordWrite> check_write(Trustee::Impl& self, const Active& active, const Caller& caller, const Write& write) {
+  HF_TRY(const auto index, depositable(self, active, caller, write.collection));
+  return RecordWrite::check(*active.plan, index, write);
+}
+
+Result<Deposit> apply_write(Trustee::Impl& self, const Active& active, const std::string& party,
+                            const RecordWrite& write, vault::Draft& draft) {
+  const auto is_hidden = [&](const vault::Referenced& person) {
+    return is_hidden_from_party(self, *active.plan, party, write.collection(), person);
+  };
+  const auto has_tag = [&](const KnownVersion& tag, const vault::StoredRecord& held) {
+    return is_recipient_version(self, active, write.collection(), held, tag.version, tag.view);
+  };
+  return write.apply(*self.vault, draft, {std::cref(is_hidden), std::cref(has_tag)});
 }
 
 }  // namespace holdfast::trustee

@@ -12,6 +12,13 @@ namespace holdfast::trustee {
 /// is the idempotency key with its party. conflict "idempotency.erased".
 Result<void> refuse_erased_retry(const Trustee::Impl& self, std::string_view subject, std::string_view key);
 
+/// One result for each locker: conflict "subject.erased" if its subject was erased after Lifecycle::erasures() was
+/// `erasures`. `work` names what began then.
+std::vector<Result<void>> refuse_erased_since(const Trustee::Impl& self, std::span<const LockerId> lockers,
+                                              std::uint64_t erasures, std::string_view work);
+/// conflict "idempotency.reused".
+tl::unexpected<Error> key_reused();
+
 /// A write that has been checked against the agreement. It borrows the plan and the write.
 class RecordWrite {
  public:
@@ -27,6 +34,10 @@ class RecordWrite {
   std::optional<Error> if_unknown() const;
   /// Set if the write is only for the subject who has this pseudonym.
   std::optional<Pseudonym> owner() const;
+  /// The ids in its fields of type `subject`.
+  std::vector<std::string_view> referenced_ids() const;
+  /// False for the correction or removal of a keyed record, which the log distinguishes from a deposit.
+  bool is_deposit() const;
   evidence::Event event(const Pseudonym& subject) const;
   /// What reads show of the record.
   struct Shown {
@@ -51,5 +62,11 @@ class RecordWrite {
   const Write* write_;
   vault::Record received_;
 };
+
+/// Errors: those of depositable() and RecordWrite::check.
+Result<RecordWrite> check_write(Trustee::Impl& self, const Active& active, const Caller& caller, const Write& write);
+/// RecordWrite::apply, with what reads show to `party`.
+Result<Deposit> apply_write(Trustee::Impl& self, const Active& active, const std::string& party,
+                            const RecordWrite& write, vault::Draft& draft);
 
 }  // namespace holdfast::trustee

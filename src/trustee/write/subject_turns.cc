@@ -1,5 +1,7 @@
 #include "trustee/write/subject_turns.h"
 
+#include <future>
+
 namespace holdfast::trustee {
 
 SubjectTurns::Turn SubjectTurns::turn_of(const LockerId& locker) {
@@ -18,6 +20,14 @@ void SubjectTurns::wait(const LockerId& locker, std::function<void(Turn)> grante
     if (!is_free) return queue->second.push_back(std::move(granted));
   }
   granted(turn_of(locker));
+}
+
+SubjectTurns::Turn SubjectTurns::take(const LockerId& locker) {
+  // A turn that is granted too late ends with the promise.
+  const auto promise = std::make_shared<std::promise<Turn>>();
+  auto granted = promise->get_future();
+  wait(locker, [promise](Turn turn) { promise->set_value(std::move(turn)); });
+  return granted.wait_for(std::chrono::seconds(1)) == std::future_status::ready ? granted.get() : nullptr;
 }
 
 bool SubjectTurns::is_awaited(const LockerId& locker) {

@@ -21,6 +21,8 @@ class SubjectTurns {
   Turn try_take(const LockerId& locker);
   /// Calls `granted` with the turn, at once or from the thread of the writer before.
   void wait(const LockerId& locker, std::function<void(Turn)> granted);
+  /// Blocks. Null after a second, so that the caller can notice a shutdown.
+  Turn take(const LockerId& locker);
   /// True if somebody waits for this turn.
   bool is_awaited(const LockerId& locker);
 

@@ -97,6 +97,8 @@ enum class ImportFormat : std::uint8_t { ndjson, csv };
 
 struct AnsweredId;  // spelling.h
 struct IdDoubt;
+struct WriteBatch;  // batch.h
+struct BatchOutcomes;
 
 /// An import that mirrors a database. A row changes the record that has its key, a quoted empty CSV cell is an empty
 /// value, and the summary lists all rejected lines. It takes no idempotency key.
@@ -151,12 +153,14 @@ class Import {
 /// Deposits and imports, with the id spellings and idempotency keys that other changes use too.
 class Writes {
  public:
-  explicit Writes(Trustee::Impl& impl) : impl_(&impl) {}
+  Writes(Trustee& trustee, Trustee::Impl& impl) : trustee_(trustee), impl_(&impl) {}
 
   /// Applies all of the writes to one subject in order, or none. With `idempotency_key` a retry returns what the first
   /// call returned.
   Task<Deposit> write(Caller caller, std::string subject, std::vector<Write> writes,
                       std::optional<std::string> idempotency_key);
+  /// After an error, some lines may have been applied, and a retry with the same key applies only the others.
+  Task<BatchOutcomes> write_batch(const WriteBatch& batch);
   /// Who may not deposit is refused here, before any byte is taken.
   Result<std::unique_ptr<Import>> import(const Caller& caller, const std::string& collection, ImportFormat format,
                                          std::optional<std::string> idempotency_key, ImportTerms terms = {});
@@ -180,6 +184,7 @@ class Writes {
   Task<void> store_response(RequestKey request, Bytes response);
 
  private:
+  Trustee& trustee_;
   Trustee::Impl* impl_;
 };
 

@@ -174,6 +174,16 @@ def write_linked_record(search, party):
             yield Request({"collection": "messages", "subject": subject, "key": name}, json.dumps(fields), headers, confirms=confirms)
 
 
+@route("writeMany", channel="deposit-results")
+def write_many(search, party):
+    """A line that succeeds, and two that are refused because of what is stored."""
+    world, record = search.world, linked.RECORDS[1]
+    write = {"subject": "scratch", "op": "put", "collection": "messages", "key": "scratch"}
+    yield Request({}, lines([{**write, "fields": {"score": 1}}, {**write, "fields": {"topic": world.linked_marker(record, "topic").text}},
+                             {**write, "subject": world.id(record.owner), "op": "create", "key": world.linked_marker(record).text, "fields": {}}]),
+                  NDJSON)
+
+
 @route("importRecords", "mergeRecords", channel="deposit-results")
 def import_rows(search, party):
     """The second row of each import is refused, since error messages are a likely place for a leak."""

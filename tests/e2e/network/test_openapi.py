@@ -303,6 +303,9 @@ def exercise_social(call, app, operator, nobody):
         send("POST", "/v1/subjects/a/writes", {"writes": writes})
     send("POST", "/v1/subjects/c/writes", {"writes": [report]})
     send_wrongly("POST", "/v1/subjects/a/writes", {"writes": [like]})
+    stream = "\n".join(json.dumps({"subject": "streamed", **write}) for write in (follow, follow, {"op": "erase"}))
+    for client, body, headers in ((app, stream, NDJSON), (app, "{", NDJSON), (app, stream, JSON), (nobody, stream, NDJSON)):
+        call(client, "POST", "/v1/writes", body, {**headers, "Idempotency-Key": "stream"})
 
     tagged = {"index": "posts.by-tag", "where": {"tags": "x"}}
     cursor = send("POST", "/v1/flows/social/query", {**tagged, "order": "newest", "limit": 1}).json()["next"]
@@ -491,6 +494,7 @@ def exercise_proposals(call, one, app, operator, nobody):
     assert refused.code == "agreement.type.held"
     for client, query in ((app, ""), (app, "?limit=0"), (operator, ""), (nobody, "")):
         call(client, "GET", unfit + query)
+    call(subject, "POST", "/v1/writes", "", NDJSON)
     call(app, "POST", "/v1/erasures", '"p98"', {**NDJSON, "Holdfast-Subject-Ids": "any"})
     call(app, "POST", "/v1/proposals", one.agreement(7, with_sums), text)
     for number in range(32):
@@ -594,6 +598,9 @@ def test_the_bodies_of_the_data_model_match_their_schemas(social_exchanges):
             continue
         operation = resolved(DOCUMENT["paths"][template][method.lower()])
         response = operation["responses"][str(answer.status)]
+        if stream := response["content"].get("application/x-ndjson"):
+            jsonschema.validate(answer.lines(), {"items": stream["schema"]})
+            continue
         jsonschema.validate(answer.json(), response["content"]["application/json"]["schema"])
         assert {name for name in ("ETag", "Holdfast-Receipt", "Holdfast-Salt", "Holdfast-Pseudonym") if name in answer.headers} <= set(
             response["headers"]), (method, template)
@@ -644,7 +651,7 @@ def test_every_route_that_changes_something_reads_the_idempotency_key(shared):
     app = shared.client("app-us")
     for method, path, parameters in changing():
         assert {"$ref": "#/components/parameters/IdempotencyKey"} in parameters, (method, path)
-        lines = path.endswith(("/import", "/erasures")) or "/objections/" in path
+        lines = path.endswith(("/import", "/erasures", "/v1/writes")) or "/objections/" in path
         answer = app.call(method, path, None, {**(NDJSON if lines else JSON), "Idempotency-Key": "k" * 256})
         assert answer.code == "request.idempotency_key", (method, path)
 

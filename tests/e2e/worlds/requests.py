@@ -40,6 +40,7 @@ class Requests:
         self.chance.shuffle(steps)
         for step, *arguments in steps:
             step(*arguments)
+        self.write_many()
         for flow in self.flows:  # The limits have been spent by now, and the party's own writes can be read.
             self.read_batch(flow)
         # The cleanup after an erasure runs in the background, so no request follows these.
@@ -192,6 +193,16 @@ class Requests:
                 writes.append({"op": "merge", **record, "fields": {chance.choice(references): chance.choice(self.people)}})
             writes.append({"op": "put", **record, "fields": fields, "if_none_match": "*"})
         self.call("writeRecords", place, json.dumps({"writes": writes}), JSON)
+
+    def write_many(self):
+        chance, writes = self.chance, []
+        for collection in chance.choices(sorted(self.collections), k=40):
+            person, op = self.person(), chance.choice(("create", "put", "merge", "merge", "remove"))
+            key = self.key(collection, person)
+            condition = chance.choice(({}, {}, {"if_match": self.etags.get((collection, person, key), "*")}, {"if_none_match": "*"}))
+            writes.append({"subject": person, "op": op, "collection": collection, **({"key": key} if key else {}), **condition,
+                           **({} if op == "remove" else {"fields": self.fields(collection, person)})})
+        self.call("writeMany", {}, lines(writes), NDJSON)
 
     # ---- people's rights
     def act_for(self, person):

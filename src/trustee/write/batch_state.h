@@ -1,0 +1,57 @@
+// The state of a batch while it is applied. batch.cc schedules passes, and batch_part.cc writes one part of a pass.
+#pragma once
+
+#include <span>
+
+#include "trustee/impl.h"
+#include "trustee/write/batch.h"
+
+namespace holdfast::trustee {
+
+struct BatchLine {
+  SubjectWrite request;
+  Result<Deposit> outcome;  ///< provisional until SubjectLines::done has passed the line
+  /// The line's entry and the agreement version that admitted it. A repeated draft needs no second entry.
+  std::uint64_t receipt = 0;
+  std::uint32_t logged_under = 0;
+  /// How often it has waited for other subjects' lines, which may create a referenced person or free a unique value.
+  unsigned deferrals = 0;
+  bool is_pending = false;  ///< when the pass began; other parts read only this and `request`
+};
+
+/// The writes of one subject. During a pass, only the thread of its part uses it and its lines.
+struct SubjectLines {
+  std::string_view id;
+  LockerId locker;
+  std::vector<BatchLine*> lines{};
+  std::size_t done = 0;    ///< how many have their final outcome
+  unsigned conflicts = 0;  ///< consecutive passes in which another writer came first
+
+  std::span<BatchLine* const> pending() const { return std::span(lines).subspan(done); }
+};
+
+/// What the parts of a pass share. It does not change during the pass.
+struct BatchContext {
+  Trustee::Impl& self;
+  const Caller& caller;
+  std::string key{};  ///< under which outcomes are stored; empty without an idempotency key
+  bool is_retry = false;
+  std::uint64_t erasures = 0;  ///< Lifecycle::erasures() at the first attempt
+  std::span<const BatchLine> lines{};
+};
+
+/// Logs and stores pending lines of these subjects, who are in the order of their lockers. It blocks. Some lines may
+/// remain for the next pass. An error ends the request.
+Result<void> write_batch_part(const BatchContext& batch, std::span<SubjectLines* const> subjects);
+
+/// True if the same line could succeed in a moment. The request must end then, or later lines would overtake it.
+inline bool is_transient(const Error& error) {
+  return error.code == Code::unavailable && !vault::is_being_erased(error);
+}
+
+/// The stored form of outcomes, for a retry.
+Bytes encode_outcomes(std::span<BatchLine* const> lines);
+/// Sets the outcomes of the first lines, and returns how many. corrupt "deposit.answer".
+Result<std::size_t> decode_outcomes(ByteView stored, std::span<BatchLine* const> lines);
+
+}  // namespace holdfast::trustee
