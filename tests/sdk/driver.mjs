@@ -157,6 +157,21 @@ const calls = {
   check_notice: sdk.checkNotice,
   ask_ticket: (flow, purpose, { lasts, ...others } = {}) => client.askTicket(flow, { purpose, for: lasts, ...others }),
   write: (subject, writes, options = {}) => client.write(subject, writes.map(optionsOf), optionsOf(options)),
+  /** Returns the outcomes, how far the writes got ahead of them, and what the writer threw. */
+  async write_many(lines, { listens = true } = {}) {
+    const out = { outcomes: [], ahead: 0, failure: null };
+    const writer = client.writer(listens ? { onOutcome: (each) => out.outcomes.push([each.subject, each.outcome ?? each.error.code]) } : {});
+    try {
+      for (const [number, [subject, write]] of lines.entries()) {
+        await (write ? writer.write(subject, optionsOf(write)) : writer.erase(subject));
+        out.ahead = Math.max(out.ahead, number - out.outcomes.length);
+      }
+      await writer.flush();
+    } catch (error) {
+      out.failure = error.code;
+    }
+    return { ...out, unconfirmed: writer.unconfirmed.length };
+  },
   async changes(collection, take, { end_after: seconds, ...options } = {}) {
     const out = [];
     if (seconds) options.signal = AbortSignal.timeout(seconds * 1000);

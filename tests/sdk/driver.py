@@ -188,6 +188,19 @@ class Calls:
     def write(self, subject, writes, **options):
         return self.client.write(subject, [holdfast.Write(**each) for each in writes], **options)
 
+    def write_many(self, lines, listens=True):
+        """Returns the outcomes, how far the writes got ahead of them, and what the writer raised."""
+        outcomes, ahead, failure = [], 0, None
+        try:
+            with self.client.writer(outcomes.append if listens else None) as writer:
+                for number, (subject, write) in enumerate(lines):
+                    writer.write(subject, holdfast.Write(**write)) if write else writer.erase(subject)
+                    ahead = max(ahead, number - len(outcomes))
+        except holdfast.HoldfastError as error:
+            failure = error.code
+        return {"outcomes": [[each.subject, each.outcome or each.error.code] for each in outcomes], "ahead": ahead, "failure": failure,
+                "unconfirmed": len(writer.unconfirmed)}
+
     def changes(self, collection, take, **options):
         return [dataclasses.asdict(one) for one in itertools.islice(self.client.changes(collection, **options), take)]
 

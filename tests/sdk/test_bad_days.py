@@ -403,3 +403,14 @@ def test_another_authority(start, server, tmp_path):
     with pytest.raises(Problem) as caught:
         hf.get("account", "u-1")
     assert caught.value.kind == "Unauthenticated", caught.value
+
+
+def test_a_writer_repeats_a_batch_with_its_key_and_stops_after_a_failure(client, mock):
+    write = ["u-1", {"op": "put", "collection": "profile", "fields": ADA}]
+    mock.answers = [("drop",), (200, {}, b'{"line":1,"outcome":"created","receipt":7}\n')]
+    assert client.write_many([write])["outcomes"] == [["u-1", "created"]]
+    assert len(mock.seen) == 2 and len(set(keys(mock))) == 1
+    for answer, code in ((problem(403, "caller.party"), "caller.party"), ((200, {}, b""), "client.answer")):
+        mock.answers, mock.seen[:] = [answer], []
+        written = client.write_many([write] * 5000)
+        assert (written["failure"], written["outcomes"], len(mock.seen)) == (code, [], 1) and written["unconfirmed"] > 0

@@ -18,6 +18,7 @@ import { RowSource, type Several, requireSeveral } from "./source.js";
 import { type Ticket, type TicketRequest, neverOpens } from "./tickets.js";
 import { type Answer, type Call, type CallOptions, Transport, rest } from "./transport.js";
 import { type CreateUploadOptions, type FileLabels, type FileSource, type StreamOptions, UploadBody, creationHeaders } from "./upload.js";
+import { Writer, type WriterOptions } from "./writer.js";
 import type { Amounts, Changes, Conditions, UntypedWrite, Write, Written } from "./writes.js";
 import { preconditionOf, writesText, writtenOf } from "./writes.js";
 
@@ -570,6 +571,16 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
   async write(subject: string, writes: readonly Write<Collections>[], options: Omit<DepositOptions, keyof Conditions> = {}): Promise<Written> {
     requireOptions("writes", options);
     return this.#writeAll(subject, writes, options);
+  }
+
+  /** Sends writes for many people in batches. Await its `flush` before the process ends. */
+  writer(options: WriterOptions<Collections> = {}): Writer<Collections> {
+    requireOptions("writer", options);
+    const send = async (body: string, erases: boolean) => {
+      const call = { method: "POST", path: "/v1/writes", headers: { ...NDJSON_TYPE, "Idempotency-Key": randomUUID() }, body };
+      return (await this.#transport.send(call, { ...(erases && { timeoutMs: LONG_MS }), ...options })).body.toString();
+    };
+    return new Writer(send, options.onOutcome);
   }
 
   /**

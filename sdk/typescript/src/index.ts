@@ -34,6 +34,7 @@ export type { CreateUploadOptions, FileSource } from "./upload.js";
 export type { Count, Counted, Counts, Indexed, IndexName, QueryAllOptions, QueryOptions, QueryPage, QueryResult, Where, WhereValue } from "./queries.js";
 export type { Release } from "./release.js";
 export type { Amounts, Changes, Conditions, Write, WriteResult, Written } from "./writes.js";
+export type { QueuedWrite, WriteOutcome, Writer, WriterOptions } from "./writer.js";
 export type { Ticket, TicketRequest } from "./tickets.js";
 export type { CallOptions } from "./transport.js";
 export {

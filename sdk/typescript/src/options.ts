@@ -8,6 +8,7 @@ const CALL = ["signal", "timeoutMs", "retryForMs", "traceparent", "ticket"];
 const OPTIONS = {
   deposit: ["ifVersion", "ifNew", "ifExists", "idempotencyKey", ...CALL],
   writes: ["idempotencyKey", ...CALL],
+  writer: ["onOutcome", ...CALL],
   write: ["op", "collection", "key", "fields", "ifVersion", "ifNew", "ifExists"],
   query: ["order", "limit", "cursor", ...CALL],
   queryAll: ["order", "limit", "pageSize", "cursor", ...CALL],

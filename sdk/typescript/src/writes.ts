@@ -67,7 +67,7 @@ export interface UntypedWrite extends Conditions {
   fields?: unknown;
 }
 
-function writeText(write: UntypedWrite): string {
+export function writeText(write: UntypedWrite): string {
   requireOptions("write", write);
   const { op, collection, key, fields } = write;
   requireText("collection", collection);

@@ -8,9 +8,10 @@ from .queries import QueryPage, QueryResult
 from .receipts import Notice, Receipt, check_notice, check_receipt
 from .release import Release
 from .tickets import Ticket
+from .writer import WriteOutcome, Writer
 from .writes import Write, WriteResult, Written
 
 __all__ = ["Aggregate", "BatchLine", "Changes", "Conflict", "ConsoleLink", "Deposit", "Erasure", "Failed", "Forged", "Found", "Holdfast",
            "HoldfastError", "ImportSummary", "Invalid", "Kept", "LimitSpent", "Misconfigured", "NotFound", "Notice", "QueryPage", "QueryResult",
            "Receipt", "Refused", "Release", "Ticket", "Unauthenticated", "Unavailable", "Write", "WriteResult", "Written", "check_notice",
-           "check_receipt", "Archive", "ByteStream", "Download", "FileDescription", "FileLink", "Uploaded", "UploadLink"]
+           "check_receipt", "Archive", "ByteStream", "Download", "FileDescription", "FileLink", "Uploaded", "UploadLink", "WriteOutcome", "Writer"]

@@ -26,6 +26,7 @@ from .replay import Replay
 from .tickets import Ticket, never_opens, require_ticket
 from .transport import Answer, Call, Transport
 from .upload import FileSource, Progress, UploadBody, creation_headers, labels_of, opened
+from .writer import WriteOutcome, Writer
 from .writes import UNSAID, Unsaid, Write, WriteResult, Written, precondition_of
 
 Record = Mapping[str, Any]
@@ -315,7 +316,8 @@ def _write_headers(idempotency_key: Optional[str], if_version: Union[Version, No
 
 def _json_of(members: Record, **records: object) -> bytes:
     """An object of the members that are not None, and of records. Each record is written apart, so that an error names its field."""
-    parts = [_record_json({name: value})[1:-1] for name, value in members.items() if value is not None]
+    given = {name: value for name, value in members.items() if value is not None}
+    parts = [_record_json(given)[1:-1]] if given else []
     parts += [b'"%b":%b' % (name.encode(), _record_json(record)) for name, record in records.items()]
     return b"{%b}" % b",".join(parts)
 
@@ -331,6 +333,13 @@ def _write_json(write: object) -> bytes:
     if write.op == "remove" and write.fields is None:
         return _json_of(members)
     return _json_of(members, fields=write.fields)
+
+
+def _write_line(subject: str, write: Optional[Write]) -> bytes:
+    why = _why_no_text("subject", subject)
+    if why:
+        raise Invalid(0, "client.path", why)
+    return b'{"subject":%b,%b' % (json.dumps(subject).encode(), _write_json(write)[1:] if write else b'"op":"erase"}')
 
 
 def _pieces(subjects: Iterable[str]) -> Iterator[List[bytes]]:
@@ -658,6 +667,18 @@ class Holdfast:
         body = b'{"writes":[%b]}' % b",".join(map(_write_json, writes))
         said = self._send(Call("POST", f"/v1/subjects/{_segment('subject', subject)}/writes", headers, body)).said()
         return Written([WriteResult(each["outcome"], version_in(each.get("etag"))) for each in said["results"]], said["receipt"])
+
+    def writer(self, on_outcome: Optional[Callable[[WriteOutcome], None]] = None) -> Writer:
+        """Sends writes for many people in batches. Use it in a `with` statement, or call its `flush`.
+
+        on_outcome: gets every outcome, in the order of the writes, on the writer's thread.
+        """
+        def send(body: bytes, erases: bool) -> List[Dict[str, Any]]:
+            answer = self._send(Call("POST", "/v1/writes", {**NDJSON_TYPE, "Idempotency-Key": str(uuid.uuid4())}, body), LONG_S if erases else 0)
+            lines = [Answer(answer.status, answer.headers, line).said() for line in answer.body.splitlines()]
+            return [{**line, "kept": [_made_of(Kept, each) for each in line["kept"]]} if "kept" in line else line for line in lines]
+
+        return Writer(_write_line, send, on_outcome)
 
     def _deposit(self, method: str, path: str, record: Union[Record, Unsaid], idempotency_key: Optional[str],
                  if_version: Union[Version, None, Unsaid] = UNSAID, if_new: bool = False, if_exists: bool = False) -> Deposit:
