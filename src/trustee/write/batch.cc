@@ -165,7 +165,7 @@ class BatchSegment {
     const std::size_t count = (due.size() + kSubjectsPerPart - 1) / kSubjectsPerPart;
     std::vector<Result<void>> results(count);
     std::atomic<std::size_t> running = count;
-    const auto start = [&](auto done) {
+    const auto start = [&](const auto& done) {
       for (std::size_t i = 0; i < count; ++i) {
         const std::size_t begin = due.size() * i / count, end = due.size() * (i + 1) / count;
         boost::asio::post(threads(), [&, i, done, part = due.subspan(begin, end - begin)] {

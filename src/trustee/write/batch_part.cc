@@ -58,7 +58,7 @@ class BatchPart {
   Result<void> run(std::span<SubjectLines* const> subjects) {
     take_turns(subjects);
     HF_CHECK(draft_all());
-    const Result<void> logged = log_drafts();
+    Result<void> logged = log_drafts();
     if (logged) return commit_drafts();
     // The next pass sees the agreement or the erasure that came before the entries.
     if (!ledger::is_of_other_agreement(logged.error()) && logged.error().code != Code::refused) return logged;
