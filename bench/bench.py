@@ -12,15 +12,16 @@ ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(ROOT / "tests/e2e"), str(ROOT / "bench"), str(ROOT / "examples/workload")]
 import against  # noqa: E402
 import machine  # noqa: E402
+import manual  # noqa: E402
 from holdfast import run  # noqa: E402
 from ours import Ours, write_views  # noqa: E402
 from peers import postgres  # noqa: E402
 from table import Table  # noqa: E402
 
-GROUPS = ("read", "client", "lone", "disk", "auditors", "deposit", "app", "social", "files", "importing", "append", "analysis", "decision",
-          "bulk", "upheaval", "witnessed", "erasures", "erasure_scale", "export", "upkeep", "suspension", "batch", "memory", "start", "consents",
-          "population", "verify", "report", "sealed", "growth", "hsm", "cluster", "ceph_scale", "postgres_import",
-          "workload", "workload_site")
+GROUPS = ("read", "client", "lone", "disk", "auditors", "deposit", "app", "importing", "indexed_import", "social", "files", "append", "analysis",
+          "decision", "bulk", "upheaval", "witnessed", "erasures", "erasure_scale", "export", "upkeep", "suspension", "batch", "memory", "start",
+          "consents", "population", "verify", "report", "sealed", "growth", "hsm", "cluster", "ceph_scale", "postgres_import", "writes",
+          "ceph_writes", "workload", "workload_site")
 BIG_VIEWS, BIG_ENTRIES, BIG_SUBJECTS = 2_000_000, 2_000_000, 10_000
 
 
@@ -177,12 +178,18 @@ def main():
                 break
     finally:
         bench.stop()
-    print(f"{machine.name()}; {bench.round_count} rounds of {bench.seconds:g} s\n")
+    conditions = f"{machine.name()}; {bench.round_count} rounds of {bench.seconds:g} s"
+    print(f"{conditions}\n")
     bench.table.print()
     out = ROOT / "build/bench.json"
     bench.table.write(out)
     bench.table.write_markdown(out.with_suffix(".md"))
     print(f"written: {out} and {out.with_suffix('.md').name}")
+    if os.environ.get("PUBLISH"):
+        page = ROOT / "docs/performance.md"
+        text, lacking = manual.with_figures(page.read_text(), bench.table.rows, conditions)
+        page.write_text(text)
+        print(f"written: {page}" + (f", except the tables that also need {', '.join(lacking)}" if lacking else ""))
     for each in not_measured:
         print(f"bench: {each}")
     if not_measured:

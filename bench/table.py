@@ -43,7 +43,7 @@ class Table:
         path.write_text(json.dumps(self.rows, indent=2, ensure_ascii=False) + "\n")
 
     def write_markdown(self, path):
-        """The same for docs/performance.md, with the least and the most of the rounds."""
+        """The same as Markdown, with the least and the most of the rounds."""
         aimed = [row for row in self.rows if not row["id"].startswith("growth")]
         grown = [row for row in self.rows if row["id"].startswith("growth")]
         lines = ["| work | Holdfast | beside it | ratio | reach, stretch | reached |", "| --- | --- | --- | --- | --- | --- |"]

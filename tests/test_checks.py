@@ -1,4 +1,4 @@
-"""The report of skipped tests, which decides whether CI passes."""
+"""The scripts that judge a test run, and the one that publishes a benchmark run."""
 import os
 import pathlib
 import subprocess
@@ -48,3 +48,22 @@ def test_stages_resume_at_the_one_that_failed(tmp_path):
     resumed = stages()
     assert resumed.returncode == 0 and "in an earlier run" in resumed.stdout
     assert (tmp_path / "ran").read_text().split() == ["first1", "last"] and not (tmp_path / "passed").exists()
+
+
+def test_a_table_of_the_manual_takes_its_figures_from_one_run(monkeypatch):
+    monkeypatch.syspath_prepend(SKIPS.parents[1] / "bench")
+    from manual import ROW, with_figures
+    from table import Table
+
+    page, run = (SKIPS.parents[1] / "docs/performance.md").read_text(), Table()
+    for name in ("p99_swap", "p99_rotate", "p99_backup", "read_rps"):
+        run.row(name, "work", "ms", [2, 3, 4], "alone", [1, 1, 2])
+    written, lacking = with_figures(page, run.rows, "a test")
+    changed = [line for line in written.splitlines() if line not in page.splitlines()]
+    assert changed[0] == "Conditions: a test." and len(changed) == 4
+    assert all(line.endswith(" --> | 3 [2 – 4] ms | 1 [1 – 2] (alone) | 2 [2 – 3] |") for line in changed[1:])
+    assert "deposit" in lacking and "file_seek" not in lacking
+
+    for row in ROW.finditer(page):
+        run.row(row["id"], "work", "ms", [1])
+    assert with_figures(page, run.rows, "a test")[0].count("Conditions: a test.") == page.count("| ratio |")

@@ -1,4 +1,5 @@
 """A social app's work: a page of comments across people, one record by key, and the erasure of a person with many followers."""
+import functools
 import importlib
 import json
 import os
@@ -31,6 +32,7 @@ def take(ours: Any, collection: str, rows: Iterable[dict[str, Any]]) -> float:
     return float(ours.take(collection, path))
 
 
+@functools.cache
 def with_comments(bench: Any, count: int) -> tuple[Any, float]:
     """A server where each video's comments are by different people, and the rate of their import."""
     videos, people = count // COMMENTS_PER_VIDEO, count // 10
@@ -101,9 +103,7 @@ def measure_erasure(bench: Any, ours: Any) -> None:
 
 
 def measure(bench: Any) -> None:
-    (large, large_rate), (small, small_rate) = with_comments(bench, COMMENTS), with_comments(bench, COMMENTS // 10)
-    bench.table.row("indexed_import", f"import of {COMMENTS:,} indexed comments", "rows/s", [large_rate],
-                    f"{COMMENTS // 10:,} comments", [small_rate])
+    (large, _), (small, _) = with_comments(bench, COMMENTS), with_comments(bench, COMMENTS // 10)
     measure_pages(bench, large, small)
     measure_keys(bench, small)
     small.stop()
