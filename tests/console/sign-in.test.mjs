@@ -25,6 +25,23 @@ test("a party signs in with its key file, and begins where its role does", () =>
   assert.deepEqual(said, []);
 }, { path: "#/sign-in" }));
 
+test("a sign-in has navigated when the menu appears, and a stale response does not end it", () => visit(async (page, context) => {
+  await context.addInitScript(() => {
+    const menu = new Promise((resolve) => new MutationObserver(() => document.querySelector("nav a[href='#/health']") && resolve(location.hash))
+      .observe(document, { childList: true, subtree: true }));
+    const send = window.fetch;
+    window.addressAtMenu = new Promise((resolve) => {
+      const stale = { ok: true, json: async () => { setTimeout(resolve, 0, await menu); return {}; } };
+      window.fetch = (url, options) => (String(url).endsWith("console-api/session") ? Promise.resolve(stale) : send(url, options));
+    });
+  });
+  await page.goto("about:blank");
+  await page.goto(await server.linkForParty("treasury"));
+  assert.equal(await page.evaluate("window.addressAtMenu"), "#/border");
+  await signedIn(page, "treasury");
+  assert.equal(await page.getByRole("dialog", { name: "You were signed out" }).count(), 0);
+}));
+
 fullTest("a link opened twice goes on as who it signed in, and signs in nowhere else", () => visit(async (page) => {
   const link = await server.linkFor("u-1");
   for (let time = 0; time < 2; time += 1) {

@@ -63,9 +63,11 @@ function end(): void {
 
 /** Asks the server who this browser is signed in as. */
 export async function askSession(): Promise<void> {
+  const before = session.get();
   try {
-    const answer = await send("console-api/session");
-    take((await answer.json()) as Told);
+    const told = (await (await send("console-api/session")).json()) as Told;
+    // A sign-in can overtake this request, and the stale response would end the new session.
+    if (session.get() === before) take(told);
   } catch (error) {
     const isKnown = session.get().phase !== "asking";
     if (!isKnown) session.set({ phase: "out", signIn: null, isMirror: !(error instanceof Refusal) || error.status !== 0 });

@@ -1,5 +1,5 @@
 import type { VNode } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 
 import { plain } from "../parts/plain";
 import { RefusalPanel } from "../parts/refusal";
@@ -82,7 +82,8 @@ export default function SignInPage(): VNode {
   const t = useWords().t.signIn;
   const link = useLink(), session = useSession();
   const isIn = session.phase === "in" && !link;
-  useEffect(() => void (isIn && goHome()), [isIn]);
+  // A deferred effect would run after the menu appears, and undo a navigation that the user makes in between.
+  useLayoutEffect(() => void (isIn && goHome()), [isIn]);
   const failed = new URLSearchParams(location.hash.split("?")[1]).get("failed");
   return (
     <>
