@@ -297,6 +297,8 @@ Task<std::size_t> Session::read_body(char* out, std::size_t size, Wanted wanted)
     co_return fail(Code::invalid, "request.malformed", "", "trailer fields after a chunked body are not supported");
   }
   if (core_.shared().leader) kept_body_.append(out, size - target.size);
+  // A revocation cuts a stream's connection a moment later, and what arrives in between must not be applied.
+  if (in_stream_) HF_CO_CHECK(check_peer());
   co_return size - target.size;
 }
 

@@ -2,7 +2,6 @@
 #include <fmt/compile.h>
 
 #include "server/http/problem.h"
-#include "server/http/tls.h"
 #include "server/routes/batch.h"
 #include "server/routes/deposits.h"
 #include "server/routes/guards.h"
@@ -42,9 +41,6 @@ std::string outcome_lines(std::span<const std::uint64_t> numbers, const trustee:
 
 Task<void> answer_writes(Service& service, Exchange& exchange, const trustee::WriteBatch& batch,
                          std::span<const std::uint64_t> numbers) {
-  // A revocation cuts the connection only a moment later, and no batch may begin in between.
-  if (const Peer* const peer = exchange.peer(); peer && !peer->serial.empty())
-    HF_CO_CHECK(service.trustee.may_connect(exchange.caller(), peer->serial, peer->issued));
   const auto outcomes = co_await service.trustee.writes().write_batch(batch);
   const bool has_begun = exchange.state() != Exchange::State::open;
   if (!outcomes && has_begun) {
