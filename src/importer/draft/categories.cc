@@ -42,7 +42,8 @@ constexpr auto kRules = std::to_array<CategoryRule>({
     {kCredentials, "a token or key", Match::anywhere, Holds::secret,
      "token secret apikey privatekey accesskey sessionkey authkey keyauth activationkey resetkey otp totp backupcodes "
      "recoverycodes recoverycode resetcode verificationcode confirmationcode authcode securitystamp securityanswer jwt "
-     "credential credentials authtoken accesstoken refreshtoken consumerkey"},
+     "credential credentials authtoken accesstoken refreshtoken consumerkey secretkey signingkey encryptionkey pushkey "
+     "invitekey authdata rands tokenhash scratchhash"},
     {kPassword, "a password or its hash", Match::anywhere, Holds::secret,
      "password passwd pwd pw passphrase passcode passhash pwhash passwordhash hashedpassword salt passwordsalt "
      "passwort kennwort "
@@ -259,7 +260,7 @@ bool is_secret_by_table(const SourceTable& table, const SourceColumn& column) {
   const Words names = table_words(table.name);
   constexpr std::string_view kSecretTables =
       "token session credential key apikey otp totp totpdevice password secret verification reset mfa authenticator "
-      "emailconfirmation secondfactor twofactor recoverycode backupcode";
+      "emailconfirmation secondfactor twofactor recoverycode backupcode oauthauthdata incomingwebhook";
   bool holds_secrets = false;
   for (std::size_t at = 0; at < names.size(); ++at) {
     holds_secrets = holds_secrets || is_listed_noun(names[at], kSecretTables) ||
@@ -268,9 +269,21 @@ bool is_secret_by_table(const SourceTable& table, const SourceColumn& column) {
   const std::string name = joined(split_words(column.name));
   if (!fits(Holds::secret, column.type)) return false;
   if (is_listed(name, "hash digest") && person_noun(table_noun(table.name)) != PersonNoun::none) return true;
-  return holds_secrets &&
-         is_listed(name,
-                   "id sid sessionid key value code hash digest hashedkey keyhash data payload sessiondata parent");
+  return holds_secrets && is_listed(name,
+                                    "id sid sessionid key value code hash digest hashedkey keyhash keydata keyjson "
+                                    "data payload sessiondata parent");
+}
+
+/// An "address" is not always a postal one. Nothing if it seems to be.
+std::optional<Category> category_of_other_address(const SourceTable& table, const SourceColumn& column) {
+  if (any_listed(table_words(table.name), "email emails"))
+    return Category{"user.contact.email", "an e-mail address, by its table's name"};
+  const bool has_email = std::ranges::any_of(column.sample, [](const std::string& value) {
+    return shape_of_values(std::span(&value, 1)) == ValueShape::email;
+  });
+  if (!has_email && std::ranges::count(table.columns, std::string("medium"), &SourceColumn::name) == 0)
+    return std::nullopt;
+  return Category{std::string(kUnsureCategory), "it seems to mix e-mail addresses with other kinds of address"};
 }
 
 /// "state" is a part of an address only next to other parts.
@@ -297,7 +310,9 @@ bool is_bookkeeping(const SourceColumn& column, const Words& words) {
       "active activebool enabled disabled admin staff superuser verified confirmed approved locked deleted suspended "
       "status state role type kind count attempts version aktiv actif activo attivo actief statut estado stato";
   if (words.empty()) return false;
-  if (column.type == FieldType::time || column.type == FieldType::date) {
+  if (is_listed(joined(words), "createat updateat deleteat createdat updatedat deletedat expiresat")) return true;
+  const bool is_unix_time = column.type == FieldType::integer && is_listed(words.back(), "at ts unix timestamp");
+  if (column.type == FieldType::time || column.type == FieldType::date || is_unix_time) {
     return any_listed(words, kEvents) || is_listed(joined(words), "at date time timestamp datum fecha data");
   }
   if (column.type == FieldType::json || column.type == FieldType::bytes) return false;
@@ -341,6 +356,10 @@ std::optional<Category> category_by_name(std::string_view column, FieldType type
       return Category{std::string(rule.category), fmt::format("named like {}", rule.what)};
     }
   }
+  // PostgreSQL folds an unquoted MfaSecret into one word.
+  const std::string name = joined(split_words(column));
+  if (fits(Holds::secret, type) && (name.ends_with("secret") || name.ends_with("token") || name.ends_with("password")))
+    return Category{std::string(name.ends_with("password") ? kPassword : kCredentials), "named like a secret"};
   return std::nullopt;
 }
 
@@ -363,6 +382,8 @@ Category category_of(const SourceTable& table, std::size_t column, bool of_peopl
   if (by_values && !(by_name && (is_sensitive(by_name->name) || by_name->name == "user.contact.fax_number"))) {
     return by_name && by_name->name == by_values->name ? *by_name : *by_values;
   }
+  if (by_name && by_name->name == "user.contact.address")
+    return category_of_other_address(table, own).value_or(*by_name);
   // Settings in JSON can hold a password.
   if (by_name && (by_name->name != "user.account.settings" || own.type != FieldType::json)) return *by_name;
   const Words words = split_words(own.name);

@@ -11,9 +11,11 @@
 
 #include "base/near.h"
 #include "base/plain.h"
+#include "disclosure/unicode.h"
 #include "disclosure/value.h"
 #include "importer/draft/categories.h"
 #include "importer/draft/import_query.h"
+#include "importer/draft/nouns.h"
 #include "importer/postgres/source.h"
 
 namespace holdfast::importer::draft {
@@ -299,6 +301,42 @@ Result<void> sample_table(postgres::Connection& connection, SourceTable& table) 
   return {};
 }
 
+/// The ids are compared here, because a query that contained sampled values could put them in the database's log.
+Result<void> read_person_ids(postgres::Connection& connection, SourceTable& table) {
+  for (std::size_t at = 0; at < table.columns.size(); ++at) {
+    SourceColumn& column = table.columns[at];
+    if (column.sample.empty() || !is_listed(column.sql_type, "text uuid") || !table.is_unique({at}) ||
+        is_secret(category_of(table, at, true).name))
+      continue;
+    HF_TRY(const std::vector<Row> rows,
+           connection.query(fmt::format("SELECT left({}::text, {}) FROM {} LIMIT {}",
+                                        postgres::quote_identifier(column.name), kCharactersSampled, sql_name(table),
+                                        kSortedIdsMax)));
+    for (const Row& row : rows) column.sorted_ids.push_back(text_at(row, 0));
+    std::ranges::sort(column.sorted_ids);
+  }
+  return {};
+}
+
+/// Every kind of find-by rejects a value of only spaces or invisible characters, so all rows are checked.
+Result<void> mark_lookup_columns(postgres::Connection& connection, SourceTable& table) {
+  constexpr std::size_t kSuspectsMax = 100000;
+  for (std::size_t at = 0; at < table.columns.size(); ++at) {
+    SourceColumn& column = table.columns[at];
+    const bool is_login = is_listed(joined(split_words(column.name)), "email mail emailaddress username login") ||
+                          (table.is_unique({at}) && category_by_name(column.name, column.type, true));
+    if (!is_login || column.sql_type != "text" || !column.unusable.empty()) continue;
+    // A value with a visible ASCII character is never blank.
+    HF_TRY(const std::vector<Row> suspects,
+           connection.query(fmt::format(
+               R"(SELECT left({0}::text, {1}) FROM {2} WHERE {0}::text COLLATE "C" ~ '^[^!-~]+$' LIMIT {3})",
+               postgres::quote_identifier(column.name), kCharactersSampled, sql_name(table), kSuspectsMax)));
+    const auto is_blank = [](const Row& row) { return disclosure::trimmed(text_at(row, 0)).empty(); };
+    column.suits_lookup = suspects.size() < kSuspectsMax && std::ranges::none_of(suspects, is_blank);
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Source> read_catalogue(postgres::Connection& connection, const std::string& url,
@@ -325,7 +363,11 @@ Result<Source> read_catalogue(postgres::Connection& connection, const std::strin
 
 Result<void> sample_tables(postgres::Connection& connection, Source& source) {
   for (SourceTable& table : source.tables) {
-    if (table.unusable.empty()) HF_CHECK(sample_table(connection, table));
+    if (!table.unusable.empty()) continue;
+    HF_CHECK(sample_table(connection, table));
+    if (!table.is_of_people && person_noun(table_noun(table.name)) == PersonNoun::none) continue;
+    HF_CHECK(read_person_ids(connection, table));
+    HF_CHECK(mark_lookup_columns(connection, table));
   }
   return {};
 }

@@ -126,6 +126,27 @@ void write_fields(std::string& out, const SourceTable& table, const ProposedColl
   lines.append_to(out);
 }
 
+/// The kind "email" would reject a row with "n/a", and "unique" a row whose value a stale record still has.
+void write_lookups(std::string& out, const ProposedCollection& collection) {
+  std::vector<std::string> items;
+  for (const ProposedField& field : collection.fields) {
+    if (field.is_lookup) items.push_back(field.name + ": exact");
+  }
+  if (!items.empty())
+    out += wrapped("    find-by: {", items, "}  # 'email' and 'name' ignore case, but reject rows with invalid values");
+}
+
+/// The "finds:" line for all lookups. Empty if there are none.
+std::string finds_line(const Proposal& proposal) {
+  std::vector<std::string> items;
+  for (const ProposedCollection& collection : proposal.collections) {
+    for (const ProposedField& field : collection.fields) {
+      if (field.is_lookup) items.push_back(fmt::format("{}.{}", collection.name, field.name));
+    }
+  }
+  return items.empty() ? "" : wrapped("    finds: [", items, "]");
+}
+
 void write_withholdings(std::string& out, const ProposedCollection& collection) {
   std::vector<std::string> secrets, references, others{"subject"};
   if (collection.key) (is_secret(collection.key->category.name) ? secrets : others).push_back(collection.key->name);
@@ -165,6 +186,7 @@ void write_collections(std::string& out, const Source& source, const Proposal& p
                          comment(reason_of_key(table, *key)));
     }
     write_fields(out, table, collection);
+    write_lookups(out, collection);
     write_withholdings(out, collection);
   }
 }
@@ -183,7 +205,7 @@ std::string given_in_clear(const Proposal& proposal, const std::function<bool(co
   return out;
 }
 
-void write_flows(std::string& out, const Proposal& proposal, const Answers& answers) {
+void write_flows(std::string& out, const Source& source, const Proposal& proposal, const Answers& answers) {
   const auto add = [&](std::string_view name, std::string_view why, std::string_view terms, const std::string& gives) {
     if (!gives.empty())
       out += fmt::format("  # {}\n  {}:\n    to: {}\n{}    gives:\n{}", why, name, answers.depositor, terms, gives);
@@ -197,9 +219,12 @@ void write_flows(std::string& out, const Proposal& proposal, const Answers& answ
   out += "\nflows:\n";
   add(kServiceFlow,
       "The depositor reads its data back. Without a 'basis' such as contract, people who object are left out.",
-      "    use: essential.service\n", ordinary);
-  add("login", "Only this flow gives passwords and tokens.", "    use: essential.service.authentication\n",
-      given_in_clear(proposal, [](const Category& each) { return is_secret(each.name); }));
+      "    use: essential.service\n" + finds_line(proposal), ordinary);
+  // An application with a database checks passwords there.
+  if (!source.is_database()) {
+    add("login", "Only this flow gives passwords and tokens.", "    use: essential.service.authentication\n",
+        given_in_clear(proposal, [](const Category& each) { return is_secret(each.name); }));
+  }
   add("sensitive",
       "Sensitive data leaves only for people who consented to this use. Change 'basis' if another applies.",
       "    use: essential.service\n    basis: consent\n",
@@ -232,7 +257,7 @@ std::string write_document(const Source& source, const Proposal& proposal, const
   write_head(out, proposal, answers);
   write_parties(out, answers);
   write_collections(out, source, proposal, answers);
-  write_flows(out, proposal, answers);
+  write_flows(out, source, proposal, answers);
   write_rules(out, answers);
   if (!proposal.left_out.empty()) out += "\n# Left out:\n";
   for (const Remark& each : proposal.left_out) out += comment(fmt::format("  {}: {}", each.where, each.what)) + "\n";

@@ -74,14 +74,30 @@ bool is_join_table(const SourceTable& table) {
   });
 }
 
+/// A unique column can serve as the people's id even if it allows NULL. An e-mail address changes, so it comes last.
+void use_unique_column_as_id(SourceTable& table) {
+  const ColumnTest fits = [&](std::size_t at) {
+    return table.is_unique({at}) && table.is_unique_in_sample({at}) && !is_secret(category_of(table, at, true).name);
+  };
+  auto found = first_column(table, [&](std::size_t at) { return fits(at) && !is_email(table, at); });
+  if (!found) found = first_column(table, fits);
+  if (!found) return;
+  table.primary_key = {*found};
+  table.doubts.push_back(
+      fmt::format("it has no primary key, so the unique column {} is its id. The import rejects a row without one",
+                  table.columns[*found].name));
+}
+
 void infer_primary_key(SourceTable& table) {
   if (!table.primary_key.empty() && table.all_usable(table.primary_key)) return;
   table.primary_key.clear();
+  const bool of_people = table.is_of_people || person_noun(table_noun(table.name)) != PersonNoun::none;
   for (const Columns& key : table.unique_keys) {
+    // A subject's id cannot be withheld.
+    if (of_people && key.size() == 1 && is_secret(category_of(table, key.front(), true).name)) continue;
     if (table.primary_key.empty() && table.all_required(key) && table.all_usable(key)) table.primary_key = key;
   }
   if (!table.primary_key.empty()) return;
-  const bool of_people = table.is_of_people || person_noun(table_noun(table.name)) != PersonNoun::none;
   const ColumnTest is_plain = [&](std::size_t at) { return is_plain_id(table.columns[at].name); };
   const ColumnTest is_named = [&](std::size_t at) {
     const auto entity = entity_of(table, at);
@@ -92,6 +108,7 @@ void infer_primary_key(SourceTable& table) {
     const auto found = first_column(table, [&](std::size_t at) { return test(at) && table.is_unique_in_sample({at}); });
     if (found && table.primary_key.empty()) table.primary_key = {*found};
   }
+  if (table.primary_key.empty() && of_people) use_unique_column_as_id(table);
   if (!table.primary_key.empty() || !of_people) return;
   if (const auto found = first_column(table, [&](std::size_t at) { return is_plain(at) || is_named(at); })) {
     table.primary_key = {*found};
@@ -102,19 +119,35 @@ void infer_primary_key(SourceTable& table) {
   }
 }
 
-/// How many sampled values are ids of the target. Both counts are 0 unless all its ids are known.
+/// How many sampled values are ids of the target. None is missing unless all its ids are known.
 struct IdMatches {
   std::size_t found = 0, missing = 0;
+  std::size_t placeholders = 0;  ///< of the missing: 0 and -1, which many applications store instead of NULL
 };
+
+/// Counts distinct values, and no numbers, because those match by chance. None is missing unless all ids are known.
+IdMatches match_text_ids(const SourceColumn& column, const SourceColumn& id) {
+  IdMatches out;
+  if (id.sorted_ids.empty()) return out;
+  const std::unordered_set<std::string_view> values(column.sample.begin(), column.sample.end());
+  for (const std::string_view value : values) {
+    if (value.find_first_not_of("0123456789") == std::string_view::npos) continue;
+    ++(std::binary_search(id.sorted_ids.begin(), id.sorted_ids.end(), value) ? out.found : out.missing);
+  }
+  if (id.sorted_ids.size() == kSortedIdsMax) out.missing = 0;
+  return out;
+}
 
 IdMatches match_ids(const SourceColumn& column, const SourceTable& target, std::size_t id) {
   IdMatches out;
-  if (!target.sample_is_whole || target.columns[id].sample.empty()) return out;
+  if (!target.sample_is_whole) return match_text_ids(column, target.columns[id]);
+  if (target.columns[id].sample.empty()) return out;
   std::unordered_set<std::string_view> ids;
   for (const std::string& value : target.columns[id].sample) ids.insert(disclosure::trimmed(value));
   for (const std::string& each : column.sample) {
     const std::string_view value = disclosure::trimmed(each);
     if (!value.empty()) ++(ids.contains(value) ? out.found : out.missing);
+    if ((value == "0" || value == "-1") && !ids.contains(value)) ++out.placeholders;
   }
   return out;
 }
@@ -124,6 +157,13 @@ std::optional<std::size_t> namesake_in(const SourceTable& target, const std::str
   return first_column(target, [&](std::size_t at) {
     return folded(target.columns[at].name) == folded(name) && !is_linked(target, at);
   });
+}
+
+std::string missing_ids_doubt(const Source& source, const SourceColumn& column, const SourceTable& target) {
+  return fmt::format("{} has ids that {} lacks. {}", column.name, target.label,
+                     source.is_database()
+                         ? "An unknown owner's rows are not imported, and an unknown reference stays empty"
+                         : "If they are deleted people, remove their rows before the import");
 }
 
 /// Adds the foreign key if names, types and values allow it.
@@ -138,13 +178,8 @@ bool try_link(Source& source, std::size_t from, std::size_t at, std::size_t to) 
   const std::size_t id = means_namesake ? *namesake : target.primary_key.front();
   if (source.is_database() && (!target.is_unique({id}) || column.sql_type != target.columns[id].sql_type)) return false;
   const IdMatches matches = match_ids(column, target, id);
-  if (matches.missing > matches.found) return false;
-  if (matches.missing > 0) {
-    table.doubts.push_back(fmt::format(
-        "{} has ids that {} lacks. {}", column.name, target.label,
-        source.is_database() ? "An unknown owner's rows are not imported, and an unknown reference stays empty"
-                             : "If they are deleted people, remove their rows before the import"));
-  }
+  if (matches.missing > matches.found + (source.is_database() ? matches.placeholders : 0)) return false;
+  if (matches.missing > 0) table.doubts.push_back(missing_ids_doubt(source, column, target));
   table.foreign_keys.push_back({.columns = {at}, .target = to, .target_columns = {id}, .declared = false});
   return true;
 }
@@ -280,6 +315,62 @@ void link_to_people(Source& source, std::size_t from, const std::vector<PersonTa
   }
 }
 
+bool has_link_to(const SourceTable& table, std::size_t target) {
+  return std::ranges::count(table.foreign_keys, target, &ForeignKey::target) > 0;
+}
+
+/// Links a column whose values occur in a unique column of the people in table `to`.
+void link_by_values(Source& source, std::size_t from, std::size_t at, std::size_t to) {
+  constexpr std::size_t kMatchesMin = 3, kMatchesPerMissMin = 9;
+  SourceTable& table = source.tables[from];
+  const SourceTable& target = source.tables[to];
+  const SourceColumn& column = table.columns[at];
+  const bool hints = hints_at_person(column.name), is_first = from != to && !has_link_to(table, to);
+  for (std::size_t id = 0; id < target.columns.size(); ++id) {
+    const IdMatches matches = match_text_ids(column, target.columns[id]);
+    if (matches.found == 0 || (from == to && (id == at || !names_person_by_role(column.name)))) continue;
+    const bool is_id = target.primary_key == Columns{id};
+    // Next to a link, a user name or an e-mail address is a copy, and names no second person.
+    if ((!is_id || category_by_name(column.name, column.type, true)) && !(hints && is_first)) continue;
+    // On a federated server most senders are not local users, so a fitting name needs only one id.
+    const bool is_likely = hints ? is_id || matches.found > matches.missing
+                                 : matches.found >= std::max(kMatchesMin, kMatchesPerMissMin * matches.missing);
+    if (!is_likely) continue;
+    if (matches.missing > 0) table.doubts.push_back(missing_ids_doubt(source, column, target));
+    table.foreign_keys.push_back(
+        {.columns = {at}, .target = to, .target_columns = {id}, .declared = false, .by_values = true});
+    return;
+  }
+}
+
+/// Links the columns of a database whose names lead to no single table.
+void link_remaining(Source& source, std::size_t from, const std::vector<PersonTable>& people) {
+  const SourceTable& table = source.tables[from];
+  const auto lists_users = [&](const PersonTable& each) {
+    return is_same_noun(table_noun(source.tables[each.table].name), "user");
+  };
+  const auto users = std::ranges::find_if(people, lists_users);
+  const bool has_users = std::ranges::count_if(people, lists_users) == 1;
+  const bool has_staff = std::ranges::any_of(people, &PersonTable::is_staff);
+  const bool of_people = std::ranges::count(people, from, &PersonTable::table) > 0;
+  for (std::size_t at = 0; at < table.columns.size(); ++at) {
+    const SourceColumn& column = table.columns[at];
+    // Two tables of people can have the same login for different people.
+    if (!column.unusable.empty() || is_polymorphic(table, at) || (of_people && !may_name_person(column.name))) continue;
+    for (const PersonTable& each : people) {
+      if (!is_linked(table, at)) link_by_values(source, from, at, each.table);
+    }
+    if (!has_users || of_people || is_linked(table, at)) continue;
+    const Words words = split_words(column.name);
+    const bool is_uid = joined(words) == "uid" && column.type == FieldType::integer &&
+                        table.primary_key != Columns{at} && !has_link_to(table, users->table);
+    // Users write rows, whereas customers and contacts are only listed.
+    const bool is_writer =
+        !has_staff && names_person_by_role(column.name) && any_listed(words, "author creator poster by");
+    if (joined(words) == "userid" || is_uid || is_writer) try_link(source, from, at, users->table);
+  }
+}
+
 /// A file of people whose id is not named like the file: "export.csv" with "customer_id", or with only an address.
 void infer_person_id(SourceTable& table) {
   const bool named = table.is_of_people || person_noun(table_noun(table.name)) != PersonNoun::none;
@@ -377,7 +468,11 @@ void infer_keys(Source& source) {
   const std::vector<PersonTable> people = find_person_tables(source);
   for (std::size_t at = 0; at < source.tables.size(); ++at) {
     link_to_people(source, at, people);
-    if (of_files) infer_row_key(source.tables[at], people);
+    if (of_files) {
+      infer_row_key(source.tables[at], people);
+    } else {
+      link_remaining(source, at, people);
+    }
   }
 }
 

@@ -28,10 +28,10 @@ constexpr std::string_view kIncidentalWords =
     "deleted closed resolved verified processed handled taken locked last editor updater bearbeiter betreuer";
 constexpr std::string_view kAddresseeWords =
     "target recipient receiver addressee to followed followee following blocked muted friend reported accused seller "
-    "invitee mentioned other payee empfanger empfaenger destinataire destinatario";
+    "ignored invitee mentioned other payee empfanger empfaenger destinataire destinatario";
 constexpr std::string_view kOwnerWords =
     "author owner sender from follower reporter reviewer buyer requester blocker uploader commenter payer voter "
-    "poster rater viewer visitor inviter autor auteur absender expediteur remitente";
+    "muter ignorer acting doer poster rater viewer visitor inviter autor auteur absender expediteur remitente";
 
 struct NamedTopic {
   Topic topic;
@@ -115,7 +115,7 @@ bool names_person_by_role(std::string_view column) {
   const Words words = identified.value_or(split_words(column));
   if (words.empty()) return false;
   if (words.size() > 1 && words.back() == "by") return words[words.size() - 2].ends_with("ed");
-  if (joined(words) == "reportsto") return true;
+  if (is_listed(joined(words), "reportsto assignedto")) return true;
   return identified && words.back() != "from" &&
          (is_listed(words.back(), kOwnerWords) || is_listed(words.back(), kRoles));
 }
@@ -124,6 +124,11 @@ bool may_name_person(std::string_view column) {
   const std::optional<Words> identified = identified_by(column);
   const PersonNoun noun = identified && !identified->empty() ? person_noun(identified->back()) : PersonNoun::none;
   return noun == PersonNoun::person || noun == PersonNoun::staff || names_person_by_role(column);
+}
+
+bool hints_at_person(std::string_view column) {
+  return may_name_person(column) || names_person_by_role(std::string(column) + "_id") ||
+         is_listed(joined(split_words(column)), "user username login uid");
 }
 
 Topic topic_of(std::string_view table) {

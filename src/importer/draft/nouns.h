@@ -37,6 +37,8 @@ Relation relation_of(std::string_view column);
 bool names_person_by_role(std::string_view column);
 /// True for those, and for names such as "customer_id".
 bool may_name_person(std::string_view column);
+/// True for those, and for "sender" and "user_name". Only values can show whether these hold ids.
+bool hints_at_person(std::string_view column);
 
 /// What a table's rows are about.
 struct Topic {

@@ -7,8 +7,10 @@
 #include <set>
 #include <utility>
 
+#include "agreement/taxonomy.h"
 #include "base/plain.h"
 #include "disclosure/unicode.h"
+#include "importer/draft/categories.h"
 #include "importer/draft/keys.h"
 #include "importer/draft/nouns.h"
 
@@ -41,6 +43,21 @@ std::vector<std::string> columns_about_others(const SourceTable& table, const Fo
       continue;
     if (relation_of(column.name) == Relation::owner || (is_feedback && split_words(column.name) == Words{"name"}))
       out.push_back(column.name);
+  }
+  return out;
+}
+
+/// The columns whose names or values suggest personal data or secrets, although they may identify nobody.
+std::vector<std::string> revealing_columns(const SourceTable& table) {
+  std::vector<std::string> out;
+  for (std::size_t at = 0; at < table.columns.size(); ++at) {
+    const SourceColumn& column = table.columns[at];
+    const std::string category = category_of(table, at, false).name;
+    const bool reveals = is_secret(category) || is_sensitive(category) || agreement::covers("user.contact", category) ||
+                         agreement::covers("user.device", category) || category == "user.content.private" ||
+                         category == "user.financial.bank_account" || hints_at_person(column.name) ||
+                         column.name == "address";
+    if (reveals && column.unusable.empty()) out.push_back(column.name);
   }
   return out;
 }
@@ -173,7 +190,8 @@ std::optional<Ownership::Candidate> Ownership::by_person(const SourceTable& tabl
         "each row is assumed to be the same person as its {}. If several people share one, use --people", column);
   }
   if (!key.declared && !named && !source_.tables[key.target].is_implied) {
-    out.doubt = fmt::format("only its name suggests that {} holds ids of {}", column, source_.tables[key.target].label);
+    out.doubt = fmt::format("only its {} that {} holds ids of {}", key.by_values ? "values suggest" : "name suggests",
+                            column, source_.tables[key.target].label);
   }
   return out;
 }
@@ -295,6 +313,12 @@ std::string Ownership::why_left_out(std::size_t at) const {
         "it has no link to a person, but has personal data in {}. If it lists people, use --people {}. If a "
         "column holds a person's id, use --owner",
         fmt::join(own, ", "), shell_word(table.label + (table.primary_key.empty() ? "=ID_COLUMN" : "")));
+  }
+  if (const auto own = revealing_columns(table); !own.empty()) {
+    return fmt::format(
+        "it may have personal data or secrets in {}, which no erasure will reach. If a column holds a person's id, use "
+        "--owner",
+        fmt::join(own, ", "));
   }
   return std::string(kNoLinkToPerson);
 }

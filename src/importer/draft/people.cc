@@ -83,6 +83,28 @@ std::optional<std::string> reason_for_people(const SourceTable& table, bool is_o
   return fmt::format("it has {}", fmt::join(columns, ", "));
 }
 
+/// True if the table only resembles a list of people, and the database has a better one.
+bool is_lookalike(const Source& source, const SourceTable& table) {
+  if (table.is_of_people || !source.is_database()) return false;
+  const Identity identity = identity_of(table);
+  // The login of a mail server or a repository is not a person's.
+  const bool is_connection =
+      noun_of(table) == PersonNoun::none && identity.password &&
+      std::ranges::any_of(table.columns, [](const SourceColumn& column) {
+        return any_listed(split_words(column.name), "host hostname port server") || column.name == "url";
+      });
+  const bool is_bare = table_words(table.name).size() > 1 && !identity.any && !identity.name && !identity.password;
+  const Words id = identified_by(table.columns[table.primary_key.front()].name).value_or(Words());
+  return std::ranges::any_of(source.tables, [&](const SourceTable& other) {
+    if (&other == &table || noun_of(other) != PersonNoun::person) return false;
+    if (table_words(other.name).size() > 1 && !has_password(other)) return false;
+    // "banned_users", and "profiles" with the key "user_id", describe the rows of "users".
+    return is_connection || (is_bare && is_same_noun(table_noun(table.name), table_noun(other.name))) ||
+           (noun_of(table) == PersonNoun::possible && !identity.is_personal() && other.unusable.empty() &&
+            names_table(id, other.name));
+  });
+}
+
 /// True if the rows belong to people of another table: as their profile, their contacts or their memberships.
 bool belongs_to_others(const Source& source, std::size_t at, const std::set<std::size_t>& candidates) {
   const SourceTable& table = source.tables[at];
@@ -94,7 +116,12 @@ bool belongs_to_others(const Source& source, std::size_t at, const std::set<std:
   return std::ranges::any_of(table.foreign_keys, [&](const ForeignKey& key) {
     if (key.target == at || !candidates.contains(key.target)) return false;
     if (is_same_person(source, table, key)) return true;
-    const Relation relation = relation_of(table.columns[key.columns.back()].name);
+    const std::string& column = table.columns[key.columns.back()].name;
+    // An "external_login_user" with a "user_id" is another login of that user.
+    if (table.all_required(key.columns) && !identity.password && is_same_noun(table_noun(table.name), "user") &&
+        identified_by(column) == Words{"user"})
+      return true;
+    const Relation relation = relation_of(column);
     const bool may_own = relation == Relation::unknown || relation == Relation::owner;
     return !has_own_people && may_own &&
            (!identity.any || table.all_required(key.columns) || table.is_unique(key.columns));
@@ -106,7 +133,7 @@ std::vector<PersonTable> find_candidates(const Source& source, bool is_last_try)
   std::set<std::size_t> candidates;
   for (std::size_t at = 0; at < source.tables.size(); ++at) {
     auto reason = reason_for_people(source.tables[at], is_last_try);
-    if (!reason) continue;
+    if (!reason || is_lookalike(source, source.tables[at])) continue;
     out.push_back({at, *std::move(reason), noun_of(source.tables[at]) == PersonNoun::staff});
     candidates.insert(at);
   }
@@ -159,6 +186,8 @@ bool has_personal_columns(const SourceTable& table) {
   };
   return !identifying_columns(table).empty() || std::ranges::count_if(table.columns, is_personal) > 1;
 }
+
+bool has_password(const SourceTable& table) { return identity_of(table).password; }
 
 bool is_same_person(const Source& source, const SourceTable& table, const ForeignKey& key) {
   if (!table.all_required(key.columns)) return false;

@@ -121,6 +121,11 @@ class CollectionBuilder {
     if (is_secret(category.name) || is_sensitive(category.name)) return category;
     const auto link = std::ranges::find_if(
         table_.foreign_keys, [at](const ForeignKey& key) { return std::ranges::count(key.columns, at) > 0; });
+    if (link != table_.foreign_keys.end() && link->columns.size() == 1) {
+      const SourceTable& target = source_.tables[link->target];
+      const std::string of_target = category_of(target, link->target_columns.front(), false).name;
+      if (is_secret(of_target)) return {of_target, "a copy of a secret in " + target.label};
+    }
     const bool is_own = table_.primary_key == Columns{at} || is_subject_column(at);
     const bool leads_to_thing = link != table_.foreign_keys.end() &&
                                 person_noun(table_noun(source_.tables[link->target].name)) != PersonNoun::person &&
@@ -157,6 +162,11 @@ class CollectionBuilder {
         continue;
       const bool is_mixed = key.category.name != of_rows && !is_secret(own.name);
       key.category = is_mixed ? Category{std::string(kUnsureCategory), "it combines different kinds of data"} : own;
+    }
+    // Every flow shows a depositor the keys of its records.
+    if (source_.is_database() && is_secret(key.category.name)) {
+      key.is_hashed = true;
+      is_key_plain_ = false;
     }
     const auto is_id = [](const SourceColumn& column) { return joined(split_words(column.name)) == "id"; };
     key.name = names_.take(is_key_plain_                                ? table_.columns[columns.front()].name
@@ -219,6 +229,8 @@ class CollectionBuilder {
     if (!field.category.is_sure() && column.category.empty())
       proposal_.unsure.push_back({table_.label_of(at), field.category.reason});
     if (!column.type_doubt.empty()) proposal_.doubts.push_back({table_.label_of(at), column.type_doubt});
+    field.is_lookup = column.suits_lookup && out_.rows.is_one_per_person && !is_subject_column(at) &&
+                      is_listed(category, "user.contact.email user.account.username user.name");
     out_.fields.push_back(std::move(field));
   }
 
@@ -243,7 +255,8 @@ class CollectionBuilder {
     if (!table_.columns[at].category.empty()) category.name = table_.columns[at].category;
     if (!key.declared) {
       proposal_.doubts.push_back(
-          {table_.label_of(at), fmt::format("only its name suggests that it holds ids of {}", target.label)});
+          {table_.label_of(at), fmt::format("only its {} that it holds ids of {}",
+                                            key.by_values ? "values suggest" : "name suggests", target.label)});
     }
     out_.fields.push_back({names_.take(column, "column"), at, FieldType::subject, std::move(category), std::move(path),
                            removes ? OnErasure::remove : OnErasure::blank});
@@ -278,7 +291,8 @@ class CollectionBuilder {
 
   void note_soft_deletion() {
     for (const SourceColumn& column : table_.columns) {
-      if (!is_listed(joined(split_words(column.name)), "deleted deletedat deletedon isdeleted discardedat")) continue;
+      if (!is_listed(joined(split_words(column.name)), "deleted deleteat deletedat deletedon isdeleted discardedat"))
+        continue;
       proposal_.doubts.push_back({table_.label, fmt::format("rows that {} marks as deleted are imported too. Remove or "
                                                             "filter them first",
                                                             column.name)});
@@ -297,7 +311,8 @@ class CollectionBuilder {
         fmt::format("each row of {} belongs to the person in {}", table_.label, column_names(table_, subject_columns_));
     for (std::size_t i = 1; i < path.size(); ++i)
       out += " -> " + source_.tables[path[i - 1].target].label_of(path[i].columns.back());
-    if (!people.is_implied) out += fmt::format(" ({}{})", people.label, path.back().declared ? "" : ", by its name");
+    const std::string_view guess = path.back().by_values ? ", by its values" : ", by its name";
+    if (!people.is_implied) out += fmt::format(" ({}{})", people.label, path.back().declared ? "" : guess);
     return out_.key ? out : out + ", who has at most one";
   }
 
@@ -374,6 +389,24 @@ Result<void> require_followed(const Source& source, const Ownership& ownership) 
   return {};
 }
 
+/// A draft that leaves out the only table of logins has probably taken the wrong table for the people.
+Result<void> require_logins_placed(const Source& source, const Ownership& ownership) {
+  const auto is_certain = [&](const PersonTable& each) {
+    return source.tables[each.table].is_of_people || has_password(source.tables[each.table]);
+  };
+  if (!source.is_database() || std::ranges::any_of(ownership.people(), is_certain)) return {};
+  for (std::size_t at = 0; at < source.tables.size(); ++at) {
+    const SourceTable& table = source.tables[at];
+    if (!table.unusable.empty() || person_noun(table_noun(table.name)) == PersonNoun::none || !has_password(table) ||
+        std::ranges::count(ownership.owned(), at, &Owned::table) > 0)
+      continue;
+    return fail(Code::invalid, "cli.draft.people", table.label,
+                "this table has passwords, so it may list the people; name it and its id with --people TABLE=COLUMN, "
+                "or leave it out with --exclude");
+  }
+  return {};
+}
+
 void note_patients(const Source& source, const Ownership& ownership, Proposal& proposal) {
   for (const PersonTable& each : proposal.people) {
     const SourceTable& table = source.tables[each.table];
@@ -393,6 +426,7 @@ void note_patients(const Source& source, const Ownership& ownership, Proposal& p
 Result<Proposal> propose(const Source& source) {
   const Ownership ownership(source);
   HF_CHECK(require_followed(source, ownership));
+  HF_CHECK(require_logins_placed(source, ownership));
   Proposal out{ownership.people(), category_of_ids(source, ownership.people()), {}, {}, {}, {}};
   note_separate_people(source, out);
   note_patients(source, ownership, out);

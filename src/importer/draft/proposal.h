@@ -19,6 +19,7 @@ struct ProposedField {
   Category category;
   Path person{};  ///< of a reference: how to reach the person
   agreement::OnErasure on_erasure = agreement::OnErasure::blank;
+  bool is_lookup = false;  ///< people can be found by it
 
   bool is_reference() const { return type == FieldType::subject; }
 };
@@ -50,7 +51,7 @@ struct Proposal {
 };
 
 /// `source` has its keys (keys.h). invalid "cli.draft.people" if no table leads to a person,
-/// or if --people or --owner cannot be followed.
+/// if the table of people is uncertain, or if --people or --owner cannot be followed.
 Result<Proposal> propose(const Source& source);
 
 }  // namespace holdfast::importer::draft

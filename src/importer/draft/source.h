@@ -13,6 +13,8 @@ using agreement::FieldType;
 /// Positions in SourceTable::columns.
 using Columns = std::vector<std::size_t>;
 
+inline constexpr std::size_t kSortedIdsMax = 100000;
+
 struct SourceColumn {
   std::string name;
   FieldType type = FieldType::text;
@@ -28,6 +30,10 @@ struct SourceColumn {
   std::string category{};     ///< as the user gave it
   /// The values of the first rows, empty where a row has none. They are personal data, and must reach no output.
   std::vector<std::string> sample{};
+  /// Up to kSortedIdsMax values of a unique text or UUID column of people. Two samples of large tables rarely overlap.
+  /// These must reach no output either.
+  std::vector<std::string> sorted_ids{};
+  bool suits_lookup = false;  ///< people probably log in with it, and find-by accepts its values in all rows
 };
 
 struct ForeignKey {
@@ -35,8 +41,9 @@ struct ForeignKey {
   std::size_t target = 0;  ///< position in Source::tables
   Columns target_columns;
   bool cascades = false;   ///< deleting the target row deletes this one
-  bool declared = true;    ///< false if it was guessed from the column's name
+  bool declared = true;    ///< false if it was guessed
   bool validated = false;  ///< the database guarantees that the target row exists
+  bool by_values = false;  ///< it was guessed because sampled values occur in the target
 };
 
 struct SourceTable {

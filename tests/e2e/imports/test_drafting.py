@@ -232,6 +232,51 @@ def test_rails_without_foreign_keys(postgres, tmp_path):
         assert not draft.read("1").get("messages")
 
 
+def test_a_schema_without_primary_or_foreign_keys(postgres, tmp_path):
+    url = postgres.url(postgres.create("""
+        CREATE TABLE users (name text UNIQUE, password_hash text, mfasecret text);
+        CREATE TABLE banned_users (user_id text NOT NULL);
+        CREATE TABLE muted_users (muter_user_id text NOT NULL, muted_user_id text NOT NULL, UNIQUE (muter_user_id, muted_user_id));
+        CREATE TABLE messages (id int PRIMARY KEY, sender text, body text);
+        CREATE TABLE tokens (token text PRIMARY KEY, holder text, created_ts bigint);
+        CREATE TABLE channels (id int PRIMARY KEY, user_id text, address text);
+        CREATE TABLE relays (id int PRIMARY KEY, host text, login text, password text);
+        CREATE TABLE attempts (ip text);
+        CREATE TABLE labels (label text);
+        INSERT INTO users SELECT 'canary' || n, 'canary-secret', 'canary-secret' FROM generate_series(1, 250) n;
+        -- These users are outside the sample of 200 rows.
+        INSERT INTO muted_users VALUES ('canary250', 'canary249');
+        INSERT INTO messages VALUES (1, 'canary250', 'canary'), (2, 'canary@remote', 'canary'), (3, 'canary@other', 'canary');
+        INSERT INTO tokens SELECT 'canary-secret' || n, 'canary' || n, 1 FROM generate_series(248, 250) n;
+        INSERT INTO channels VALUES (1, 'canary250', 'canary@example.org'), (2, 'canary250', '4915112345');
+        INSERT INTO labels VALUES ('canary1');"""))
+    with Draft(tmp_path, url) as draft:
+        assert [name for name, each in draft.collections.items() if "lists people" in each["reason"]] == ["users"]
+        assert set(draft.left_out) == {"relays", "attempts", "labels"} and "personal data" in draft.left_out["attempts"]
+        assert "channels.address" in draft.unsure and "password_hash: clear" not in draft.text
+        person = draft.read("canary250")
+        assert person["messages"] and person["tokens"] and person["muted_users"][0]["muted_user_id"] == "canary249"
+        assert "canary-secret" not in json.dumps(person) + draft.export("canary250")
+
+
+def test_it_asks_when_the_table_of_logins_has_no_id(postgres, tmp_path):
+    url = postgres.url(postgres.create("CREATE TABLE users (name text, password text); CREATE TABLE contacts (id int PRIMARY KEY, email text);"))
+    done = holdfast(tmp_path, "agreement", "new", url, "--country", "DE", check=False)
+    assert done.returncode == 2 and "--people" in done.stderr
+    assert "users" in Draft(tmp_path, url, "--people", "users=name").collections
+
+
+def test_proposed_lookups_reject_no_row(postgres, tmp_path):
+    url = postgres.url(postgres.create(r"""
+        CREATE TABLE users (id int PRIMARY KEY, username text UNIQUE, email text, login text, mail text);
+        INSERT INTO users SELECT n, 'canary' || n, 'n/a' FROM generate_series(10, 300) n;
+        INSERT INTO users VALUES (1, 'canary', 'canary@example.org'), (2, 'Canary', ''), (3, 'Канарейка', NULL);
+        INSERT INTO users (id, login, mail) VALUES (4, ' ', U&'\200B');"""))
+    with Draft(tmp_path, url) as draft:
+        assert "canary@example.org" in draft.shell("holdfast find service users.email=canary@example.org --as app")
+        assert "Canary" in draft.shell("holdfast find service users.username=Canary --as app")
+
+
 def test_awkward_names_and_types(postgres, tmp_path):
     with of_schema(postgres, tmp_path, "awkward") as draft:
         assert draft.field("kunden.erreichbar_unter") == ("text", "user.contact.email")
