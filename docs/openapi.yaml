@@ -435,6 +435,12 @@ paths:
         The order is unspecified. Subjects that are restricted or being erased are omitted. A page can have fewer than `limit` subjects, or
         none, and still have a `next` cursor. Each page is logged.
       parameters:
+        - name: with
+          in: query
+          description: |
+            Also lists each record, for a sole depositor or the party in `mirrored-by`. Only the latter gets digests, and restricted people.
+            A page ends at about 2 MiB, so a subject can appear on several.
+          schema: {type: string, enum: [records]}
         - {name: limit, in: query, description: The maximum number of subjects to return, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
         - {$ref: '#/components/parameters/cursor'}
       responses:
@@ -774,7 +780,7 @@ paths:
       responses:
         '200':
           description: One JSON object for each line that is not empty, in the same order.
-          headers: {Holdfast-Workloads: {$ref: '#/components/headers/Workloads'}}
+          headers: {Holdfast-Workloads: {$ref: '#/components/headers/Workloads'}, Holdfast-Mirror: {$ref: '#/components/headers/Mirror'}}
           content:
             application/x-ndjson:
               schema:
@@ -828,12 +834,40 @@ paths:
                   time: {type: string, format: date-time, description: The server's time}
                   remembered_since: {type: string, format: date-time, description: '`Holdfast-Sync: skip-erased` covers all erasures after this time'}
                   restored_at: {type: [string, 'null'], format: date-time, description: When the store was last restored from a backup}
+                  agreement: {type: integer, description: The version in force}
               example:
                 key: 3q2+7wAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=
                 erasures: 2
                 time: '2026-12-02T10:00:00.000Z'
                 remembered_since: '2026-12-01T10:00:00.000Z'
                 restored_at: null
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    post:
+      tags: [collections]
+      operationId: registerSubjects
+      summary: Get people's pseudonyms before their data is mirrored (the party in `mirrored-by` only)
+      description: |
+        A notice names only a pseudonym, so the mirror stores each one before it deposits anything. A new person gets a key, and stays unknown
+        until their first record. The request is logged as a deposit of no records, and can be repeated.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              description: By subject id, the last pseudonym that the mirror had. It is empty if the mirror has erased them itself, and null for a stranger
+              additionalProperties: {type: [string, 'null']}
+            example: {person-1: null}
+      responses:
+        '200':
+          description: By subject id, the pseudonym. It is null for an invalid id, and while a pending notice may be about this person.
+          content:
+            application/json:
+              schema: {type: object, additionalProperties: {type: [string, 'null']}}
+              example: {person-1: 3q2-7wAAAAAAAAAAAAAAAA}
+        '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -859,6 +893,7 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/Sync'}
         - {$ref: '#/components/parameters/References'}
+        - {$ref: '#/components/parameters/ErasedReferences'}
         - {$ref: '#/components/parameters/IfHeld'}
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {$ref: '#/components/parameters/SubjectIds'}
@@ -912,6 +947,7 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/Sync'}
         - {$ref: '#/components/parameters/References'}
+        - {$ref: '#/components/parameters/ErasedReferences'}
         - {$ref: '#/components/parameters/IfHeld'}
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - {$ref: '#/components/parameters/SubjectIds'}
@@ -958,6 +994,7 @@ paths:
           headers:
             Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
             Holdfast-Workloads: {$ref: '#/components/headers/Workloads'}
+            Holdfast-Mirror: {$ref: '#/components/headers/Mirror'}
           content:
             application/json:
               schema:
@@ -1001,7 +1038,7 @@ paths:
       responses:
         '200':
           description: One JSON object per line.
-          headers: {Holdfast-Workloads: {$ref: '#/components/headers/Workloads'}}
+          headers: {Holdfast-Workloads: {$ref: '#/components/headers/Workloads'}, Holdfast-Mirror: {$ref: '#/components/headers/Mirror'}}
           content:
             application/x-ndjson:
               schema:
@@ -2612,6 +2649,8 @@ paths:
       operationId: notices
       summary: List erasure notices for subjects that the caller received through flows with `erase-within`
       description: Returns the oldest 500 unacknowledged notices. A party that is suspended or has left the agreement can also call this route.
+      parameters:
+        - {name: after, in: query, description: Skips the notices up to and including this number, schema: {type: integer, minimum: 0}}
       responses:
         '200':
           description: The notices. Each is a log entry with its receipt.
@@ -2637,6 +2676,7 @@ paths:
                         private: {type: string, description: 'The entry''s private part, if it has one. It contains the pseudonym'}
                         proof: {type: string, description: 'The receipt, a C2SP tlog-proof'}
               example: {party: bytedance, waiting: 0, notices: []}
+        '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -3171,8 +3211,14 @@ components:
       description: |
         For an import that mirrors a database. A row replaces (POST) or updates (PATCH) the record that has its key. In CSV, `""` is an
         empty value. The response lists every rejected line. With `skip-erased`, rows for anyone erased in the last 24 hours are also
-        rejected. The request takes no Idempotency-Key (400 `request.sync`).
-      schema: {type: string, enum: [skip-erased, all]}
+        rejected. The request takes no Idempotency-Key (400 `request.sync`). With `mirror`, a row's subject is a pseudonym, a space and the id,
+        and the row is stored only while that person has that pseudonym.
+      schema: {type: string, enum: [skip-erased, all, mirror]}
+    ErasedReferences:
+      name: Holdfast-Erased-References
+      in: header
+      description: 'With Holdfast-Sync, a reference with `on-erasure: blank` to somebody who is not held counts as no value.'
+      schema: {type: string, enum: [blank]}
     References:
       name: Holdfast-References
       in: header
@@ -3200,6 +3246,7 @@ components:
     Workloads:
       description: The agreement's workloads, separated by commas, if it has any. Erasure does not reach their volumes and output
       schema: {type: string}
+    Mirror: {description: 'The party in `mirrored-by`, whose database must follow the erasure', schema: {type: string}}
     Receipt: {description: 'The receipt number, which is the index of the log entry that records the operation', schema: {type: integer}}
     Salt: {description: 16 bytes in hex. The log entry contains SHA-256(salt || body), schema: {type: string}}
     Pseudonym: {description: 'For a flow with `erase-within`, the pseudonym that identifies the subject in an erasure notice', schema: {type: string}}
@@ -3651,6 +3698,15 @@ components:
       properties:
         subjects: {type: array, items: {type: string}}
         unnamed: {type: integer, description: 'The number of further subjects in this page that were deposited before the server stored ids. A subject''s next deposit stores the id, even if it changes nothing else'}
+        records:
+          type: array
+          items:
+            type: object
+            required: [subject, key]
+            properties:
+              subject: {type: string}
+              key: {type: string, description: Empty in a collection without a key}
+              digests: {type: object, additionalProperties: {type: string}, description: 'By field, the start of the stored value''s SHA-256'}
         next: {type: string, description: The cursor of the next page}
     ChangesTold:
       type: object

@@ -506,6 +506,7 @@ struct Channel {
     shared_exports,   ///< a party in `served-by` passes on exports that include records shared with other people
     file_link,        ///< anybody who holds a link that a flow made can download that file
     references,       ///< a flow's entries and counts show whom records reference, although it does not give the field
+    mirror,           ///< the app's own database holds the data too, and its mirror compares the two
   };
   Kind kind = Kind::fields;
   std::optional<PartyIndex> to;  ///< nothing: anybody
@@ -547,6 +548,13 @@ class NameIndex {
   std::unordered_map<std::string, std::uint16_t, Hasher, std::equal_to<>> places_;
 };
 
+/// The party whose database the vault follows. It is in `served-by`, and is owed a notice of every requested erasure.
+struct MirroredBy {
+  PartyIndex party = 0;
+  std::chrono::seconds erase_within{0};
+  std::uint32_t line = 0;
+};
+
 struct Plan {
   std::string agreement;  ///< name
   std::uint32_t version = 0;
@@ -561,6 +569,7 @@ struct Plan {
   std::vector<Objection> objections;  ///< only in a plan from `check_adopted`
   std::vector<PartyIndex> served_by;  ///< who may pass on a subject's requests (export, erase, restrict)
   std::optional<VerifierKey> log;     ///< the evidence log's key, if the document pins one
+  std::optional<MirroredBy> mirrored_by;
   std::vector<Party> parties;
   std::vector<Collection> collections;
   std::vector<Flow> flows;
@@ -604,6 +613,7 @@ struct Plan {
   /// True if any country that `party` counts as lies outside the home region.
   bool is_abroad(PartyIndex party) const;
   bool is_auditor(PartyIndex party) const;
+  bool is_mirror(std::string_view party) const { return mirrored_by && parties[mirrored_by->party].name == party; }
   /// The one trustee.
   PartyIndex trustee() const;
   /// May it read what sealed modules write to their stderr: the trustee and overseers.

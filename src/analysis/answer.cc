@@ -56,6 +56,7 @@ std::string way_name(const Reach& reach, const Source& source) {
   if (source.channel->workload) return workload_way_name(*reach.plan, *source.channel);
   if (source.kind == Source::Kind::exports) return "the exports that it passes on";
   if (source.channel->kind == Channel::Kind::custody) return "custody of the vault";
+  if (source.channel->kind == Channel::Kind::mirror) return "the app's own database";
   if (source.channel->kind == Channel::Kind::audit) return "auditing the log";
   if (source.channel->kind == Channel::Kind::link) return "links to subjects' My data pages";
   if (!source.has_flow()) {

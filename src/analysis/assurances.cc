@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "agreement/checks/channels.h"
+
 namespace holdfast::analysis {
 namespace {
 
@@ -67,6 +69,10 @@ void add_declared(const Plan& plan, const Workload& workload, std::vector<Assura
 
 std::vector<Assurance> workload_assurances(const Plan& plan) {
   std::vector<Assurance> out;
+  if (const auto& mirror = plan.mirrored_by) {
+    out.push_back({false, fmt::format("{} {}.", party_and_countries(plan, mirror->party),
+                                      describe(plan, Channel{Channel::Kind::mirror, mirror->party}))});
+  }
   if (plan.workloads.empty()) return out;
   for (const Workload& workload : plan.workloads) add_enforced(plan, workload, out);
   for (const Workload& workload : plan.workloads) add_declared(plan, workload, out);

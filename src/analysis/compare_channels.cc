@@ -7,6 +7,7 @@
 
 #include "agreement/checks/channels.h"
 #include "agreement/party_names.h"
+#include "agreement/span.h"
 #include "analysis/danger.h"
 
 namespace holdfast::analysis {
@@ -117,6 +118,19 @@ void compare_identities(const Plan& before, const Plan& after, std::vector<Chang
   }
 }
 
+/// A mirror brings both a channel and a duty to erase, so no change of it is known only to close.
+void compare_mirrors(const Plan& before, const Plan& after, std::vector<Change>& out) {
+  const auto text = [](const Plan& plan) {
+    if (!plan.mirrored_by) return std::string("no database");
+    return fmt::format("the database of '{}', which holds the data in plaintext and erases people within {}",
+                       plan.parties[plan.mirrored_by->party].name, span_text(plan.mirrored_by->erase_within));
+  };
+  const auto line = [](const Plan& plan) { return plan.mirrored_by ? plan.mirrored_by->line : 0U; };
+  if (text(before) == text(after)) return;
+  out.push_back(unbound(Kind::alters, fmt::format("the vault mirrors {}; before: {}", text(after), text(before)),
+                        line(after), line(before)));
+}
+
 }  // namespace
 
 void compare_channels(const Plan& before, const Plan& after, std::vector<Change>& out) {
@@ -130,6 +144,7 @@ void compare_channels(const Plan& before, const Plan& after, std::vector<Change>
     compare_category(fmt::format("the record keys of '{}'", collection.name), old.key_category, collection.key_category,
                      collection.line, old.line, out);
   }
+  compare_mirrors(before, after, out);
   compare_home(before, after, out);
   compare_safeguards(before, after, out);
   compare_identities(before, after, out);

@@ -50,6 +50,7 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::shared_exports:
     case Channel::Kind::file_link:
     case Channel::Kind::choices:
+    case Channel::Kind::mirror:
     case Channel::Kind::request_results:
     case Channel::Kind::notices:
     case Channel::Kind::custody:

@@ -38,6 +38,7 @@ std::string title_of(const agreement::Plan& plan, const Channel& channel) {
   }
   if (channel.collection) return "its deposits";
   if (channel.kind == Channel::Kind::custody) return "custody of the vault";
+  if (channel.kind == Channel::Kind::mirror) return "the app's own database";
   return channel.kind == Channel::Kind::audit ? "auditing the log" : "passing on subjects' requests";
 }
 

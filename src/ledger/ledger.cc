@@ -109,7 +109,14 @@ class Effects {
     if (!state_.erased.contains(event.subject)) state_.erasing.insert(event.subject);
   }
   void operator()(const ErasureDone& event) const {
-    if (!state_.erased.contains(event.subject)) state_.notices.on_erasure(index_, event.subject, at_);
+    if (!state_.erased.contains(event.subject)) {
+      // The mirror has everybody, but an erasure that nobody requested would delete a living user of the app.
+      if (state_.plan && state_.plan->mirrored_by && !event.cause) {
+        const agreement::MirroredBy& mirror = *state_.plan->mirrored_by;
+        state_.notices.on_release(state_.plan->parties[mirror.party].name, mirror.erase_within, event.subject);
+      }
+      state_.notices.on_erasure(index_, event.subject, at_);
+    }
     state_.erasing.erase(event.subject);
     state_.restricted.erase(event.subject);
     state_.choices.forget(event.subject);

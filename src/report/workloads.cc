@@ -33,6 +33,7 @@ void Counter::add_assurances(const agreement::Plan& plan) {
     rows.clear();
     assurances_.clear();
   }
+  if (plan.workloads.empty()) return;  // A mirror alone appears among the standing channels.
   for (analysis::Assurance& each : analysis::workload_assurances(plan)) {
     if (rows.size() == kAssurancesMax && !assurances_.contains(each.text)) continue;
     const auto [place, fresh] = assurances_.try_emplace(each.text, rows.size());

@@ -110,6 +110,8 @@ struct Trustee::Impl {
     evidence::Event event;
   };
   std::vector<Result<evidence::Appended>> append_all(const std::vector<Said>& all);
+  /// `cause` is empty if a person asked for the erasure.
+  Said erasure_done(const Pseudonym& who, std::string_view cause) const;
   /// Remembers that the log is closed for good, for readiness.
   void watch(const Error& error);
   void refuse(const Caller& caller, const char* operation, const std::string& flow, const Error& error);

@@ -64,7 +64,7 @@ export const MEMBERS: Record<Kind, string> = {
   "subject.restricted": "subject private? salt?",
   "subject.unrestricted": "subject private? salt?",
   "erasure.asked": "subject private? salt?",
-  "erasure.done": "subject private? salt?",
+  "erasure.done": "cause? subject private? salt?",
   "retention.swept": "collection records subjects",
   "root-key.rotated": "from subjects to",
   "backup.taken": "size",

@@ -842,6 +842,7 @@ export const en = {
         audit: "Reads all log entries about you, linked by a pseudonym", log: "Reads each log entry’s type, party and time, but not your pseudonym",
         destination: "Can receive any data that the app’s server holds", "published-port": "Can fetch any data that the app’s server holds",
         "workload-host": "Runs the app’s server and can read its output", "workload-audit": "Reads the traffic details of the app’s server, in which data could be hidden",
+        mirror: "Keeps your data readable in the app’s own database",
         "linkable-log": "Reads the public audit log, where a pseudonym links the entries about you",
       } as Record<string, string>,
     },

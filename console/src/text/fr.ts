@@ -828,6 +828,7 @@ const texts: Texts = {
         audit: "Lit toutes les entrées sur vous, reliées par un pseudonyme", log: "Lit le type, la partie et l’heure de chaque entrée, mais pas qui elle concerne",
         destination: "Peut recevoir toute donnée que détient le serveur de l’application", "published-port": "Peut obtenir toute donnée que détient le serveur de l’application",
         "workload-host": "Héberge le serveur de l’application et peut lire sa sortie", "workload-audit": "Lit le détail du trafic du serveur de l’application, où des données pourraient être cachées",
+        mirror: "Garde vos données lisibles dans la base de l’application",
         "linkable-log": "Lit les preuves publiques, où un pseudonyme relie les entrées sur vous",
       },
     },

@@ -202,5 +202,9 @@ export const workloads = {
     database: "The app’s server may keep its own copy of your data, which this page does not show.",
     choices: "Choices and pauses apply to the data stored here. They do not control what the app’s server does with its own copy.",
     erasure: "This does not delete data in the app’s own database, or data that the app sent to others. Ask the operator to delete it too.",
+    mirror:
+      "This is a copy of your data in the app’s own database. The app can read that database without a log entry, and your choices here do not bind it. Its backups are outside Holdfast.",
+    mirrorErasure:
+      "The app is notified, and must delete or anonymise your account in its database. This does not reach its backups, its other files, or data that it sent to others.",
   },
 };

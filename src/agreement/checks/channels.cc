@@ -9,6 +9,7 @@
 #include "agreement/sections/files.h"
 #include "agreement/sections/indexes.h"
 #include "agreement/sections/references.h"
+#include "agreement/span.h"
 
 namespace holdfast::agreement {
 namespace {
@@ -121,6 +122,12 @@ std::vector<Datum> given_fields(const Flow& flow) {
       if (level != Level::nothing) out.push_back({Datum::Kind::field, given.collection, field, level, form, line});
     }
   }
+  return out;
+}
+
+std::vector<Datum> found_fields(const Flow& flow) {
+  std::vector<Datum> out;
+  for (const Finds& each : flow.finds) out.push_back(field_datum(each.collection, each.field, each.line));
   return out;
 }
 
@@ -255,6 +262,38 @@ std::vector<Datum> shown_by_requests(const Plan& plan, const Channel& channel) {
   return out;
 }
 
+/// The app holds the collections that its mirror deposits.
+std::vector<Datum> mirrored_data(const Plan& plan, const Channel& channel) {
+  std::vector<Datum> out = everything_held(plan, channel);
+  std::erase_if(out, [&](const Datum& datum) {
+    const bool is_of_records =
+        datum.kind == Datum::Kind::field || datum.kind == Datum::Kind::key || datum.kind == Datum::Kind::deposit_time;
+    return is_of_records && !plan.collections[datum.collection].has_depositor(*channel.to);
+  });
+  return out;
+}
+
+/// A sole depositor can also list the keys of its own records.
+std::vector<Datum> listed_data(const Plan& plan, const Channel& channel) {
+  std::vector<Datum> out{about_person(Datum::Kind::subject_id, channel)};
+  if (plan.collections[*channel.collection].key && returns_own_data(plan, channel))
+    out.push_back(added_in(3, about_person(Datum::Kind::key, channel)));
+  return out;
+}
+
+std::string describe_log(const Plan& plan) {
+  return plan.auditors.empty() ? "reads the public log, which links each person's entries by a pseudonym"
+                               : "reads the public log: each entry's kind, party and time, but not whom it is about";
+}
+
+std::string describe_mirror(const Plan& plan) {
+  return fmt::format(
+      "keeps the data in plaintext in the app's database, which the vault mirrors. Reads there are not logged, "
+      "restrictions and objections do not bind the app, and the database's backups are outside Holdfast. It must erase "
+      "a person there within {} of their request",
+      span_text(plan.mirrored_by->erase_within));
+}
+
 }  // namespace
 
 std::vector<Channel> list_channels(const Plan& plan) {
@@ -280,6 +319,7 @@ std::vector<Channel> list_channels(const Plan& plan) {
     if (plan.parties[party].role != Role::trustee) continue;
     out.push_back({ChannelKind::custody, party, {}, {}, plan.parties[party].line});
   }
+  if (const auto& mirror = plan.mirrored_by) out.push_back({ChannelKind::mirror, mirror->party, {}, {}, mirror->line});
   list_workload_channels(plan, out);
   list_log_channels(plan, out);
   return out;
@@ -290,13 +330,8 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
   switch (channel.kind) {
     case ChannelKind::fields:
       return given_fields(plan.flows[*channel.flow]);
-    case ChannelKind::lookup: {
-      std::vector<Datum> out;
-      for (const Finds& each : plan.flows[*channel.flow].finds) {
-        out.push_back(field_datum(each.collection, each.field, each.line));
-      }
-      return out;
-    }
+    case ChannelKind::lookup:
+      return found_fields(plan.flows[*channel.flow]);
     case ChannelKind::module_output:
     case ChannelKind::module_log:
       return read_fields_of(plan, *channel.flow, Level::clear);
@@ -322,8 +357,11 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
       return {datum(Datum::Kind::deposit_time)};
     case ChannelKind::subject_ids:
     case ChannelKind::record_ids:
-    case ChannelKind::listing:
       return {datum(Datum::Kind::subject_id)};
+    case ChannelKind::listing:
+      return listed_data(plan, channel);
+    case ChannelKind::mirror:
+      return mirrored_data(plan, channel);
     case ChannelKind::change_feed:
       return {datum(Datum::Kind::subject_id), datum(Datum::Kind::status), datum(Datum::Kind::deposit_time)};
     case ChannelKind::deposit_results:
@@ -461,6 +499,8 @@ std::string_view to_string(Channel::Kind kind) {
       return "file-link";
     case ChannelKind::references:
       return "references";
+    case ChannelKind::mirror:
+      return "mirror";
   }
   return {};
 }
@@ -529,11 +569,11 @@ std::string describe(const Plan& plan, const Channel& channel) {
     case ChannelKind::workload_host:
     case ChannelKind::workload_audit:
       return describe_workload_channel(plan, channel);
+    case ChannelKind::mirror:
     case ChannelKind::log:
       break;
   }
-  return plan.auditors.empty() ? "reads the public log, which links each person's entries by a pseudonym"
-                               : "reads the public log: each entry's kind, party and time, but not whom it is about";
+  return channel.kind == ChannelKind::mirror ? describe_mirror(plan) : describe_log(plan);
 }
 
 bool closes_on_suspension(Channel::Kind kind) {
@@ -568,6 +608,7 @@ bool closes_on_suspension(Channel::Kind kind) {
     case ChannelKind::deposit_results:
     case ChannelKind::request_results:
     case ChannelKind::notices:
+    case ChannelKind::mirror:
     case ChannelKind::custody:
     case ChannelKind::log:
       return false;
@@ -612,6 +653,7 @@ bool is_logged_per_subject(Channel::Kind kind) {
     case ChannelKind::choices:
     case ChannelKind::request_results:
     case ChannelKind::notices:
+    case ChannelKind::mirror:
     case ChannelKind::custody:
     case ChannelKind::receipts:
     case ChannelKind::audit:

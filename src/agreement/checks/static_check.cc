@@ -112,6 +112,7 @@ Judged judge(const Plan& plan, const Channel& channel, const Datum& datum) {
     case Channel::Kind::aggregate:
     case Channel::Kind::module_log:
     case Channel::Kind::link:  // The same party passes on exports.
+    case Channel::Kind::mirror:
     case Channel::Kind::request_results:
     case Channel::Kind::shared_exports:
     case Channel::Kind::file_link:

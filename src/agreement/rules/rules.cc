@@ -93,6 +93,7 @@ Treatment treatment_of(Channel::Kind kind) {
     case Kind::workload_audit:
       return Treatment::uncounted;
     case Kind::link:
+    case Kind::mirror:
     case Kind::request_results:
     case Kind::shared_exports:
     case Kind::file_link:

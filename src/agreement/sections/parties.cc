@@ -126,6 +126,22 @@ void read_operated_by(const Node& node, Draft& draft) {
   }
 }
 
+void read_mirrored_by(const Node& node, Draft& draft) {
+  const Terms terms(node, "mirrored-by", {"party", "erase-within"}, draft.findings);
+  const Node* const name = terms.required("party", "the party whose database the vault follows");
+  const Node* const time = terms.required("erase-within", "the app's time to erase a person, such as 7d");
+  if (!name || !time || !text_of(*time, "a duration such as 7d", draft.findings)) return;
+  const auto party = resolve_party(*name, draft);
+  const auto within = parse_duration(time->text);
+  if (!within) add_expected("agreement.duration.malformed", *time, "a duration such as 48h or 7d", draft.findings);
+  if (!party || !within) return;
+  if (std::ranges::count(draft.plan.served_by, *party) == 0) {
+    draft.findings.add("agreement.mirror.party", name->at,
+                       "the mirror erases the people whom the app deletes, so add its party to 'served-by'");
+  }
+  draft.plan.mirrored_by = {*party, *within, node.at.line};
+}
+
 }  // namespace
 
 void read_parties(const Node& node, Draft& draft) {
@@ -147,7 +163,7 @@ void read_parties(const Node& node, Draft& draft) {
 }
 
 void read_subjects(const Node& node, Draft& draft) {
-  const Terms terms(node, "subjects", {"country", "region", "served-by", "id-category"}, draft.findings);
+  const Terms terms(node, "subjects", {"country", "region", "served-by", "id-category", "mirrored-by"}, draft.findings);
   if (const Node* country = terms.required("country", "the subjects' country code, such as US")) {
     if (const std::string* text = country_of(*country, draft)) draft.plan.subjects_country = *text;
   }
@@ -164,6 +180,7 @@ void read_subjects(const Node& node, Draft& draft) {
       }
     });
   }
+  if (const Node* mirror = terms.optional("mirrored-by")) read_mirrored_by(*mirror, draft);
 }
 
 void read_auditors(const Node& node, Draft& draft) {

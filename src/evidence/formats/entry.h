@@ -132,6 +132,8 @@ struct ErasureAsked {  // "erasure.asked"
 };
 struct ErasureDone {  // "erasure.done"
   Pseudonym subject;
+  /// "restore" or "hold", if no person asked for it. Only an agreement with a mirror has it.
+  std::optional<std::string> cause{};
 };
 struct RetentionSwept {  // "retention.swept"
   std::string collection;

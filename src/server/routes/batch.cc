@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "server/http/problem.h"
+#include "trustee/rights/rights.h"
 #include "trustee/workloads/workloads.h"
 
 namespace holdfast::server {
@@ -59,6 +60,8 @@ void append_erasure(std::string& out, const trustee::Erasure& done) {
 void name_unreached_workloads(const Service& service, Exchange& exchange) {
   const std::vector<std::string> names = service.trustee.workloads().names();
   if (!names.empty()) exchange.set_field("Holdfast-Workloads", fmt::format("{}", fmt::join(names, ", ")));
+  if (const std::string mirror = service.trustee.rights().mirror(); !mirror.empty())
+    exchange.set_field("Holdfast-Mirror", mirror);
 }
 
 }  // namespace holdfast::server

@@ -63,10 +63,13 @@ Task<void> write_several(Service& service, Exchange& exchange) {
 
 /// On whom the collection holds something; `of`: of these those alone that a cursor of the trustee's says.
 Task<void> list_subjects_of(Service& service, Exchange& exchange, std::string_view of) {
-  static constexpr std::string_view kKnown[] = {"limit", "cursor"};
-  HF_CO_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
+  static constexpr std::string_view kKnown[] = {"limit", "cursor", "with"};
+  HF_CO_TRY(const Query query, Query::parse(exchange.match().query, std::span(kKnown).first(of.empty() ? 3 : 2)));
   trustee::SubjectsWanted wanted{exchange.parameter(0)};
   HF_CO_TRY(wanted.limit, query.count("limit", trustee::kPageUsual, trustee::kPageMax));
+  const auto with = query.text("with");
+  if (with && with != "records") co_return fail(Code::invalid, "request.query", "with", "expected with=records");
+  wanted.has_records = with.has_value();
   wanted.cursor = std::string(of) + query.text("cursor").value_or("");
   HF_CO_TRY(trustee::Disclosure listed,
             co_await service.trustee.reads().list_subjects(exchange.caller(), std::move(wanted)));
@@ -111,7 +114,9 @@ Result<trustee::Sync> sync_of(const Exchange& exchange) {
   if (given.data() == nullptr) return trustee::Sync::off;
   if (given == "skip-erased") return trustee::Sync::skip_erased;
   if (given == "all") return trustee::Sync::all;
-  return fail(Code::invalid, "request.sync", std::string(kField), "expected skip-erased or all, or no such header");
+  if (given == "mirror") return trustee::Sync::mirror;
+  return fail(Code::invalid, "request.sync", std::string(kField),
+              "expected skip-erased, all or mirror, or no such header");
 }
 
 Result<trustee::ReferenceStep> reference_step_of(const Exchange& exchange) {
@@ -131,10 +136,21 @@ Task<void> get_sync_basis(Service& service, Exchange& exchange) {
   const std::string restored = basis.restored_at ? json_string(to_rfc3339(*basis.restored_at)) : "null";
   exchange.set_field("Cache-Control", "no-store");
   exchange.answer(200, kJson,
-                  fmt::format(R"({{"key":"{}","erasures":{},"time":"{}","remembered_since":"{}","restored_at":{}}})"
-                              "\n",
+                  fmt::format(R"({{"key":"{}","erasures":{},"time":"{}","remembered_since":"{}","restored_at":{},)"
+                              "\"agreement\":{}}}\n",
                               to_base64(basis.key.view()), basis.erasures, to_rfc3339(basis.now),
-                              to_rfc3339(basis.remembered_since), restored));
+                              to_rfc3339(basis.remembered_since), restored, basis.agreement));
+  co_return Result<void>{};
+}
+
+Task<void> register_subjects(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(exchange.require_media(kJson));
+  HF_CO_CHECK(refuse_request_condition(exchange));
+  HF_CO_TRY(std::string body, co_await exchange.body());
+  HF_CO_TRY(std::string pseudonyms, co_await service.trustee.writes().register_subjects(
+                                        exchange.caller(), exchange.parameter(0), std::move(body)));
+  exchange.set_field("Cache-Control", "no-store");
+  exchange.answer(200, kJson, std::move(pseudonyms));
   co_return Result<void>{};
 }
 
@@ -147,7 +163,11 @@ Task<void> import_body(Service& service, Exchange& exchange, bool merge) {
   const trustee::Whom whom = whom_of(exchange);
   HF_CO_TRY(const trustee::Sync sync, sync_of(exchange));
   HF_CO_TRY(const trustee::ReferenceStep references, reference_step_of(exchange));
-  const trustee::ImportTerms terms{merge, as_written, whom, sync, references};
+  const std::string_view erased = exchange.field("Holdfast-Erased-References");
+  if (!erased.empty() && (erased != "blank" || sync == trustee::Sync::off))
+    co_return fail(Code::invalid, "request.references", "Holdfast-Erased-References",
+                   "expected blank, together with Holdfast-Sync");
+  const trustee::ImportTerms terms{merge, as_written, whom, sync, references, !erased.empty()};
   HF_CO_TRY(std::unique_ptr<trustee::Import> import,
             service.trustee.writes().import(exchange.caller(), exchange.parameter(0), format, std::move(key), terms));
   while (true) {
@@ -216,7 +236,7 @@ std::vector<Operation> collection_routes() {
        Audience::certificate,
        write_record<Op::remove>},
       {{"GET", "/v1/collections/{collection}/subjects", false, true},
-       Discloses::by(Via::listing),
+       Discloses::by(Via::listing, Via::mirror),
        Audience::certificate,
        list_subjects},
       {{"GET", "/v1/collections/{collection}/unfit", false, true},
@@ -227,6 +247,10 @@ std::vector<Operation> collection_routes() {
        Discloses::by(Via::deposit_results),
        Audience::certificate,
        get_sync_basis},
+      {{"POST", "/v1/collections/{collection}/sync"},
+       Discloses::by(Via::mirror),
+       Audience::certificate,
+       register_subjects},
       {{"POST", "/v1/collections/{collection}/import"},
        Discloses::by(Via::deposit_results),
        Audience::certificate,

@@ -1,5 +1,6 @@
 // Notices, by which recipients learn of erasures.
 #include "server/http/fields.h"
+#include "server/http/query.h"
 #include "server/routes/routes.h"
 #include "trustee/rights/rights.h"
 
@@ -7,7 +8,12 @@ namespace holdfast::server {
 namespace {
 
 Task<void> list_notices(Service& service, Exchange& exchange) {
-  HF_CO_TRY(std::string notices, co_await service.trustee.rights().notices(exchange.caller()));
+  static constexpr std::string_view kKnown[] = {"after"};
+  HF_CO_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
+  const auto after = parse_number(query.text("after").value_or("0"));
+  if (!after)
+    co_return fail(Code::invalid, "request.index", "after", "expected the number of a notice, a whole number");
+  HF_CO_TRY(std::string notices, co_await service.trustee.rights().notices(exchange.caller(), *after));
   exchange.set_field("Cache-Control", "no-store");
   exchange.answer(200, kJson, std::move(notices));
   co_return Result<void>{};
@@ -27,7 +33,7 @@ Task<void> acknowledge_notices(Service& service, Exchange& exchange) {
 
 std::vector<Operation> notice_routes() {
   return {
-      {{"GET", "/v1/notices"}, Discloses::by(Via::notices), Audience::certificate, list_notices},
+      {{"GET", "/v1/notices", false, true}, Discloses::by(Via::notices), Audience::certificate, list_notices},
       {{"POST", "/v1/notices/{notice}/acknowledgement"},
        Discloses::by(Via::notices),
        Audience::certificate,

@@ -4,6 +4,7 @@
 #include "trustee/held.h"
 #include "trustee/read/cursor.h"
 #include "trustee/read/exit.h"
+#include "trustee/read/list_records.h"
 #include "trustee/read/reads.h"
 #include "vault/records/records.h"
 
@@ -12,6 +13,7 @@ namespace holdfast::trustee {
 Task<Disclosure> Reads::list_subjects(Caller caller, SubjectsWanted wanted) {
   const std::function<Result<Prepared>()> prepare = [&]() -> Result<Prepared> {
     if (wanted.cursor.starts_with(kUnfitCursor)) return list_unfit(*impl_, caller, wanted);
+    if (wanted.has_records) return list_records(*impl_, caller, wanted);
     HF_TRY(const auto active, impl_->active());
     HF_TRY(const auto index, depositable(*impl_, *active, caller, wanted.collection, "list"));
     const Key256 key = impl_->vault->derive_secret("cursor of subjects");

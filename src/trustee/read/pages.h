@@ -27,6 +27,7 @@ struct SubjectsWanted {
   std::string collection;
   std::size_t limit = kPageUsual;  ///< so many at most
   std::string cursor = {};
+  bool has_records = false;  ///< lists each record instead (list_records.h)
 };
 
 }  // namespace holdfast::trustee

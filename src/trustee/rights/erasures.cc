@@ -7,12 +7,15 @@
 #include "trustee/impl.h"
 #include "trustee/rights/legal_holds.h"
 #include "trustee/rights/rights.h"
+#include "trustee/upkeep/recovery.h"
 #include "vault/files/files.h"
 #include "vault/lifecycle/lifecycle.h"
 #include "vault/records/answers.h"
 
 namespace holdfast::trustee {
 namespace {
+
+std::string_view cause_of(const vault::Erasure& erasure) { return vault::is_hold_locker(erasure.locker) ? "hold" : ""; }
 
 /// Somebody of whom something is held, and who asked for it to go: several may have, and get one answer.
 struct Leaving {
@@ -239,7 +242,7 @@ class Together {
     for (std::size_t i = 0; i < leaving_.size(); ++i) leaving_[i].receipts.kept = std::move((*kept)[i]);
     std::vector<Trustee::Impl::Said> said;
     for (const Leaving& each : leaving_) {
-      if (each.receipts.asked != 0) said.push_back({self_.own_name(), evidence::ErasureDone{each.erasure.pseudonym}});
+      if (each.receipts.asked != 0) said.push_back(self_.erasure_done(each.erasure.pseudonym, cause_of(each.erasure)));
     }
     const auto answers = self_.append_all(said);
     auto answer = answers.begin();
@@ -316,6 +319,12 @@ std::vector<Result<Erasure>> Trustee::Impl::erase_together(std::span<const Asked
   return Together(*this, asked).run();
 }
 
+Trustee::Impl::Said Trustee::Impl::erasure_done(const Pseudonym& who, std::string_view cause) const {
+  evidence::ErasureDone done{who};
+  if (const auto now = state->active(); now && now->plan->mirrored_by && !cause.empty()) done.cause = cause;
+  return {own_name(), std::move(done)};
+}
+
 Result<void> Trustee::Impl::record_begun_erasures() {
   const auto begun = vault->lifecycle().unfinished_erasures();
   std::vector<Said> said;
@@ -332,12 +341,19 @@ Result<void> Trustee::Impl::finish_erasures() {
   std::erase_if(begun, [this](const vault::Erasure& erasure) { return !is_in_log(*this, erasure); });
   const auto logged = state->ledger([](const ledger::Ledger& l) { return l.erasures_unfinished(); });
   if (begun.empty() && logged.empty()) return {};
+  HF_TRY(const bool is_recovering, is_restored(store));
   HF_CHECK(place_holds(*this, begun));
   HF_CHECK(vault->lifecycle().finish_erasures(begun));
   maintain_records();
   std::vector<Said> said;
   said.reserve(logged.size());
-  for (const Pseudonym& pseudonym : logged) said.push_back({own_name(), evidence::ErasureDone{pseudonym}});
+  std::unordered_map<Pseudonym, std::string_view, FixedHasher> causes;
+  for (const vault::Erasure& erasure : begun) causes.emplace(erasure.pseudonym, cause_of(erasure));
+  for (const Pseudonym& pseudonym : logged) {
+    // An interrupted recovery leaves erasures that are only in the log.
+    said.push_back(
+        erasure_done(pseudonym, causes.try_emplace(pseudonym, is_recovering ? "restore" : "").first->second));
+  }
   for (const auto& appended : append_all(said)) HF_CHECK(appended);
   return {};
 }

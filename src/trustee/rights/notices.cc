@@ -50,13 +50,19 @@ json::array notices_json(const ledger::Ledger& ledger, UnixMillis now) {
   return ledger::backlogs_json(ledger.notices().backlogs(ledger.time(now)));
 }
 
-Task<std::string> Rights::notices(Caller caller) {
+std::string Rights::mirror() const {
+  const auto active = impl_->state->active();
+  return active && active->plan->mirrored_by ? active->plan->parties[active->plan->mirrored_by->party].name : "";
+}
+
+Task<std::string> Rights::notices(Caller caller, std::uint64_t after) {
   HF_CO_CHECK(require_recipient(caller));
   HF_CO_CHECK(impl_->active());
   std::vector<ledger::Notice> oldest;
   const std::size_t waiting = impl_->state->ledger([&](const ledger::Ledger& ledger) {
     const auto& all = ledger.notices().waiting(caller.name);
-    for (std::size_t i = 0; i < std::min(all.size(), kNoticesAtOnce); ++i) oldest.push_back(all[i]);
+    const std::size_t first = all.count_through(after);
+    for (std::size_t i = first; i < std::min(all.size(), first + kNoticesAtOnce); ++i) oldest.push_back(all[i]);
     return all.size();
   });
   HF_CO_TRY(const std::string note, co_await trustee_.evidence().checkpoint());

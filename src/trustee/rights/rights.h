@@ -53,7 +53,9 @@ class Rights {
 
   // ---- notices, which tell recipients of erasures
   /// The oldest that wait for the caller, each with its proof, as JSON. Refused "caller.party" for a subject.
-  Task<std::string> notices(Caller caller);
+  Task<std::string> notices(Caller caller, std::uint64_t after);
+  /// The party whose database follows erasures; empty if the agreement names none.
+  std::string mirror() const;
   /// The caller has erased its copies of all up to that notice. Answers {"acknowledged":3,"receipt":1080}, and no
   /// receipt if none of them waits any more. not_found "notice.unknown".
   Task<std::string> acknowledge_notices(Caller caller, std::uint64_t through);

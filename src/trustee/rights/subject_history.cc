@@ -18,6 +18,9 @@ using agreement::Plan;
 constexpr std::string_view kErasureLimit =
     "Erasure in the vault does not reach this workload's own database or its destinations, and this export does not "
     "include what they hold. Ask the app to export or delete that data.";
+constexpr std::string_view kMirroredErasureLimit =
+    "Erasure in the vault is passed on to this workload's database. It does not reach backups or the workload's "
+    "destinations, and this export includes only what the vault mirrors.";
 
 json::object& member_object(json::object& parent, const std::string& name) {
   json::value& member = parent[name];
@@ -235,9 +238,10 @@ json::array list_workloads(const Declared& declared, std::uint32_t version_in_fo
     for (const agreement::Workload& workload : plan.workloads) {
       const auto [place, is_new] = place_of_workload.try_emplace(workload.name, out.size());
       if (is_new) {
+        const bool is_mirrored = in_force && plan.is_mirror(plan.parties[workload.party].name);
         out.push_back(json::object{{"name", workload.name},
                                    {"in-force", in_force},
-                                   {"erasure", kErasureLimit},
+                                   {"erasure", is_mirrored ? kMirroredErasureLimit : kErasureLimit},
                                    {"may-hold", json::array()},
                                    {"destinations", json::array()}});
       }

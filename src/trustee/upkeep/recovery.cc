@@ -56,7 +56,7 @@ Result<std::size_t> end_temporary_access(Trustee::Impl& self) {
 Result<void> record_erasures(Trustee::Impl& self, std::span<const Pseudonym> erased) {
   std::vector<Trustee::Impl::Said> entries;
   for (const Pseudonym& who : erased) entries.push_back({self.own_name(), evidence::ErasureAsked{who}});
-  for (const Pseudonym& who : erased) entries.push_back({self.own_name(), evidence::ErasureDone{who}});
+  for (const Pseudonym& who : erased) entries.push_back(self.erasure_done(who, "restore"));
   for (auto& appended : self.append_all(entries)) HF_CHECK(std::move(appended));
   return {};
 }

@@ -18,6 +18,7 @@
 #include "trustee/write/record_write.h"
 #include "trustee/write/rows.h"
 #include "trustee/write/spelling.h"
+#include "trustee/write/sync.h"
 #include "trustee/write/writes.h"
 #include "vault/lifecycle/lifecycle.h"
 #include "vault/records/answers.h"
@@ -168,7 +169,7 @@ class ImportStream final : public Import {
       }
     }
     if (terms_.sync != Sync::off && is_absent(error)) return;  // they would crowd out the other errors
-    if (summary_.problems.size() < kImportProblemsMax) {
+    if (summary_.problems.size() < (terms_.sync == Sync::mirror ? kMirrorProblemsMax : kImportProblemsMax)) {
       summary_.problems.push_back({line, error.where, std::string(error.slug), error.what});
     }
   }
@@ -183,12 +184,15 @@ class ImportStream final : public Import {
   }
 
   void hold(IncomingRow& incoming) {
+    const auto pseudonym = terms_.sync == Sync::mirror ? take_pseudonym(incoming.subject) : PseudonymText();
+    if (!pseudonym) return reject(incoming.line, pseudonym.error());
     const auto subject = subject_of(incoming);
     if (!subject) return reject(incoming.line, subject.error());
     if (terms_.as_written) {
       const auto spelt = respell_references(*self_.vault, collection_, incoming.record);
       if (!spelt) return reject(incoming.line, spelt.error());
     }
+    if (terms_.blanks_erased) blank_erased_references(self_, collection_, terms_.merge, incoming.record);
     const std::vector<Error> faults = unfindable(collection_, incoming.record);
     for (const Error& fault : faults) reject(incoming.line, fault);
     if (!faults.empty()) return;
@@ -202,7 +206,9 @@ class ImportStream final : public Import {
     if (known == index_of_.end()) {
       const std::string& kept = subjects_.emplace_back(*subject);
       known = index_of_.emplace(kept, static_cast<std::uint32_t>(subjects_.size() - 1)).first;
+      pseudonyms_.push_back(*pseudonym);
     }
+    if (pseudonyms_[known->second] != *pseudonym) return reject(incoming.line, vault::unknown_subject().value());
     for (std::string& value : unique_claims(collection_, incoming.record)) {
       claims_.push_back({static_cast<std::uint32_t>(rows_.size()), std::move(value)});
     }
@@ -240,7 +246,7 @@ class ImportStream final : public Import {
     std::vector<std::uint32_t> order;
     std::vector<Group> groups = grouped(order);
     HF_CHECK(leave_out_erased(groups));
-    if (terms_.whom == Whom::held) HF_CHECK(leave_out_unknown(groups));
+    if (terms_.whom == Whom::held || terms_.sync == Sync::mirror) HF_CHECK(leave_out_unknown(groups));
     HF_TRY(const bool is_deferred, defer(groups));
     if (is_deferred) groups.clear();
     const bool declares = terms_.references == ReferenceStep::declare;
@@ -262,6 +268,7 @@ class ImportStream final : public Import {
     bytes_.clear();
     index_of_.clear();
     subjects_.clear();
+    pseudonyms_.clear();
     waiting_bytes_ = 0;
     return {};
   }
@@ -347,7 +354,12 @@ class ImportStream final : public Import {
   Result<void> leave_out_unknown(std::vector<Group>& groups) {
     Result<void> outcome;
     std::erase_if(groups, [&](const Group& group) {
-      const auto known = self_.open_with_records(group.subject);
+      auto known =
+          terms_.whom == Whom::held ? self_.open_with_records(group.subject) : self_.vault->open(group.subject);
+      if (known && terms_.sync == Sync::mirror &&
+          to_base64url(known->pseudonym().view()) != pseudonyms_[rows_[group.rows.front()].subject].view()) {
+        known = vault::unknown_subject();
+      }
       if (!known && outcome) outcome = reject(group, known.error());
       return !known;
     });
@@ -726,6 +738,7 @@ class ImportStream final : public Import {
   bool in_turn_ = false;
   Bytes bytes_;                       ///< of all rows, side by side: what is far apart in memory is slow to go through
   std::deque<std::string> subjects_;  ///< of the rows; stay in place
+  std::deque<PseudonymText> pseudonyms_;  ///< one for each subject, with Sync::mirror
   std::unordered_map<std::string_view, std::uint32_t> index_of_;
   std::size_t waiting_bytes_ = 0;  ///< that rows_ came in
   Share share_;
@@ -743,6 +756,7 @@ Result<std::unique_ptr<Import>> Writes::import(const Caller& caller, const std::
                                                std::optional<std::string> idempotency_key, ImportTerms terms) {
   HF_TRY(auto active, impl_->active());
   HF_TRY(const auto index, depositable(*impl_, *active, caller, collection));
+  if (terms.sync == Sync::mirror) HF_CHECK(require_mirror(*impl_, *active, caller));
   if (idempotency_key && terms.sync != Sync::off) {
     return fail(Code::invalid, "request.sync", "Idempotency-Key",
                 "an import with Holdfast-Sync can be repeated as it is; send it without this header");
@@ -750,15 +764,6 @@ Result<std::unique_ptr<Import>> Writes::import(const Caller& caller, const std::
   const std::string key = idempotency_key ? caller.name + "\nimport\n" + *idempotency_key : std::string();
   return std::unique_ptr<Import>(
       std::make_unique<ImportStream>(*impl_, std::move(active), index, caller.name, format, key, terms));
-}
-
-Result<SyncBasis> Writes::sync_basis(const Caller& caller, const std::string& collection) {
-  HF_TRY(const auto active, impl_->active());
-  HF_CHECK(depositable(*impl_, *active, caller, collection));
-  const vault::Vault& vault = *impl_->vault;
-  const UnixMillis now = impl_->clock.now();
-  return SyncBasis{vault.derive_secret("import state of " + caller.name), vault.lifecycle().erasures(), now,
-                   now - std::chrono::milliseconds(vault::kIdempotencyKept).count(), vault.lifecycle().restored_at()};
 }
 
 }  // namespace holdfast::trustee

@@ -7,6 +7,7 @@
 #include <deque>
 #include <unordered_map>
 
+#include "base/hash.h"
 #include "base/json.h"
 #include "base/near.h"
 #include "disclosure/value.h"
@@ -457,5 +458,7 @@ std::unique_ptr<RowReader> RowReader::csv(const agreement::Collection& collectio
                                           NoValue no_value, QuotedEmpty quoted_empty) {
   return std::make_unique<CsvReader>(collection, std::move(row), std::move(problem), no_value, quoted_empty);
 }
+
+std::string value_digest(ByteView value) { return to_base64url(sha256(value).view().substr(0, 9)); }
 
 }  // namespace holdfast::trustee

@@ -48,6 +48,9 @@ Result<const agreement::Field*> find_file_field(const agreement::Collection& col
 /// Can this be a row's key in an append-only collection? invalid "vault.row.key", at the key's name.
 Result<void> check_key(const agreement::Collection& collection, std::string_view key);
 
+/// Lets a mirror compare a field's value with the stored one.
+std::string value_digest(ByteView value);
+
 /// Turns a stream, cut anywhere, into rows of one collection. One a format; asio-free, so that it is fuzzed alone.
 class RowReader {
  public:

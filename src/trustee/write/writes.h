@@ -88,7 +88,7 @@ struct ImportSummary {
   /// ReferenceReport::json, if the rows were checked instead of deposited. The counts then mean nothing.
   std::optional<std::string> deferred;
 };
-inline constexpr std::size_t kImportProblemsMax = 100;
+inline constexpr std::size_t kImportProblemsMax = 100, kMirrorProblemsMax = 65'536;
 /// So many rows wait for each other: the more, the more of one subject's rows share one opening and one sealing.
 inline constexpr std::size_t kImportBatchRows = 262144;
 inline constexpr std::size_t kImportBatchBytes = 32u << 20;  ///< of the stream; bounds what waits when rows are long
@@ -106,6 +106,9 @@ enum class Sync : std::uint8_t {
   off,
   skip_erased,  ///< also rejects subjects who were erased before it began, for as long as the vault remembers them
   all,
+  /// A row's subject is "PSEUDONYM ID", and the row is stored only while that person has that pseudonym. The summary
+  /// has up to kMirrorProblemsMax problems.
+  mirror,
 };
 
 /// The steps by which a depositor imports rows that reference people whom other rows create. It sends `defer` until
@@ -125,6 +128,7 @@ struct SyncBasis {
   UnixMillis now = 0;
   UnixMillis remembered_since = 0;  ///< Sync::skip_erased covers all erasures after this time
   std::optional<UnixMillis> restored_at;
+  std::uint32_t agreement = 0;  ///< the version in force
 };
 
 /// How rows are taken that come out of a file of somebody's.
@@ -136,6 +140,7 @@ struct ImportTerms {
   Whom whom = Whom::anybody;
   Sync sync = Sync::off;
   ReferenceStep references = ReferenceStep::none;
+  bool blanks_erased = false;  ///< a `blank` reference to somebody who is not held counts as no value
 };
 
 /// A stream of rows into one collection: NDJSON objects or CSV with a header, with the members `subject`, for an
@@ -166,6 +171,9 @@ class Writes {
                                          std::optional<std::string> idempotency_key, ImportTerms terms = {});
   /// Refuses those whom import() refuses.
   Result<SyncBasis> sync_basis(const Caller& caller, const std::string& collection);
+  /// Gives the mirror each person's pseudonym, before any data is stored. Both texts are JSON (docs/openapi.yaml).
+  /// Errors: those of sync_basis; refused "caller.mirror"; invalid "request.sync".
+  Task<std::string> register_subjects(Caller caller, std::string collection, std::string request);
 
   /// The id of whom a person means that wrote `id`, into a table or on a command line: just this one, if there is such
   /// a subject; otherwise as disclosure::visible_id has it, or in Unicode's form NFD if only that is there. Two

@@ -125,7 +125,7 @@ def aggregate(search, party):
 # ---- collections
 @route("listSubjects", "listUnfit", channel="listing")
 def list_collection(search, party):
-    return (Request({"collection": collection}) for collection in search.world.collections)
+    return (Request({"collection": collection}, query=query) for collection in search.world.collections for query in ("", "?with=records"))
 
 
 @route("followChanges", channel="change-feed")
@@ -191,6 +191,11 @@ def import_rows(search, party):
         key = {KEYS[collection][0]: "imported"} if collection in KEYS else {}
         rows = [{"subject": "scratch", SPARE: "x", **key}, {"subject": search.world.id("plain"), "undeclared": "x", **key}]
         yield Request({"collection": collection}, lines(rows), NDJSON)
+
+
+@route("registerSubjects")
+def register_subjects(search, party):
+    return (Request({"collection": collection}, json.dumps({UNKNOWN: None}), JSON) for collection in FIELDS)
 
 
 @route("syncBasis")

@@ -11,6 +11,7 @@ import yaml
 from enrolling import enrolment_body, invite, turn_on_enrolment
 from holdfast import BINARY, ROOT, SMALLEST_MODULE, Holdfast, run
 from media import start_media
+from mirroring import with_mirror
 from openapi_files import exercise_files, with_limited_watch
 from social import start_social
 from workload_api import Gateway, Release, with_workload
@@ -108,7 +109,7 @@ def answers(tmp_path_factory, social_exchanges, file_exchanges):
 
 def with_sums(text):
     """A flow that aggregates, one of many records with a limit, and one that finds people."""
-    text += "  suspend: {signed-by: overseer}\n"
+    text = with_mirror(text) + "  suspend: {signed-by: overseer}\n"
     text = text.replace("  views:\n    from:", "    find-by: {email: email}\n  views:\n    from:")
     text = text.replace("flows:\n", """flows:
   login: {to: app-us, use: essential.service, gives: {profile: {zip: clear}}, finds: profile.email, limit: 2 misses per day}
@@ -207,6 +208,10 @@ def exercise(call, one, app, oracle, operator, nobody):
         call(app, method, "/v1/collections/views/import", rows, {**NDJSON, "Holdfast-Sync": "skip-erased"})
     for client in (app, operator, nobody):
         call(client, "GET", "/v1/collections/views/sync")
+        call(client, "POST", "/v1/collections/views/sync", '{"p1": null}', JSON)
+    call(app, "POST", "/v1/collections/views/sync", "[", JSON)
+    call(app, "GET", "/v1/collections/views/subjects?with=records")
+    call(app, "GET", "/v1/notices?after=x")
     call(app, "GET", "/v1/flows/account/subjects/p1")
     call(app, "GET", "/v1/flows/account/subjects/p99")
     for client, flow in ((operator, "sums"), (app, "sums"), (nobody, "sums"), (operator, "none")):

@@ -24,7 +24,7 @@ FOR_WORKLOADS = {
     "disclose", "discloseRecord", "discloseRecords", "discloseBatch", "find", "aggregate", "query", "count", "putKeyedRecord", "writeRecords",
     "writeMany",
     "putRecord", "mergeRecord", "appendRecord", "mergeAppendedRecord", "removeAppendedRecord", "importRecords", "mergeRecords",
-    "listSubjects", "listUnfit", "followChanges", "syncBasis",
+    "listSubjects", "listUnfit", "followChanges", "syncBasis", "registerSubjects",
     "exportSubject", "linkSubject", "restrict", "unrestrict", "showChoices", "choose", "withdrawChoice", "objectMany", "erase", "eraseMany",
     "notices", "acknowledgeNotices", "receipt", "entry", "privatePart", "showAgreement",
     "uploadFile", "uploadRecordFile", "createUpload", "createRecordUpload", "continueUpload", "endUpload", "overrideUpload",

@@ -95,6 +95,9 @@ def grant_access(chance, document, state):
     # A party that serves subjects can learn everything, unless it is suspended.
     serves = chance.random() < (0.4 if state == SUSPENDED else 0.1)
     document["subjects"]["served-by"] = [TRUSTEE, PARTY] if serves else [TRUSTEE]
+    document["subjects"].pop("mirrored-by", None)
+    if serves and len(names) > 1:
+        document["subjects"]["mirrored-by"] = {"party": PARTY, "erase-within": "7d"}
 
 
 def amend(chance, first):

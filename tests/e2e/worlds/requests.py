@@ -136,6 +136,8 @@ class Requests:
     def list_subjects(self, collection):
         place, limit = {"collection": collection}, self.chance.choice((2, 100))
         self.pages(lambda cursor: self.call("listSubjects", place, query={"limit": limit, **({"cursor": cursor} if cursor else {})}))
+        self.call("listSubjects", place, query={"with": "records"})
+        self.call("registerSubjects", place, json.dumps(dict.fromkeys(PEOPLE)), JSON)
         self.call("listUnfit", place)
 
     def follow(self, collection):

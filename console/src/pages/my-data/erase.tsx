@@ -15,20 +15,23 @@ import type { Held } from "./held";
 import { Holds } from "./holds";
 import { SaveArchive } from "./save-archive";
 
+export const hasMirror = (held: Held): boolean => held.channels?.some((one) => one.channel === "mirror" && one["in-force"]) ?? false;
+
 interface Done {
   /** The entry that says that the erasure is done. */
   index: number;
   at: string;
   holds: Hold[];
   keptReferences: string[];
+  isMirrored: boolean;
 }
 
 /** It outlives the session of who was erased. */
 const erased = new Shared<Done | undefined>(undefined);
 export const useErased = (): Done | undefined => erased.use();
 
-export function Erased({ index, at, holds, keptReferences }: Done): VNode {
-  const { t: { myData: { erase: t }, dataModel: { mine } }, moment, number } = useWords();
+export function Erased({ index, at, holds, keptReferences, isMirrored }: Done): VNode {
+  const { t: { myData: { erase: t }, workloads, dataModel: { mine } }, moment, number } = useWords();
   const log = useLog(), heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => { heading.current?.focus(); scrollTo(0, 0); void refresh(); }, []);
   const isThere = log.phase === "open" && log.opened.size > index;
@@ -36,6 +39,7 @@ export function Erased({ index, at, holds, keptReferences }: Done): VNode {
     <section class="panel empty">
       <h1 ref={heading} tabIndex={-1}>{t.done}</h1>
       <p>{t.doneText(moment(at))}</p>
+      {isMirrored && <p>{workloads.mine.mirrorErasure}</p>}
       {holds.length > 0 && (
         <>
           <h2>{mine.erase.kept}</h2>
@@ -78,7 +82,7 @@ function Sure({ held, hasFiles, close, saveAll }: Properties & { close: () => vo
     setRefusal(undefined);
     try {
       const { done, kept = [] } = await callJson<{ done: number; kept?: Hold[] }>(`v1/subjects/${encodeURIComponent(held.subject)}`, { method: "DELETE" });
-      erased.set({ index: done, at: new Date().toISOString(), holds: kept, keptReferences });
+      erased.set({ index: done, at: new Date().toISOString(), holds: kept, keptReferences, isMirrored: hasMirror(held) });
       await signOut().catch(() => leave()); // there is nobody left to be signed in
     } catch (error) {
       setGoing(false);
@@ -91,11 +95,11 @@ function Sure({ held, hasFiles, close, saveAll }: Properties & { close: () => vo
         {deleted.length > 0 && <li>{t.gone(list(deleted.map(called)))}</li>}
         {removed.length > 0 && <li>{mine.erase.removed(list(removed.map(called)))}</li>}
         {blanked.length > 0 && <li>{mine.erase.blanked(list(blanked.map(called)))}</li>}
-        <li>{t.app}</li>
+        <li>{hasMirror(held) ? workloads.mine.mirrorErasure : t.app}</li>
         {told.length > 0 && <li>{t.told(list(told))}</li>}
         {receivers.length > 0 && <li>{t.stays(list(receivers))}</li>}
         {held.recipients.some(({ channel }) => channel === "file-link") && <li>{files.mine.erasure}</li>}
-        {held.workloads && <li>{workloads.mine.erasure}</li>}
+        {held.workloads && !hasMirror(held) && <li>{workloads.mine.erasure}</li>}
       </ul>
       {holds.length > 0 && <><h3>{mine.erase.willKeep}</h3><Holds holds={holds} keptReferences={keptReferences} /></>}
       {hasFiles ? <div class="save-all">{t.save} {files.mine.wait} <SaveArchive subject={held.subject} look="quiet" /></div>

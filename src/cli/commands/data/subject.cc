@@ -40,7 +40,14 @@ bool lists_workloads(const std::string& exported) {
 }
 
 /// `workloads` is the response header Holdfast-Workloads.
-void warn_of_unreached(std::string_view workloads) {
+void warn_of_unreached(std::string_view workloads, std::string_view mirror) {
+  if (!mirror.empty()) {
+    fmt::print(stderr,
+               "note: the database of '{}' follows through its mirror; 'holdfast status' shows what is pending. Its "
+               "backups{} are not erased\n",
+               to_plain(mirror), workloads.empty() ? "" : ", and the workloads' other data,");
+    return;
+  }
   if (workloads.empty()) return;
   print_warning(
       fmt::format("erasure covers only the vault. It does not reach a workload's own volumes and output ({}); ask the "
@@ -163,7 +170,7 @@ Result<int> erase_list(const SubjectOptions& options) {
   if (failed > 0) more += fmt::format("; {} failed, see the output and submit the same list again", failed);
   if (answers.missed > 0) more += fmt::format("; {} may still be held, see the warnings", answers.missed);
   fmt::print(stderr, "{} erased; {} not found{}\n", erased.size(), absent.size(), more);
-  warn_of_unreached(answers.workloads);
+  warn_of_unreached(answers.workloads, answers.mirror);
   return failed == 0 && answers.missed == 0 ? exit_ok : exit_error;
 }
 
@@ -234,7 +241,7 @@ Result<int> erase(const SubjectOptions& options, bool as_json) {
                     entry));
     print_kept(answer.body);
   }
-  warn_of_unreached(answer.header("holdfast-workloads"));
+  warn_of_unreached(answer.header("holdfast-workloads"), answer.header("holdfast-mirror"));
   return exit_ok;
 }
 

@@ -96,6 +96,7 @@ class ListSender {
            client_.stream("POST", call_.path, std::exchange(body_, {}), std::move(headers),
                           [this](ByteView piece) { return take(piece); }));
     answers_.workloads = response.header("holdfast-workloads");
+    answers_.mirror = response.header("holdfast-mirror");
     if (!waiting_.empty())
       return fail(Code::corrupt, "cli.answer", "", "the server's response does not have a result for every line");
     try {

@@ -40,6 +40,7 @@ struct SubjectAnswers {
   /// Of the ids that matched nobody, those that look damaged. The command must not exit with 0 if there are any.
   std::uint64_t missed = 0;
   std::string workloads;  ///< the response header Holdfast-Workloads
+  std::string mirror;     ///< and Holdfast-Mirror
 };
 
 /// True if the server refused the request, so that repeating it cannot help.

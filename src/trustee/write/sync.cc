@@ -1,0 +1,116 @@
+#include "trustee/write/sync.h"
+
+#include <boost/json.hpp>
+#include <unordered_set>
+
+#include "trustee/write/writes.h"
+#include "vault/lifecycle/lifecycle.h"
+#include "vault/records/answers.h"
+
+namespace holdfast::trustee {
+namespace {
+
+/// Tells whether a mirror has yet to process a person's erasure. A new pseudonym would bring that person back.
+class PendingErasures {
+ public:
+  PendingErasures(const Trustee::Impl& self, const std::string& party) : self_(self) {
+    self.state->ledger([&](const ledger::Ledger& ledger) {
+      const ledger::NoticeQueue& notices = ledger.notices().waiting(party);
+      for (std::size_t i = 0; i < notices.size(); ++i) pending_.insert(notices[i].subject);
+      for (const Pseudonym& who : ledger.erasures_unfinished()) pending_.insert(who);
+    });
+  }
+
+  /// `known` is the last pseudonym that the mirror had, or null if it has never had one.
+  Result<bool> may_concern(const vault::Subject& subject, const boost::json::value& known) const {
+    if (pending_.empty()) return false;
+    if (known.is_string()) {
+      const auto pseudonym = Pseudonym::from(from_base64url(known.get_string()).value_or(""));
+      return pseudonym && pending_.contains(*pseudonym);
+    }
+    HF_TRY(const auto erasure, self_.vault->lifecycle().last_erasure(subject.locker()));
+    return erasure.has_value();
+  }
+
+ private:
+  const Trustee::Impl& self_;
+  std::unordered_set<Pseudonym, FixedHasher> pending_;
+};
+
+Result<std::string> pseudonyms_for_mirror(Trustee::Impl& self, const Caller& caller, const std::string& collection,
+                                          const std::string& request) {
+  HF_TRY(const auto active, self.active());
+  HF_CHECK(depositable(self, *active, caller, collection));
+  HF_CHECK(require_mirror(self, *active, caller));
+  boost::system::error_code wrong;
+  boost::json::value parsed = boost::json::parse(request, wrong);
+  boost::json::object* const people = parsed.if_object();
+  if (!people) return fail(Code::invalid, "request.sync", "", R"(expected JSON such as {"person-1": null})");
+  HF_CHECK(self.append_now(caller.name, evidence::Deposited{collection, std::nullopt, 0, 0, salted(request).digest}));
+  std::vector<std::string_view> ids;
+  for (const auto& person : *people) ids.push_back(person.key());
+  const auto subjects = self.vault->open_or_create(ids);
+  // An erasure is logged before its key is destroyed, so this sees every one that has made room for a new key.
+  const PendingErasures pending(self, caller.name);
+  auto next = subjects.begin();
+  for (auto& person : *people) {
+    const Result<vault::Subject>& subject = *next++;
+    if (!subject && subject.error().code == Code::unavailable && !vault::is_being_erased(subject.error()))
+      return tl::unexpected<Error>(subject.error());
+    HF_TRY(const bool is_refused,
+           subject && !subject->is_hold() ? pending.may_concern(*subject, person.value()) : true);
+    person.value() = nullptr;
+    if (!is_refused) person.value() = to_base64url(subject->pseudonym().view());
+  }
+  return boost::json::serialize(parsed);
+}
+
+}  // namespace
+
+Result<void> require_mirror(Trustee::Impl& self, const Active& active, const Caller& caller) {
+  if (active.plan->is_mirror(caller.name)) return {};
+  auto refusal = fail(Code::refused, "caller.mirror", "",
+                      "only the party that the agreement names in subjects.mirrored-by may do this");
+  self.refuse(caller, "deposit", {}, refusal.value());
+  return refusal;
+}
+
+Result<PseudonymText> take_pseudonym(std::string& subject) {
+  const auto pseudonym = PseudonymText::from(std::string_view(subject).substr(0, subject.find(' ')));
+  if (!pseudonym) return fail(Code::invalid, "record.subject", "subject", "expected a pseudonym, a space and the id");
+  subject.erase(0, PseudonymText::kSize + 1);
+  HF_CHECK(vault::check_subject_id(subject));
+  return *pseudonym;
+}
+
+void blank_erased_references(const Trustee::Impl& self, const agreement::Collection& collection, bool is_merge,
+                             vault::Record& record) {
+  for (const agreement::Field& field : collection.fields) {
+    if (!field.is_reference() || field.on_erasure != agreement::OnErasure::blank) continue;
+    const Bytes* const value = record.find(field.tag);
+    if (!value || value->empty()) continue;
+    const auto person = self.open_with_records(ByteView(*value).substr(1));  // The first byte is the type.
+    if (!person && vault::is_unknown(person.error())) record.set(field.tag, {});
+  }
+  if (!is_merge) std::erase_if(record.values, [](const vault::FieldValue& field) { return field.value.empty(); });
+}
+
+Result<SyncBasis> Writes::sync_basis(const Caller& caller, const std::string& collection) {
+  HF_TRY(const auto active, impl_->active());
+  HF_CHECK(depositable(*impl_, *active, caller, collection));
+  const vault::Vault& vault = *impl_->vault;
+  const UnixMillis now = impl_->clock.now();
+  return SyncBasis{vault.derive_secret("import state of " + caller.name),
+                   vault.lifecycle().erasures(),
+                   now,
+                   now - std::chrono::milliseconds(vault::kIdempotencyKept).count(),
+                   vault.lifecycle().restored_at(),
+                   active->plan->version};
+}
+
+Task<std::string> Writes::register_subjects(Caller caller, std::string collection, std::string request) {
+  const auto work = [&] { return pseudonyms_for_mirror(*impl_, caller, collection, request); };
+  co_return co_await await_job(impl_->jobs, work);
+}
+
+}  // namespace holdfast::trustee
