@@ -19,7 +19,7 @@ BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD
 export PYTHON := /usr/bin/python3
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 
-.PHONY: help deps deps-test deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-release test-sanitized sanitized-meanwhile test-debian13 test-readme demo demo-app demo-workload demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
+.PHONY: help deps deps-test deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-release test-sanitized sanitized-meanwhile test-debian13 test-postgres17 test-readme demo demo-app demo-workload demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
 
 help:
 	@echo 'make demo [KEEP=1]     install, build, and show the main job whole; KEEP=1 leaves the server running'
@@ -115,7 +115,7 @@ test:
 test-full: export HOLDFAST_FULL := 1
 test-full:
 	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full 'test FUZZ_SECONDS=60' 'lint ALL=1' 'soak RUNS=500 SEED=1' \
-	  tsan soak-cluster test-image test-reproducible test-readme test-debian13
+	  tsan soak-cluster test-postgres17 test-image test-reproducible test-readme test-debian13
 	@echo 'make test-full: no test failed'
 
 BUILD_SANITIZED := cmake --preset fuzz && cmake --build --preset fuzz --target all unit_tests
@@ -142,6 +142,12 @@ test-sanitized: deps-test $(SLOW_SYNC)
 
 # These files are not named test_*.py, so that ctest does not run them with the rest of their folder.
 PYTEST := $(PYTHON) -B -m pytest -q -p no:cacheprovider
+
+# The folder is outside the checkout, which may be closed to the user postgres.
+test-postgres17: build deps-test
+	@command -v micromamba >/dev/null || { echo 'This needs micromamba, to install PostgreSQL 17 from conda-forge.' >&2; exit 1; }
+	prefix=$$(mktemp -d); trap 'rm -r "$$prefix"' EXIT; chmod 755 "$$prefix"; micromamba create -q -y -p "$$prefix/env" -c conda-forge postgresql=17; \
+	  HOLDFAST_FULL= HOLDFAST_POSTGRES=$$prefix/env/bin tests/in_memory.sh $(PYTEST) tests/e2e/imports/test_mirror.py
 
 test-packages:
 	@$(MAKE) --no-print-directory test-image

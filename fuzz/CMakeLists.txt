@@ -59,6 +59,7 @@ holdfast_fuzz(module_submission trustee/modules/submission_fuzz.cc USES trustee_
 holdfast_fuzz(config config/config_fuzz.cc USES config)
 holdfast_fuzz(chunks importer/table/chunks_fuzz.cc USES importer_table)
 holdfast_fuzz(copy_line importer/postgres/copy_line_fuzz.cc USES importer_postgres)
+holdfast_fuzz(pgoutput importer/postgres/pgoutput_fuzz.cc USES importer_postgres)
 holdfast_fuzz(cell_format importer/table/cell_format_fuzz.cc USES importer_table)
 # These libraries are built without coverage instrumentation, so each fuzzer compiles its parser's files itself.
 holdfast_fuzz(rows trustee/write/rows_fuzz.cc ALSO trustee/write/rows.cc USES vault disclosure agreement Boost::json csv)

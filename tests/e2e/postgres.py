@@ -22,7 +22,7 @@ class Postgres:
     """Use it in a `with` statement. Connections over TCP need a password; the superuser is `postgres`."""
 
     def __init__(self, settings=""):
-        self.programs = INSTALLED[-1].parent
+        self.programs = pathlib.Path(os.environ.get("HOLDFAST_POSTGRES", INSTALLED[-1].parent))
         # pytest's own folders are closed to other users.
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-postgres-"))
         self.data, self.process, self.databases, self.user = self.folder / "data", None, 0, {}
@@ -65,6 +65,10 @@ class Postgres:
         if self.process and self.process.poll() is None:
             self.process.send_signal(signal.SIGINT)  # the fast shutdown, which disconnects clients
             self.process.wait(HANG_SECONDS)
+
+    def kill(self):
+        self.process.send_signal(signal.SIGQUIT)  # The next start recovers as after a crash.
+        self.process.wait(HANG_SECONDS)
 
     def close(self):
         self.stop()

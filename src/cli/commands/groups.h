@@ -25,6 +25,7 @@ void add_agreement_adopt(CLI::App& group, Session& session);      ///< adopt and
 void add_agreement_proposals(CLI::App& group, Session& session);  ///< propose and proposals, of the group `agreement`
 void add_agreement_terms(CLI::App& group, Session& session);      ///< terms, of the group `agreement`
 void add_agreement_key(CLI::App& group, Session& session);        ///< replace-key, of the group `agreement`
+void add_mirror(CLI::App& program, Session& session);
 void add_notices(CLI::App& program, Session& session);
 void add_module(CLI::App& program, Session& session);
 void add_workload(CLI::App& program, Session& session);

@@ -81,6 +81,10 @@ void write_head(std::string& out, const Proposal& proposal, const Answers& answe
   if (is_in_eea(answers.country)) lines.add("  region: EEA", "parties outside it count as abroad");
   lines.add("  id-category: " + proposal.id_category.name, proposal.id_category.reason);
   lines.add(fmt::format("  served-by: [{}]", answers.depositor), "forwards people's requests for export and erasure");
+  if (answers.has_mirror) {
+    lines.add(fmt::format("  mirrored-by: {{party: {}, erase-within: 7d}}", answers.depositor),
+              "remove this if you only import");
+  }
   lines.add(fmt::format("auditors: [{}]", party_with(answers, Role::overseer)),
             "the public log does not show whom an entry is about");
   lines.append_to(out);

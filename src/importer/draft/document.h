@@ -26,6 +26,7 @@ struct Answers {
   std::vector<DraftParty> parties;  ///< the operator, the trustee, the overseer, and perhaps a recipient
   std::string depositor;
   std::optional<agreement::PackReference> rules{};
+  bool has_mirror = false;
 };
 
 bool is_in_eea(const std::string& country);

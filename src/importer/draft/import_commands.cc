@@ -87,6 +87,7 @@ ImportCommands import_commands(const Source& source, const Proposal& proposal, c
       if (column.needs_zone && any_listed(split_words(column.name), "utc gmt"))
         out.named_utc.push_back(table.label_of(field.column));
     }
+    if (source.is_database() && collection.rows.path.empty()) words.emplace_back("--people");
     words.insert(words.end(), caller.begin(), caller.end());
     const bool has_query = source.is_database() && !is_plain_table(source, proposal, collection, fields);
     std::string& line =

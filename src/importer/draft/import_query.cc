@@ -21,12 +21,6 @@ constexpr std::string_view kReservedWords =
     "references returning right select session_user similar some symmetric system_user table tablesample then to "
     "trailing true union unique user using variadic verbose when where window with";
 
-std::string identifier(std::string_view name) {
-  const bool is_plain = !name.empty() && name.front() > '9' &&
-                        name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string_view::npos;
-  return is_plain && !is_listed(name, kReservedWords) ? std::string(name) : postgres::quote_identifier(name);
-}
-
 /// Dollar quotes keep the command readable inside the shell's single quotes. `text` has no dollar sign.
 std::string literal(std::string_view text) { return fmt::format("$${}$$", text); }
 
@@ -54,14 +48,36 @@ class QueryBuilder {
     for (const std::size_t at : path.back().columns) filters_.push_back(column(last_, at) + " IS NOT NULL");
   }
 
-  void add_key(const ProposedKey& key) {
-    const std::string value = key.columns.empty() ? whole_row() : composite(root_, key.columns);
-    add_output(key.is_hashed ? fmt::format("md5({}{})::uuid", value, key.columns.size() > 1 ? "" : "::text") : value,
-               key.name);
+  void add_key(const ProposedKey& key) { add_output(key_value(key), key.name); }
+  void add_field(const ProposedField& field) { add_output(field_value(field), field.name); }
+
+  MirrorQuery for_mirror(const ProposedCollection& collection) {
+    const Path& path = collection.rows.path;
+    MirrorQuery out;
+    out.table = sql_name(source_.tables[root_.table]);
+    checks_people_ = true;
+    if (collection.rows.is_pointed_at && path.size() == 1 && !collection.key) {
+      // Several people can share an address, and the mirror needs one row for each record.
+      const ForeignKey reverse{path.front().target_columns, root_.table, path.front().columns};
+      root_.table = path.front().target;
+      out.table = sql_name(source_.tables[root_.table]);
+      out.subject = person({}, "");
+      root_ = join(root_, reverse, "");
+    } else {
+      out.subject = path.empty() ? composite(root_, source_.tables[root_.table].primary_key) : person(path, "");
+    }
+    if (collection.key) out.key = key_value(*collection.key);
+    for (const ProposedField& field : collection.fields) out.fields.push_back(field_value(field));
+    out.joins = joined_;
+    return out;
   }
 
-  void add_field(const ProposedField& field) {
-    add_output(field.is_reference() ? person(field.person, "LEFT JOIN") : column(root_, field.column), field.name);
+  std::string condition(const Path& path) {
+    checks_people_ = true;
+    std::string out = unprefixed_id(path, "") + " = $1";
+    for (auto each = joined_.rbegin(); each != joined_.rend(); ++each)
+      out = fmt::format("EXISTS (SELECT FROM {} {} WHERE {} AND {})", each->table, each->alias, each->on, out);
+    return out;
   }
 
   std::string environment() const {
@@ -81,11 +97,20 @@ class QueryBuilder {
   };
 
   std::string column(const Alias& alias, std::size_t at) const {
-    return alias.name + "." + identifier(source_.tables[alias.table].columns[at].name);
+    return alias.name + "." + sql_identifier(source_.tables[alias.table].columns[at].name);
+  }
+
+  std::string key_value(const ProposedKey& key) {
+    const std::string value = key.columns.empty() ? whole_row() : composite(root_, key.columns);
+    return key.is_hashed ? fmt::format("md5({}{})::uuid", value, key.columns.size() > 1 ? "" : "::text") : value;
+  }
+
+  std::string field_value(const ProposedField& field) {
+    return field.is_reference() ? person(field.person, "LEFT JOIN") : column(root_, field.column);
   }
 
   void add_output(const std::string& value, const std::string& name) {
-    const std::string own = identifier(name);
+    const std::string own = sql_identifier(name);
     outputs_.push_back(value == "t." + own ? value : fmt::format("{} AS {}", value, own));
   }
 
@@ -131,29 +156,48 @@ class QueryBuilder {
       conditions.push_back(fmt::format("{0}{2} = {1}{2}", column(to, key.target_columns[i]),
                                        column(from, key.columns[i]), differs ? "::text" : ""));
     }
-    joins_ += fmt::format(" {} {} {} ON {}", kind, sql_name(source_.tables[key.target]), to.name,
-                          fmt::join(conditions, " AND "));
+    joined_.push_back(
+        {to.name, sql_name(source_.tables[key.target]), fmt::format("{}", fmt::join(conditions, " AND "))});
+    joins_ += fmt::format(" {} {} {} ON {}", kind, joined_.back().table, to.name, joined_.back().on);
     return to;
+  }
+
+  /// The mirror leaves out the rows of unknown people itself, so it needs no guarantee from the database.
+  bool can_skip(const Alias& from, ForeignKey key) const {
+    const auto has_same_type = [&](std::size_t own, std::size_t target) {
+      return source_.tables[from.table].columns[own].sql_type == source_.tables[key.target].columns[target].sql_type;
+    };
+    key.validated =
+        key.validated || (checks_people_ && std::ranges::equal(key.columns, key.target_columns, has_same_type));
+    return holds_id(source_, key);
+  }
+
+  std::string unprefixed_id(const Path& path, std::string_view join_kind) {
+    last_ = root_;
+    for (const ForeignKey& key : path) {
+      if (&key == &path.back() && can_skip(last_, key)) return composite(last_, key.columns);
+      last_ = join(last_, key, join_kind);
+    }
+    return composite(last_, source_.tables[last_.table].primary_key);
   }
 
   /// The subject id of the person at the end of `path`.
   std::string person(const Path& path, std::string_view join_kind) {
     const std::size_t people = path.empty() ? root_.table : path.back().target;
-    const bool skips_last = !path.empty() && holds_id(source_, path.back());
-    last_ = root_;
-    for (std::size_t i = 0; i + (skips_last ? 1 : 0) < path.size(); ++i) last_ = join(last_, path[i], join_kind);
-    const std::string id = composite(last_, skips_last ? path.back().columns : source_.tables[people].primary_key);
+    const std::string id = unprefixed_id(path, join_kind);
     const std::string& prefix = id_prefix(proposal_, people);
     return prefix.empty() ? id : fmt::format("{} || {}", literal(prefix), id);
   }
 
   const Source& source_;
   const Proposal& proposal_;
-  const Alias root_;
+  Alias root_;
   Alias last_{};  ///< where person() found the id
   unsigned aliases_ = 0;
   std::vector<std::string> outputs_, filters_;
   std::string joins_;
+  std::vector<MirrorQuery::Join> joined_;
+  bool checks_people_ = false;
   bool prints_times_ = false, prints_others_ = false;
 };
 
@@ -168,7 +212,23 @@ QueryBuilder build_query(const Source& source, const Proposal& proposal, const P
 
 }  // namespace
 
-std::string sql_name(const SourceTable& table) { return identifier(table.schema) + "." + identifier(table.name); }
+std::string sql_identifier(std::string_view name) {
+  const bool is_plain = !name.empty() && name.front() > '9' &&
+                        name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string_view::npos;
+  return is_plain && !is_listed(name, kReservedWords) ? std::string(name) : postgres::quote_identifier(name);
+}
+
+MirrorQuery mirror_query(const Source& source, const Proposal& proposal, const ProposedCollection& collection) {
+  return QueryBuilder(source, proposal, collection.rows.table).for_mirror(collection);
+}
+
+std::string person_condition(const Source& source, const Proposal& proposal, std::size_t table, const Path& path) {
+  return QueryBuilder(source, proposal, table).condition(path);
+}
+
+std::string sql_name(const SourceTable& table) {
+  return sql_identifier(table.schema) + "." + sql_identifier(table.name);
+}
 
 bool is_plain_table(const Source& source, const Proposal& proposal, const ProposedCollection& collection,
                     std::span<const ProposedField> fields) {

@@ -8,7 +8,8 @@
 
 namespace holdfast::importer::draft {
 
-/// The table's name as SQL writes it.
+/// Names as SQL writes them.
+std::string sql_identifier(std::string_view name);
 std::string sql_name(const SourceTable& table);
 
 /// True if the table's columns can be imported as they are, with no join, filter or computed id.
@@ -23,5 +24,19 @@ std::string import_query(const Source& source, const Proposal& proposal, const P
 /// built from the text of a value that the session's settings print in several ways.
 std::string query_environment(const Source& source, const Proposal& proposal, const ProposedCollection& collection,
                               std::span<const ProposedField> fields);
+
+/// The same query in parts, for a mapping file. The ids of a table of people are without their prefix.
+struct MirrorQuery {
+  struct Join {
+    std::string alias, table, on;
+  };
+  std::string table, subject, key;
+  std::vector<Join> joins;
+  std::vector<std::string> fields;
+};
+MirrorQuery mirror_query(const Source& source, const Proposal& proposal, const ProposedCollection& collection);
+
+/// A condition on the rows `t` of `table`: that `path` leads to the person whose id is $1.
+std::string person_condition(const Source& source, const Proposal& proposal, std::size_t table, const Path& path);
 
 }  // namespace holdfast::importer::draft

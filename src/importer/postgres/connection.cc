@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <libpq-fe.h>
+#include <poll.h>
 
 #include <cstdlib>
 
@@ -58,6 +59,25 @@ tl::unexpected<Error> statement_error(const PGconn* connection, const PGresult* 
                                       : "run the query in psql to see it"));
 }
 
+std::vector<const char*> c_strings(const std::vector<std::string>& parameters) {
+  std::vector<const char*> values;
+  values.reserve(parameters.size());
+  for (const std::string& parameter : parameters) values.push_back(parameter.c_str());
+  return values;
+}
+
+std::vector<Row> rows_of(const PGresult* result) {
+  std::vector<Row> rows;
+  for (int row = 0; row < PQntuples(result); ++row) {
+    Row& values = rows.emplace_back();
+    for (int column = 0; column < PQnfields(result); ++column) {
+      values.emplace_back();
+      if (PQgetisnull(result, row, column) == 0) values.back() = PQgetvalue(result, row, column);
+    }
+  }
+  return rows;
+}
+
 }  // namespace
 
 std::string quote_identifier(std::string_view name) {
@@ -66,7 +86,7 @@ std::string quote_identifier(std::string_view name) {
   return out + '"';
 }
 
-Result<Connection> Connection::open(const std::string& url) {
+Result<Connection> Connection::open(const std::string& url, const Parameters& further) {
   HF_TRY(const Parameters given, parse_url(url));
   // Of a repeated keyword, libpq uses the last value. Keepalives detect a dead network within about a minute.
   Parameters all{{"fallback_application_name", "holdfast"},
@@ -75,6 +95,7 @@ Result<Connection> Connection::open(const std::string& url) {
                  {"keepalives_count", "3"}};
   if (std::getenv("PGCONNECT_TIMEOUT") == nullptr) all.emplace_back("connect_timeout", "15");
   all.insert(all.end(), given.begin(), given.end());
+  all.insert(all.end(), further.begin(), further.end());
   all.emplace_back("client_encoding", "UTF8");
   std::vector<const char*> keywords, values;
   for (const auto& [keyword, value] : all) {
@@ -104,7 +125,8 @@ std::string Connection::database() const { return PQdb(handle_.get()); }
 Result<Connection::Response> Connection::checked(PGresult* result) const {
   Response response(result, PQclear);
   const ExecStatusType status = PQresultStatus(result);
-  if (status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK || status == PGRES_COPY_OUT) return response;
+  if (status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK || status == PGRES_COPY_OUT || status == PGRES_COPY_BOTH)
+    return response;
   if (status == PGRES_EMPTY_QUERY) return fail(Code::invalid, "cli.postgres.query", display_, "the query is empty");
   return statement_error(handle_.get(), result, display_);
 }
@@ -128,24 +150,65 @@ Result<void> Connection::begin_snapshot(RowSecurity row_security, Styles styles)
 
 /// The extended protocol takes exactly one statement, so a user's query cannot end the transaction.
 Result<Connection::Response> Connection::execute(const std::string& sql, const std::vector<std::string>& parameters) {
-  std::vector<const char*> values;
-  values.reserve(parameters.size());
-  for (const std::string& parameter : parameters) values.push_back(parameter.c_str());
+  const std::vector<const char*> values = c_strings(parameters);
   return checked(PQexecParams(handle_.get(), sql.c_str(), static_cast<int>(values.size()), nullptr, values.data(),
                               nullptr, nullptr, 0));
 }
 
 Result<std::vector<Row>> Connection::query(const std::string& sql, const std::vector<std::string>& parameters) {
   HF_TRY(const Response response, execute(sql, parameters));
-  std::vector<Row> rows;
-  for (int row = 0; row < PQntuples(response.get()); ++row) {
-    Row& values = rows.emplace_back();
-    for (int column = 0; column < PQnfields(response.get()); ++column) {
-      values.emplace_back();
-      if (PQgetisnull(response.get(), row, column) == 0) values.back() = PQgetvalue(response.get(), row, column);
-    }
+  return rows_of(response.get());
+}
+
+Result<std::vector<Row>> Connection::run_script(const std::string& sql) {
+  HF_TRY(const Response response, checked(PQexec(handle_.get(), sql.c_str())));
+  return rows_of(response.get());
+}
+
+Result<void> Connection::stream(const std::string& sql, const std::vector<std::string>& parameters,
+                                const std::function<Result<void>(std::span<Cell>)>& take) {
+  const std::vector<const char*> values = c_strings(parameters);
+  if (PQsendQueryParams(handle_.get(), sql.c_str(), static_cast<int>(values.size()), nullptr, values.data(), nullptr,
+                        nullptr, 0) == 0 ||
+      PQsetSingleRowMode(handle_.get()) == 0) {
+    return statement_error(handle_.get(), nullptr, display_);
   }
-  return rows;
+  std::vector<Cell> cells;
+  Response row(PQgetResult(handle_.get()), PQclear);
+  for (; PQresultStatus(row.get()) == PGRES_SINGLE_TUPLE; row.reset(PQgetResult(handle_.get()))) {
+    cells.clear();
+    for (int i = 0, count = PQnfields(row.get()); i < count; ++i) {
+      const std::string_view text = PQgetvalue(row.get(), 0, i);
+      cells.push_back({text, text.empty() && PQgetisnull(row.get(), 0, i) != 0});
+    }
+    HF_CHECK(take(cells));
+  }
+  const Result<Response> last = checked(row.release());
+  PQclear(PQgetResult(handle_.get()));
+  if (!last) return tl::unexpected<Error>(last.error());
+  return {};
+}
+
+Result<void> Connection::receive(std::string& out, int timeout_ms) {
+  char* payload = nullptr;
+  int size = PQgetCopyData(handle_.get(), &payload, 1);
+  if (size == 0) {
+    pollfd socket{PQsocket(handle_.get()), POLLIN, 0};
+    ::poll(&socket, 1, timeout_ms);
+    size = PQconsumeInput(handle_.get()) == 0 ? -2 : PQgetCopyData(handle_.get(), &payload, 1);
+  }
+  const std::unique_ptr<char, void (*)(void*)> owned(payload, PQfreemem);
+  if (size == -1) HF_CHECK(checked(PQgetResult(handle_.get())));
+  if (size < 0) return statement_error(handle_.get(), nullptr, display_);
+  out.assign(payload, payload + size);
+  return {};
+}
+
+Result<void> Connection::send(std::string_view payload) {
+  if (PQputCopyData(handle_.get(), payload.data(), static_cast<int>(payload.size())) == 1 &&
+      PQflush(handle_.get()) == 0)
+    return {};
+  return statement_error(handle_.get(), nullptr, display_);
 }
 
 Result<std::vector<ResultColumn>> Connection::describe(const std::string& sql) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "importer/postgres/copy_line.h"
 #include "importer/postgres/url.h"
 
 struct pg_conn;
@@ -46,7 +47,7 @@ class Connection {
   /// libpq supplies what the URL omits, as it does for psql: from PGPASSWORD and its other variables, ~/.pgpass and
   /// service files. Errors: those of parse_url; unauthenticated "cli.postgres.login"; unavailable
   /// "cli.postgres.connect".
-  static Result<Connection> open(const std::string& url);
+  static Result<Connection> open(const std::string& url, const Parameters& further = {});
 
   /// The URL without its password.
   const std::string& display() const { return display_; }
@@ -57,11 +58,20 @@ class Connection {
 
   /// Runs one statement with $1, $2, … bound to `parameters`. The whole result is held in memory.
   Result<std::vector<Row>> query(const std::string& sql, const std::vector<std::string>& parameters = {});
+  /// Streams the rows of such a statement. After an error of `take`, the connection cannot be used again.
+  Result<void> stream(const std::string& sql, const std::vector<std::string>& parameters,
+                      const std::function<Result<void>(std::span<Cell>)>& take);
+  /// Runs several statements, or a replication command, and returns the last result. Never pass a user's SQL.
+  Result<std::vector<Row>> run_script(const std::string& sql);
   /// The columns that one statement would return. It is not run.
   Result<std::vector<ResultColumn>> describe(const std::string& sql);
   /// Streams the rows of `select` in COPY's text format, each without its line feed. `take` may overwrite the bytes.
   /// If it returns false, the connection cannot be used again.
   Result<void> copy(const std::string& select, const std::function<bool(char* line, std::size_t size)>& take);
+
+  /// After START_REPLICATION, these exchange the payloads of CopyData messages. `out` is empty if none came in time.
+  Result<void> receive(std::string& out, int timeout_ms);
+  Result<void> send(std::string_view payload);
 
  private:
   using Handle = std::unique_ptr<pg_conn, void (*)(pg_conn*)>;

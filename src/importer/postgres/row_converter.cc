@@ -214,6 +214,9 @@ Result<RowConverter> RowConverter::create(const agreement::Collection& collectio
   converter.left_out_ = mapper->left_out();
   for (MappedColumn& mapped : mapper->columns()) {
     HF_TRY(Reading reading, choose_reading(columns[mapped.column], mapped));
+    const auto field = std::ranges::find(collection.fields, mapped.reader.name(), &agreement::Field::name);
+    if (field != collection.fields.end() && field->is_reference())
+      converter.references_.push_back({converter.targets_.size(), field->on_erasure});
     converter.expressions_.push_back(std::move(reading.sql));
     converter.targets_.push_back({std::move(mapped), reading.conversion});
   }

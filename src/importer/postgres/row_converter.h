@@ -23,6 +23,11 @@ class RowConverter {
   const std::vector<std::string>& expressions() const { return expressions_; }
   /// The names in header().
   std::vector<std::string> fields() const;
+  struct Reference {
+    std::size_t cell = 0;
+    agreement::OnErasure on_erasure = agreement::OnErasure::remove;
+  };
+  const std::vector<Reference>& references() const { return references_; }
   const std::string& header() const { return header_; }
   /// Appends one row. Otherwise returns its errors, and leaves `out` as it was.
   std::vector<Error> append(std::span<const Cell> cells, std::string& out);
@@ -65,6 +70,7 @@ class RowConverter {
   static Result<void> append_temporal(Target& target, std::string_view text, std::string& out);
 
   std::vector<Target> targets_;
+  std::vector<Reference> references_;
   std::vector<std::string> expressions_, left_out_;
   std::string header_;
   bool had_values_ = false;

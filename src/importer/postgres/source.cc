@@ -189,24 +189,31 @@ Result<void> Source::identify() {
   return {};
 }
 
-Result<void> Source::describe() {
-  HF_TRY(const auto described, connection_.describe("SELECT * FROM " + from_ + " AS source"));
-  if (described.empty()) return fail(Code::invalid, "cli.postgres.query", display_, "it has no columns");
-  // Columns are renamed by position, because a query's names can repeat.
-  std::vector<std::string> aliases;
+Result<std::vector<SourceColumn>> describe_columns(Connection& connection, const std::string& select) {
+  HF_TRY(const auto described, connection.describe(select));
   std::vector<std::uint32_t> oids;
-  for (const ResultColumn& column : described) {
-    aliases.push_back(fmt::format("c{}", aliases.size() + 1));
-    oids.push_back(column.type);
-  }
-  from_ += fmt::format(" AS source({})", fmt::join(aliases, ", "));
-  HF_TRY(const auto types, connection_.query(kTypesQuery, {fmt::format("{{{}}}", fmt::join(oids, ","))}));
+  oids.reserve(described.size());
+  for (const ResultColumn& column : described) oids.push_back(column.type);
+  HF_TRY(const auto types, connection.query(kTypesQuery, {fmt::format("{{{}}}", fmt::join(oids, ","))}));
+  std::vector<SourceColumn> out;
   for (std::size_t i = 0; i < described.size(); ++i) {
     const Row& type = types.at(i);
     const TypeKind kind = type[2] == "t" ? TypeKind::large_object_array : kind_of(oids[i], type[1].value_or(""));
-    columns_.push_back({described[i].name, aliases[i], type[0].value_or(""), kind,
-                        styles_ == Styles::fixed ? aliases[i] : fixed_style_sql(aliases[i], kind)});
+    out.push_back({described[i].name, "", type[0].value_or(""), kind});
   }
+  return out;
+}
+
+Result<void> Source::describe() {
+  HF_TRY(columns_, describe_columns(connection_, "SELECT * FROM " + from_ + " AS source"));
+  if (columns_.empty()) return fail(Code::invalid, "cli.postgres.query", display_, "it has no columns");
+  // Columns are renamed by position, because a query's names can repeat.
+  std::vector<std::string> aliases;
+  for (SourceColumn& column : columns_) {
+    column.sql = aliases.emplace_back(fmt::format("c{}", aliases.size() + 1));
+    column.printed_sql = styles_ == Styles::fixed ? column.sql : fixed_style_sql(column.sql, column.kind);
+  }
+  from_ += fmt::format(" AS source({})", fmt::join(aliases, ", "));
   return {};
 }
 

@@ -47,6 +47,9 @@ struct SourceColumn {
   std::string printed_sql{};  ///< gives a date, a timestamp or bytes as Styles::fixed prints them; otherwise `sql`
 };
 
+/// The names and types of a statement's columns. Their `sql` is left to the caller.
+Result<std::vector<SourceColumn>> describe_columns(Connection& connection, const std::string& select);
+
 /// What large_object_sql gives for a number that names no large object.
 inline constexpr std::string_view kNoLargeObject = "none";
 /// Selects the start of the large object whose number is `column`, in hexadecimal digits. It reads one byte more than

@@ -25,6 +25,17 @@ Error absent_subject(Absence absence) {
 
 }  // namespace
 
+/// A reference to somebody who was never imported is a mistake, and must not be blanked in silence.
+Result<bool> Sync::may_blank_references(std::span<const Cell> cells) {
+  bool has_any = false;
+  for (const auto& [cell, on_erasure] : converter_.references()) {
+    if (on_erasure != agreement::OnErasure::blank || cells[cell].is_null) continue;
+    HF_TRY(has_any, state_.may_be_erased(cells[cell].text));
+    if (!has_any) break;
+  }
+  return has_any;
+}
+
 Result<void> Sync::add_row(std::span<const Cell> cells, std::uint64_t ctid) {
   ++rows_;
   line_.clear();
@@ -35,7 +46,7 @@ Result<void> Sync::add_row(std::span<const Cell> cells, std::uint64_t ctid) {
   if (faults.empty()) {
     HF_TRY(const SyncState::Verdict verdict, state_.judge(subject, key, line_, sent));
     if (verdict == SyncState::Verdict::unchanged) {
-      ++creating_.skipped;
+      ++open_.front().skipped;
       return {};
     }
     if (verdict == SyncState::Verdict::duplicate) faults.push_back(duplicate_row(is_keyed_));
@@ -43,13 +54,17 @@ Result<void> Sync::add_row(std::span<const Cell> cells, std::uint64_t ctid) {
     HF_CHECK(state_.note_invalid(subject, key));
   }
   if (!faults.empty()) {
-    ++creating_.rejected;
+    ++open_.front().rejected;
     for (const Error& fault : faults) {
-      creating_.problems.push_back({rows_, fault.where, std::string(fault.slug), fault.what, ctid});
+      open_.front().problems.push_back({rows_, fault.where, std::string(fault.slug), fault.what, ctid});
     }
     return {};
   }
-  Chunk& open = sent.absence == Absence::creatable ? creating_ : only_held_;
+  HF_TRY(const bool blanks_erased, may_blank_references(cells));
+  const bool only_held = sent.absence != Absence::creatable;
+  Chunk& open = open_[(only_held ? 2U : 0U) + (blanks_erased ? 1U : 0U)];
+  open.only_held = only_held;
+  open.blanks_erased = blanks_erased;
   if (open.body.empty()) open.body = converter_.header();
   open.body += line_;
   open.rows.push_back(rows_);
@@ -60,10 +75,8 @@ Result<void> Sync::add_row(std::span<const Cell> cells, std::uint64_t ctid) {
 }
 
 Result<bool> Sync::flush(const std::function<bool(Chunk&&)>& take) {
-  only_held_.only_held = true;
-  // New people go first, because a changed row can reference them.
-  for (Chunk* const open : {&creating_, &only_held_}) {
-    Chunk full = std::exchange(*open, {});
+  for (Chunk& open : open_) {
+    Chunk full = std::exchange(open, {});
     if (full.rows.empty() && full.skipped == 0 && full.rejected == 0) continue;
     full.number = chunks_++;
     full.file_bytes = rows_;
@@ -85,7 +98,8 @@ Result<ReadSummary> Sync::read(const std::function<bool(Chunk&&)>& take) {
       return false;
     }
     // Skipped rows count too, so that progress is reported when nothing has changed.
-    const std::size_t bytes = creating_.body.size() + only_held_.body.size();
+    std::size_t bytes = 0;
+    for (const Chunk& open : open_) bytes += open.body.size();
     if (rows_ - flushed_rows < chunk_rows && bytes < kChunkBytes) return true;
     flushed_rows = rows_;
     chunk_rows = std::min<std::uint64_t>(4 * chunk_rows, kChunkRows);
@@ -149,11 +163,6 @@ Result<AbsentRows> Sync::confirm(const Chunk& chunk, std::span<const std::uint64
   }
   HF_CHECK(state_.write_confirmations());
   return absent;
-}
-
-Result<std::uint64_t> Sync::finish() {
-  const std::lock_guard lock(mutex_);
-  return state_.finish();
 }
 
 }  // namespace holdfast::importer::postgres

@@ -31,11 +31,12 @@ class Sync {
   /// The lines are those of the server's answer to `chunk`. All other rows of the chunk are stored.
   Result<AbsentRows> confirm(const Chunk& chunk, std::span<const std::uint64_t> rejected_lines,
                              std::span<const std::uint64_t> absent_lines);
-  /// As SyncState::finish.
-  Result<std::uint64_t> finish();
+  /// Use it only after the last confirm().
+  SyncState& state() { return state_; }
 
  private:
   Result<void> add_row(std::span<const Cell> cells, std::uint64_t ctid);
+  Result<bool> may_blank_references(std::span<const Cell> cells);
   /// False when the receiver wants no more.
   Result<bool> flush(const std::function<bool(Chunk&&)>& take);
   Result<void> warn_of_large_objects(std::vector<std::string>& warnings);
@@ -44,7 +45,8 @@ class Sync {
   Source source_;
   RowConverter converter_;
   const bool is_keyed_;
-  Chunk creating_, only_held_;
+  /// By Chunk::only_held, then by Chunk::blanks_erased. New people go first, because a changed row can reference them.
+  std::array<Chunk, 4> open_;
   HiddenCharacters hidden_;
   std::string line_;
   std::uint64_t rows_ = 0, chunks_ = 0;

@@ -32,6 +32,8 @@ MarkId keyed_hash(const Key256& key, std::string_view text) {
   return {le64toh(id[0]), le64toh(id[1])};
 }
 
+bool is_deleted(const Mark& row) { return row.state != Mark::State::none && !row.is_of_this_run; }
+
 std::string hashed_name(const Key256& key, std::string_view what) {
   return to_hex(hmac_sha256(derive_key(key, "file names").view(), what).view().substr(0, 8));
 }
@@ -149,7 +151,11 @@ Result<SyncState::Verdict> SyncState::judge(std::string_view subject, std::strin
   HF_TRY(Mark* const row, rows_.at(sent.row));
   if (std::exchange(row->is_of_this_run, true)) return Verdict::duplicate;
   const bool was_stored = row->state == Mark::State::stored;
-  if (was_stored && row->value == content && !options_.full && !options_.recreate) return Verdict::unchanged;
+  if (was_stored && row->value == content && !options_.full && !options_.recreate) {
+    row->is_skipped = sent.has_values;
+    return Verdict::unchanged;
+  }
+  row->had_record = row->state != Mark::State::none;
   row->state = Mark::State::sent;
   row->value = content;
   if (was_stored) rows_.save(*row);  // the old hash would hide a change back to the old values
@@ -166,6 +172,7 @@ Result<SyncState::Verdict> SyncState::judge(std::string_view subject, std::strin
 Result<void> SyncState::note_invalid(std::string_view subject, std::string_view key) {
   HF_TRY(const MarkId person, subject_id(subject));
   HF_TRY(Mark* const row, rows_.at(row_id(person, key)));
+  row->had_record = row->state != Mark::State::none && (row->had_record || !row->is_of_this_run);
   row->is_of_this_run = true;
   return {};
 }
@@ -201,15 +208,41 @@ Result<void> SyncState::write_confirmations() {
   return rows_.write(false);
 }
 
-Result<std::uint64_t> SyncState::finish() {
+Result<bool> SyncState::may_be_erased(std::string_view subject) {
+  if (basis_.erasures == 0) return false;
+  HF_TRY(const MarkId id, subject_id(subject));
+  HF_TRY(const Mark* const person, subjects_.at(id));
+  return absence_of(*person) == Absence::erased;
+}
+
+std::uint64_t SyncState::deleted_rows(bool only_new) const {
+  return rows_.count([only_new](const Mark& row) { return is_deleted(row) && !(only_new && row.value == 0); });
+}
+
+std::uint64_t SyncState::unlisted_rows() const {
+  return basis_.erasures == 0 ? 0 : rows_.count([](const Mark& mark) { return mark.is_skipped; });
+}
+
+Result<bool> SyncState::note_listed(std::string_view subject, std::string_view key) {
+  HF_TRY(const MarkId person, subject_id(subject));
+  HF_TRY(Mark* const row, rows_.at(row_id(person, key)));
+  row->is_skipped = false;
+  row->is_stale = is_deleted(*row);
+  // Without its hash, the row is sent again if it returns.
+  if (row->is_stale && std::exchange(row->value, 0) != 0) rows_.save(*row);
+  return row->is_stale;
+}
+
+Result<void> SyncState::finish(Keep keep) {
   // Every row was answered, so whoever this run sent without a confirmation was not stored.
   HF_CHECK(subjects_.compact([](const Mark& mark) {
     return mark.state != Mark::State::none && !(mark.state == Mark::State::sent && mark.is_of_this_run);
   }));
-  const std::uint64_t deleted =
-      rows_.count([](const Mark& mark) { return mark.state == Mark::State::stored && !mark.is_of_this_run; });
-  HF_CHECK(rows_.compact([](const Mark& mark) { return mark.state == Mark::State::stored && mark.is_of_this_run; }));
-  return deleted;
+  return rows_.compact([keep](const Mark& mark) {
+    // A row whose change was rejected still has its old record, so its deletion must be noticed.
+    if (mark.is_of_this_run) return mark.state == Mark::State::stored || mark.had_record;
+    return is_deleted(mark) && (keep == Keep::all || (keep == Keep::listed && mark.is_stale));
+  });
 }
 
 }  // namespace holdfast::importer::postgres

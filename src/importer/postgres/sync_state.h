@@ -17,7 +17,8 @@ struct ServerBasis {
   Key256 key;
   std::uint64_t erasures = 0;
   UnixMillis now = 0, remembered_since = 0;
-  UnixMillis restored_at = 0;  ///< 0: never
+  UnixMillis restored_at = 0;   ///< 0: never
+  std::uint32_t agreement = 0;  ///< the version in force
 };
 
 struct SyncOptions {
@@ -68,8 +69,19 @@ class SyncState {
   Result<void> confirm_erased(const SentRow& sent);
   /// Saves the confirmations so far.
   Result<void> write_confirmations();
-  /// After every row was judged and answered. Returns how many stored rows the source no longer has.
-  Result<std::uint64_t> finish();
+  /// True if an earlier run stored this person and the server has erased anybody, so that their absence is an erasure.
+  Result<bool> may_be_erased(std::string_view subject);
+
+  // After every row was judged and answered:
+  /// The stored rows that the source no longer has. With `only_new`, those that no earlier run has reported.
+  std::uint64_t deleted_rows(bool only_new = false) const;
+  /// The unchanged rows that note_listed() has not met. It is 0 if the server has never erased anybody.
+  std::uint64_t unlisted_rows() const;
+  /// Notes a record that the server has. Returns true if the source has deleted its row.
+  Result<bool> note_listed(std::string_view subject, std::string_view key);
+  /// Which of the deleted rows the next run reports again.
+  enum class Keep : std::uint8_t { none, listed, all };
+  Result<void> finish(Keep keep);
 
  private:
   SyncState(SyncOptions options, const ServerBasis& basis, Descriptor lock, MarkFile subjects, MarkFile rows);

@@ -37,7 +37,7 @@ class SyncStateTest : public testing::Test {
   void store(std::string_view line) {
     SyncState state = begin(0, 0);
     EXPECT_TRUE(state.confirm_stored(send(state, line)));
-    EXPECT_TRUE(state.finish());
+    EXPECT_TRUE(state.finish(SyncState::Keep::none));
   }
   const std::string& folder() const { return folder_; }
 
@@ -62,7 +62,7 @@ TEST_F(SyncStateTest, a_rejected_subject_stays_new) {
   {
     SyncState state = begin(0, 0);
     send(state, "a");
-    EXPECT_TRUE(state.finish());
+    EXPECT_TRUE(state.finish(SyncState::Keep::none));
   }
   EXPECT_EQ(crash_while_sending(25, 1, "a"), Absence::creatable);
 }
@@ -94,9 +94,10 @@ TEST_F(SyncStateTest, the_tables_grow_beyond_the_count) {
       ASSERT_EQ(state.judge(std::to_string(i), "", "a", sent).value(), expected);
       ASSERT_TRUE(state.confirm_stored(sent));
     }
-    EXPECT_EQ(state.finish().value(), 0u);
+    EXPECT_EQ(state.deleted_rows(), 0u);
+    EXPECT_TRUE(state.finish(SyncState::Keep::none));
   }
-  EXPECT_EQ(begin(0, 0).finish().value(), 10'000u);
+  EXPECT_EQ(begin(0, 0).deleted_rows(), 10'000u);
 }
 
 }  // namespace

@@ -39,6 +39,7 @@ struct Chunk {
   std::string marks;                 ///< what postgres::Sync needs to record the server's answer
   std::uint64_t skipped = 0;         ///< rows that are not in it because an earlier run imported them
   bool only_held = false;            ///< its rows must not create a subject
+  bool blanks_erased = false;        ///< its `blank` references name only people whom an earlier run stored
 
   /// The row of the file that the server calls `line`; 0 when there is none. Of a table its header is line 1.
   std::uint64_t row_of(std::uint64_t line) const;

@@ -3,6 +3,7 @@ import json
 import os
 import pty
 import subprocess
+import time
 
 import pytest
 
@@ -70,7 +71,7 @@ class Draft:
 def postgres():
     if MISSING:
         pytest.skip(MISSING)
-    with Postgres() as server:
+    with Postgres("wal_level = logical") as server:
         yield server
 
 
@@ -407,3 +408,28 @@ def test_large_objects_and_keys_that_are_built_from_times(postgres, tmp_path):
         assert '"Canary"' in draft.export("1") and "AP8=" in draft.export("1")
         postgres.sql(f"ALTER DATABASE {database} SET TimeZone = 'Asia/Tokyo'; ALTER DATABASE {database} SET DateStyle = German")
         assert "0 accepted, 1 unchanged" in draft.shell(draft.report["imports"][-1])
+
+
+@pytest.mark.parametrize("name", [path.stem if path.stem in ("awkward", "rental") else pytest.param(path.stem, marks=pytest.mark.full)
+                                  for path in sorted(SCHEMAS.glob("*.sql"))])
+def test_the_mapping_mirrors_what_the_import_stored_and_erases_a_person(postgres, tmp_path, name):
+    def wait_for(condition):
+        deadline = time.monotonic() + HANG_SECONDS
+        while not condition(status := json.loads(holdfast(tmp_path, "mirror", "status", "--wait", "--json", check=False).stdout or "{}")):
+            assert mirror.poll() is None and time.monotonic() < deadline, status
+        return status
+
+    with of_schema(postgres, tmp_path, name) as draft:
+        draft.shell("holdfast mirror compare --as app")
+        mirror = subprocess.Popen([BINARY, "mirror", "run", "--dir", "trial", "--as", "app"], cwd=tmp_path, env=ENVIRONMENT | {"PGPASSWORD": PASSWORD})
+        try:
+            status = wait_for(bool)
+            assert not (status["problems"] or status["pauses"] or status["rejected"]), status
+            listed = draft.shell(f"curl -sf --cacert trial/tls/ca.crt --cert trial/clients/app.crt --key trial/clients/app.key "
+                                 f"{json.loads((tmp_path / 'trial/ready.json').read_text())['url']}/v1/collections/{next(iter(draft.collections))}/subjects")
+            holdfast(tmp_path, "erase", min(json.loads(listed)["subjects"]), "--yes", "--dir", "trial", "--as", "app")
+            wait_for(lambda status: status["pending_erasures"] == 0)
+            draft.shell("holdfast mirror compare --as app")
+        finally:
+            mirror.kill()
+            mirror.wait()

@@ -411,3 +411,20 @@ def test_chinook(job):
              "FROM invoice_line JOIN invoice USING (invoice_id) JOIN track USING (track_id);")
     assert job.run("views", "--query", query, "--timezone", "UTC", url=url)["created"] == 2240
     assert job.server.verify().returncode == 0
+
+
+def test_deleted_rows_are_named_until_they_are_removed(job):
+    job.sql("INSERT INTO profile VALUES ('gone-1', 'Ann'), ('gone-2', 'Bob'), ('stays', 'Cy'), ('asked', 'Di');"
+            "CREATE TABLE notes AS SELECT * FROM (VALUES ('stays', 1, 'asked', 'a'), ('stays', 2, NULL, 'b')) n (subject, id, about, body)")
+    job.run("profile"), job.run("notes")
+    job.erase("asked")
+    job.sql("DELETE FROM profile WHERE subject LIKE 'gone%'; DELETE FROM notes WHERE id = 2; UPDATE notes SET body = 'c'")
+    notes = job.run("notes", "--delete", 1)
+    assert (notes["changed"], notes["source"]["stale"], notes["source"]["removed"]) == (1, [["stays", "2"]], 1)
+    summary = job.run("profile")
+    assert sorted(summary["source"]["stale"]) == [["gone-1", ""], ["gone-2", ""]] and "1 unchanged row is of people" in str(summary["warnings"])
+    assert job.run("profile", "--people", "--delete", 1, code=1)["error"]["code"] == "cli.import.deletions" and job.read("gone-1") != 404
+    assert job.run("profile", "--people", "--delete", 2)["source"]["removed"] == 2
+    assert (job.read("gone-1"), job.read("stays")["name"], job.run("profile")["source"]["stale"]) == (404, "Cy", [])
+    job.sql("UPDATE notes SET about = 'never-imported'")
+    assert job.run("notes", code=1)["rejected"] == 1

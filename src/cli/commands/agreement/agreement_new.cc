@@ -23,6 +23,7 @@
 #include "importer/draft/file_source.h"
 #include "importer/draft/import_commands.h"
 #include "importer/draft/keys.h"
+#include "importer/draft/mirror_mapping.h"
 #include "importer/draft/words.h"
 #include "importer/table/column_names.h"
 #include "importer/table/options.h"
@@ -46,7 +47,8 @@ struct Drafted {
   importer::draft::Proposal proposal;
   KeyedDraft keyed;
   std::vector<std::string> imports;
-  std::string read;
+  std::string read, caller;
+  std::string mapping;  ///< its path; empty if none was written
 };
 
 Result<void> require_new_outputs(const NewOptions& options) {
@@ -177,6 +179,7 @@ void add_commands(Drafted& drafted, const NewOptions& options, const std::string
            "command, or leave the column out with --exclude"});
     }
   }
+  drafted.caller = words;
   drafted.imports = std::move(commands.lines);
   drafted.read = fmt::format("holdfast get {} SUBJECT {}", importer::draft::kServiceFlow, words);
 }
@@ -204,14 +207,16 @@ void print_draft_as_json(const Drafted& drafted, const std::string& path) {
                             {"key", each.key ? boost::json::value(each.key->name) : boost::json::value()},
                             {"fields", std::move(fields)}});
   }
-  print_json(boost::json::object{{"file", path},
-                                 {"collections", std::move(collections)},
-                                 {"unsure", remarks_as_json(drafted.proposal.unsure)},
-                                 {"to_check", remarks_as_json(drafted.proposal.doubts)},
-                                 {"left_out", remarks_as_json(drafted.proposal.left_out)},
-                                 {"keys_needed", boost::json::value_from(drafted.keyed.missing)},
-                                 {"imports", boost::json::value_from(drafted.imports)},
-                                 {"read", drafted.read}});
+  print_json(boost::json::object{
+      {"file", path},
+      {"collections", std::move(collections)},
+      {"unsure", remarks_as_json(drafted.proposal.unsure)},
+      {"to_check", remarks_as_json(drafted.proposal.doubts)},
+      {"left_out", remarks_as_json(drafted.proposal.left_out)},
+      {"keys_needed", boost::json::value_from(drafted.keyed.missing)},
+      {"imports", boost::json::value_from(drafted.imports)},
+      {"mapping", drafted.mapping.empty() ? boost::json::value() : boost::json::value(drafted.mapping)},
+      {"read", drafted.read}});
 }
 
 /// Remarks with the same reason share a line, as far as their names fit on one.
@@ -256,8 +261,17 @@ void print_draft(const Drafted& drafted, const NewOptions& options) {
   print_line(fmt::format(
       "To try it with test data: holdfast dev {} --keep trial, and in a second terminal export HOLDFAST_DIR=trial",
       shell_word(options.out)));
+  const bool has_mirror = !drafted.mapping.empty() && options.script.empty();
+  if (has_mirror) {
+    print_line(
+        fmt::format("\nReview how {0} erases a person in your database. Once the agreement is in force, copy the "
+                    "tables and follow them:\n"
+                    "  holdfast mirror run {0} {1}",
+                    shell_word(drafted.mapping), drafted.caller));
+  }
   print_line(
-      fmt::format("\nOnce it is in force, import in this order{}:",
+      fmt::format("\n{} import in this order{}:",
+                  has_mirror ? "Or remove 'mirrored-by' from the agreement, and" : "Once it is in force,",
                   drafted.source.is_database() ? ", with the database's password in PGPASSWORD or ~/.pgpass" : ""));
   if (options.script.empty()) {
     for (const std::string& line : drafted.imports) print_line("  " + line);
@@ -279,6 +293,20 @@ failed() { [ "$1" -eq 1 ] || exit "$1"; status=1; }
   return out + "[ $status -eq 0 ] || echo 'Not all rows were imported; see the messages above.' >&2\nexit $status\n";
 }
 
+/// Nobody has named this file, so one that exists is no error.
+Result<void> write_mapping_file(Drafted& drafted, const NewOptions& options) {
+  const std::string path = std::filesystem::path(options.out).replace_filename("mirror.yaml").string();
+  std::error_code ignored;
+  if (!std::filesystem::is_regular_file(std::filesystem::symlink_status(options.out, ignored))) return {};
+  if (std::filesystem::exists(path, ignored) && (!options.force || path == options.out || path == options.script)) {
+    drafted.proposal.doubts.push_back({path, "this file exists, so no mapping was written; --force replaces it"});
+    return {};
+  }
+  drafted.mapping = path;
+  return write_output(path, importer::draft::write_mapping(drafted.source, drafted.proposal,
+                                                           options.timezone.empty() ? "UTC" : options.timezone));
+}
+
 Result<int> draft_agreement(const NewOptions& options, bool as_json) {
   HF_CHECK(require_new_outputs(options));
   if (!options.timezone.empty()) HF_CHECK(importer::Zone::parse(options.timezone));
@@ -289,7 +317,8 @@ Result<int> draft_agreement(const NewOptions& options, bool as_json) {
   importer::draft::infer_keys(drafted.source);
   HF_TRY(drafted.proposal, importer::draft::propose(drafted.source));
   defaults.name = importer::draft::Names().take(drafted.source.name, "data");
-  HF_TRY(const importer::draft::Answers answers, collect_answers(options.answers, defaults));
+  HF_TRY(importer::draft::Answers answers, collect_answers(options.answers, defaults));
+  answers.has_mirror = drafted.source.is_database() && options.script.empty();
   HF_TRY(const std::string document, write_draft(drafted, answers, options.rules));
   HF_TRY(drafted.keyed, with_keys(document, "the draft, which was not written", options.keys, options.rules));
   add_commands(drafted, options, answers.depositor);
@@ -297,6 +326,7 @@ Result<int> draft_agreement(const NewOptions& options, bool as_json) {
   HF_CHECK(require_new_outputs(options));
   HF_CHECK(write_output(options.out, drafted.keyed.document));
   if (!options.script.empty()) HF_CHECK(write_output(options.script, import_script(drafted.imports), 0755));
+  if (drafted.source.is_database()) HF_CHECK(write_mapping_file(drafted, options));
   as_json ? print_draft_as_json(drafted, options.out) : print_draft(drafted, options);
   return exit_ok;
 }

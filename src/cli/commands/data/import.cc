@@ -145,6 +145,7 @@ class Uploader {
       headers.emplace_back("Holdfast-Sync", chunk.only_held ? "all" : sync_);
     }
     if (if_exists_ || chunk.only_held) headers.emplace_back("If-Match", "*");
+    if (chunk.blanks_erased) headers.emplace_back("Holdfast-Erased-References", "blank");
     if (!references.empty()) headers.emplace_back("Holdfast-References", references);
     // A server that is short of memory deposits what has come of a chunk. Of a person's one record the last row counts,
     // so there nothing may come before its turn.
@@ -181,13 +182,7 @@ class Uploader {
 
 Result<agreement::Collection> find_collection(Client& client, const ImportOptions& options) {
   const std::string& name = options.collection;
-  HF_TRY(const auto answer, client.call("GET", "/v1/agreement"));
-  HF_TRY(const Note note, Note::parse(answer.body));
-  const agreement::PackReader packs = [&client](const agreement::PackReference& pack) -> Result<std::string> {
-    HF_TRY(auto rules, client.call("GET", "/log/agreement/" + (pack.hash ? to_hex(pack.hash->view()) : "")));
-    return std::move(rules.body);
-  };
-  HF_TRY(const agreement::PlanPtr plan, agreement::compile_adopted(note.text, packs));
+  HF_TRY(const agreement::PlanPtr plan, vault_client_of(client).agreement());
   if (const auto index = plan->find_collection(name)) {
     // A dry run sends no rows, so the server cannot refuse the party. A profile is named after its party.
     const auto party = plan->find_party(options.client.as);
@@ -278,7 +273,7 @@ Result<void> transfer(const ImportOptions& options, const agreement::Collection&
   }
   HF_TRY(sum.read, std::move(read));
   if (sum.read.broken) return tl::unexpected<Error>(*sum.read.broken);
-  return database ? database->finish(sum) : Result<void>();
+  return database ? database->finish(clients[0], collection, options.database, sum) : Result<void>();
 }
 
 constexpr std::string_view kStandardInput = "/dev/stdin";
@@ -292,10 +287,11 @@ Result<void> require_file(const ImportOptions& options) {
                 "the only URLs that can be imported begin with postgres:// or postgresql://");
   }
   if (!database.source.table.empty() || !database.source.query.empty() || !database.sync.folder.empty() ||
-      database.sync.full || database.sync.first_run || database.sync.recreate || options.row_security) {
+      database.sync.full || database.sync.first_run || database.sync.recreate || options.row_security ||
+      database.is_people || database.delete_max > 0) {
     return fail(Code::invalid, "cli.import.source", "",
-                "--table, --query, --row-security, --state, --full, --first-run and --recreate need a postgres:// URL "
-                "in place of the file");
+                "--table, --query, --row-security, --state, --full, --first-run, --delete, --people and --recreate "
+                "need a postgres:// URL in place of the file");
   }
   if (path == kStandardInput && options.format.empty()) {
     return fail(Code::invalid, "cli.import.format", path,
@@ -488,6 +484,13 @@ void add_database_options(CLI::App& command, ImportOptions& options) {
       .add_option("--state", sync.folder,
                   "Folder for the state that is kept between runs (default: imports in the working directory)")
       ->group(group);
+  command
+      .add_option("--delete", options.database.delete_max,
+                  "Remove the records of rows that the source has deleted, if there are at most this many")
+      ->check(whole_number())
+      ->excludes("--row-security")
+      ->group(group);
+  command.add_flag("--people", options.database.is_people, "Each row is a person, whom --delete erases")->group(group);
   command.add_flag("--full", sync.full, "Send all rows, including those that are unchanged since the last run")
       ->group(group);
   command.add_flag("--first-run", sync.first_run, "Start without a state although the server has erased people")

@@ -7,7 +7,6 @@
 
 #include "base/plain.h"
 #include "cli/frame/progress.h"
-#include "cli/workdir/certificates.h"
 
 namespace holdfast::cli {
 namespace {
@@ -17,20 +16,12 @@ tl::unexpected<Error> unfit_sync_answer() {
               "the server's response lacks what an import from a database needs; is it an older release?");
 }
 
-Result<importer::postgres::ServerBasis> fetch_basis(Client& client, const std::string& collection) {
-  auto answer = client.call("GET", fmt::format("/v1/collections/{}/sync", percent_encode(collection)));
-  if (!answer && answer.error().code == Code::not_found) return unfit_sync_answer();
-  HF_CHECK(answer);
-  try {
-    const boost::json::value parsed = boost::json::parse(answer->body);
-    const auto time = [&parsed](const char* name) { return from_rfc3339(parsed.at(name).as_string()).value(); };
-    return importer::postgres::ServerBasis{Key256::from(from_base64(parsed.at("key").as_string()).value_or("")).value(),
-                                           parsed.at("erasures").to_number<std::uint64_t>(), time("time"),
-                                           time("remembered_since"),
-                                           parsed.at("restored_at").is_null() ? 0 : time("restored_at")};
-  } catch (const std::exception&) {
-    return unfit_sync_answer();
-  }
+std::string list_record_names(std::span<const mirror::RecordName> records, std::uint64_t count) {
+  constexpr std::size_t kNamed = 10;
+  std::string out;
+  for (const auto& [subject, key] : records.first(std::min(records.size(), kNamed)))
+    out += fmt::format("{}{}{}{}", out.empty() ? "" : ", ", key, key.empty() ? "" : " of ", subject);
+  return to_plain(count > kNamed ? out + ", …" : out);
 }
 
 Result<std::uint64_t> count_with_progress(importer::postgres::Source& source) {
@@ -74,11 +65,22 @@ std::string stored_format(const agreement::Collection& collection, const importe
 
 }  // namespace
 
+mirror::VaultClient vault_client_of(Client& client) {
+  return mirror::VaultClient([&client](fetch::Request request) -> Result<std::string> {
+    HF_TRY(fetch::Response response,
+           client.call(request.method, request.url, std::move(request.body), std::move(request.headers)));
+    return std::move(response.body);
+  });
+}
+
 Result<DatabaseImport> DatabaseImport::open(Client& client, const agreement::Collection& collection,
                                             const importer::MappingOptions& mapping, const DatabaseOptions& options) {
+  if (options.is_people && collection.key)
+    return fail(Code::invalid, "cli.import.source", "--people",
+                "a person can have many rows in this collection, so deleting one must not erase them");
   importer::postgres::ServerBasis basis{Key256::random()};
   if (!options.sync.folder.empty()) {
-    HF_TRY(basis, fetch_basis(client, collection.name));
+    HF_TRY(basis, vault_client_of(client).basis(collection.name));
   }
   // The lock precedes the snapshot, so that an older snapshot never overwrites a newer one.
   const auto on_wait = [] { fmt::print(stderr, "note: waiting for another import that uses the same state\n"); };
@@ -88,9 +90,11 @@ Result<DatabaseImport> DatabaseImport::open(Client& client, const agreement::Col
   HF_CHECK(state.select_source(collection.name + "\n" + source.identity(),
                                stored_format(collection, converter, options.replace), rows, collection.append_only()));
   Sum::Database described{source.display(), rows};
+  std::vector<std::string> fields = converter.fields();
+  fields.erase(fields.begin());  // the subject
   return DatabaseImport(std::make_unique<importer::postgres::Sync>(std::move(source), std::move(converter),
                                                                    std::move(state), collection.append_only()),
-                        std::move(described));
+                        std::move(described), std::move(fields));
 }
 
 Result<void> DatabaseImport::add_answer(const importer::Chunk& chunk, const std::string& answer, Sum& sum) {
@@ -114,7 +118,68 @@ Result<void> DatabaseImport::add_answer(const importer::Chunk& chunk, const std:
   return {};
 }
 
-Result<void> DatabaseImport::finish(Sum& sum) {
+/// The state has only hashes, so the names come from the server's listing.
+Result<void> DatabaseImport::settle_deletions(mirror::VaultClient vault, const agreement::Collection& collection,
+                                              const DatabaseOptions& options, Sum::Database& summary,
+                                              std::vector<std::string>& warnings) {
+  using Keep = importer::postgres::SyncState::Keep;
+  constexpr std::uint64_t kNamesKept = 1000;
+  importer::postgres::SyncState& state = sync_->state();
+  const std::uint64_t deleted = state.deleted_rows();
+  summary.deleted = state.deleted_rows(true);
+  if (deleted == 0 && (collection.key || state.unlisted_rows() == 0)) return state.finish(Keep::none);
+  std::vector<mirror::RecordName> stale;
+  std::uint64_t count = 0;
+  auto listed =
+      vault.list(collection.name, collection.key.has_value(), [&](const mirror::ListedRecord& record) -> Result<void> {
+        HF_TRY(const bool is_stale, state.note_listed(record.subject, record.key));
+        if (is_stale && count++ < std::max(kNamesKept, options.delete_max))
+          stale.push_back({record.subject, record.key});
+        return {};
+      });
+  const auto rows = [](std::uint64_t number) {
+    return counted(number, "row of an earlier import is", "rows of earlier imports are") + " no longer in the source";
+  };
+  if (!listed) {
+    if (deleted > 0)
+      warnings.push_back(rows(deleted) + ". The server does not list their records: " + listed.error().what);
+    HF_CHECK(state.finish(Keep::all));
+    return deleted > 0 && options.delete_max > 0 ? listed : Result<void>();
+  }
+  if (const std::uint64_t unlisted = collection.key ? 0 : state.unlisted_rows()) {
+    warnings.push_back(counted(unlisted, "unchanged row is", "unchanged rows are") +
+                       " of people whom Holdfast has erased or restricted, or whose record has expired. Delete erased "
+                       "people at the source too");
+  }
+  if (count < deleted)
+    warnings.push_back(
+        rows(deleted - count) +
+        ", and not listed in Holdfast either. If such a person is only restricted, use 'holdfast erase'");
+  for (const mirror::RecordName& record : stale) summary.stale.emplace_back(record.subject, record.key);
+  if (count > options.delete_max) {
+    warnings.push_back(fmt::format("{}, but still in Holdfast: {}. --delete {} {}", rows(count),
+                                   list_record_names(stale, count), count,
+                                   options.is_people ? "erases these people"
+                                   : collection.key  ? "removes their records"
+                                                     : "clears their values, or with --people erases these people"));
+    HF_CHECK(state.finish(Keep::listed));
+    if (options.delete_max == 0) return {};
+    return fail(Code::conflict, "cli.import.deletions", "--delete",
+                "the source lacks more rows than this option allows, so nothing was deleted; check the source, or "
+                "raise the number");
+  }
+  HF_CHECK(state.write_ahead());
+  std::vector<std::string> people;
+  people.reserve(stale.size());
+  for (const mirror::RecordName& record : stale) people.push_back(record.subject);
+  HF_CHECK(options.is_people ? vault.erase(people)
+                             : vault.remove(collection, stale, collection.key ? std::vector<std::string>() : fields_));
+  summary.removed = count;
+  return state.finish(Keep::none);
+}
+
+Result<void> DatabaseImport::finish(Client& client, const agreement::Collection& collection,
+                                    const DatabaseOptions& options, Sum& sum) {
   const std::uint64_t handled = sum.accepted + sum.unchanged + sum.without_values + sum.erased + sum.rejected;
   if (sum.rows != source_.rows || handled != source_.rows) {
     return fail(
@@ -123,11 +188,9 @@ Result<void> DatabaseImport::finish(Sum& sum) {
                     "same rows each time it runs in one snapshot",
                     counted(source_.rows, "row", "rows"), with_commas(sum.rows), with_commas(handled)));
   }
-  Sum::Database finished = source_;
-  HF_TRY(finished.deleted, sync_->finish());
+  Sum::Database& finished = sum.database.emplace(source_);
   finished.counts_match = true;
-  sum.database = std::move(finished);
-  return {};
+  return settle_deletions(vault_client_of(client), collection, options, finished, sum.read.remarks.warnings);
 }
 
 }  // namespace holdfast::cli

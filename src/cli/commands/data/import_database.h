@@ -7,6 +7,7 @@
 #include "cli/commands/data/import_sum.h"
 #include "cli/frame/client.h"
 #include "importer/postgres/sync.h"
+#include "mirror/vault_client.h"
 
 namespace holdfast::cli {
 
@@ -14,7 +15,12 @@ struct DatabaseOptions {
   importer::postgres::SourceOptions source;
   importer::postgres::SyncOptions sync;  ///< without a folder in a dry run
   bool replace = false;
+  bool is_people = false;        ///< deleting a row erases its person
+  std::uint64_t delete_max = 0;  ///< applies the source's deletions if there are at most this many
 };
+
+/// It borrows `client`.
+mirror::VaultClient vault_client_of(Client& client);
 
 /// The steps that an import from a database adds to those of a file.
 class DatabaseImport {
@@ -27,14 +33,21 @@ class DatabaseImport {
   Result<importer::ReadSummary> read(const std::function<bool(importer::Chunk&&)>& take) { return sync_->read(take); }
   /// Call it after Sum::add_answer. corrupt "cli.import.answer".
   Result<void> add_answer(const importer::Chunk& chunk, const std::string& answer, Sum& sum);
-  /// After the last answer: compares the counts, and saves the state. conflict "cli.import.count".
-  Result<void> finish(Sum& sum);
+  /// After the last answer: compares the counts, reports or applies deletions, and saves the state. conflict
+  /// "cli.import.count", "cli.import.deletions".
+  Result<void> finish(Client& client, const agreement::Collection& collection, const DatabaseOptions& options,
+                      Sum& sum);
 
  private:
-  DatabaseImport(std::unique_ptr<importer::postgres::Sync> sync, Sum::Database source)
-      : sync_(std::move(sync)), source_(std::move(source)) {}
+  DatabaseImport(std::unique_ptr<importer::postgres::Sync> sync, Sum::Database source, std::vector<std::string> fields)
+      : sync_(std::move(sync)), source_(std::move(source)), fields_(std::move(fields)) {}
+  Result<void> settle_deletions(mirror::VaultClient vault, const agreement::Collection& collection,
+                                const DatabaseOptions& options, Sum::Database& summary,
+                                std::vector<std::string>& warnings);
+
   std::unique_ptr<importer::postgres::Sync> sync_;
   Sum::Database source_;
+  std::vector<std::string> fields_;  ///< that the source fills
 };
 
 }  // namespace holdfast::cli

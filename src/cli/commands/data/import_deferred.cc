@@ -75,6 +75,7 @@ Result<void> DeferredChunks::keep_if_deferred(importer::Chunk& chunk, const std:
   kept.format = chunk.format;
   kept.file_bytes = chunk.file_bytes;
   kept.only_held = chunk.only_held;
+  kept.blanks_erased = chunk.blanks_erased;
   return {};
 }
 

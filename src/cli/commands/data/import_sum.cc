@@ -40,16 +40,14 @@ std::vector<std::string> database_warnings(const Sum& sum, const Sum::Database& 
         "people at the source too; --recreate would import them again",
         counted(sum.erased, "row was", "rows were")));
   }
-  if (database.deleted > 0) {
-    out.push_back(
-        fmt::format("{} no longer in the source. An import deletes nothing; to remove a person, use 'holdfast erase'",
-                    counted(database.deleted, "row of the previous import is", "rows of the previous import are")));
-  }
+  if (database.removed > 0 && sum.rejected > 0)
+    out.emplace_back("run the import again, if a deleted row held a unique value that a rejected one needs");
   return out;
 }
 
 void print_source_count(const Sum& sum) {
   if (!sum.database) return;
+  if (sum.database->removed > 0) print_line(counted(sum.database->removed, "deletion", "deletions") + " applied");
   const std::string outcome = sum.database->counts_match ? "all accounted for" : with_commas(sum.rows) + " handled";
   print_line(
       fmt::format("source: {} in {}, {}", counted(sum.database->rows, "row", "rows"), sum.database->name, outcome));
@@ -282,6 +280,8 @@ void tell_json(const Sum& sum, double seconds) {
                      {"rows", sum.database->rows},
                      {"skipped", sum.skipped},
                      {"deleted", sum.database->deleted},
+                     {"stale", json::value_from(sum.database->stale)},
+                     {"removed", sum.database->removed},
                      {"counts_match", sum.database->counts_match}};
   }
   print_json(out);

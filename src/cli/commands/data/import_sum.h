@@ -26,6 +26,8 @@ struct Sum {
     std::uint64_t rows = 0;     ///< as it counts them
     std::uint64_t deleted = 0;  ///< rows of the previous run that it no longer has
     bool counts_match = false;
+    std::vector<std::pair<std::string, std::string>> stale{};  ///< subjects and keys of records whose rows are gone
+    std::uint64_t removed = 0;                                 ///< by --delete
   };
   std::optional<Database> database;  ///< the source, unless that is a file
   std::uint64_t skipped = 0;         ///< of the unchanged, those that were not sent

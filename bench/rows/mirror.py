@@ -1,0 +1,131 @@
+"""The mirror of a table of views. PostgreSQL shares the mirror's core, and its own subscriber has the server's core."""
+import importlib
+import json
+import os
+import pathlib
+import re
+import subprocess
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import Any
+
+from machine import LOAD_CORE, SERVER_CORE, on_core
+from ours import WRITER, write_views
+from rows.postgres_import import PEOPLE, TABLES, Postgres, discard, import_seconds
+
+mirroring: Any = importlib.import_module("mirroring")  # Of the tests, which have no types.
+
+NEEDS = ("postgresql-15",)
+ROWS = int(os.environ.get("MIRROR_ROWS", "2000000"))
+SETTINGS = "wal_level = logical\nautovacuum = off\nmax_wal_size = 8GB\nwal_retrieve_retry_interval = 50ms\n"
+SCHEMA = f"CREATE TABLE profile (subject text PRIMARY KEY, zip text); CREATE TABLE views ({TABLES['views']}, PRIMARY KEY (event));"
+MAPPING = """
+collections:
+  profile: {table: profile, subject: t.subject, people: {erase: by hand}}
+  views: {table: views, subject: t.subject, key: t.event}
+"""
+# Each transaction has six inserts, three updates of random rows and one deletion.
+MIXED_CHANGES = f"""DO $$BEGIN FOR i IN 1..{ROWS // 40} LOOP
+  INSERT INTO views SELECT 'p' || (i * 6 + n) * 7919::bigint % {PEOPLE}, {ROWS} + i * 6 + n, 'v' || n, n, now() FROM generate_series(0, 5) n;
+  UPDATE views SET video = 'changed' WHERE event = ANY (ARRAY(SELECT (i * 4 + n) * 7919::bigint % {ROWS} FROM generate_series(1, 3) n));
+  DELETE FROM views WHERE event = i * 4 * 7919::bigint % {ROWS};
+  COMMIT; END LOOP; END$$; UPDATE profile SET zip = 'done' WHERE subject = 'p0'"""
+
+
+def create_database(postgres: Any, views: pathlib.Path | None) -> Any:
+    rows = f"\\copy views FROM '{views}' CSV HEADER\n" if views else ""
+    return postgres.create(f"{SCHEMA} INSERT INTO profile SELECT 'p' || n, '0' FROM generate_series(0, {PEOPLE - 1}) n;\n{rows}VACUUM ANALYZE;")
+
+
+@contextmanager
+def new_mirror(bench: Any, postgres: Any, database: str) -> Iterator[Any]:
+    ours = bench.another(f"mirror-{database}", PEOPLE, mirroring.with_mirror)
+    mirror = mirroring.Mirror(ours.holdfast, ours.folder / "mirror.yaml")
+    mirror.mapping.write_text(f"mirror: 1\nsource: {postgres.url(database)}\nname: {database}{MAPPING}")
+    try:
+        yield mirror
+    finally:
+        mirror.kill()
+        discard(ours)
+        postgres.sql(f"DROP DATABASE {database} WITH (FORCE)")
+
+
+def catch_up_seconds(mirror: Any) -> float:
+    """Starts the mirror, which then keeps running."""
+    begun = time.time()
+    with on_core(LOAD_CORE):
+        mirror.start()
+    path = mirror.state / "status.json"
+    while not path.exists() or (status := json.loads(path.read_text()))["current_at_ms"] < begun * 1000:
+        assert mirror.process.poll() is None and "error:" not in mirror.log.read_text(), mirror.log.read_text()
+        time.sleep(0.05)
+    assert status["rejected_rows"] == 0, status
+    return time.time() - begun
+
+
+def latency_p99(bench: Any, postgres: Any, database: str, mirror: Any) -> float:
+    """One value is changed and read back again and again, while pgbench commits 1,000 single changes a second."""
+    script = bench.folder / "change.sql"
+    script.write_text(f"\\set n random(0, {3 * ROWS})\nINSERT INTO views VALUES ('p' || 1 + :n % {PEOPLE - 1}, :n, 'v', 1, now()) "
+                      "ON CONFLICT (event) DO UPDATE SET at = now();")
+    client, times = mirror.server.client(WRITER), list[float]()
+    command = [postgres.programs / "pgbench", "-n", "-R", "1000", "-T", "30", "-f", script, postgres.url(database)]
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL) as load:
+        while load.poll() is None:
+            mark = f"mark {len(times)}."
+            committed = float(postgres.sql(f"INSERT INTO profile VALUES ('probe', '{mark}') ON CONFLICT (subject) DO UPDATE SET zip = '{mark}' "
+                                           "RETURNING extract(epoch FROM clock_timestamp())", database))
+            while mark.encode() not in client.call("GET", "/v1/flows/account/subjects/probe").body:
+                assert time.time() < committed + 300
+                time.sleep(0.02)
+            times.append(time.time() - committed)
+    assert load.returncode == 0
+    return sorted(times)[len(times) * 99 // 100]
+
+
+def follow(bench: Any, postgres: Any, subscriber: Any, views: pathlib.Path) -> tuple[float, ...]:
+    database, replica = create_database(postgres, views), create_database(subscriber, views)
+    importing = bench.another("mirror-import", PEOPLE)
+    imported = ROWS / import_seconds(importing, "views", postgres.url(database))
+    discard(importing)
+    with new_mirror(bench, postgres, database) as mirror:
+        copied = ROWS / catch_up_seconds(mirror)
+        mirror.kill()
+        subscriber.sql(f"CREATE SUBSCRIPTION peer CONNECTION '{postgres.url(database)}' PUBLICATION {database} "
+                       "WITH (copy_data = false, enabled = false)", replica)
+        postgres.sql(MIXED_CHANGES, database)
+        begun = time.perf_counter()
+        subscriber.sql("ALTER SUBSCRIPTION peer ENABLE; DO $$BEGIN WHILE (SELECT zip FROM profile WHERE subject = 'p0') <> 'done' LOOP "
+                       "PERFORM pg_sleep(0.02); COMMIT; END LOOP; END$$", replica)
+        replicated = ROWS / 4 / (time.perf_counter() - begun)
+        subscriber.sql("DROP SUBSCRIPTION peer", replica)
+        return copied, imported, ROWS / 4 / catch_up_seconds(mirror), replicated, latency_p99(bench, postgres, database, mirror)
+
+
+def transaction_megabytes(bench: Any, postgres: Any, rows: int) -> float:
+    database = create_database(postgres, None)
+    with new_mirror(bench, postgres, database) as mirror:
+        catch_up_seconds(mirror)
+        mirror.kill()
+        postgres.sql(f"INSERT INTO views SELECT 'p' || n / {rows // PEOPLE}, n, 'v', 1, now() FROM generate_series(0, {rows - 1}) n; ANALYZE", database)
+        catch_up_seconds(mirror)
+        return int(re.findall(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{mirror.process.pid}/status").read_text())[0]) / 1024
+
+
+def measure(bench: Any) -> None:
+    views, row = bench.folder / "rows.csv", bench.table.row
+    write_views(views, 0, ROWS, PEOPLE)
+    with on_core(LOAD_CORE):
+        postgres = Postgres(SETTINGS)
+    with postgres:
+        with on_core(SERVER_CORE):
+            subscriber = Postgres(SETTINGS)
+        with subscriber:
+            results = [follow(bench, postgres, subscriber, views) for _ in bench.rounds("the mirror, an import and a subscriber", 3)]
+        large, small = (transaction_megabytes(bench, postgres, rows) for rows in (ROWS, ROWS // 10))
+    copied, imported, followed, replicated, latencies = map(list, zip(*results))
+    row("mirror_copy", f"the mirror's first copy of {ROWS:,} rows", "rows/s", copied, "holdfast import of them", imported, reach=0.9)
+    row("mirror_catch_up", f"catching up on {ROWS // 4:,} mixed changes", "changes/s", followed, "PostgreSQL's logical subscriber", replicated, reach=0.5)
+    row("mirror_latency", "p99 from a commit to a flow, at 1,000 changes a second", "s", latencies, reach=1, less=True)
+    row("mirror_memory", f"peak memory for one transaction of {ROWS:,} rows", "MB", [large], f"{ROWS // 10:,} rows", [small], reach=1.2, less=True)

@@ -1,0 +1,231 @@
+// holdfast mirror run|status|confirm|compare|remove
+#include "mirror/mirror.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <boost/json.hpp>
+#include <csignal>
+#include <filesystem>
+
+#include "base/plain.h"
+#include "cli/commands/data/import_database.h"
+#include "cli/commands/groups.h"
+#include "cli/frame/command.h"
+#include "cli/frame/json_access.h"
+#include "cli/frame/progress.h"
+#include "mirror/slot.h"
+#include "mirror/status.h"
+
+namespace holdfast::cli {
+namespace {
+
+constexpr std::size_t kMirrorLinesShown = 20, kDifferencesKept = 1000;
+
+struct MirrorOptions {
+  std::string mapping = "mirror.yaml", state, pause;
+  std::int64_t count = 0;
+  bool waits = false, repairs = false;
+  ClientOptions client;
+
+  std::string folder() const {
+    return state.empty() ? std::filesystem::path(mapping).replace_extension("state").string() : state;
+  }
+};
+
+/// In a workload, the gateway's credentials are in the environment.
+Result<Client> mirror_client(ClientOptions options) {
+  const auto variable = [](const char* name) { return std::getenv(name) ? std::getenv(name) : ""; };
+  if ((options.as + options.cert + options.key + options.ca).empty()) {
+    options.cert = variable("HOLDFAST_CERT");
+    options.key = variable("HOLDFAST_KEY");
+    options.ca = variable("HOLDFAST_CA");
+  }
+  return Client::create(options);
+}
+
+Result<mirror::Mapping> load_mapping(const MirrorOptions& options) {
+  static_cast<void>(harden_process());  // A core file would hold the password and people's rows.
+  if (options.mapping.find("://") != std::string::npos)
+    return fail(Code::invalid, "mirror.mapping", "",
+                "expected a mapping file; 'holdfast agreement new postgres://…' writes one");
+  return mirror::read_mapping(options.mapping);
+}
+
+Result<int> run_mirror(const MirrorOptions& options) {
+  HF_TRY(const mirror::Mapping mapping, load_mapping(options));
+  HF_TRY(Client client, mirror_client(options.client));
+  mirror::VaultClient vault = vault_client_of(client);
+  // The state survives an end at any moment. A container's first process ignores signals that it does not handle.
+  for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { ::_exit(0); });
+  const auto log = [](const std::string& line) { fmt::print(stderr, "{:.19}Z {}\n", to_rfc3339(mirror::now()), line); };
+  HF_CHECK(mirror::run(mapping, options.folder(), vault, log));
+  return exit_ok;
+}
+
+/// A confined workload may have written the status.
+std::string plain_item(const boost::json::value& item) {
+  return item.is_string() ? to_plain(item.get_string(), "\n") : "";
+}
+
+void print_mirror_status(const boost::json::object& status, const std::string& folder) {
+  const auto line = [](std::string_view name, const std::string& text) {
+    print_line(fmt::format("{:<18}{}", name, text));
+  };
+  const auto count = [&](std::string_view name) { return with_commas(json_count(status, name)); };
+  line("mirror", json_member(status, "running") == true ? json_text(status, "activity")
+                                                        : "NOT RUNNING; the figures are from when it stopped");
+  line("lag",
+       json_member(status, "lag_seconds").is_null() ? "the first copy is not complete" : count("lag_seconds") + " s");
+  line("log kept for it", size_text(json_count(status, "retained_wal_bytes")));
+  line("rejected rows", count("rejected_rows"));
+  std::size_t shown = 0;
+  for (const auto& row : json_items(status, "rejected")) {
+    if (++shown > kMirrorLinesShown) break;
+    print_line(fmt::format("  {} ({}): {} [{}]", json_text(row, "table"), json_text(row, "key"),
+                           json_text(row, "detail"), json_text(row, "code")));
+  }
+  if (shown > kMirrorLinesShown) print_line("  --json lists up to 1,000");
+  if (const std::uint64_t rows = json_count(status, "rows_without_person"))
+    line("not mirrored",
+         counted(rows, "row", "rows") + (rows < 100'000 ? "" : " or more") + " of nobody, or of deleted people");
+  line("pending erasures",
+       count("pending_erasures") +
+           (json_count(status, "overdue_erasures") > 0 ? ", " + count("overdue_erasures") + " OVERDUE" : ""));
+  for (const auto& erasure : json_items(status, "erasures")) {
+    std::string tables;
+    for (const auto& table : json_items(erasure, "tables"))
+      tables += (tables.empty() ? ", still in " : ", ") + plain_item(table);
+    print_line(fmt::format("  {}: due {:.16} UTC{}: {}", json_text(erasure, "subject"), json_text(erasure, "due"),
+                           tables, json_text(erasure, "detail")));
+  }
+  if (const std::string copy = json_text(status, "last_copy"); !copy.empty()) line("last copy", copy);
+  for (const auto& pause : json_object(status, "pauses")) {
+    print_line(fmt::format("\nPAUSED ({0}): {1}:\n  holdfast mirror confirm {2} {0} --state {3}",
+                           json_count(pause.value(), "count"), json_text(pause.value(), "text"),
+                           shell_word(to_plain(pause.key())), shell_word(folder)));
+  }
+  for (const auto& problem : json_items(status, "problems")) print_line("\nERROR: " + plain_item(problem));
+  for (const auto& warning : json_items(status, "warnings")) print_line("\nwarning: " + plain_item(warning));
+}
+
+Result<int> show_mirror(const MirrorOptions& options, bool as_json) {
+  HF_TRY(const auto status,
+         options.waits ? mirror::await_status(options.folder()) : mirror::read_status(options.folder()));
+  as_json ? print_json(status) : print_mirror_status(status, options.folder());
+  if (json_member(status, "running") != true || !json_items(status, "problems").empty()) return exit_unavailable;
+  return json_count(status, "rejected_rows") + json_count(status, "overdue_erasures") +
+                     json_object(status, "pauses").size() >
+                 0
+             ? exit_error
+             : exit_ok;
+}
+
+Result<int> confirm_mirror(const MirrorOptions& options, bool as_json) {
+  HF_CHECK(mirror::confirm_pause(options.folder(), options.pause, options.count));
+  as_json ? print_json(boost::json::object{{"confirmed", options.pause}})
+          : print_line("confirmed; the mirror continues");
+  return exit_ok;
+}
+
+void print_differences(const std::vector<mirror::Difference>& kept, std::uint64_t rows, std::uint64_t count,
+                       bool as_json) {
+  using Kind = mirror::Difference::Kind;
+  boost::json::array list;
+  for (const auto& [kind, collection, record, fields] : kept) {
+    const std::string what = kind == Kind::only_in_database ? "only in the database"
+                             : kind == Kind::only_in_vault  ? "only in the vault"
+                                                            : "differs";
+    list.push_back(boost::json::object{{"collection", collection},
+                                       {"subject", record.subject},
+                                       {"key", record.key},
+                                       {"kind", what},
+                                       {"fields", boost::json::value_from(fields)}});
+    if (as_json || list.size() > kMirrorLinesShown) continue;
+    print_line(to_plain(fmt::format("{}, subject {}{}: {}{}{}", collection, record.subject,
+                                    record.key.empty() ? "" : ", key " + record.key, what, fields.empty() ? "" : " in ",
+                                    fmt::join(fields, ", "))));
+  }
+  if (as_json)
+    return print_json(boost::json::object{{"rows", rows}, {"count", count}, {"differences", std::move(list)}});
+  print_line(fmt::format("{} compared: {}", counted(rows, "row", "rows"),
+                         count == 0 ? "no difference" : counted(count, "record differs", "records differ")));
+  if (count > 0)
+    print_line(
+        "Rows that changed just now, rejected rows, pauses and pending erasures differ too. For anything else, use "
+        "--repair.");
+}
+
+Result<int> compare_mirror(const MirrorOptions& options, bool as_json) {
+  HF_TRY(const mirror::Mapping mapping, load_mapping(options));
+  HF_TRY(Client client, mirror_client(options.client));
+  mirror::VaultClient vault = vault_client_of(client);
+  std::vector<mirror::Difference> kept;
+  std::uint64_t count = 0;
+  std::optional<Progress> progress(std::in_place, "comparing", "rows", std::nullopt);
+  const auto keep = [&](mirror::Difference difference) {
+    if (count++ < kDifferencesKept) kept.push_back(std::move(difference));
+  };
+  HF_TRY(const std::uint64_t rows,
+         mirror::compare(mapping, vault, keep, [&](std::uint64_t done) { progress->update(done, done); }));
+  progress.reset();
+  print_differences(kept, rows, count, as_json);
+  if (count > 0 && options.repairs) {
+    HF_CHECK(mirror::request_repair(options.folder()));
+    fmt::print(stderr, "note: the mirror will send every row again; 'holdfast mirror status' shows its progress\n");
+  }
+  return count == 0 ? exit_ok : exit_error;
+}
+
+Result<int> remove_mirror(const MirrorOptions& options, bool as_json) {
+  HF_TRY(const mirror::Mapping mapping, load_mapping(options));
+  HF_TRY(const auto done, mirror::remove_slot_and_publication(mapping));
+  if (as_json) return print_json(boost::json::object{{"done", boost::json::value_from(done)}}), exit_ok;
+  for (const std::string& line : done) print_line(line);
+  if (done.empty()) print_line("the database has no slot or publication called " + mapping.name);
+  print_line(
+      "The vault keeps its records. If the mirror is gone for good, delete its state, and remove 'mirrored-by' from "
+      "the agreement.");
+  return exit_ok;
+}
+
+}  // namespace
+
+void add_mirror(CLI::App& program, Session& session) {
+  CLI::App* group =
+      add_group(program, "mirror", "Keep the vault in step with an app's PostgreSQL, and pass erasures back");
+  const auto options = std::make_shared<MirrorOptions>();
+  const auto add = [&](const std::string& name, const char* what, const char* first, const char* second,
+                       Result<int> (*action)(const MirrorOptions&, bool)) {
+    CLI::App* command =
+        add_command(*group, session, name, what,
+                    fmt::format("  holdfast mirror {0} {1}\n  holdfast mirror {0} {2}", name, first, second),
+                    [&session, options, action] { return action(*options, session.json); });
+    if (name != "confirm") command->add_option("MAPPING", options->mapping, "Mapping file")->capture_default_str();
+    if (name != "remove")
+      command->add_option("--state", options->state,
+                          "Folder of the mirror's state (default: mirror.state for mirror.yaml)");
+    return command;
+  };
+  add_client_options(*add("run", "Copy the mapped tables, then follow every change", "mirror.yaml --as app",
+                          "shop.yaml --state /var/lib/holdfast-mirror",
+                          [](const MirrorOptions& given, bool) { return run_mirror(given); }),
+                     options->client);
+  add("status", "Show the lag, rejected rows, pending erasures and pauses", "mirror.yaml --wait",
+      "--state /var/lib/holdfast-mirror --json", show_mirror)
+      ->add_flag("--wait", options->waits, "First wait until the vault has everything that is committed now");
+  CLI::App* confirm = add("confirm", "Let a paused erasure or removal go ahead", "deletions 250",
+                          "missing-rows 12 --state /var/lib/holdfast-mirror", confirm_mirror);
+  confirm->add_option("PAUSE", options->pause, "Name of the pause, as 'status' prints it")->required();
+  confirm->add_option("COUNT", options->count, "The most people or rows that it may affect")
+      ->required()
+      ->check(whole_number());
+  CLI::App* compare = add("compare", "List the values that differ between the database and the vault",
+                          "mirror.yaml --as app", "mirror.yaml --as app --repair", compare_mirror);
+  compare->add_flag("--repair", options->repairs, "If anything differs, have the running mirror send every row again");
+  add_client_options(*compare, options->client);
+  add("remove", "Drop the mirror's replication slot and publication", "mirror.yaml", "mirror.yaml --json",
+      remove_mirror);
+}
+
+}  // namespace holdfast::cli

@@ -1,0 +1,12 @@
+#pragma once
+
+#include <string>
+
+#include "importer/draft/proposal.h"
+
+namespace holdfast::importer::draft {
+
+/// The mapping file for `holdfast mirror`, of a database. `zone` is that of times without one.
+std::string write_mapping(const Source& source, const Proposal& proposal, const std::string& zone);
+
+}  // namespace holdfast::importer::draft

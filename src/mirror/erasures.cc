@@ -1,0 +1,189 @@
+#include "mirror/erasures.h"
+
+#include <algorithm>
+
+#include "mirror/erase_hook.h"
+
+namespace holdfast::mirror {
+
+/// The new erasures of a stage proceed or wait together, so that no part of a burst slips through.
+void Erasures::approve(std::string_view stage, std::string_view pause) {
+  constexpr UnixMillis kHour = 3'600'000;
+  const std::int64_t count =
+      state_.value("SELECT count(*) FROM people WHERE stage = ? AND hold IS NULL", {stage}).number;
+  if (count == 0) return;
+  state_.run("DELETE FROM approvals WHERE at < ?", {now() - kHour});
+  const bool is_burst = count + state_.value("SELECT sum(count) FROM approvals WHERE stage = ?", {stage}).number >
+                        mapping_.erasures_per_hour;
+  state_.run("UPDATE people SET hold = ? WHERE stage = ? AND hold IS NULL", {is_burst ? pause : "approved", stage});
+  if (!is_burst) state_.run("INSERT INTO approvals VALUES (?, ?, ?)", {stage, now(), count});
+}
+
+bool Erasures::has_deleted_people() {
+  return !state_
+              .value(
+                  "SELECT 1 FROM people WHERE stage = 'deleted' AND hold IS NULL UNION ALL "
+                  "SELECT 1 FROM people WHERE stage = 'deleted' AND hold = 'approved' LIMIT 1")
+              .is_null;
+}
+
+Result<void> Erasures::erase_deleted(std::deque<TableSync>& tables, const std::function<Result<void>()>& check) {
+  constexpr const char* kPage =
+      "SELECT subject FROM people WHERE stage = 'deleted' AND hold IS ? AND subject > ? ORDER BY subject LIMIT 1000";
+  std::map<std::int64_t, std::string> prefixes;
+  for (const TableSync& table : tables) prefixes[table.source().tag()] = table.source().mapping().id_prefix;
+  // Rows are read ahead of the stream, so a person may have moved to a row whose change has not arrived.
+  const auto look_for = [&](const std::vector<std::string>& ids) -> Result<void> {
+    for (TableSync& table : tables) {
+      if (!table.source().mapping().is_people) continue;
+      std::vector<std::string> own = ids;
+      // Two tables with the same prefix share their ids, as a table and its archive do.
+      std::erase_if(own, [&](const std::string& id) {
+        return prefixes[state_.person(id).collection] != table.source().mapping().id_prefix;
+      });
+      if (!own.empty()) HF_CHECK(table.look_for(own));
+    }
+    return {};
+  };
+  for (auto ids = state_.texts(kPage, {{}, ""}); !ids.empty(); ids = state_.texts(kPage, {{}, ids.back()}))
+    HF_CHECK(look_for(ids));
+  HF_CHECK(check());
+  approve("deleted", "deletions");
+  const auto approved = state_.texts(kPage, {"approved", ""});
+  HF_CHECK(look_for(approved));
+  for (const std::string& id : approved)
+    state_.run("UPDATE people SET stage = 'erasing' WHERE subject = ? AND stage = 'deleted' AND hold = 'approved'",
+               {id});
+  return finish_erasing();
+}
+
+Result<void> Erasures::finish_erasing() {
+  while (true) {
+    const auto ids = state_.texts("SELECT subject FROM people WHERE stage = 'erasing' LIMIT 1000");
+    if (ids.empty()) return {};
+    // The erasure causes a notice, which the mirror must recognise as its own.
+    HF_CHECK(register_people(state_, vault_, mapping_.collections.front().name, ids));
+    HF_CHECK(state_.commit());
+    HF_CHECK(vault_.erase(ids));
+    for (const std::string& id : ids) {
+      state_.run("INSERT OR IGNORE INTO tombstones VALUES (?, 1)", {state_.hash(id)});
+      state_.forget(id);
+    }
+    HF_CHECK(state_.purge());
+  }
+}
+
+Result<void> Erasures::adopt_records(const RowSource& source, const std::function<void()>& on_record) {
+  const bool is_shared = source.collection().depositors.size() > 1;
+  const bool was_copied = !state_.value("SELECT 1 FROM rows WHERE collection = ? LIMIT 1", {source.tag()}).is_null;
+  std::set<std::string> requested;
+  HF_CHECK(vault_.list(source.collection().name, true, [&](const ListedRecord& record) -> Result<void> {
+    on_record();
+    const std::string& id = record.subject;
+    const Person::Stage stage = state_.person(id).stage;
+    if (stage == Person::Stage::erased) requested.insert(id);
+    if (stage == Person::Stage::erased) return {};
+    if (stage == Person::Stage::unknown && source.mapping().is_people) {
+      // In a shared collection, another depositor may have created them.
+      const bool was_erased = !state_.value("SELECT 1 FROM tombstones WHERE hash = ?", {state_.hash(id)}).is_null;
+      if (is_shared && !was_erased) return {};
+      state_.run("INSERT INTO people (subject, collection, stage, hold) VALUES (?, ?, ?, 'missing')",
+                 {id, source.tag(), was_erased && !is_shared ? "erasing" : "deleted"});
+      state_.person_changed(id);
+      state_.wake(id);
+    }
+    if (is_shared) return {};
+    state_.run(
+        "INSERT OR IGNORE INTO removals SELECT ?1, ?2, ?3, NULL, ?4 WHERE NOT EXISTS "
+        "(SELECT 1 FROM rows WHERE subject = ?1 AND collection = ?2 AND key = ?3)",
+        {id, source.tag(), record.key, or_null(was_copied && stage == Person::Stage::live ? "" : "missing")});
+    return {};
+  }));
+  HF_CHECK(state_.commit());
+  HF_CHECK(vault_.erase(std::vector(requested.begin(), requested.end())));
+  return finish_erasing();
+}
+
+void Erasures::note_request(const std::string& id, UnixMillis due) {
+  state_.run(
+      "UPDATE people SET stage = 'requested', hold = NULL, since = ?, deadline = ?, retry_at = 0 "
+      "WHERE subject = ? AND stage IS NOT 'requested'",
+      {now(), due, id});
+  state_.person_changed(id);
+  state_.run("REPLACE INTO tombstones VALUES (?, 0)", {state_.hash(id)});
+  state_.run("DELETE FROM removals WHERE subject = ?", {id});
+  state_.run("UPDATE rows SET key = NULL, hash = 0 WHERE subject = ?", {id});
+  state_.run("REPLACE INTO retries SELECT collection, row, 0, 0, NULL, NULL FROM rows WHERE subject = ?", {id});
+  state_.wake(id);
+}
+
+Result<void> Erasures::receive_notices(const std::function<Result<void>()>& check) {
+  while (true) {
+    auto notices = vault_.notices(state_.value("SELECT max(number) FROM notices").number);
+    HF_CHECK(check());
+    if (!notices) return tl::unexpected<Error>(std::move(notices).error());
+    if (notices->empty()) break;
+    for (const Notice& notice : *notices) {
+      const auto known = state_.texts("SELECT subject FROM pseudonyms WHERE pseudonym = ?", {notice.pseudonym});
+      const bool is_unknown = known.empty() && !notice.pseudonym.empty();
+      state_.run("INSERT INTO notices VALUES (?, ?, ?)",
+                 {notice.number, or_null(notice.pseudonym), or_null(is_unknown ? "strangers" : "")});
+      if (!known.empty() && !known.front().empty()) note_request(known.front(), notice.due);
+    }
+    HF_CHECK(state_.commit());
+  }
+  approve("requested", "requests");
+  return {};
+}
+
+Result<void> Erasures::run_hooks() {
+  if (hook_.valid()) {
+    if (hook_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return {};
+    const std::vector<Result<void>> results = hook_.get();
+    // A hook that has succeeded is not repeated, because the id could belong to a new account by then.
+    for (std::size_t i = 0; i < results.size(); ++i) {
+      state_.run(
+          "UPDATE people SET problem = ?1, retry_at = iif(?1 IS NULL, NULL, ?2 + min(600000, 1000 + ?2 - since)) WHERE "
+          "subject = ?3",
+          {results[i] ? State::Argument() : results[i].error().what, now(), in_hook_[i]});
+    }
+    in_hook_.clear();
+    HF_CHECK(state_.commit());
+  }
+  for (const CollectionMapping& people : mapping_.collections) {
+    if (!people.is_people) break;
+    // If the mapping's prefix has changed, the rest of an old id may be somebody else's.
+    std::vector<std::string> ids = state_.texts(
+        "SELECT subject FROM people WHERE stage = 'requested' AND hold = 'approved' AND collection = ? "
+        "AND retry_at <= ? AND instr(subject, ?) = 1 LIMIT 20",
+        {std::int64_t{agreement::tag_of(people.name)}, now(), people.id_prefix});
+    if (ids.empty()) continue;
+    HF_CHECK(state_.commit());
+    in_hook_ = ids;
+    for (std::string& id : ids) id.erase(0, people.id_prefix.size());
+    hook_ = std::async(std::launch::async, run_hook, std::cref(mapping_), std::cref(people.erase), std::move(ids));
+    break;
+  }
+  return {};
+}
+
+Result<void> Erasures::acknowledge(UnixMillis current_at) {
+  auto done = state_.texts(
+      "SELECT subject FROM people WHERE stage = 'requested' AND since < ? AND NOT EXISTS "
+      "(SELECT 1 FROM rows WHERE rows.subject = people.subject) LIMIT 10000",
+      {current_at});
+  std::erase_if(done, [this](const std::string& id) { return std::ranges::count(in_hook_, id) > 0; });
+  for (const std::string& id : done) state_.forget(id);
+  // An acknowledgement covers all earlier notices.
+  const State::Value through = state_.value(
+      "SELECT max(number) FROM notices WHERE number < coalesce((SELECT number FROM notices LEFT JOIN pseudonyms USING "
+      "(pseudonym) "
+      "WHERE hold IS NOT NULL OR subject IS NOT NULL ORDER BY number), 1 << 62)");
+  HF_CHECK(done.empty() ? state_.commit() : state_.purge());
+  if (through.is_null) return {};
+  HF_CHECK(vault_.acknowledge(through.number));
+  state_.run("DELETE FROM notices WHERE number <= ?", {through.number});
+  return {};
+}
+
+}  // namespace holdfast::mirror

@@ -1,0 +1,45 @@
+// Carries erasures in both directions: from the app to the vault, and from the vault's notices to the app.
+#pragma once
+
+#include <deque>
+
+#include "mirror/table_sync.h"
+
+namespace holdfast::mirror {
+
+class Erasures {
+ public:
+  Erasures(State& state, VaultClient& vault, const Mapping& mapping)
+      : state_(state), vault_(vault), mapping_(mapping) {}
+
+  // ---- to the vault
+  bool has_deleted_people();
+  /// Call it only between transactions. It looks for each deleted person once more, and erases them unless they are
+  /// too many. `check` runs before anything becomes final.
+  Result<void> erase_deleted(std::deque<TableSync>& tables, const std::function<Result<void>()>& check);
+  /// Completes the erasures that have become final, also after a crash.
+  Result<void> finish_erasing();
+  /// Notes what the vault has and the state does not, as after an earlier import or a restore. A copy then claims what
+  /// the database still has.
+  Result<void> adopt_records(const RowSource& source, const std::function<void()>& on_record);
+
+  // ---- to the app
+  /// `check` runs before the notices are used, because a restore makes their numbers mean something else.
+  Result<void> receive_notices(const std::function<Result<void>()>& check);
+  /// Starts the app's hook for those who wait for it, and records its results. It does not block.
+  Result<void> run_hooks();
+  /// Forgets the people of whom the database had no row at `current_at`, and acknowledges their notices.
+  Result<void> acknowledge(UnixMillis current_at);
+
+ private:
+  void approve(std::string_view stage, std::string_view pause);
+  void note_request(const std::string& id, UnixMillis due);
+
+  State& state_;
+  VaultClient& vault_;
+  const Mapping& mapping_;
+  std::vector<std::string> in_hook_;
+  std::future<std::vector<Result<void>>> hook_;
+};
+
+}  // namespace holdfast::mirror

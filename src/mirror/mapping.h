@@ -1,0 +1,49 @@
+// The mapping file: which rows become which records. docs/mirror.md describes its terms.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "importer/table/options.h"
+
+namespace holdfast::mirror {
+
+struct Join {
+  std::string alias, table, on;
+};
+
+/// How the app erases a person. With neither statements nor a URL, somebody does it by hand.
+struct EraseHook {
+  std::vector<std::string> statements;
+  std::string url, method = "POST", token_file;
+};
+
+/// The expressions are SQL, in which the table is called `t`.
+struct CollectionMapping {
+  std::string name, table, subject, key;
+  std::vector<Join> joins;
+  std::string where = "true", deleted_when = "false", anonymised_when = "false";
+  /// By field. An empty expression leaves the field out.
+  std::vector<std::pair<std::string, std::string>> fields;
+  bool is_people = false;  ///< each row is a person, and deleting it erases them
+  std::string id_prefix;
+  EraseHook erase;
+};
+
+struct Mapping {
+  std::string source;             ///< a URL, which may contain a password
+  std::string name = "holdfast";  ///< of the slot and the publication
+  std::string timezone;
+  std::optional<importer::Zone> zone;
+  std::int64_t erasures_per_hour = 100;
+  std::chrono::seconds poll{60};
+  std::vector<CollectionMapping> collections;  ///< those of people come first
+};
+
+/// Call it before there are threads, because it loads a time zone. Errors: of read_file; invalid "mirror.mapping".
+Result<Mapping> read_mapping(const std::string& path);
+
+}  // namespace holdfast::mirror

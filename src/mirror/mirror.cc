@@ -1,0 +1,71 @@
+#include "mirror/mirror.h"
+
+#include "base/plain.h"
+#include "mirror/session.h"
+
+namespace holdfast::mirror {
+namespace {
+
+Result<void> run_session(Mirror& mirror) {
+  HF_CHECK(take_requests(mirror.folder, mirror.state));
+  HF_TRY(Connection control, connect_to_source(mirror.mapping));
+  HF_TRY(Connection reader, connect_to_source(mirror.mapping));
+  HF_CHECK(reader.run_script("SET default_transaction_read_only = on"));
+  Session session(mirror, std::move(control), std::move(reader));
+  HF_CHECK(session.start());
+  return session.follow();
+}
+
+}  // namespace
+
+Result<void> Mirror::report() {
+  HF_TRY(std::vector<std::string> lines, write_status(folder, state, mapping, health));
+  for (const std::string& problem : health.problems) lines.push_back("error: " + problem);
+  for (const std::string& warning : health.warnings) lines.push_back("warning: " + warning);
+  for (const std::string& line : lines) {
+    if (!logged.contains(line)) log(line);
+  }
+  logged = {lines.begin(), lines.end()};
+  return {};
+}
+
+Result<agreement::PlanPtr> fetch_agreement(VaultClient& vault) {
+  HF_TRY(agreement::PlanPtr plan, vault.agreement());
+  if (plan->mirrored_by) return plan;
+  return fail(Code::invalid, "mirror.agreement", "",
+              "the agreement in force names no mirror; adopt a version with 'mirrored-by: {party: NAME, erase-within: "
+              "7d}' under 'subjects'");
+}
+
+Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient& vault,
+                 const std::function<void(const std::string&)>& log) {
+  constexpr std::chrono::milliseconds kDelayMin{100}, kDelayMax{10'000};
+  HF_TRY(const Descriptor lock, lock_folder(folder));
+  HF_TRY(State state, State::open(folder));
+  Mirror mirror{mapping, folder, vault, log, std::move(state)};
+  mirror.health.current_at = mirror.state.setting("current at").number;
+  HF_CHECK(mirror.report());
+  for (auto delay = kDelayMin;; delay = std::min(2 * delay, kDelayMax)) {
+    const UnixMillis before = mirror.health.current_at;
+    Result<void> ended = run_session(mirror);
+    mirror.state.rollback();
+    mirror.state.people_changed();
+    const Error& error = ended.error();
+    if (mirror.health.current_at != before) delay = kDelayMin;
+    mirror.health.activity = "reconnecting";
+    if (is_restart(error)) {
+      log(error.what);
+    } else {
+      mirror.health.problems = {to_plain(error.text(), "\n")};
+      const bool is_new = mirror.state.setting("position").is_null || error.slug == "mirror.state.foreign";
+      if (is_new && error.code != Code::unavailable) {
+        HF_CHECK(write_status(folder, mirror.state, mapping, mirror.health));
+        return ended;
+      }
+    }
+    if (const Result<void> reported = mirror.report(); !reported) log("error: " + reported.error().text());
+    std::this_thread::sleep_for(delay);
+  }
+}
+
+}  // namespace holdfast::mirror

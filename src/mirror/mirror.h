@@ -1,0 +1,28 @@
+#pragma once
+
+#include "mirror/mapping.h"
+#include "mirror/vault_client.h"
+
+namespace holdfast::mirror {
+
+/// Copies the mapped tables and follows them, until the process ends. It may be killed at any moment. It retries every
+/// failure, and returns only one that prevents a new mirror from starting. `log` gets no id and no value.
+Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient& vault,
+                 const std::function<void(const std::string&)>& log);
+
+struct Difference {
+  enum class Kind : std::uint8_t { only_in_database, only_in_vault, values };
+  Kind kind = Kind::values;
+  std::string collection;
+  RecordName record;
+  std::vector<std::string> fields{};
+};
+
+/// Compares every value, without the mirror's state. Returns the number of rows, which `progress` gets meanwhile.
+Result<std::uint64_t> compare(const Mapping& mapping, VaultClient& vault, const std::function<void(Difference)>& report,
+                              const std::function<void(std::uint64_t)>& progress);
+
+/// The agreement in force. invalid "mirror.agreement" if it names no mirror.
+Result<agreement::PlanPtr> fetch_agreement(VaultClient& vault);
+
+}  // namespace holdfast::mirror

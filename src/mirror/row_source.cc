@@ -1,0 +1,276 @@
+#include "mirror/row_source.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+
+#include "base/plain.h"
+
+namespace holdfast::mirror {
+namespace {
+
+using importer::postgres::quote_identifier;
+
+/// The line feed ends a comment.
+std::string enclosed(std::string_view sql) { return fmt::format("({}\n)", sql); }
+
+bool has_word(std::string_view sql, std::string_view word) {
+  const auto is_letter = [sql](std::size_t at) {
+    return at < sql.size() && (std::isalnum(static_cast<unsigned char>(sql[at])) != 0 || sql[at] == '_');
+  };
+  for (std::size_t at = 0; at + word.size() <= sql.size(); ++at) {
+    if (!is_letter(at - 1) && !is_letter(at + word.size()) && ::strncasecmp(&sql[at], word.data(), word.size()) == 0)
+      return true;
+  }
+  return false;
+}
+
+/// The import's advice names its options.
+Error about_mapping(Error error) {
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kWords{{
+      {"--query", "the mapping"},
+      {"--timezone", "'timezone' in the mapping"},
+      {" with --only or --map", ""},
+      {"--null=NaN,Infinity,-Infinity", "NULLIF in the mapping"},
+      {"--null=infinity,-infinity", "NULLIF in the mapping"},
+      {", or pass --row-security to import only the rows that this role sees", ""},
+  }};
+  for (const auto& [option, term] : kWords) {
+    if (const std::size_t at = error.what.find(option); at != std::string::npos)
+      error.what.replace(at, option.size(), term);
+  }
+  return error;
+}
+
+/// Removes the id's cells from the front of `cells`.
+std::string take_row_id(std::span<Cell>& cells, std::size_t columns) {
+  std::string id;
+  for (std::size_t i = 0; i < columns; ++i) append_to_row_id(id, i == 0, cells[i].text);
+  cells = cells.subspan(columns);
+  return id;
+}
+
+}  // namespace
+
+void append_to_row_id(std::string& id, bool is_first, std::string_view value) {
+  if (!is_first) id += '\t';
+  for (const char c : value) {
+    if (c == '\\' || c == '\t' || c == '\n') id += '\\';
+    id += c == '\t' ? 't' : c == '\n' ? 'n' : c;
+  }
+}
+
+std::string display_row_id(std::string id) {
+  std::ranges::replace(id, '\t', ',');
+  return to_plain(id);
+}
+
+Result<const agreement::Collection*> find_collection(const agreement::Plan& plan, const CollectionMapping& mapped) {
+  const auto index = plan.find_collection(mapped.name);
+  if (index && plan.mirrored_by && plan.collections[*index].has_depositor(plan.mirrored_by->party))
+    return &plan.collections[*index];
+  return fail(Code::invalid, "mirror.agreement", mapped.name,
+              "the agreement in force has no such collection with the mirror's party in 'from'; change the agreement, "
+              "or remove the collection from the mapping");
+}
+
+Result<void> RowSource::find_tables(const Catalogue& catalogue) {
+  std::vector<Join> all{{"t", mapped_->table, ""}};
+  all.insert(all.end(), mapped_->joins.begin(), mapped_->joins.end());
+  for (const Join& join : all) {
+    const Table& table = *tables_.emplace_back(&catalogue.at(join.table));
+    if (table.oid == 0)
+      return fail(Code::invalid, "mirror.mapping", "",
+                  "the database has no table " + to_plain(join.table) + "; correct the mapping");
+    from_ += from_.empty()
+                 ? table.name + " t"
+                 : fmt::format(" LEFT JOIN {} {} ON {}", table.name, quote_identifier(join.alias), enclosed(join.on));
+    if (table.is_followed()) continue;
+    why_polled_ = fmt::format("replication does not carry {}: {}", table.name,
+                              table.obstacle.empty() ? "it is not published" : table.obstacle);
+  }
+  return {};
+}
+
+/// A field that the mapping does not name comes from the column of the same name.
+std::vector<std::pair<std::string, std::string>> RowSource::choose_fields(const Mapping& mapping) const {
+  const bool has_prefixes =
+      std::ranges::any_of(mapping.collections, [](const auto& each) { return !each.id_prefix.empty(); });
+  std::vector<std::pair<std::string, std::string>> out;
+  for (const agreement::Field& field : collection_->fields) {
+    const auto named = std::ranges::find(mapped_->fields, field.name, &std::pair<std::string, std::string>::first);
+    if (named != mapped_->fields.end()) {
+      if (!named->second.empty()) out.push_back(*named);
+    } else if (!field.is_file() && !(field.is_reference() && has_prefixes) &&
+               std::ranges::count(tables_.front()->columns, field.name, &Column::name) > 0) {
+      out.emplace_back(field.name, "t." + quote_identifier(field.name));
+    }
+  }
+  return out;
+}
+
+Result<RowSource> RowSource::create(Connection& source, const Catalogue& catalogue, const Mapping& mapping,
+                                    const CollectionMapping& mapped, const agreement::Collection& collection) {
+  RowSource out;
+  out.mapped_ = &mapped;
+  out.collection_ = &collection;
+  out.timezone_ = mapping.timezone;
+  HF_CHECK(out.find_tables(catalogue));
+  if (mapped.key.empty() == collection.key.has_value())
+    return fail(Code::invalid, "mirror.mapping", "",
+                "the mapping needs a 'key' exactly if the agreement's collection has one");
+  auto outputs = out.choose_fields(mapping);
+  for (const auto& [field, sql] : outputs) out.fields_.push_back(field);
+  outputs.emplace_back("subject", mapped.subject);
+  if (collection.key) outputs.emplace_back(*collection.key, mapped.key);
+  std::string list;
+  for (const auto& [name, sql] : outputs) list += (list.empty() ? "" : ", ") + enclosed(sql);
+  auto columns = describe_columns(source, fmt::format("SELECT {} FROM {}", list, out.from_));
+  if (!columns) return tl::unexpected(about_mapping(std::move(columns).error()));
+  if (columns->size() != outputs.size())
+    return fail(Code::invalid, "mirror.mapping", "", "each expression must give one value");
+  for (std::size_t i = 0; i < outputs.size(); ++i) {
+    auto& column = (*columns)[i];
+    column.name = outputs[i].first;
+    column.sql = column.printed_sql = enclosed(outputs[i].second);
+  }
+  importer::MappingOptions options;
+  options.writing.zone = mapping.zone;
+  auto converter = importer::postgres::RowConverter::create(collection, *columns, options);
+  if (!converter) return tl::unexpected(about_mapping(std::move(converter).error()));
+  out.converter_ = *std::move(converter);
+
+  const std::string flags = fmt::format("({} AND {} IS NOT TRUE), {} IS TRUE", enclosed(mapped.where),
+                                        enclosed(mapped.deleted_when), enclosed(mapped.anonymised_when));
+  if (has_word(list + out.from_ + flags, "select"))
+    out.why_polled_ = "replication cannot follow a subquery; use 'joins'";
+  for (const char* const clock : {"now()", "current_date", "current_timestamp", "localtimestamp", "clock_timestamp"}) {
+    if (has_word(flags, clock) || has_word(list, clock)) out.why_polled_ = "an expression depends on the time";
+  }
+  out.identity_ = out.is_polled() ? "polled" : out.key_sql(0);
+  out.select_ = "SELECT " + flags;
+  for (std::size_t i = 0; i < out.tables_.size() && !out.is_polled(); ++i) out.select_ += ", " + out.key_sql(i);
+  out.select_ += fmt::format(", {} FROM {} WHERE ", fmt::join(out.converter_.expressions(), ", "), out.from_);
+  // Only running it checks the privileges.
+  HF_CHECK(out.read(source, {"false"}, {}));
+  return out;
+}
+
+std::string RowSource::key_sql(std::size_t table) const {
+  const std::string alias = table == 0 ? "t" : quote_identifier(mapped_->joins[table - 1].alias);
+  std::string out;
+  for (const Column& column : tables_[table]->key)
+    out += fmt::format("{}{}.{}", out.empty() ? "" : ", ", alias, quote_identifier(column.name));
+  return out;
+}
+
+bool RowSource::uses(const Column& column) const { return has_word(select_, column.name); }
+
+std::string RowSource::format() const {
+  std::string out = header();
+  for (const agreement::Field& field : collection_->fields) {
+    if (std::ranges::count(fields_, field.name) > 0)
+      out += fmt::format("{} {};", to_string(field.type), static_cast<int>(field.on_erasure));
+  }
+  return out;
+}
+
+std::string RowSource::basis() const {
+  std::string out = fmt::format("{}{} {} {} {}", select_, format(), timezone_, mapped_->is_people, mapped_->id_prefix);
+  for (const Table* const table : tables_) {
+    out += table->storage;
+    for (const Column& column : table->columns) {
+      if (uses(column)) out += fmt::format(" {} {} {}", column.number, column.name, column.type);
+    }
+  }
+  return out;
+}
+
+Selection RowSource::by_rows(std::size_t table, std::span<const std::string> ids) const {
+  const std::vector<Column>& key = tables_[table]->key;
+  Selection out{"", std::vector<std::string>(key.size(), "{}")};
+  std::vector<Cell> cells;
+  for (std::string id : ids) {
+    if (!split_copy_line(id, cells) || cells.size() != key.size()) continue;
+    for (std::size_t i = 0; i < key.size(); ++i) append_to_array(out.parameters[i], cells[i].text);
+  }
+  std::vector<std::string> columns;
+  columns.reserve(key.size());
+  for (const Column& column : key)
+    columns.push_back(fmt::format("pg_catalog.unnest(${}::text[])::{}", columns.size() + 1, column.type));
+  const bool is_simple = key.size() == 1 && !key.front().type.ends_with("]");
+  out.where = is_simple ? fmt::format("{} = ANY ($1::{}[])", key_sql(table), key.front().type)
+                        : fmt::format("({}) IN (SELECT {})", key_sql(table), fmt::join(columns, ", "));
+  return out;
+}
+
+Selection RowSource::by_subjects(std::span<const std::string> ids) const {
+  Selection out{enclosed(mapped_->subject) + " = ANY ($1)", {"{}"}};
+  for (const std::string& id : ids) {
+    if (id.starts_with(mapped_->id_prefix))
+      append_to_array(out.parameters.front(), id.substr(mapped_->id_prefix.size()));
+  }
+  return out;
+}
+
+std::string RowSource::link_to(std::size_t table, std::string_view id) const {
+  return fmt::format("\n{} {} {}", tag(), table, id);
+}
+
+Result<void> RowSource::read(Connection& source, const Selection& selection,
+                             const std::function<Result<void>(SourceRow&)>& take) const {
+  SourceRow row;
+  auto read =
+      source.stream(select_ + selection.where, selection.parameters, [&](std::span<Cell> cells) -> Result<void> {
+        row.is_anonymised = cells[1].text == "t";
+        row.is_live = cells[0].text == "t" && !(row.is_anonymised && mapped_->is_people);
+        cells = cells.subspan(2);
+        row.joined.clear();
+        row.id = take_row_id(cells, is_polled() ? 0 : tables_.front()->key.size());
+        for (std::size_t i = 1; i < tables_.size() && !is_polled(); ++i)
+          row.joined.push_back(link_to(i, take_row_id(cells, tables_[i]->key.size())));
+        row.subject.clear();
+        if (!cells.front().text.empty()) row.subject.append(mapped_->id_prefix).append(cells.front().text);
+        row.key = collection_->key ? cells.back().text : "";
+        row.cells = cells;
+        if (!is_polled()) return take(row);
+        append_to_row_id(row.id, true, row.subject);
+        if (collection_->key) append_to_row_id(row.id, false, row.key);
+        return row.subject.empty() ? Result<void>() : take(row);
+      });
+  return read ? read : tl::unexpected(about_mapping(std::move(read).error()));
+}
+
+Result<void> RowSource::read_ids(Connection& source, const Selection& selection,
+                                 const std::function<void(const std::string&)>& take) const {
+  return source.stream(
+      fmt::format("SELECT {} FROM {} WHERE {}", key_sql(0),
+                  selection.parameters.empty() ? tables_.front()->name + " t" : from_, selection.where),
+      selection.parameters,
+      [&](std::span<Cell> cells) { return take(take_row_id(cells, cells.size())), Result<void>(); });
+}
+
+RowSource::Fate RowSource::resolve_references(SourceRow& row,
+                                              const std::function<bool(const std::string&)>& has_records) const {
+  Fate out = Fate::stored;
+  for (const auto& [cell, on_erasure] : converter_.references()) {
+    if (row.cells[cell].text.empty() || has_records(std::string(row.cells[cell].text))) continue;
+    row.cells[cell] = {{}, true};
+    if (on_erasure == agreement::OnErasure::keep) out = std::max(out, Fate::frozen);
+    if (on_erasure == agreement::OnErasure::remove) out = Fate::removed;
+  }
+  return out;
+}
+
+Result<void> RowSource::convert(SourceRow& row, std::string& line) {
+  line.clear();
+  row.cells.front().text = "-";
+  std::vector<Error> faults = converter_.append(row.cells, line);
+  if (!faults.empty()) return tl::unexpected(about_mapping(std::move(faults.front())));
+  line.erase(0, 1);
+  return {};
+}
+
+}  // namespace holdfast::mirror

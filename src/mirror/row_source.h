@@ -1,0 +1,92 @@
+// Reads the rows of one collection from the database, and converts them as an import does.
+#pragma once
+
+#include <span>
+
+#include "importer/postgres/row_converter.h"
+#include "mirror/catalogue.h"
+
+namespace holdfast::mirror {
+
+/// Adds one column to a row's id, which is a line in COPY's text format.
+void append_to_row_id(std::string& id, bool is_first, std::string_view value);
+/// For people: the columns with commas between them.
+std::string display_row_id(std::string id);
+
+/// It is valid during the call that gets it.
+struct SourceRow {
+  std::string id, subject, key;     ///< the subject is empty if the row belongs to nobody
+  std::vector<std::string> joined;  ///< as RowSource::link_to names them
+  bool is_live = false;             ///< it passes the filter, and is not that of a deleted or anonymised person
+  bool is_anonymised = false;
+  std::span<Cell> cells;
+};
+
+/// A condition on the rows, with its parameters.
+struct Selection {
+  std::string where = "true";
+  std::vector<std::string> parameters{};
+};
+
+class RowSource {
+ public:
+  /// It borrows its arguments, except the connection. Errors: those of Connection and RowConverter::create; invalid
+  /// "mirror.mapping".
+  static Result<RowSource> create(Connection& source, const Catalogue& catalogue, const Mapping& mapping,
+                                  const CollectionMapping& mapped, const agreement::Collection& collection);
+
+  const CollectionMapping& mapping() const { return *mapped_; }
+  const agreement::Collection& collection() const { return *collection_; }
+  std::int64_t tag() const { return collection_->tag; }
+  /// Its own table, then the joined ones.
+  const std::vector<const Table*>& tables() const { return tables_; }
+  /// True if replication cannot follow it. Its rows are then named by their subject and key.
+  bool is_polled() const { return !why_polled_.empty(); }
+  const std::string& why_polled() const { return why_polled_; }
+  const std::vector<std::string>& fields() const { return fields_; }
+  const std::string& header() const { return converter_.header(); }
+  bool has_links() const { return tables_.size() > 1 || !converter_.references().empty(); }
+  bool uses(const Column& column) const;
+  /// What makes a row's id.
+  const std::string& identity() const { return identity_; }
+  /// Everything beside a row's line that decides what the vault stores.
+  std::string format() const;
+  /// If this changes, the stream does not tell all that has changed.
+  std::string basis() const;
+
+  /// `table` is a position in tables(), and `ids` name rows of that table.
+  Selection by_rows(std::size_t table, std::span<const std::string> ids) const;
+  Selection by_subjects(std::span<const std::string> ids) const;
+  std::string link_to(std::size_t table, std::string_view id) const;
+
+  Result<void> read(Connection& source, const Selection& selection,
+                    const std::function<Result<void>(SourceRow&)>& take) const;
+  /// Evaluates no field, so it also works where read() fails on a value. Not for a polled source.
+  Result<void> read_ids(Connection& source, const Selection& selection,
+                        const std::function<void(const std::string&)>& take) const;
+
+  /// What becomes of a row that references somebody who has no records, by the strictest `on-erasure` among them.
+  enum class Fate : std::uint8_t { stored, frozen, removed };
+  /// Clears the `blank` references to such people.
+  Fate resolve_references(SourceRow& row, const std::function<bool(const std::string&)>& has_records) const;
+  /// The row as CSV, from the comma after the subject. The error names no value.
+  Result<void> convert(SourceRow& row, std::string& line);
+
+ private:
+  Result<void> find_tables(const Catalogue& catalogue);
+  std::vector<std::pair<std::string, std::string>> choose_fields(const Mapping& mapping) const;
+  std::string key_sql(std::size_t table) const;
+
+  const CollectionMapping* mapped_ = nullptr;
+  const agreement::Collection* collection_ = nullptr;
+  std::vector<const Table*> tables_;
+  std::vector<std::string> fields_;
+  std::string select_, from_, identity_, why_polled_, timezone_;
+  importer::postgres::RowConverter converter_;
+};
+
+/// The collection that `mapped` fills. invalid "mirror.agreement" if the agreement lacks it, or does not let the mirror
+/// deposit there.
+Result<const agreement::Collection*> find_collection(const agreement::Plan& plan, const CollectionMapping& mapped);
+
+}  // namespace holdfast::mirror

@@ -1,0 +1,82 @@
+// One connection to both sides, under one agreement and one catalogue. Any error or change of those ends the session,
+// and the next one starts from the state on disk, as after a crash.
+#pragma once
+
+#include "mirror/erasures.h"
+#include "mirror/slot.h"
+#include "mirror/status.h"
+
+namespace holdfast::mirror {
+
+/// What outlives the sessions.
+struct Mirror {
+  const Mapping& mapping;
+  const std::string& folder;
+  VaultClient& vault;
+  const std::function<void(const std::string&)>& log;
+  State state;
+  Erasures erasures{state, vault, mapping};
+  Health health{};
+  std::set<std::string> logged{};
+
+  /// Writes the status, and logs what is new in it.
+  Result<void> report();
+};
+
+/// True if a session has ended only so that the next one can see a change.
+inline bool is_restart(const Error& error) { return error.slug == "mirror.restart"; }
+
+class Session {
+ public:
+  /// `control` never has a transaction, so it sees the present while `reader` copies a snapshot.
+  Session(Mirror& mirror, Connection control, Connection reader)
+      : mirror_(mirror), state_(mirror.state), control_(std::move(control)), reader_(std::move(reader)) {}
+
+  /// Checks both sides, and copies what the stream cannot deliver (session_start.cc).
+  Result<void> start();
+  /// Returns only with an error (session.cc).
+  Result<void> follow();
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  Result<void> open_vault();
+  Result<void> open_tables(bool is_strict);
+  Result<RowSource> open_source(const CollectionMapping& mapped);
+  void add_warnings(const RowSource& source);
+  void forget_unmapped();
+  Result<void> open_slot(Connection replication);
+  Result<void> repair();
+  Result<void> copy();
+  void announce(std::string activity);
+  Result<void> report_progress(const std::string& activity);
+
+  Result<void> apply(const Changes& changes);
+  Result<bool> settle(bool is_between_transactions);
+  Result<void> scan(TableSync& table, bool is_copy);
+  Result<void> poll_tables();
+  Result<void> check_catalogue();
+  Result<void> check_vault();
+  Result<void> check_everything();
+  Result<void> note_position();
+
+  Mirror& mirror_;
+  State& state_;
+  Connection control_, reader_;
+  agreement::PlanPtr plan_;
+  Catalogue catalogue_;
+  Slot slot_;
+  std::deque<TableSync> tables_;
+  std::vector<const CollectionMapping*> broken_;  ///< those that cannot be read
+  std::optional<ChangeStream> stream_;
+
+  std::int64_t applied_ = 0;  ///< the position up to which the vault has everything
+  /// The end of the source's log at each check. Reaching one makes the vault current at its time.
+  std::deque<std::pair<std::int64_t, UnixMillis>> markers_;
+  UnixMillis polled_at_ = 0;
+  bool needs_copy_ = false;  ///< the stream has delivered changes that cannot be read
+  bool has_caught_up_ = false;
+  Clock::time_point next_check_, next_poll_, next_report_;
+};
+
+}  // namespace holdfast::mirror

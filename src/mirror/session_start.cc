@@ -1,0 +1,269 @@
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/plain.h"
+#include "mirror/erase_hook.h"
+#include "mirror/mirror.h"
+#include "mirror/session.h"
+
+namespace holdfast::mirror {
+
+void Session::announce(std::string activity) {
+  mirror_.log(activity);
+  mirror_.health.activity = std::move(activity);
+}
+
+Result<void> Session::open_vault() {
+  HF_TRY(plan_, fetch_agreement(mirror_.vault));
+  HF_TRY(const auto* const people, find_collection(*plan_, mirror_.mapping.collections.front()));
+  HF_TRY(const auto basis, mirror_.vault.basis(people->name));
+  // Only the mirror may do this, and another party's notices must never erase anybody in the app.
+  HF_CHECK(mirror_.vault.import(people->name, "subject\n", 0, true));
+  HF_CHECK(state_.use_key(basis.key));
+  state_.run("INSERT OR IGNORE INTO settings VALUES ('first copy', ?)", {basis.erasures > 0 ? "paused" : "approved"});
+  if (const State::Value known = state_.setting("restored at"); known.is_null || known.number != basis.restored_at) {
+    if (!known.is_null) mirror_.log("the vault was restored from a backup");
+    state_.set("restored at", basis.restored_at);
+    state_.set("repair", "asked");
+    state_.run("DELETE FROM notices");
+  }
+  HF_CHECK(state_.commit());
+  if (state_.setting("first copy").text != "paused") return {};
+  return fail(Code::unavailable, "mirror.pause", "", "the first copy waits for confirmation");
+}
+
+Result<RowSource> Session::open_source(const CollectionMapping& mapped) {
+  HF_TRY(const auto* const collection, find_collection(*plan_, mapped));
+  auto source = RowSource::create(control_, catalogue_, mirror_.mapping, mapped, *collection);
+  if (!source) source.error().where = mapped.name;
+  return source;
+}
+
+void Session::add_warnings(const RowSource& source) {
+  const auto warn = [&](const std::string& text) {
+    mirror_.health.warnings.push_back(to_plain(source.mapping().name + ": " + text));
+  };
+  if (source.is_polled())
+    warn(fmt::format("read in full every {} s, because {}", mirror_.mapping.poll.count(), source.why_polled()));
+  const Table& table = *source.tables().front();
+  std::string names = "\n";
+  for (const Column& column : table.columns) names += column.name + "\n";
+  state_.run("INSERT OR IGNORE INTO copies VALUES (?, NULL, ?, ?, NULL)", {source.tag(), source.identity(), names});
+  const std::string known = state_.value("SELECT columns FROM copies WHERE collection = ?", {source.tag()}).text;
+  const auto& named = source.mapping().fields;
+  const auto is_named = [&](const std::string& name) {
+    return std::ranges::count(named, name, &std::pair<std::string, std::string>::first) > 0;
+  };
+  for (const Column& column : table.columns) {
+    if (column.is_generated && source.uses(column))
+      warn(fmt::format("replication does not carry the generated column {}, so it is read when its row changes",
+                       column.name));
+    if (!source.uses(column) && !is_named(column.name) && known.find("\n" + column.name + "\n") == std::string::npos)
+      warn(fmt::format("the new column {}.{} is not mirrored until the agreement has a field for it", table.name,
+                       column.name));
+  }
+  for (const auto& [field, sql] : named) {
+    if (!sql.empty() && std::ranges::count(source.fields(), field) == 0)
+      warn(fmt::format("the agreement has no field {}, so it is not mirrored", field));
+  }
+  for (const agreement::Field& field : source.collection().fields) {
+    if (!field.is_file() && !is_named(field.name) && std::ranges::count(source.fields(), field.name) == 0)
+      warn(fmt::format("no column fills the field {}; add it to 'fields' in the mapping", field.name));
+  }
+}
+
+/// Once the mirror has run, a collection that a migration breaks must not stop the others.
+Result<void> Session::open_tables(bool is_strict) {
+  Health& health = mirror_.health;
+  for (const CollectionMapping& mapped : mirror_.mapping.collections) {
+    if (is_strict) HF_CHECK(open_source(mapped));
+    if (auto hook = check_hook(control_, mapped.erase); !hook) {
+      hook.error().where = mapped.name + ", erase";
+      if (is_strict) return hook;
+      health.warnings.push_back(hook.error().text());
+    }
+  }
+  if (auto published = update_publication(control_, mirror_.mapping, catalogue_); !published) {
+    HF_TRY(const Slot slot, read_slot(control_, mirror_.mapping));
+    const bool is_same = slot.publication == state_.setting("publication").text;
+    if (is_strict || !is_same || published.error().code == Code::unavailable) return published;
+    health.warnings.push_back(published.error().what);
+  }
+  HF_TRY(catalogue_, read_catalogue(control_, mirror_.mapping));
+  for (const CollectionMapping& mapped : mirror_.mapping.collections) {
+    auto source = open_source(mapped);
+    if (source) {
+      add_warnings(*source);
+      tables_.emplace_back(state_, mirror_.vault, reader_, *std::move(source));
+      continue;
+    }
+    if (source.error().code == Code::unavailable) return tl::unexpected<Error>(source.error());
+    health.problems.push_back(source.error().text());
+    broken_.push_back(&mapped);
+    state_.run("UPDATE copies SET basis = NULL WHERE collection = ?", {std::int64_t{agreement::tag_of(mapped.name)}});
+  }
+  return {};
+}
+
+/// Their records stay in the vault.
+void Session::forget_unmapped() {
+  std::set<std::int64_t> tags;
+  std::string hooks;
+  for (const CollectionMapping& mapped : mirror_.mapping.collections) {
+    tags.insert(agreement::tag_of(mapped.name));
+    hooks += fmt::format("{}{}", mapped.erase.url, fmt::join(mapped.erase.statements, ";"));
+  }
+  for (const auto& row : state_.rows("SELECT collection FROM copies")) {
+    if (tags.contains(row[0].number)) continue;
+    for (const char* const statement :
+         {"DELETE FROM rows WHERE collection = ?", "DELETE FROM links WHERE collection = ?",
+          "DELETE FROM retries WHERE collection = ?", "DELETE FROM removals WHERE collection = ?",
+          "DELETE FROM copies WHERE collection = ?", "UPDATE people SET collection = 0 WHERE collection = ?"}) {
+      state_.run(statement, {row[0].number});
+    }
+  }
+  // A corrected hook gets another chance at those whose rows the old one left.
+  if (state_.setting("hooks").number != state_.hash(hooks))
+    state_.run("UPDATE people SET retry_at = 0 WHERE stage = 'requested'");
+  state_.set("hooks", state_.hash(hooks));
+}
+
+Result<void> Session::open_slot(Connection replication) {
+  const Mapping& mapping = mirror_.mapping;
+  HF_TRY(const std::string system, identify_source(replication));
+  HF_TRY(slot_, read_slot(control_, mapping));
+  const std::int64_t position = state_.setting("position").number;
+  // A running transaction can miss a table that joins the publication. A new slot waits for those transactions.
+  const std::string known = state_.setting("members").text;
+  std::string members = " ";
+  bool has_new_member = slot_.publication != state_.setting("publication").text;
+  for (const auto& [name, table] : catalogue_) {
+    members += table.membership + " ";
+    has_new_member =
+        has_new_member || (table.is_followed() && known.find(" " + table.membership + " ") == std::string::npos);
+  }
+  const bool is_other = system != state_.setting("system").text || slot_.end_of_log < position;
+  const bool is_lost = !slot_.is_usable || slot_.confirmed > position;
+  // A crash also sets a slot back, but a copy of the server's disk looks the same.
+  const bool may_be_restored = slot_.confirmed < position && slot_.started != state_.setting("started").text;
+  if (is_other || is_lost || has_new_member || may_be_restored) state_.run("UPDATE copies SET basis = NULL");
+  if (is_other) {
+    state_.run("UPDATE tombstones SET may_return = 0");
+    // Another database may have given these ids to other people.
+    state_.run("UPDATE people SET hold = 'requests', retry_at = 0 WHERE stage = 'requested'");
+  }
+  if (is_other || is_lost || has_new_member) {
+    const std::string_view why = is_other  ? "the database was restored or replaced"
+                                 : is_lost ? "the slot was lost"
+                                           : "the publication has changed";
+    if (position > 0)
+      state_.set("last copy",
+                 fmt::format("at {:.19} UTC, all tables were compared again, because {}", to_rfc3339(now()), why));
+    announce("creating the replication slot, which waits for running transactions");
+    HF_CHECK(state_.commit());
+    HF_CHECK(mirror_.report());
+    HF_CHECK(create_slot(replication, reader_, mapping, slot_));
+    HF_TRY(slot_, read_slot(control_, mapping));
+    state_.set("position", slot_.confirmed);
+    state_.set("partial until", {});
+  }
+  state_.set("system", system);
+  state_.set("started", slot_.started);
+  state_.set("publication", slot_.publication);
+  state_.set("members", members);
+  HF_CHECK(state_.commit());
+  HF_CHECK(replication.run_script(fmt::format(
+      R"(START_REPLICATION SLOT "{0}" LOGICAL 0/0 (proto_version '1', publication_names '"{0}"'))", mapping.name)));
+  stream_.emplace(std::move(replication), catalogue_);
+  applied_ = slot_.confirmed;
+  return {};
+}
+
+/// The vault may differ from the state in any way: at the first start, after a restore, or as `compare` has found.
+Result<void> Session::repair() {
+  if (state_.setting("repair").text == "asked") {
+    state_.run("UPDATE rows SET hash = ? WHERE hash <> 0", {kStale});
+    state_.run("UPDATE people SET pseudonym = NULL");
+    state_.run("UPDATE copies SET basis = NULL");
+    state_.people_changed();
+    state_.set("repair", "listing");
+  }
+  if (state_.setting("repair").is_null) return {};
+  for (const TableSync& table : tables_) {
+    const std::string activity = "listing the vault's records of " + table.source().mapping().name;
+    const auto listed =
+        mirror_.erasures.adopt_records(table.source(), [&] { static_cast<void>(report_progress(activity)); });
+    if (listed) continue;
+    if (listed.error().code != Code::refused) return tl::unexpected<Error>(listed.error());
+    // A suspended party can still deposit.
+    mirror_.health.warnings.push_back(
+        "the vault may have records that the database lacks; restart the mirror when it may list them: " +
+        listed.error().what);
+    return {};
+  }
+  if (broken_.empty()) state_.set("repair", {});
+  return {};
+}
+
+Result<void> Session::copy() {
+  for (TableSync& table : tables_) {
+    const RowSource& source = table.source();
+    const State::Value basis = state_.value("SELECT basis FROM copies WHERE collection = ?", {source.tag()});
+    if (basis.number == state_.hash(source.basis())) continue;
+    if (!basis.is_null) {
+      state_.set(
+          "last copy",
+          fmt::format("at {:.19} UTC, {} was compared again, because it was truncated, rewritten or repartitioned, "
+                      "or its columns or mapping changed",
+                      to_rfc3339(now()), source.mapping().table));
+    }
+    // Rows that were read just before may already have come from the changed table.
+    state_.run(
+        "UPDATE removals SET hold = 'missing' WHERE (hold IS NULL OR hold = 'person') AND collection = ?1 AND subject "
+        "IN "
+        "(SELECT subject FROM people WHERE stage = 'deleted' AND hold IS NULL AND collection = ?1)",
+        {source.tag()});
+    state_.run("UPDATE people SET hold = 'missing' WHERE stage = 'deleted' AND hold IS NULL AND collection = ?",
+               {source.tag()});
+    if (state_.run("UPDATE copies SET identity = ?1 WHERE collection = ?2 AND identity <> ?1",
+                   {source.identity(), source.tag()}) > 0)
+      table.forget_rows();
+    state_.run("UPDATE copies SET basis = NULL WHERE collection = ?", {source.tag()});
+    announce("copying " + source.mapping().name);
+    HF_CHECK(scan(table, true));
+  }
+  HF_CHECK(reader_.run_script("COMMIT"));
+  return {};
+}
+
+Result<void> Session::start() {
+  Health& health = mirror_.health;
+  const bool is_first_run = state_.setting("position").is_null;
+  HF_TRY(catalogue_, read_catalogue(control_, mirror_.mapping));
+  HF_TRY(Connection replication, check_prerequisites(control_, mirror_.mapping, catalogue_, is_first_run));
+  HF_TRY(slot_, read_slot(control_, mirror_.mapping));
+  health.retained_bytes = slot_.retained_bytes;
+  HF_CHECK(open_vault());
+  health.problems.clear();
+  health.warnings.clear();
+  if (!slot_.limits_log) {
+    health.warnings.emplace_back(
+        "while the mirror is stopped, PostgreSQL keeps its log without limit and can fill its disk. Set one: "
+        "ALTER SYSTEM SET max_slot_wal_keep_size = '20GB'; SELECT pg_reload_conf();");
+  }
+  forget_unmapped();
+  recover_sent_rows(state_);
+  state_.run("UPDATE retries SET due = 0");
+  HF_CHECK(open_tables(is_first_run));
+  HF_CHECK(mirror_.erasures.finish_erasing());
+  HF_CHECK(mirror_.erasures.receive_notices([this] { return check_vault(); }));
+  state_.set("copying", 1);
+  HF_CHECK(repair());
+  HF_CHECK(open_slot(std::move(replication)));
+  HF_CHECK(copy());
+  announce("following " + control_.display());
+  return {};
+}
+
+}  // namespace holdfast::mirror

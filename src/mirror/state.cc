@@ -1,0 +1,114 @@
+#include "mirror/state.h"
+
+#include <sodium.h>
+
+#include "base/hash.h"
+
+namespace holdfast::mirror {
+namespace {
+
+/// A collection is named by its tag, and a row by its replica identity. A `hold` names the pause that something waits
+/// for (status.h).
+constexpr const char* kSchema = R"(
+  CREATE TABLE IF NOT EXISTS settings (name TEXT PRIMARY KEY, value) WITHOUT ROWID;
+  INSERT OR IGNORE INTO settings VALUES ('format', 1);
+  -- What each collection's last complete copy depended on, how it named rows, and the table's columns at the first one.
+  -- `basis` is NULL while another copy is due.
+  CREATE TABLE IF NOT EXISTS copies (collection INTEGER PRIMARY KEY, basis INT, identity TEXT, columns TEXT, last_basis INT);
+
+  -- A row without a key has no record. The hash is of what was sent, or 0 if the vault may have something else.
+  CREATE TABLE IF NOT EXISTS rows (collection INT, row TEXT, subject TEXT, key TEXT, hash INT,
+    PRIMARY KEY (collection, row)) WITHOUT ROWID;
+  CREATE UNIQUE INDEX IF NOT EXISTS records ON rows (subject, collection, key);
+  -- The rows that a running scan has met.
+  CREATE TABLE IF NOT EXISTS seen (row TEXT PRIMARY KEY) WITHOUT ROWID;
+  -- A row depends on joined rows, on the people whom it references, and on its own person while they are unknown.
+  CREATE TABLE IF NOT EXISTS links (collection INT, row TEXT, target INT, PRIMARY KEY (collection, row, target)) WITHOUT ROWID;
+  CREATE INDEX IF NOT EXISTS dependents ON links (target);
+  -- Rows to read again. Those with a code were rejected.
+  CREATE TABLE IF NOT EXISTS retries (collection INT, row TEXT, due INT, attempts INT, code TEXT, detail TEXT,
+    PRIMARY KEY (collection, row)) WITHOUT ROWID;
+  CREATE INDEX IF NOT EXISTS due_retries ON retries (collection, due);
+  CREATE INDEX IF NOT EXISTS rejections ON retries (code) WHERE code IS NOT NULL;
+  -- Records without a row. `row` is set while the stream may still deliver the deletion that a scan has found.
+  CREATE TABLE IF NOT EXISTS removals (subject TEXT, collection INT, key TEXT, row TEXT, hold TEXT,
+    PRIMARY KEY (subject, collection, key)) WITHOUT ROWID;
+  CREATE INDEX IF NOT EXISTS held_removals ON removals (hold, collection, row);
+
+  -- The stage is NULL for a live person. The app has 'deleted' them, the mirror is 'erasing' them in the vault, or
+  -- they 'requested' it there. An erasure proceeds once its hold is 'approved'.
+  CREATE TABLE IF NOT EXISTS people (subject TEXT PRIMARY KEY, collection INT, pseudonym TEXT, stage TEXT, hold TEXT,
+    since INT, deadline INT, retry_at INT, problem TEXT) WITHOUT ROWID;
+  CREATE INDEX IF NOT EXISTS leaving ON people (stage, hold) WHERE stage IS NOT NULL;
+  -- A restore can bring back an earlier pseudonym or notice, so these stay. The subject goes when an erasure is done.
+  CREATE TABLE IF NOT EXISTS pseudonyms (pseudonym TEXT UNIQUE, subject TEXT);
+  CREATE INDEX IF NOT EXISTS pseudonyms_by_subject ON pseudonyms (subject);
+  -- The hashes of erased ids. Somebody whom the app deleted may return, unless the app's database was replaced.
+  CREATE TABLE IF NOT EXISTS tombstones (hash INTEGER PRIMARY KEY, may_return INT);
+  -- The pseudonym is NULL if the notice asks for nothing.
+  CREATE TABLE IF NOT EXISTS notices (number INTEGER PRIMARY KEY, pseudonym TEXT, hold TEXT);
+  -- The erasures of the last hour that nobody had to confirm.
+  CREATE TABLE IF NOT EXISTS approvals (stage TEXT, at INT, count INT);
+)";
+
+constexpr std::size_t kCachedPeopleMax = 131'072;
+
+}  // namespace
+
+std::int64_t keyed_hash(const Key256& key, std::string_view text) {
+  Fixed<crypto_shorthash_BYTES, Person> out;
+  crypto_shorthash(out.bytes.data(), reinterpret_cast<const unsigned char*>(text.data()), text.size(),
+                   reinterpret_cast<const unsigned char*>(key.view().data()));
+  return static_cast<std::int64_t>(ByteReader(out.view()).u64() | 1);
+}
+
+Result<State> State::open(const std::string& folder) {
+  HF_TRY(Database database, Database::open(folder + "/state.db", kSchema));
+  State out(std::move(database));
+  if (out.setting("format").number == 1) return out;
+  return fail(Code::invalid, "mirror.state.foreign", folder, "a newer release wrote this state; upgrade Holdfast");
+}
+
+Result<void> State::use_key(const Key256& key) {
+  key_ = derive_key(key, "mirror");
+  run("INSERT OR IGNORE INTO settings VALUES ('key', ?)", {hash("")});
+  const bool is_same = setting("key").number == hash("");
+  HF_CHECK(commit());
+  if (is_same) return {};
+  return fail(
+      Code::invalid, "mirror.state.foreign", "",
+      "this state belongs to another vault or party; check --server and --as, or name a new folder with --state");
+}
+
+const Person& State::person(const std::string& id) {
+  if (people_.size() >= kCachedPeopleMax) people_.clear();
+  const auto [place, is_new] = people_.try_emplace(id);
+  if (!is_new) return place->second;
+  for (Row& row : rows("SELECT stage, collection, pseudonym FROM people WHERE subject = ?", {id})) {
+    const auto leaving = row[0].text == "deleted" ? Person::Stage::deleted : Person::Stage::erased;
+    place->second = {row[0].is_null ? Person::Stage::live : leaving, row[1].number, std::move(row[2].text)};
+  }
+  return place->second;
+}
+
+void State::wake(std::string_view target) {
+  run("INSERT INTO retries (collection, row, due, attempts) SELECT collection, row, 0, 0 FROM links WHERE target = ? "
+      "ON CONFLICT DO UPDATE SET due = 0",
+      {hash(target)});
+}
+
+void State::forget(const std::string& id) {
+  run("INSERT OR IGNORE INTO links SELECT collection, row, ? FROM rows WHERE subject = ?", {hash(id), id});
+  run("UPDATE rows SET subject = NULL, key = NULL, hash = 0 WHERE subject = ?", {id});
+  // The vault has dropped the references to them, also if they return before these rows are read again.
+  run("UPDATE rows SET hash = ? FROM links WHERE target = ? AND rows.collection = links.collection AND rows.row = "
+      "links.row AND hash <> 0",
+      {kStale, hash(id)});
+  run("DELETE FROM removals WHERE subject = ?", {id});
+  run("UPDATE pseudonyms SET subject = NULL WHERE subject = ?", {id});
+  run("DELETE FROM people WHERE subject = ?", {id});
+  person_changed(id);
+  wake(id);
+}
+
+}  // namespace holdfast::mirror

@@ -1,0 +1,60 @@
+// What the mirror remembers: ids, keys and keyed hashes, but no values. state.cc has the tables.
+#pragma once
+
+#include "base/clock.h"
+#include "base/secret.h"
+#include "mirror/sqlite.h"
+
+namespace holdfast::mirror {
+
+inline UnixMillis now() { return SystemClock().now(); }
+
+/// SipHash-2-4. It is never 0.
+std::int64_t keyed_hash(const Key256& key, std::string_view text);
+
+/// The hash of a row whose record is stored, but must be sent again. No keyed hash is even.
+inline constexpr std::int64_t kStale = 2;
+
+struct Person {
+  enum class Stage : std::uint8_t {
+    unknown,
+    live,
+    deleted,  ///< in the app; the vault still has them
+    erased,   ///< in the vault; the app may still have them
+  };
+  Stage stage = Stage::unknown;
+  std::int64_t collection = 0;  ///< whose table lists them; 0 if that has left the mapping
+  std::string pseudonym;        ///< empty until the server has given one
+
+  bool has_records() const { return stage == Stage::live || stage == Stage::deleted; }
+};
+
+class State : public Database {
+ public:
+  /// Errors: unavailable "mirror.state".
+  static Result<State> open(const std::string& folder);
+
+  /// The key comes from the server and is never saved. invalid "mirror.state.foreign" if it is another than before.
+  Result<void> use_key(const Key256& key);
+  std::int64_t hash(std::string_view text) const { return keyed_hash(key_, text); }
+
+  Value setting(std::string_view name) { return value("SELECT value FROM settings WHERE name = ?", {name}); }
+  void set(std::string_view name, Argument to) { run("REPLACE INTO settings VALUES (?, ?)", {name, to}); }
+
+  /// It is cached, and valid until the next call. Call people_changed() after an update of the table.
+  const Person& person(const std::string& id);
+  void people_changed() { people_ = {}; }
+  void person_changed(const std::string& id) { people_.erase(id); }
+
+  /// Has the rows read again that depend on `target`: a person's id, or a joined row.
+  void wake(std::string_view target);
+  /// Removes the id of somebody whom the vault no longer has.
+  void forget(const std::string& id);
+
+ private:
+  explicit State(Database database) : Database(std::move(database)) {}
+  Key256 key_;
+  std::unordered_map<std::string, Person> people_;
+};
+
+}  // namespace holdfast::mirror

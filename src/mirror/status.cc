@@ -1,0 +1,296 @@
+#include "mirror/status.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <array>
+#include <boost/json.hpp>
+#include <filesystem>
+#include <thread>
+
+#include "base/plain.h"
+#include "mirror/row_source.h"
+
+namespace holdfast::mirror {
+namespace {
+
+namespace json = boost::json;
+
+/// Something that cannot be undone, and waits for a person.
+struct Pause {
+  std::string_view name, text;
+  const char* count;
+  std::array<const char*, 2> confirm;
+};
+
+constexpr std::array<Pause, 7> kPauses{{
+    {"deletions",
+     "the app deleted more people than 'erasures-per-hour' allows. Confirming erases them in the vault",
+     "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold = 'deletions'",
+     {"UPDATE people SET hold = 'approved' WHERE stage = 'deleted' AND hold = 'deletions'"}},
+    {"missing-people",
+     "people are gone from the database without a DELETE, as after a TRUNCATE or a lost slot. Confirming erases them "
+     "in the vault",
+     "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold = 'missing'",
+     {"UPDATE people SET hold = 'approved' WHERE stage = 'deleted' AND hold = 'missing'"}},
+    {"missing-rows",
+     "rows are gone from the database without a DELETE. Confirming removes their records",
+     "SELECT count(*) FROM removals LEFT JOIN people USING (subject) WHERE removals.hold = 'missing' AND stage IS NULL",
+     {"UPDATE removals SET hold = NULL WHERE hold = 'missing' AND subject NOT IN (SELECT subject FROM people WHERE "
+      "stage = 'deleted')"}},
+    {"requests",
+     "more people were erased in the vault than 'erasures-per-hour' allows, or the database was replaced since. "
+     "Confirming erases them in the app",
+     "SELECT count(*) FROM people WHERE stage = 'requested' AND hold = 'requests'",
+     {"UPDATE people SET hold = 'approved' WHERE stage = 'requested' AND hold = 'requests'"}},
+    {"strangers",
+     "the vault erased people whom this mirror has never stored. Make sure that the app does not have them. Confirming "
+     "acknowledges their notices",
+     "SELECT count(*) FROM notices WHERE hold IS NOT NULL",
+     {"UPDATE notices SET hold = NULL"}},
+    {"returned",
+     "the database has erased people again. Delete their rows, unless they have signed up again. Confirming mirrors "
+     "them",
+     "SELECT count(*) FROM retries WHERE code = 'mirror.subject.erased'",
+     {"UPDATE tombstones SET may_return = 1 WHERE hash IN (SELECT target FROM retries JOIN links USING (collection, "
+      "row) WHERE code = 'mirror.subject.erased')",
+      "UPDATE retries SET due = 0, code = NULL WHERE code = 'mirror.subject.erased'"}},
+    {"first-copy",
+     "the vault has erased people before, and this state is new. Make sure that the database does not have them. "
+     "Confirming starts the copy",
+     "SELECT count(*) FROM settings WHERE name = 'first copy' AND value = 'paused'",
+     {"UPDATE settings SET value = 'approved' WHERE name = 'first copy'"}},
+}};
+
+constexpr std::chrono::milliseconds kStatusPoll{20};
+
+tl::unexpected<Error> file_error(const std::string& path) {
+  return fail(Code::unavailable, "mirror.state", path,
+              "the mirror's state cannot be used: " + std::generic_category().message(errno) +
+                  "; check --state, the disk and the permissions");
+}
+
+/// It follows no link and waits for no pipe, because a confined workload may own the folder.
+Descriptor open_plain(const std::string& path, int flags) {
+  return Descriptor(::open(path.c_str(), flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600));
+}
+
+std::string read_small_file(const Descriptor& file, std::size_t bytes_max) {
+  std::string out(bytes_max, '\0');
+  out.resize(static_cast<std::size_t>(std::max<ssize_t>(::read(file.get(), out.data(), out.size()), 0)));
+  return out;
+}
+
+/// Without a sync, because these files are written again after a crash.
+Result<void> replace_file(const std::string& path, std::string_view content, mode_t mode, bool is_shared = false) {
+  const std::string beside = fmt::format("{}.{}.new", path, is_shared ? ::getpid() : 0);
+  ::unlink(beside.c_str());
+  const Descriptor file = open_plain(beside, O_WRONLY | O_CREAT | O_EXCL);
+  const bool is_written = file && ::fchmod(file.get(), mode) == 0 &&
+                          ::write(file.get(), content.data(), content.size()) == static_cast<ssize_t>(content.size());
+  return is_written && ::rename(beside.c_str(), path.c_str()) == 0 ? Result<void>() : file_error(path);
+}
+
+flock whole_file() {
+  flock out{};
+  out.l_type = F_WRLCK;
+  return out;
+}
+
+bool is_running(const std::string& folder) {
+  const Descriptor file = open_plain(folder + "/lock", O_RDONLY);
+  flock lock = whole_file();
+  return file && ::fcntl(file.get(), F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+}
+
+std::string request_path(const std::string& folder, std::string_view name) {
+  return fmt::format("{}/{}.request", folder, name);
+}
+
+/// Removes the request, so that it cannot apply to a later pause.
+std::optional<std::int64_t> take_request(const std::string& folder, std::string_view name) {
+  const std::string path = request_path(folder, name);
+  const Descriptor file = open_plain(path, O_RDONLY);
+  if (!file || ::unlink(path.c_str()) != 0) return std::nullopt;
+  return to_number(read_small_file(file, 32));
+}
+
+std::string table_of(const Mapping& mapping, std::int64_t tag) {
+  for (const CollectionMapping& each : mapping.collections) {
+    if (agreement::tag_of(each.name) == tag) return each.table;
+  }
+  return "";
+}
+
+json::array pending_erasures(State& state, const Mapping& mapping) {
+  json::array out;
+  for (const auto& row :
+       state.rows("SELECT subject, deadline, problem, hold = 'approved' AND retry_at IS NULL FROM people "
+                  "WHERE stage = 'requested' ORDER BY deadline LIMIT 20")) {
+    json::array tables;
+    for (const auto& left : state.rows("SELECT DISTINCT collection FROM rows WHERE subject = ?", {row[0].text}))
+      tables.emplace_back(table_of(mapping, left[0].number));
+    const std::string_view reason =
+        row[3].number != 0 ? "waiting for the app; if it anonymises rows, set 'anonymised-when'" : "not started";
+    out.push_back(json::object{{"subject", row[0].text},
+                               {"due", to_rfc3339(row[1].number)},
+                               {"tables", std::move(tables)},
+                               {"detail", row[2].is_null ? reason : row[2].text}});
+  }
+  return out;
+}
+
+std::int64_t number_in(const json::object& object, std::string_view name) {
+  const json::value* const value = object.if_contains(name);
+  return value && value->is_int64() ? std::max<std::int64_t>(value->get_int64(), 0) : 0;
+}
+
+std::int64_t paused_count(json::object status, const std::string& pause) {
+  boost::system::error_code wrong;
+  const json::value* const found = status["pauses"].find_pointer("/" + pause, wrong);
+  return found && found->is_object() ? number_in(found->get_object(), "count") : 0;
+}
+
+}  // namespace
+
+Result<Descriptor> lock_folder(const std::string& folder) {
+  // Others may pass through the folder, so that an exporter can read the metrics. All other files are private.
+  ::umask(0066);
+  std::error_code ignored;
+  std::filesystem::create_directories(folder, ignored);
+  Descriptor file = open_plain(folder + "/lock", O_RDWR | O_CREAT);
+  if (!file) return file_error(folder);
+  flock lock = whole_file();
+  if (::fcntl(file.get(), F_OFD_SETLK, &lock) != 0)
+    return fail(Code::conflict, "mirror.running", folder, "another mirror is using this state; stop it first");
+  for (const Pause& pause : kPauses) take_request(folder, pause.name);
+  return file;
+}
+
+Result<std::vector<std::string>> write_status(const std::string& folder, State& state, const Mapping& mapping,
+                                              const Health& health) {
+  json::object pauses;
+  std::vector<std::string> paused;
+  // During a copy, a missing row may only not have been read yet.
+  const bool is_copying = !state.setting("copying").is_null;
+  for (const Pause& pause : kPauses) {
+    const std::int64_t count = is_copying && pause.name.starts_with("missing") ? 0 : state.value(pause.count).number;
+    if (count == 0) continue;
+    pauses[pause.name] = {{"count", count}, {"text", pause.text}};
+    paused.push_back(fmt::format("paused: {}; see 'holdfast mirror status'", pause.text));
+  }
+  json::object status{
+      {"retained_wal_bytes", health.retained_bytes},
+      {"rejected_rows", state.value("SELECT count(*) FROM retries WHERE code IS NOT NULL").number},
+      {"rows_without_person",
+       state.value("SELECT count(*) FROM (SELECT 1 FROM rows WHERE subject IS NULL LIMIT 100000)").number},
+      {"pending_erasures", state.value("SELECT count(*) FROM people WHERE stage = 'requested'").number},
+      {"overdue_erasures",
+       state.value("SELECT count(*) FROM people WHERE stage = 'requested' AND deadline < ?", {now()}).number}};
+  std::string metrics;
+  const auto gauge = [&](std::string_view name, auto value) {
+    metrics += fmt::format("# TYPE holdfast_mirror_{0} gauge\nholdfast_mirror_{0}{{mirror=\"{1}\"}} {2}\n", name,
+                           mapping.name, value);
+  };
+  for (const auto& member : status) gauge(member.key(), member.value().as_int64());
+  gauge("current_timestamp_seconds", health.current_at / 1000);
+  gauge("pauses", pauses.size());
+  json::array rejected;
+  for (const auto& row :
+       state.rows("SELECT collection, row, code, detail FROM retries WHERE code IS NOT NULL LIMIT 1000")) {
+    rejected.push_back(json::object{{"table", table_of(mapping, row[0].number)},
+                                    {"key", display_row_id(row[1].text.substr(0, 512))},
+                                    {"code", row[2].text},
+                                    {"detail", to_plain(row[3].text)}});
+  }
+  status.insert({{"activity", health.activity},
+                 {"last_copy", state.setting("last copy").text},
+                 {"updated_at_ms", now()},
+                 {"current_at_ms", health.current_at},
+                 {"problems", json::value_from(health.problems)},
+                 {"warnings", json::value_from(health.warnings)},
+                 {"pauses", pauses},
+                 {"rejected", rejected},
+                 {"erasures", pending_erasures(state, mapping)}});
+  HF_CHECK(replace_file(folder + "/metrics.prom", metrics, 0644));
+  HF_CHECK(replace_file(folder + "/status.json", json::serialize(status), 0600));
+  return paused;
+}
+
+Result<bool> take_requests(const std::string& folder, State& state) {
+  // Every request is followed by this one, so that the usual case costs one system call.
+  if (!take_request(folder, "refresh")) return false;
+  if (take_request(folder, "repair")) state.set("repair", "asked");
+  for (const Pause& pause : kPauses) {
+    const auto most = take_request(folder, pause.name);
+    if (!most || state.value(pause.count).number > *most) continue;
+    for (const char* const statement : pause.confirm) {
+      if (statement) state.run(statement);
+    }
+  }
+  HF_CHECK(state.commit());
+  return true;
+}
+
+Result<json::object> read_status(const std::string& folder) {
+  const Descriptor file = open_plain(folder + "/status.json", O_RDONLY);
+  if (!file && errno != ENOENT) return file_error(folder);
+  boost::system::error_code wrong;
+  json::value status = json::parse(read_small_file(file, 4u << 20), wrong);
+  if (!status.is_object()) {
+    return fail(Code::not_found, "mirror.status", folder,
+                "no mirror has run with this folder; start 'holdfast mirror run', or name its folder with --state");
+  }
+  json::object& out = status.get_object();
+  const UnixMillis current_at = number_in(out, "current_at_ms");
+  out["running"] = is_running(folder);
+  out["lag_seconds"] =
+      current_at == 0 ? json::value() : json::value(std::max<UnixMillis>(now() - current_at, 0) / 1000);
+  return std::move(out);
+}
+
+Result<json::object> await_status(const std::string& folder) {
+  HF_CHECK(read_status(folder));
+  const UnixMillis asked = now();
+  HF_CHECK(replace_file(request_path(folder, "refresh"), "", 0644, true));
+  for (;; std::this_thread::sleep_for(kStatusPoll)) {
+    const bool is_taken = ::access(request_path(folder, "refresh").c_str(), F_OK) != 0;
+    HF_TRY(json::object status, read_status(folder));
+    const bool is_stuck = number_in(status, "updated_at_ms") > asked && status["problems"] != json::array();
+    if (status["running"] == false || is_stuck || (is_taken && number_in(status, "current_at_ms") > asked))
+      return status;
+  }
+}
+
+Result<void> confirm_pause(const std::string& folder, const std::string& pause, std::int64_t count) {
+  HF_TRY(json::object status, read_status(folder));
+  if (std::ranges::count(kPauses, pause, &Pause::name) == 0 || paused_count(status, pause) == 0)
+    return fail(Code::conflict, "mirror.pause", to_plain(pause),
+                "nothing waits under this name; 'holdfast mirror status' lists the pauses");
+  const std::string path = request_path(folder, pause);
+  if (paused_count(status, pause) <= count) {
+    HF_CHECK(replace_file(path, std::to_string(count), 0644, true));
+    HF_CHECK(replace_file(request_path(folder, "refresh"), "", 0644, true));
+    for (UnixMillis pending_at = now(); number_in(status, "updated_at_ms") <= pending_at;
+         std::this_thread::sleep_for(kStatusPoll)) {
+      HF_TRY(status, read_status(folder));
+      if (::access(path.c_str(), F_OK) == 0) pending_at = now() + kStatusPoll.count();
+      if (status["running"] == false)
+        return fail(Code::unavailable, "mirror.stopped", folder,
+                    "the mirror is not running; start it, and confirm again");
+    }
+  }
+  if (paused_count(status, pause) <= count) return {};
+  return fail(Code::conflict, "mirror.pause", pause,
+              fmt::format("{} wait, which is more than you confirmed; check 'holdfast mirror status' again",
+                          paused_count(status, pause)));
+}
+
+Result<void> request_repair(const std::string& folder) {
+  HF_CHECK(read_status(folder));
+  HF_CHECK(replace_file(request_path(folder, "repair"), "", 0644, true));
+  return replace_file(request_path(folder, "refresh"), "", 0644, true);
+}
+
+}  // namespace holdfast::mirror

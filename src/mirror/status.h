@@ -1,0 +1,41 @@
+// How a running mirror and its administrator talk: through small files in the state's folder. That also works from
+// outside a container, and the administrator never opens a database that the container could have written.
+#pragma once
+
+#include <boost/json/object.hpp>
+
+#include "base/descriptor.h"
+#include "mirror/mapping.h"
+#include "mirror/state.h"
+
+namespace holdfast::mirror {
+
+/// What the state does not have.
+struct Health {
+  std::string activity = "starting";
+  UnixMillis current_at = 0;  ///< the vault has every change that was committed before this time
+  std::int64_t retained_bytes = 0;
+  std::vector<std::string> problems;  ///< each stops a collection, or the whole mirror
+  std::vector<std::string> warnings;
+};
+
+// ---- for the mirror
+/// Creates the folder. Errors: conflict "mirror.running"; unavailable "mirror.state".
+Result<Descriptor> lock_folder(const std::string& folder);
+/// Writes status.json and metrics.prom. Returns the description of each pause.
+Result<std::vector<std::string>> write_status(const std::string& folder, State& state, const Mapping& mapping,
+                                              const Health& health);
+/// Applies the requests that wait in the folder. Returns true if there were any.
+Result<bool> take_requests(const std::string& folder, State& state);
+
+// ---- for the administrator
+/// With the members `running` and `lag_seconds`. Errors: not_found "mirror.status".
+Result<boost::json::object> read_status(const std::string& folder);
+/// Returns the status once the mirror has caught up with the present, or cannot.
+Result<boost::json::object> await_status(const std::string& folder);
+/// Lets a pause go ahead if it affects at most `count`. Errors: conflict "mirror.pause"; unavailable "mirror.stopped".
+Result<void> confirm_pause(const std::string& folder, const std::string& pause, std::int64_t count);
+/// Has the mirror send every row again, and remove what the database does not have.
+Result<void> request_repair(const std::string& folder);
+
+}  // namespace holdfast::mirror

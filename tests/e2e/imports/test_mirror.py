@@ -1,0 +1,355 @@
+"""holdfast mirror: following a database, pauses, erasure in both directions, and changes of either side."""
+import http.server
+import json
+import os
+import random
+import re
+import shutil
+import signal
+import subprocess
+import threading
+import time
+
+import pytest
+import yaml
+
+from holdfast import ROOT, run
+from mirroring import ERASE, SETTINGS, Shop, with_shop
+from postgres import MISSING, PASSWORD, Postgres
+
+pytestmark = pytest.mark.skipif(MISSING is not None, reason=MISSING or "")
+
+
+@pytest.fixture(scope="module")
+def postgres():
+    with Postgres(SETTINGS + "wal_sender_timeout = 3s") as one:
+        yield one
+
+
+@pytest.fixture
+def shop(postgres, tmp_path):
+    with Shop(postgres, tmp_path) as one:
+        yield one
+
+
+def on_disk(shop):
+    return b"".join(path.read_bytes() for path in [*shop.state.glob("state.db*"), shop.log])
+
+
+def test_changes_arrive_through_joins_keys_and_swaps(shop):
+    shop.sql("UPDATE users SET about = repeat('Zoë \"東\",\n', 1000) WHERE id = 3")
+    shop.start().settle()
+    assert shop.read(1) == {"users": {"email": "u1@example.org", "friend": "10"}, "orders": [{"at": "2026-03-01T12:00:00.000Z"}],
+                            "lines": [{"amount": 1}], "follows": [{"followed": "2"}]}
+    pseudonym = shop.pseudonym(6)
+    shop.sql(r"""UPDATE users SET email = 'u' || 3 - id || '@example.org' WHERE id < 3;
+                 UPDATE users SET id = 30 WHERE id = 3;
+                 UPDATE orders SET buyer = 5 WHERE id = 4;
+                 UPDATE lines SET region = 1, name = E'a\\"b{,' WHERE order_id = 5;
+                 INSERT INTO follows VALUES (1, 20), (20, 1);
+                 BEGIN; DELETE FROM users WHERE id = 6; INSERT INTO users VALUES (6, 'again@example.org'); COMMIT;""")
+    assert shop.settle()["rows_without_person"] == 2
+    assert shop.read(1)["users"]["email"] == "u2@example.org" and shop.read(30)["users"]["about"] == 'Zoë "東",\n' * 1000
+    assert (shop.read(3), shop.read(20), shop.read(4)["lines"], len(shop.read(5)["lines"]), shop.pseudonym(6)) == (404, 404, [], 2, pseudonym)
+    shop.sql("INSERT INTO users VALUES (20); UPDATE users SET gone = true WHERE id = 2")
+    shop.settle()
+    assert shop.read(1)["follows"] == [{"followed": "20"}] and shop.read(2) == 404
+    shop.server.wait_for(lambda: shop.notices() == 0)
+    shop.sql("UPDATE users SET gone = false WHERE id = 2")
+    shop.settle()
+    assert shop.read(2)["lines"] == [{"amount": 2}], "the app's own deletion did not come back as an erasure"
+    assert not re.search(f"example.org|Zoë|{PASSWORD}".encode(), on_disk(shop))
+
+    shop.server.client("app-us").call("PUT", "/v1/collections/users/subjects/1", '{"about": "x", "friend": "10"}', {"Content-Type": "application/json"})
+    shop.server.client("app-us").call("PUT", "/v1/collections/lines/subjects/1/records/x", '{"amount": 1}', {"Content-Type": "application/json"})
+    assert shop.differences("--repair") == [("users", "1", ["email", "about"]), ("lines", "1", "only in the vault")]
+    shop.settle()
+    alerts = yaml.safe_load((ROOT / "packaging/prometheus/mirror-alerts.yaml").read_text())["groups"][0]["rules"]
+    assert all(re.search(r"holdfast_\w+", alert["expr"])[0] + "{" in (shop.state / "metrics.prom").read_text() for alert in alerts)
+
+
+def test_a_bad_row_is_listed_without_its_value_and_stops_nothing(shop):
+    shop.sql("UPDATE lines SET amount = 'secret' WHERE order_id = 1; UPDATE orders SET at = 'infinity' WHERE id = 2")
+    shop.start().wait()
+    shop.sql("UPDATE users SET email = 'U4@example.org' WHERE id = 3; UPDATE lines SET amount = 77 WHERE order_id > 1")
+    status = shop.wait()
+    assert sorted((each["table"], each["key"], each["code"]) for each in status["rejected"]) == [
+        ("lines", "1,tea,0", "cli.postgres.value"), ("orders", "2", "cli.import.date"), ("users", "3", "vault.find.taken")]
+    shown = run("mirror", "status", shop.mapping, check=False)
+    assert shown.returncode == 1 and "lines (1,tea,0)" in shown.stdout and "secret" not in shown.stdout
+    assert shop.read(9)["lines"] == [{"amount": 77}]
+    shop.sql("DELETE FROM lines WHERE order_id = 1; UPDATE orders SET at = NULL; UPDATE users SET email = NULL WHERE id = 4")
+    shop.settle()
+
+
+def test_a_burst_and_a_truncate_wait_for_confirmation(shop):
+    shop.start().wait()
+    shop.sql("DELETE FROM users WHERE id > 5; UPDATE users SET about = 'goes on'")
+    assert shop.pauses() == {"deletions": 5} and shop.read(1)["users"]["about"] == "goes on" and shop.read(9)["lines"] == [{"amount": 9}]
+    assert "more than you confirmed" in shop.confirm("deletions", 4, check=False).stderr
+    shop.sql("INSERT INTO users VALUES (6, 'saved@example.org')")
+    shop.confirm("deletions", 5)
+    shop.settle()
+    assert shop.read(9) == 404
+    shop.sql("TRUNCATE lines_0")  # No event reports this.
+    assert shop.pauses() == {"missing-rows": 5} and "lines was compared again" in shop.wait()["last_copy"]
+    shop.confirm("missing-rows", 5)
+    shop.kill()
+    shop.sql("UPDATE users SET about = 'late'; TRUNCATE users CASCADE; INSERT INTO users SELECT n, n || '@example.org' FROM generate_series(1, 5) n")
+    assert shop.start().pauses() == {"missing-people": 1, "missing-rows": 5} and shop.read(6) != 404
+    shop.confirm("missing-people", 1)
+    shop.confirm("missing-rows", 5)
+    shop.settle()
+    shop.kill()
+    shop.edit("deleted-when: t.gone", "deleted-when: t.id = 1")
+    shop.sql("UPDATE users SET about = 'logged in'")
+    assert shop.start().pauses() == {"missing-people": 1}, "an update does not vouch for a wrong mapping"
+
+
+def test_an_erasure_reaches_the_app_and_stale_rows_do_not_undo_it(shop):
+    shop.sql("INSERT INTO users VALUES (7654321, 'x@example.org'); INSERT INTO orders VALUES (11, 7654321)")
+    shop.start().wait()
+    shop.kill()
+    assert "follows through its mirror" in shop.server.cli("erase", 7654321, "--yes").stderr
+    shop.sql("UPDATE users SET about = 'stale'; CREATE TABLE blocker (who int REFERENCES users); INSERT INTO blocker VALUES (7654321)")
+    assert [each["waiting"] for each in json.loads(shop.server.report("--json"))["notices"]] == [1]
+    shop.start().wait(lambda status: "foreign key" in str(status["erasures"]))
+    assert shop.read(7654321) == 404 and shop.notices() == 1
+    shop.sql("DROP TABLE blocker")
+    shop.settle()
+    assert shop.users() == list(range(1, 11)) and shop.notices() == 0 and b"7654321" not in on_disk(shop)
+    shop.sql("INSERT INTO users VALUES (7654321, 'x@example.org')")
+    assert shop.pauses() == {"returned": 1} and shop.read(7654321) == 404
+    shop.confirm("returned", 1)
+    shop.settle()
+
+    shop.kill()
+    shop.erase(1, 2, 3, 4)
+    shop.server.deposit(shop.server.client("app-us"), "stranger")
+    shop.erase("stranger")
+    assert shop.start().pauses() == {"requests": 4, "strangers": 1} and len(shop.users()) == 11
+    shop.confirm("requests", 4)
+    shop.confirm("strangers", 1)
+    shop.settle()
+    assert shop.users()[0] == 5 and shop.notices() == 0
+    shop.kill()
+    shutil.rmtree(shop.state)
+    shop.start().wait(lambda status: "first-copy" in status["pauses"])
+    shop.confirm("first-copy", 1)
+    shop.settle()
+
+
+def test_an_endpoint_erases_and_the_notice_waits_for_the_rows(shop, tmp_path):
+    calls = []
+
+    class App(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            calls.append((self.path, self.headers["Authorization"], json.loads(self.rfile.read(int(self.headers["Content-Length"])))))
+            self.send_response(503 if len(calls) == 1 else 202)
+            self.end_headers()
+
+    with http.server.HTTPServer(("127.0.0.1", 0), App) as app:
+        threading.Thread(target=app.serve_forever, args=(0.05,), daemon=True).start()
+        (tmp_path / "token").write_text("sesame\r\n")
+        shop.edit(ERASE, f"{{url: 'http://127.0.0.1:{app.server_port}/users/{{id}}', token-file: {tmp_path}/token}}\n    anonymised-when: t.email IS NULL")
+        shop.start().wait()
+        shop.erase(5)
+        shop.wait(lambda status: "waiting for the app" in str(status["erasures"]))
+        app.shutdown()
+    assert calls == [("/users/5", "Bearer sesame", {"id": "5"})] * 2
+    shop.sql("UPDATE users SET gone = true WHERE id = 5; UPDATE orders SET buyer = NULL WHERE buyer = 5")
+    assert shop.wait()["erasures"][0]["tables"] == ["users"] and shop.notices() == 1
+    shop.sql("UPDATE users SET email = NULL WHERE id = 5")
+    shop.settle()
+    assert shop.notices() == 0
+
+
+def restore(shop, records, keys):
+    shop.server.stop()
+    shutil.rmtree(shop.server.dir / "data")
+    run("restore", records, "--keys", keys, "--to", shop.server.dir / "data")
+    shop.server.start()
+
+
+def test_a_restore_of_the_vault_erases_nobody_in_the_app_and_revives_nobody(shop, tmp_path):
+    shop.start().wait()
+    shop.server.cli("backup", tmp_path / "old", "--keys", tmp_path / "keys", profile="oracle")
+    shop.sql("INSERT INTO users VALUES (11, 'new@example.org')")
+    shop.wait()
+    pseudonym = shop.pseudonym(11)
+    shop.server.cli("backup", tmp_path / "records", "--keys", tmp_path / "newer-keys", profile="oracle")
+    shop.erase(1)
+    shop.sql("DELETE FROM users WHERE id = 2; DELETE FROM orders WHERE id = 3; UPDATE users SET about = 'later'")
+    shop.settle()
+    shop.kill()
+    restore(shop, tmp_path / "records", tmp_path / "keys")
+    [notice] = shop.server.client("app-us").call("GET", "/v1/notices").json()["notices"]
+    assert notice["pseudonym"] == pseudonym and json.loads(notice["entry"])["cause"] == "restore" and shop.read(1) != 404
+    shop.start().settle()
+    assert shop.users() == list(range(3, 12)) and (shop.read(1), shop.read(2), shop.read(11)["users"]["about"]) == (404, 404, "later")
+
+
+def test_a_lost_slot_and_a_restored_database_lead_to_a_comparison(shop, postgres):
+    shop.start().wait()
+    assert "a mirror is using this slot" in run("mirror", "remove", shop.mapping, check=False).stderr
+    assert "DROP PUBLICATION" in shop.remove().stderr
+    postgres.sql(f"CREATE DATABASE earlier TEMPLATE {shop.database}")
+    shop.sql("DELETE FROM users WHERE id = 10; UPDATE users SET about = 'unseen'")
+    assert shop.start().pauses() == {"missing-people": 1} and "the slot was lost" in shop.wait()["last_copy"]
+    shop.confirm("missing-people", 1)
+    shop.sql("INSERT INTO users VALUES (11, 'new@example.org')")
+    shop.settle()
+    shop.remove()
+    postgres.sql(f"DROP DATABASE {shop.database}; ALTER DATABASE earlier RENAME TO {shop.database}")
+    assert shop.start().pauses() == {"missing-people": 1, "returned": 1}
+    assert shop.read(10) == 404 and "about" not in shop.read(1)["users"]
+
+
+def test_migrations_new_versions_restrictions_and_suspensions(shop):
+    shop.start().wait()
+    shop.sql("ALTER TABLE users ADD city text DEFAULT 'Ulm'; ALTER TABLE orders ALTER id TYPE bigint")
+    assert "new column public.users.city" in str(shop.settle()["warnings"])
+    shop.server.adopt(2, edit=lambda text: with_shop(text).replace("about: clear", "about: clear, city: clear").replace(
+        "      about:", "      city: {type: text, category: user.content.public}\n      about:"))
+    assert shop.settle()["warnings"] == [] and shop.read(1)["users"]["city"] == "Ulm"
+
+    shop.sql("ALTER TABLE lines RENAME amount TO quantity")
+    assert "amount does not exist" in str(shop.wait(lambda status: status["problems"])["problems"])
+    shop.sql("UPDATE lines SET quantity = 0; UPDATE users SET city = 'Bonn'")
+    shop.server.wait_for(lambda: shop.read(1)["users"]["city"] == "Bonn")
+    shop.sql("ALTER TABLE lines RENAME quantity TO amount; ALTER TABLE users ENABLE ROW LEVEL SECURITY; UPDATE users SET city = 'Jena'")
+    shop.wait(lambda status: "BYPASSRLS" in str(status["problems"]))
+    shop.sql("ALTER TABLE users DISABLE ROW LEVEL SECURITY; CREATE TABLE f (LIKE follows INCLUDING ALL); INSERT INTO f VALUES (1, 2), (2, 1), (3, 1);"
+             "GRANT ALL ON f TO mirror; BEGIN; DROP TABLE follows; ALTER TABLE f RENAME TO follows; COMMIT")
+    assert "ADD TABLE public.follows" in str(shop.settle()["warnings"])
+
+    shop.server.cli("restrict", 1)
+    shop.sql("UPDATE users SET city = 'Kiel'")
+    shop.settle()
+    assert shop.read(1) == 403
+    shop.server.cli("suspend", "app-us", "--key", shop.server.folder / "treasury.key", profile="treasury")
+    shop.erase(1)
+    shop.wait(lambda _: shop.notices() == 0)
+    assert 1 not in shop.users() and shop.server.cli("mirror", "compare", shop.mapping, check=False).returncode == 4
+
+
+def test_the_printed_statements_suffice_and_never_break_the_app(shop):
+    def failure(**options):
+        done = shop.server.cli("mirror", "run", shop.mapping, check=False, **options)
+        assert done.returncode in (2, 4) and PASSWORD not in done.stderr
+        return done.stderr
+
+    assert "collection.party" in failure(profile="oracle")
+    shop.sql(f"DROP PUBLICATION {shop.database}; CREATE ROLE plain LOGIN PASSWORD '{PASSWORD}';"
+             "ALTER TABLE follows DROP CONSTRAINT follows_pkey, ADD PRIMARY KEY (follower, followed) DEFERRABLE, REPLICA IDENTITY DEFAULT")
+    shop.edit("//mirror:", "//plain:")
+    shop.sql("".join(line + "\n" for line in failure().splitlines() if line.startswith(("ALTER", "CREATE", "GRANT"))))
+    assert "what 'erase' needs" in failure()
+    shop.edit(ERASE, "{sql: DELETE FROM users}")
+    assert "would affect everybody" in failure()
+    shop.edit("{sql: DELETE FROM users}", "by hand")
+    shop.mapping.write_bytes(b"\xef\xbb\xbf" + shop.mapping.read_bytes().replace(b"\n", b"\r\n"))
+    shop.start().wait()
+    assert shop.log.read_text().index("does not carry public.follows") < shop.log.read_text().index("copying")
+    with subprocess.Popen(shop.postgres.psql(shop.database), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as slow:
+        print("BEGIN; UPDATE follows SET followed = 3 WHERE follower = 1; SELECT 1;", file=slow.stdin, flush=True)
+        slow.stdout.readline()
+        shop.wait(), shop.wait()
+        slow.communicate("COMMIT;")
+    shop.settle()
+    assert shop.read(1)["follows"] == [{"followed": "3"}]
+
+
+def test_the_slot_advances_only_behind_the_vault_and_a_commit_is_read_once_it_is_visible(shop, postgres):
+    def is_confirmed(position):
+        return shop.sql(f"SELECT confirmed_flush_lsn >= '{position}' FROM pg_replication_slots WHERE slot_name = '{shop.database}'") == "t"
+
+    shop.start().wait()
+    elsewhere = postgres.sql("CREATE TABLE elsewhere (); SELECT pg_current_wal_flush_lsn()")
+    shop.server.wait_for(lambda: is_confirmed(elsewhere))
+    shop.server.process.send_signal(signal.SIGSTOP)
+    try:
+        position, begun = shop.sql("UPDATE users SET about = 'slow'; SELECT pg_current_wal_flush_lsn(), extract(epoch FROM now())").split("|")
+        shop.server.wait_for(lambda: shop.sql(f"SELECT 1 FROM pg_stat_replication WHERE reply_time > to_timestamp({begun} + 4)"))
+        assert not is_confirmed(position)
+    finally:
+        shop.server.process.send_signal(signal.SIGCONT)
+    postgres.sql("ALTER SYSTEM SET synchronous_standby_names = absent; SELECT pg_reload_conf()")
+    shop.server.wait_for(lambda: postgres.sql("SHOW synchronous_standby_names; CHECKPOINT; CHECKPOINT") == "absent")
+    with subprocess.Popen([*postgres.psql(shop.database), "-c", "UPDATE users SET about = 'late'"]):
+        try:
+            shop.server.wait_for(lambda: "synchronous standby" in (shop.state / "status.json").read_text())
+        finally:
+            postgres.sql("ALTER SYSTEM RESET synchronous_standby_names; SELECT pg_reload_conf()")
+    shop.settle()
+
+
+def test_every_party_can_see_what_the_mirror_means_and_only_it_gets_digests(shop):
+    shop.start().wait()
+    said = "Reads there are not logged"
+    assert said in run("agreement", "ask", "can bytedance learn user.name", shop.server.folder / "agreement-1.yaml", check=False).stdout
+    assert said in shop.server.report("--json") and said in shop.server.cli("export", 1).stdout
+    other, app = shop.server.client("oracle"), shop.server.client("app-us")
+    assert other.call("GET", "/v1/collections/profile/subjects?with=records").code == "caller.mirror"
+    assert other.call("POST", "/v1/collections/profile/sync", '{"1": null}', {"Content-Type": "application/json"}).code == "caller.mirror"
+    shop.kill()
+    pseudonym = shop.pseudonym(1)
+    shop.erase(1)
+    shop.server.deposit(other, "1")
+    stale = app.call("PATCH", "/v1/collections/users/import", f"subject,about\n{pseudonym} 1,x\n", {"Content-Type": "text/csv", "Holdfast-Sync": "mirror"})
+    assert stale.json()["absent_lines"] == [2]
+    assert app.call("POST", "/v1/collections/users/sync", json.dumps({"1": pseudonym}), {"Content-Type": "application/json"}).json() == {"1": None}
+
+
+def random_statement(chance):
+    """People up to 10 stay. Those above come and go, and can return."""
+    anybody, other, order = chance.randint(1, 30), chance.randint(1, 30), chance.randint(1, 60)
+    guest, number = chance.randint(11, 30), chance.randrange(10**6)
+    return chance.choice([
+        f"INSERT INTO users VALUES ({guest}, 'g{number}@example.org', NULL, {other})",
+        f"DELETE FROM users WHERE id = {guest}",
+        f"UPDATE users SET gone = {number % 3 == 0} WHERE id = {guest}",
+        f"UPDATE users SET id = {chance.randint(11, 30)} WHERE id = {guest}",
+        f"UPDATE users SET about = '{number % 2}', friend = {other} WHERE id = {anybody}",
+        f"UPDATE users u SET email = o.email FROM users o WHERE u.id + o.id = {anybody + other} AND u.id IN ({anybody}, {other})",
+        f"DELETE FROM users WHERE id = {anybody}; INSERT INTO users VALUES ({anybody}, 'r{number}@example.org')",
+        *[f"INSERT INTO orders VALUES ({order}, {anybody}, now()) ON CONFLICT (id) DO UPDATE SET buyer = {anybody}"] * 3,
+        f"UPDATE orders SET id = {other} WHERE id = {order}",
+        f"DELETE FROM lines WHERE order_id = {order}; INSERT INTO lines SELECT {order}, n, {number} FROM generate_series(1, {other}) n",
+        f"UPDATE lines SET region = 1 - region, amount = {number % 2} WHERE order_id = {order}",
+        f"INSERT INTO follows VALUES ({anybody}, {other})",
+        f"DELETE FROM follows WHERE follower = {anybody}"])
+
+
+def test_random_changes_survive_kills_of_any_side(shop, postgres):
+    chance = random.Random(int(os.environ.get("HOLDFAST_SEED", "1")))
+    shop.edit("erasures-per-hour: 3", "erasures-per-hour: 100000")
+    shop.start().wait()
+    pseudonyms = [shop.pseudonym(subject) for subject in range(1, 11)]
+    for kill in range(1, 1 + (200 if os.environ.get("HOLDFAST_FULL") else 5)):
+        shop.sql(f"INSERT INTO users VALUES ({1000 + kill}, 'leaver{kill}@example.org')")
+        shop.wait()
+        script = "".join(f"DO $$BEGIN {random_statement(chance)}; EXCEPTION WHEN integrity_constraint_violation THEN END$$;\n" for _ in range(40))
+        with subprocess.Popen(postgres.psql(shop.database), stdin=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as app:
+            app.stdin.write(script)
+            app.stdin.close()
+            shop.erase(1000 + kill)
+            time.sleep(chance.random() / 10)  # This chooses the moment of the kill.
+            victim = (shop, shop.server, shop, postgres, shop)[kill % 5]
+            victim.kill()
+        victim.start()
+        if kill % 5 == 0:
+            shop.settle()
+    assert [shop.pseudonym(subject) for subject in range(1, 11)] == pseudonyms and max(shop.users()) <= 30 and shop.notices() == 0
+
+
+@pytest.mark.full
+def test_a_kill_within_a_large_transaction_loses_nothing_and_erases_nobody(shop):
+    shop.start().wait()
+    pseudonym = shop.pseudonym(2)
+    shop.sql("BEGIN; DELETE FROM users WHERE id = 2; INSERT INTO orders SELECT n, 1, now() FROM generate_series(100, 150000) n;"
+             "INSERT INTO users VALUES (2, 'again@example.org'); COMMIT")
+    shop.server.wait_for(lambda: shop.server.client("app-us").call("GET", "/v1/flows/shop/subjects/1/records/orders/100").status == 200)
+    shop.kill()
+    shop.start().settle()
+    assert shop.pseudonym(2) == pseudonym
