@@ -1,8 +1,12 @@
-# The operator's Django site runs at the trustee. It serves its users, and may reach one mail server. `holdfast dev` fills in the keys.
+# The operator's Django site runs at the trustee. It serves its users, and may reach one mail server.
+# The vault mirrors the site's accounts, and the operator gets a token of each address. `holdfast dev` fills in the keys.
 holdfast: 1
 agreement: django-site
 version: 1
-subjects: {country: US}
+subjects:
+  country: US
+  served-by: [site-us, oracle]                                    # the site has no link to My data, so the trustee issues them
+  mirrored-by: {party: site-us, erase-within: 7d}
 
 parties:
   bytedance: {role: operator,  country: CN}                       # writes the site
@@ -13,6 +17,15 @@ parties:
 
 auditors: [treasury]                                              # sees byte counts and blocked attempts
 
+collections:
+  account:
+    from: [site-us]
+    keep: 5y
+    fields:
+      username: {type: text, category: user.account.username}
+      name:     {type: text, category: user.name}
+      email:    {type: text, category: user.contact.email}
+
 workloads:
   site:
     runs-as: site-us
@@ -22,8 +35,15 @@ workloads:
     ports:
       web: {port: 8000, to: subjects, limit: 100MiB per address and hour}
 
+flows:
+  support:
+    to: bytedance
+    use: essential.service.operations.support
+    gives: {account: {email: token}}
+    erase-within: 14d
+
 prohibitions:
-  - {never: user, to: {country: CN}}
+  - {never: user, to: {country: CN}, unless: token}
 
 changes:
   agreement: {signed-by: [operator, trustee, overseer]}

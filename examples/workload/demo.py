@@ -1,4 +1,4 @@
-"""A stock Django site and its PostgreSQL run confined by an agreement. `make demo-workload` calls this, as root.
+"""A stock Django site and its PostgreSQL run confined by an agreement, and the vault mirrors its accounts. `make demo-workload` calls this, as root.
 
     demo.py build/release/bin/holdfast        KEEP=1 keeps everything running at the end, until Ctrl-C
 """
@@ -19,14 +19,19 @@ import urllib.request
 from typing import Any
 
 import mocks
-from deployment import OVERSEER, TRUSTEE, WAIT_SECONDS, Deployment, responds, stop_process, wait_for, write_site_secrets
-from images import HERE, IMAGES, build_images
+from deployment import OPERATOR, OVERSEER, TRUSTEE, WAIT_SECONDS, Deployment, responds, stop_process, wait_for, write_site_secrets
+from images import HERE, IMAGES, build_images, build_mirror_image
 from oci_image import ROOT
 
 sys.path.append(str(ROOT / "tests/e2e"))
 webdriver: Any = importlib.import_module("webdriver")
 
 NEW_ADDRESS = "mira.lind@example.com"
+MIRRORED_ADDRESS = "mira@lind.example"
+MIRROR_STATE = "state/workloads/site/volumes/mirror"
+EXIT_NOT_FOUND = 5
+# Django's primary keys are the subject ids. web/start.py creates the accounts in this order.
+USER_IDS = {"admin": "1", "mira": "2", "noah": "3", "omar": "4", "priya": "5"}
 
 
 def heading(text: str) -> None:
@@ -53,12 +58,12 @@ class Demo:
         # The mocks use other ports if theirs are taken.
         replacements = {str(mocks.MAIL_PORT): str(self.mail.port), str(mocks.TELEMETRY_PORT): str(self.telemetry.port),
                         "../../build/workload": "images"}
-        for name in ("agreement.yaml", "site-1.yaml", "site-2.yaml"):
+        for name in ("agreement.yaml", "site-1.yaml", "site-2.yaml", "site-3.yaml"):
             text = re.sub("|".join(map(re.escape, replacements)), lambda found: replacements[found[0]], (HERE / name).read_text())
             (folder / name).write_text(text)
 
     def start_holdfast(self) -> None:
-        heading("2. The parties agree that the site serves its users and reaches one mail server")
+        heading("2. The parties agree that the site serves its users and reaches one mail server, and that the operator gets only tokens")
         agreement = (self.folder / "agreement.yaml").read_text()
         print(agreement[agreement.index("workloads:"):agreement.index("changes:")].rstrip())
         words = ("dev", "agreement.yaml", "--keep", "hf", "--listen", "127.0.0.1:0", "--json")
@@ -77,7 +82,7 @@ class Demo:
         # The trustee's settings treat both mocks alike. Only the agreement distinguishes them.
         network = [word for host, address in ((mocks.MAIL_HOST, mocks.MAIL_ADDRESS), (mocks.TELEMETRY_HOST, mocks.TELEMETRY_ADDRESS))
                    for word in ("--resolve", f"{host}={address}", "--allow-address", address)]
-        images = [word for name in ("database", "web-1", "web-2") for word in ("--image", f"images/{name}")]
+        images = [word for name in ("database", "web-1", "web-2", "mirror") for word in ("--image", f"images/{name}")]
         self.site = self.deployment.start("site", "site-us", *images, "--secrets", "secrets", "--publish", f"web=127.0.0.1:{self.port}", *network)
         self.cleanup.callback(stop_process, self.site)
         self.wait_for_site(1)
@@ -101,14 +106,32 @@ class Demo:
     def edit_user(self, browser: Any) -> None:
         heading("4. A browser logs in and edits a user")
         self.log_in(browser)
-        browser.follow("Users")
+        self.change_address(browser, NEW_ADDRESS)
+
+    def change_address(self, browser: Any, address: str) -> None:
+        self.list_users(browser)
         browser.follow("mira")
         browser.type("Last name:", "Lind")
-        browser.type("Email address:", NEW_ADDRESS)
+        browser.type("Email address:", address)
         browser.click("input[name=_save]")
         browser.shows("was changed successfully")
-        browser.shows(NEW_ADDRESS)
-        print(f"It changed mira's address to {NEW_ADDRESS}. Django says: {browser.run('return document.querySelector(`.success`).innerText')}")
+        browser.shows(address)
+        print(f"Chromium changed mira's address to {address}. Django says: {browser.run('return document.querySelector(`.success`).innerText')}")
+
+    def list_users(self, browser: Any) -> list[str]:
+        browser.open(self.url + "/admin/auth/user/")
+        return list(browser.run("return [...document.querySelectorAll('.field-username')].map(cell => cell.innerText)"))
+
+    def delete_users(self, browser: Any, *names: str) -> None:
+        self.list_users(browser)
+        for name in names:
+            browser.click(f".action-select[value='{USER_IDS[name]}']")
+        browser.click("option[value=delete_selected]")
+        browser.click("button[name=index]")
+        browser.shows("Are you sure")
+        browser.click("#content input[type=submit]")
+        browser.shows(f"Successfully deleted {len(names)} user")
+        print(f"Chromium deleted {' and '.join(names)} in Django's admin.")
 
     def fill_in_reset_form(self, browser: Any) -> None:
         browser.open(self.url + "/accounts/password_reset/")
@@ -159,8 +182,85 @@ class Demo:
         wait_for(lambda: "destination 'mail' is open again" in (self.folder / "site.log").read_text(), "the gateway to reopen the destination")
         self.reset_password(browser)
 
+    def wait_for_mirror(self, shows: str = "nothing", exit_code: int = 0) -> str:
+        """Returns the mirror's status, once the vault has everything that Django has committed."""
+        return str(self.deployment.holdfast("mirror", "status", "--wait", "--state", MIRROR_STATE, shows=shows, exit_code=exit_code))
+
+    def read_token(self, name: str, shows: str = "nothing") -> str:
+        record = self.deployment.holdfast("get", "support", USER_IDS[name], "--as", OPERATOR, shows=shows)
+        expect(name not in record, f"only a token, but the operator got {record}")
+        return str(json.loads(record)["account"]["email"])
+
+    def expect_erased(self, *names: str) -> None:
+        """The operator can no longer read these people. It gets a notice for each, and acknowledges them."""
+        words = ("notices", "list", "--as", OPERATOR)
+
+        def all_notices() -> Any:
+            listed = json.loads(self.deployment.holdfast(*words, "--json", shows="nothing"))["notices"]
+            return listed if len(listed) >= len(names) else None
+        notices: Any = wait_for(all_notices, "the operator's notices")
+        expect(len(notices) == len(names), f"notices only for {names}, but got {notices}")
+        for name in names:
+            self.deployment.holdfast("get", "support", USER_IDS[name], "--as", OPERATOR, shows="nothing", exit_code=EXIT_NOT_FOUND)
+        print(f"The vault no longer has {' or '.join(names)}.")
+        self.deployment.holdfast(*words)
+        self.deployment.holdfast("notices", "acknowledge", str(notices[-1]["notice"]), "--as", OPERATOR)
+
+    def add_mirror(self) -> None:
+        heading("9. The third release drops the telemetry and adds the mirror. The trustee reads its status from the volume")
+        self.deployment.release("site", "site-3.yaml")
+        self.wait_for_site(3)
+        # `mirror status --wait` fails while the mirror is still waiting for PostgreSQL to start.
+        status = self.folder / MIRROR_STATE / "status.json"
+        self.deployment.wait_while_running("site", self.site, lambda: status.exists() and json.loads(status.read_text())["current_at_ms"],
+                                           "the mirror's first copy")
+        self.wait_for_mirror("all")
+        expect(len({self.read_token(name) for name in USER_IDS}) == len(USER_IDS), "a different token for each user")
+        print(f"The operator read a token for each of the {len(USER_IDS)} users.")
+
+    def change_token(self, browser: Any) -> None:
+        heading("10. An address changed in Django's admin changes the operator's token")
+        before = self.read_token("mira", "all")
+        expect(self.read_token("mira") == before, "the same token for the same address")
+        self.change_address(browser, MIRRORED_ADDRESS)
+        self.wait_for_mirror()
+        expect(self.read_token("mira", "all") != before, "a new token for the new address")
+
+    def erase_from_django(self, browser: Any) -> None:
+        heading("11. A user deleted in Django's admin is erased in the vault, and the operator gets a notice")
+        self.delete_users(browser, "noah")
+        self.expect_erased("noah")
+
+        heading("12. Two more deletions exceed the mapping's hourly limit, and wait until the trustee confirms them")
+        self.delete_users(browser, "omar", "priya")
+        expect("PAUSED (2)" in self.wait_for_mirror("all", exit_code=1), "a pause for two people")
+        expect(self.read_token("omar") and self.read_token("priya"), "the vault to keep both during the pause")
+        self.deployment.holdfast("mirror", "confirm", "deletions", "2", "--state", MIRROR_STATE)
+        self.expect_erased("omar", "priya")
+
+    def erase_from_my_data(self, browser: Any) -> None:
+        def is_in_admin_log() -> bool:
+            browser.open(self.url + "/admin/")
+            return "mira" in browser.run("return document.querySelector('#recent-actions-module').innerText")
+
+        heading("13. A person who erases themselves in My data disappears from Django's tables")
+        expect(self.list_users(browser) == ["admin", "mira"] and is_in_admin_log(), "mira in Django's users and in its admin log")
+        browser.open(self.deployment.holdfast("console", "--subject", USER_IDS["mira"], "--as", TRUSTEE).strip())
+        browser.shows(MIRRORED_ADDRESS)
+        browser.follow("Delete my data …")
+        browser.click("dialog input[type=checkbox]")
+        browser.follow("Delete permanently")
+        browser.shows("Your data has been deleted")
+        print(f"Chromium opened mira's page, which showed {MIRRORED_ADDRESS}, and deleted her data.")
+        wait_for(lambda: self.list_users(browser) == ["admin"], "mira to disappear from Django's users")
+        expect(not is_in_admin_log(), "no entry about mira in Django's admin log")
+        print("Django lists only admin, and its admin log no longer names mira.")
+        self.expect_erased("mira")
+        wait_for(lambda: re.search(r"pending erasures +0\n", self.wait_for_mirror()), "the mirror to complete the erasure")
+        self.wait_for_mirror("all")
+
     def verify(self) -> None:
-        heading("9. The overseer verifies the evidence")
+        heading("14. The overseer verifies the evidence")
         words = [word.removeprefix(f"{self.folder}/") for word in shlex.split(self.server["verify"])[1:]]
         expect("GOOD" in self.deployment.holdfast(*words), "the verdict GOOD")
         expect(self.telemetry.connections == 0, "no connection at the telemetry server")
@@ -171,6 +271,8 @@ class Demo:
             print(f"The site   {self.url}, as admin with the password {self.password}\n"
                   f"Commands   as root: cd {self.folder}; export HOLDFAST_DIR=hf PATH={self.deployment.binary.parent}:$PATH\n"
                   "           holdfast workload list --as treasury\n"
+                  f"           holdfast mirror status --state {MIRROR_STATE}\n"
+                  "           holdfast get support 1 --as bytedance\n"
                   "           holdfast console --as treasury\n"
                   "Mail that the site sends appears here. Ctrl-C stops everything and removes the folder.")
             while True:
@@ -186,6 +288,10 @@ class Demo:
             self.reset_password(browser)
             self.add_telemetry(browser)
             self.suspend_mailer(browser)
+            self.add_mirror()
+            self.change_token(browser)
+            self.erase_from_django(browser)
+            self.erase_from_my_data(browser)
         self.verify()
         if os.environ.get("KEEP"):
             self.keep_running()
@@ -200,12 +306,13 @@ def main() -> None:
         raise SystemExit("The demo needs the packages chromium and chromium-driver. 'make demo-workload' installs them.")
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
-    heading("1. Images from Debian's packages, with no registry")
-    for name, image in build_images().items():
+    heading("1. Images from Debian's packages and the holdfast program, with no registry")
+    binary = pathlib.Path(sys.argv[1]).resolve()
+    for name, image in (build_images() | {"mirror": build_mirror_image(binary)}).items():
         print(f"{name:9} {image}")
     try:
         with tempfile.TemporaryDirectory(prefix="holdfast-workload-") as folder, contextlib.ExitStack() as cleanup:
-            Demo(pathlib.Path(sys.argv[1]).resolve(), pathlib.Path(folder).resolve(), cleanup).run()
+            Demo(binary, pathlib.Path(folder).resolve(), cleanup).run()
     except queue.Empty:
         raise SystemExit("The demo went wrong: the mail server waited in vain") from None
     except KeyboardInterrupt:

@@ -41,6 +41,7 @@ def write_site_secrets(folder: pathlib.Path) -> str:
     folder.mkdir(mode=0o700)
     for name in ("secret-key", "admin-password", "database-password"):
         (folder / name).write_text(secrets.token_urlsafe(40 if name == "secret-key" else 12))
+    (folder / "mirror.pgpass").write_text(f"*:*:*:mirror:{secrets.token_urlsafe(12)}\n")
     return (folder / "admin-password").read_text()
 
 
@@ -63,12 +64,12 @@ class Deployment:
         if self.shows_commands:
             print(f"$ holdfast {shlex.join(map(str, words))}{suffix}", flush=True)
 
-    def holdfast(self, *words: Word, shows: str = "all") -> str:
-        """Runs a command that must succeed. `shows` is "all", "last" for only the last line of its output, or "nothing"."""
+    def holdfast(self, *words: Word, shows: str = "all", exit_code: int = 0) -> str:
+        """Runs a command that must end with `exit_code`. `shows` is "all", "last" for only the last line of its output, or "nothing"."""
         if shows != "nothing":
             self.show(words)
         done = subprocess.run([self.binary, *words], cwd=self.folder, env=self.environment, capture_output=True, text=True, timeout=WAIT_SECONDS)
-        if done.returncode != 0:
+        if done.returncode != exit_code:
             raise SystemExit(f"holdfast {shlex.join(map(str, words))}: exit code {done.returncode}\n{done.stdout}{done.stderr}")
         if self.shows_commands and shows != "nothing":
             print(done.stdout.rstrip().rpartition("\n")[2] if shows == "last" else done.stdout.rstrip(), flush=True)

@@ -1,14 +1,16 @@
-"""Builds the demo's images in build/workload: the database, the site, and the site with telemetry."""
+"""Builds the demo's images in build/workload: the database, the site, the site with telemetry, and the mirror."""
 import pathlib
+import re
+import subprocess
 
-from oci_image import ROOT, file_layer, package_layer, write_layout
+from oci_image import LAYERS, ROOT, add_system, file_layer, merged_path, package_layer, store_layer, write_layout
 
 HERE = pathlib.Path(__file__).resolve().parent
 IMAGES = ROOT / "build/workload"
 
 
 def python_layer() -> pathlib.Path:
-    return package_layer(["python3-django", "python3-psycopg2", "gunicorn"])
+    return pathlib.Path(package_layer(["python3-django", "python3-psycopg2", "gunicorn"]))
 
 
 def build_images() -> dict[str, str]:
@@ -24,5 +26,21 @@ def build_images() -> dict[str, str]:
     return {name: write_layout(IMAGES / name, layers, config) for name, (layers, config) in images.items()}
 
 
+def build_mirror_image(binary: pathlib.Path) -> str:
+    """Returns the image ID. The libraries are those that the program loads on this machine, so nothing is downloaded."""
+    linked = subprocess.run(["ldd", binary], check=True, stdout=subprocess.PIPE, text=True).stdout
+    libraries = {pathlib.Path(path): merged_path(path.lstrip("/")) for path in re.findall(r"(/\S+) \(0x", linked)}
+    layers = [store_layer(lambda layer: add_system(layer, [])), file_layer(libraries),
+              file_layer({binary: "/usr/bin/holdfast", HERE / "mirror": "/srv/mirror"})]
+    # Otherwise each build of the program would leave a layer behind.
+    for blob in (IMAGES / "mirror/blobs/sha256").glob("*"):
+        if (cached := LAYERS / blob.name).exists() and cached not in layers:
+            cached.unlink()
+            blob.unlink()
+    command = ["holdfast", "mirror", "run", "/srv/mirror/mirror.yaml", "--state", "/var/lib/holdfast-mirror"]
+    return str(write_layout(IMAGES / "mirror", layers, {"Cmd": command, "Env": ["PATH=/usr/bin"]}))
+
+
 if __name__ == "__main__":
     build_images()
+    build_mirror_image(ROOT / "build/release/bin/holdfast")

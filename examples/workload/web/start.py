@@ -1,4 +1,4 @@
-"""Waits for the database, migrates it, creates the first two accounts, and runs gunicorn."""
+"""Waits for the database, migrates it, creates the first accounts, and runs gunicorn."""
 # mypy: disable-error-code="import"
 import os
 import sys
@@ -37,6 +37,8 @@ def main() -> None:
     if not users.exists():
         users.create_superuser("admin", "admin@site.example", secret("admin-password"))
         users.create_user("mira", "mira@example.com", os.urandom(16).hex(), first_name="Mira")
+        for name in ("noah", "omar", "priya"):
+            users.create_user(name, f"{name}@example.com", first_name=name.title())
     connection.close()  # The workers must not share it.
     sys.argv = ["gunicorn", "--bind", f"127.0.0.1:{os.environ.get('PORT', '8000')}", "--threads", "8", "--preload",
                 "django.core.wsgi:get_wsgi_application()"]

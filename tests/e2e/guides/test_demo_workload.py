@@ -45,7 +45,8 @@ def test_the_site_reaches_only_what_was_agreed(tmp_path_factory):
     assert demo.returncode == 0, rest
     for expected in (r"was changed successfully", r"mail\.example received 'Password reset on .*' for mira\.lind@example\.com, after STARTTLS",
                      r"blocked +dns telemetry\.example: ", r"blocked +tcp 127\.0\.0\.3:\d+: ", r"received 0 connections",
-                     r"The connection was cut", r"\bGOOD\b"):
+                     r"The connection was cut", r"mirror +following postgres", r"The vault no longer has noah", r"PAUSED \(2\)",
+                     r"The vault no longer has omar or priya", r"Django lists only admin", r"\bGOOD\b"):
         assert re.search(expected, shown), shown
     assert not list(temporary.glob("holdfast-*"))
     assert not [command for command in processes_with(f"TMPDIR={temporary}") if b"chrom" not in command]
