@@ -166,6 +166,23 @@ Result<Chunk> Chunk::after(UnixMillis cutoff) const {
 }
 
 Result<Chunk> Chunk::with(std::uint32_t row, std::optional<ByteView> record) const {
+  // A change that keeps the row's fields replaces only its values, and the other rows are copied as they are.
+  RowReader reader(*this);
+  bool is_there = record.has_value();
+  for (std::uint32_t number = 0; is_there && number <= row; ++number) is_there = reader.next();
+  if (record && is_there) {
+    ByteReader in(
+        ByteView(rows_).substr(static_cast<std::size_t>(reader.key().data() - rows_.data()) + reader.key().size()));
+    in.varint();  // the time
+    const Shape& shape = shapes_[in.varint()];
+    Chunk out = *this;
+    out.rows_.resize(rows_.size() - in.left());
+    for (std::size_t i = 0; i < shape.size(); ++i) in.sized();
+    if (out.add_values(*record, shape)) {
+      out.rows_ += in.take(in.left());
+      return out;
+    }
+  }
   return rewritten([row, record](std::uint32_t number, UnixMillis, ByteView held) {
     return number == row ? record : std::optional(held);
   });
