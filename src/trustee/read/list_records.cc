@@ -41,7 +41,13 @@ struct RecordListing {
 
   bool is_full() const { return json.size() >= kListedBytesMax; }
 
-  void add(std::string_view id, std::string_view key, const vault::Record& stored) {
+  void add(std::string_view id, std::string_view key, const vault::Record& stored,
+           std::span<const vault::Referenced> referenced) {
+    // As in a flow, a record is hidden with a person whom it references.
+    const auto hides = [this](const vault::Referenced& person) {
+      return person.on_erasure != vault::OnErasure::blank && (person.is_held() || !self.readable(person.pseudonym));
+    };
+    if (!is_for_mirror && std::ranges::any_of(referenced, hides)) return;
     json += json.empty() ? R"({"subject":)" : R"(,{"subject":)";
     append_json_string(json, id);
     json += R"(,"key":)";
@@ -66,14 +72,14 @@ struct RecordListing {
     HF_TRY(const vault::Subject subject, self.vault->open(id));
     if (!collection.key) {
       HF_TRY(const vault::StoredRecord stored, self.vault->records().read(subject, retention_of(collection)));
-      if (!stored.record.values.empty()) add(id, "", stored.record);
+      if (!stored.record.values.empty()) add(id, "", stored.record, stored.referenced);
       place.after = subject.locker();
       return {};
     }
     vault::RowRange range;
     if (place.within == subject.locker()) range.older_than = place.row;
     const auto visit = [&](const vault::StoredRow& row, const vault::RowPosition& position) {
-      add(id, row.key, row.record);
+      add(id, row.key, row.record, row.referenced);
       if (is_full()) place = {place.after, subject.locker(), position};
       return !is_full();
     };
