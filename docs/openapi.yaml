@@ -851,6 +851,7 @@ paths:
       description: |
         A notice names only a pseudonym, so the mirror stores each one before it deposits anything. A new person gets a key, and stays unknown
         until their first record. The request is logged as a deposit of no records, and can be repeated.
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content:

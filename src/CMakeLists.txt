@@ -125,7 +125,7 @@ if(HOLDFAST_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT HOLDFAST_SANITI
     target_compile_options(${library} PRIVATE -Os)
   endforeach()
   # Each imported row calls many small functions of these. Under -fPIC, g++ otherwise inlines none that is exported.
-  foreach(library base written importer_table vault)
+  foreach(library base written importer_table importer_postgres mirror vault)
     target_compile_options(${library} PRIVATE -fno-semantic-interposition)
   endforeach()
 endif()

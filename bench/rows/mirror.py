@@ -108,7 +108,8 @@ def transaction_megabytes(bench: Any, postgres: Any, rows: int) -> float:
     with new_mirror(bench, postgres, database) as mirror:
         catch_up_seconds(mirror)
         mirror.kill()
-        postgres.sql(f"INSERT INTO views SELECT 'p' || n / {rows // PEOPLE}, n, 'v', 1, now() FROM generate_series(0, {rows - 1}) n; ANALYZE", database)
+        postgres.sql(f"INSERT INTO views SELECT 'p' || n / {rows // PEOPLE}, n, 'v', 1, now() FROM generate_series(0, {rows - 1}) n; ANALYZE",
+                     database)
         catch_up_seconds(mirror)
         return int(re.findall(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{mirror.process.pid}/status").read_text())[0]) / 1024
 
@@ -126,6 +127,7 @@ def measure(bench: Any) -> None:
         large, small = (transaction_megabytes(bench, postgres, rows) for rows in (ROWS, ROWS // 10))
     copied, imported, followed, replicated, latencies = map(list, zip(*results))
     row("mirror_copy", f"the mirror's first copy of {ROWS:,} rows", "rows/s", copied, "holdfast import of them", imported, reach=0.9)
-    row("mirror_catch_up", f"catching up on {ROWS // 4:,} mixed changes", "changes/s", followed, "PostgreSQL's logical subscriber", replicated, reach=0.5)
+    row("mirror_catch_up", f"catching up on {ROWS // 4:,} mixed changes", "changes/s", followed, "PostgreSQL's logical subscriber", replicated,
+        reach=0.5)
     row("mirror_latency", "p99 from a commit to a flow, at 1,000 changes a second", "s", latencies, reach=1, less=True)
     row("mirror_memory", f"peak memory for one transaction of {ROWS:,} rows", "MB", [large], f"{ROWS // 10:,} rows", [small], reach=1.2, less=True)

@@ -256,7 +256,7 @@ class Demo:
         expect(not is_in_admin_log(), "no entry about mira in Django's admin log")
         print("Django lists only admin, and its admin log no longer names mira.")
         self.expect_erased("mira")
-        wait_for(lambda: re.search(r"pending erasures +0\n", self.wait_for_mirror()), "the mirror to complete the erasure")
+        wait_for(lambda: re.search(r"pending erasures +0 ", self.wait_for_mirror()), "the mirror to complete the erasure")
         self.wait_for_mirror("all")
 
     def verify(self) -> None:

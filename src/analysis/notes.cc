@@ -147,8 +147,15 @@ std::string reliance_of(const Asked& asked, const Reach& reach) {
     if (asked.flow || !narrows_collection(plan, workload)) continue;
     claims.push_back(fmt::format("workload '{}' collects no more than it declares", workload.name));
   }
-  if (claims.empty()) return "";
-  return fmt::format(" This rests on the operator's word that {}.", fmt::join(claims, ", and that "));
+  std::string out;
+  if (const auto& mirror = plan.mirrored_by; mirror && !asked.flow && !plan.workload_of(mirror->party)) {
+    out = fmt::format(
+        " This covers only the vault: Holdfast does not control who reads the database of '{}', which may hold more.",
+        plan.parties[mirror->party].name);
+  }
+  return claims.empty()
+             ? out
+             : fmt::format("{} This rests on the operator's word that {}.", out, fmt::join(claims, ", and that "));
 }
 
 std::vector<std::string> operation_notes(const Asked& asked, const Reach& reach) {

@@ -57,8 +57,9 @@ Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient&
       log(error.what);
     } else {
       mirror.health.problems = {to_plain(error.text(), "\n")};
-      const bool is_new = mirror.state.setting("position").is_null || error.slug == "mirror.state.foreign";
-      if (is_new && error.code != Code::unavailable) {
+      const bool is_hopeless = mirror.state.setting("position").is_null || error.slug == "mirror.state.foreign" ||
+                               error.slug == "caller.mirror" || error.slug == "collection.party";
+      if (is_hopeless && error.code != Code::unavailable) {
         HF_CHECK(write_status(folder, mirror.state, mapping, mirror.health));
         return ended;
       }

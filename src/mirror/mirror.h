@@ -6,7 +6,8 @@
 namespace holdfast::mirror {
 
 /// Copies the mapped tables and follows them, until the process ends. It may be killed at any moment. It retries every
-/// failure, and returns only one that prevents a new mirror from starting. `log` gets no id and no value.
+/// failure, and returns only one that prevents a new mirror from starting, or shows that it is the wrong party. `log`
+/// gets no id and no value.
 Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient& vault,
                  const std::function<void(const std::string&)>& log);
 

@@ -103,7 +103,7 @@ Result<void> Outbox::send() {
   std::string ids;
   for (const OutgoingRow& row : sent_) {
     ids.append(row.id) += '\n';
-    if (state_.person(row.record.subject).pseudonym.empty()) strangers.push_back(row.record.subject);
+    if (!row.has_pseudonym) strangers.push_back(row.record.subject);
     strangers.insert(strangers.end(), row.referenced.begin(), row.referenced.end());
   }
   HF_CHECK(register_people(state_, vault_, source_.collection().name, strangers));

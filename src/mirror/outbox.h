@@ -15,6 +15,7 @@ struct OutgoingRow {
   std::string line;                     ///< as RowSource::convert makes it
   std::vector<std::string> referenced;  ///< people's ids
   std::int64_t attempts = 0;            ///< that have failed
+  bool has_pseudonym = false;
 };
 
 /// Nothing else may use the client between add() and finish(). A row must not be added twice.

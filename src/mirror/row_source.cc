@@ -88,7 +88,7 @@ Result<void> RowSource::find_tables(const Catalogue& catalogue) {
                  ? table.name + " t"
                  : fmt::format(" LEFT JOIN {} {} ON {}", table.name, quote_identifier(join.alias), enclosed(join.on));
     if (table.is_followed()) continue;
-    why_polled_ = fmt::format("replication does not carry {}: {}", table.name,
+    why_polled_ = fmt::format("replication does not carry {}: {}", tables_.size() == 1 ? "the table" : table.name,
                               table.obstacle.empty() ? "it is not published" : table.obstacle);
   }
   return {};

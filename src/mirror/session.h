@@ -68,7 +68,7 @@ class Session {
   Slot slot_;
   std::deque<TableSync> tables_;
   std::vector<const CollectionMapping*> broken_;  ///< those that cannot be read
-  std::optional<ChangeStream> stream_;
+  std::unique_ptr<ChangeStream> stream_;
 
   std::int64_t applied_ = 0;  ///< the position up to which the vault has everything
   /// The end of the source's log at each check. Reaching one makes the vault current at its time.

@@ -44,12 +44,18 @@ void Session::add_warnings(const RowSource& source) {
   const auto warn = [&](const std::string& text) {
     mirror_.health.warnings.push_back(to_plain(source.mapping().name + ": " + text));
   };
-  if (source.is_polled())
-    warn(fmt::format("read in full every {} s, because {}", mirror_.mapping.poll.count(), source.why_polled()));
+
   const Table& table = *source.tables().front();
-  std::string names = "\n";
-  for (const Column& column : table.columns) names += column.name + "\n";
-  state_.run("INSERT OR IGNORE INTO copies VALUES (?, NULL, ?, ?, NULL)", {source.tag(), source.identity(), names});
+  std::string names = "\n", unused;
+  for (const Column& column : table.columns) {
+    names += column.name + "\n";
+    if (!source.uses(column)) unused += (unused.empty() ? "" : ", ") + column.name;
+  }
+  const bool is_new = state_.run("INSERT OR IGNORE INTO copies VALUES (?, NULL, ?, ?, NULL)",
+                                 {source.tag(), source.identity(), names}) > 0;
+  if (is_new && !unused.empty())
+    mirror_.log(
+        to_plain(fmt::format("{} leaves out these columns of {}: {}", source.mapping().name, table.name, unused)));
   const std::string known = state_.value("SELECT columns FROM copies WHERE collection = ?", {source.tag()}).text;
   const auto& named = source.mapping().fields;
   const auto is_named = [&](const std::string& name) {
@@ -91,10 +97,12 @@ Result<void> Session::open_tables(bool is_strict) {
     health.warnings.push_back(published.error().what);
   }
   HF_TRY(catalogue_, read_catalogue(control_, mirror_.mapping));
+  std::map<std::string, std::vector<std::string>> polled;  // by the reason
   for (const CollectionMapping& mapped : mirror_.mapping.collections) {
     auto source = open_source(mapped);
     if (source) {
       add_warnings(*source);
+      if (source->is_polled()) polled[source->why_polled()].push_back(mapped.table);
       tables_.emplace_back(state_, mirror_.vault, reader_, *std::move(source));
       continue;
     }
@@ -102,6 +110,10 @@ Result<void> Session::open_tables(bool is_strict) {
     health.problems.push_back(source.error().text());
     broken_.push_back(&mapped);
     state_.run("UPDATE copies SET basis = NULL WHERE collection = ?", {std::int64_t{agreement::tag_of(mapped.name)}});
+  }
+  for (const auto& [why, names] : polled) {
+    health.warnings.push_back(to_plain(fmt::format("{}: read in full every {} s, because {}", fmt::join(names, ", "),
+                                                   mirror_.mapping.poll.count(), why)));
   }
   return {};
 }
@@ -175,7 +187,7 @@ Result<void> Session::open_slot(Connection replication) {
   HF_CHECK(state_.commit());
   HF_CHECK(replication.run_script(fmt::format(
       R"(START_REPLICATION SLOT "{0}" LOGICAL 0/0 (proto_version '1', publication_names '"{0}"'))", mapping.name)));
-  stream_.emplace(std::move(replication), catalogue_);
+  stream_ = std::make_unique<ChangeStream>(std::move(replication), catalogue_);
   applied_ = slot_.confirmed;
   return {};
 }

@@ -25,8 +25,10 @@ constexpr const char* kSettingsQuery = R"(
   ) checks (applies, advice) WHERE applies)";
 
 constexpr const char* kGrantsQuery = R"(
-  SELECT format('GRANT SELECT ON %s TO %I;', string_agg(name, ', '), current_user) FROM unnest($1::text[]) name
-  WHERE NOT has_any_column_privilege(name, 'SELECT') HAVING count(*) > 0)";
+  SELECT format('GRANT %s ON %s TO %I;', privilege, string_agg(DISTINCT name, ', '), current_user)
+  FROM unnest($1::text[], $2::text[]) needed (name, privilege)
+  WHERE NOT CASE privilege WHEN 'DELETE' THEN has_table_privilege(name, privilege) ELSE has_any_column_privilege(name, privilege) END
+  GROUP BY privilege)";
 
 constexpr const char* kSlotQuery = R"(
   SELECT s.slot_name, s.wal_status <> 'lost', s.plugin = 'pgoutput' AND s.database = current_database(),
@@ -47,6 +49,24 @@ std::string as_owner(const Catalogue& catalogue) {
   }
   return fmt::format("-- As a superuser, or as the tables' owner ({}) with CREATE on the database:\n",
                      fmt::join(owners, ", "));
+}
+
+/// Two arrays, of tables and of privileges. It recognises plain statements in `erase`, and check_hook finds the rest.
+std::vector<std::string> needed_privileges(const Mapping& mapping, const Catalogue& catalogue) {
+  std::string erase;
+  for (const CollectionMapping& each : mapping.collections)
+    erase += fmt::format("{} ", fmt::join(each.erase.statements, " "));
+  std::vector<std::string> out{"{}", "{}"};
+  for (const auto& [name, table] : catalogue) {
+    for (const std::string_view command : {"SELECT", "UPDATE", "DELETE FROM"}) {
+      if (table.oid == 0 ||
+          (command != "SELECT" && erase.find(fmt::format("{} {} ", command, name)) == std::string::npos))
+        continue;
+      append_to_array(out[0], table.name);
+      append_to_array(out[1], command.substr(0, command.find(' ')));
+    }
+  }
+  return out;
 }
 
 /// Empty if the publication is as it should be.
@@ -87,12 +107,10 @@ Result<Connection> check_prerequisites(Connection& source, const Mapping& mappin
                                        bool is_first_run) {
   auto replication = connect_to_source(mapping, {{"replication", "database"}});
   HF_TRY(const auto settings, source.query(kSettingsQuery, {mapping.name, replication ? "f" : "t"}));
-  std::string steps = settings.empty() ? "" : "-- As a superuser:\n", names = "{}";
+  std::string steps = settings.empty() ? "" : "-- As a superuser:\n";
   for (const auto& row : settings) steps += row[0].value_or("") + "\n";
-  for (const auto& [name, table] : catalogue) {
-    if (table.oid != 0 && is_first_run) append_to_array(names, table.name);
-  }
-  HF_TRY(const auto grants, source.query(kGrantsQuery, {names}));
+  HF_TRY(const auto grants,
+         source.query(kGrantsQuery, needed_privileges(mapping, is_first_run ? catalogue : Catalogue())));
   if (!steps.empty() || !grants.empty()) {
     HF_TRY(std::string statements, publication_statements(source, mapping, catalogue));
     for (const auto& row : grants) statements += row[0].value_or("") + "\n";

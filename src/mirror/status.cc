@@ -196,7 +196,14 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
   for (const auto& member : status) gauge(member.key(), member.value().as_int64());
   gauge("current_timestamp_seconds", health.current_at / 1000);
   gauge("pauses", pauses.size());
-  json::array rejected;
+  json::array rejected, without_person;
+  for (const CollectionMapping& each : mapping.collections) {
+    if (!state
+             .value("SELECT 1 FROM rows INDEXED BY records WHERE subject IS NULL AND collection = ? LIMIT 1",
+                    {std::int64_t{agreement::tag_of(each.name)}})
+             .is_null)
+      without_person.emplace_back(each.table);
+  }
   for (const auto& row :
        state.rows("SELECT collection, row, code, detail FROM retries WHERE code IS NOT NULL LIMIT 1000")) {
     rejected.push_back(json::object{{"table", table_of(mapping, row[0].number)},
@@ -212,6 +219,7 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
                  {"warnings", json::value_from(health.warnings)},
                  {"pauses", pauses},
                  {"rejected", rejected},
+                 {"tables_without_person", without_person},
                  {"erasures", pending_erasures(state, mapping)}});
   HF_CHECK(replace_file(folder + "/metrics.prom", metrics, 0644));
   HF_CHECK(replace_file(folder + "/status.json", json::serialize(status), 0600));

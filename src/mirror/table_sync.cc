@@ -167,7 +167,9 @@ Result<void> TableSync::take(SourceRow& row, Outbox& outbox) {
   if (is_people && before.exists && !before.has_record && (!row.is_live || before.record.subject != row.subject))
     release(row.id, before, Loss::excluded);
   if (is_people && row.is_live && !row.subject.empty()) rejection = admit_person(row.subject);
-  const Person::Stage stage = state_.person(row.subject).stage;
+  const Person& person = state_.person(row.subject);
+  const Person::Stage stage = person.stage;
+  out.has_pseudonym = !person.pseudonym.empty();
   if (is_people && !row.is_live && stage == Person::Stage::unknown && !before.has_record) {
     drop(row.id);  // Its id is usually the person's, which must not stay.
     return {};

@@ -174,8 +174,8 @@ Result<Rejections> VaultClient::import(const std::string& collection, std::strin
   bool is_complete = false;
   auto response = transport_({"PATCH", path_of(collection, "import"), std::move(headers), std::move(csv)});
   HF_CHECK(parse_response(std::move(response), [&](const json::object& summary) {
-    const auto add = [&](const json::value& line, Rejection why) {
-      out.try_emplace(line.to_number<std::size_t>() - kFirstLine, std::move(why));
+    const auto add = [&](const json::value& line, const Rejection& why) {
+      out.try_emplace(line.to_number<std::size_t>() - kFirstLine, why);
     };
     for (const json::value& error : summary.at("errors").as_array())
       add(error.at("line"), {string_at(error, "code"), string_at(error, "field"), string_at(error, "detail")});

@@ -104,6 +104,8 @@ export interface Plan {
   /** The parties that read the private parts of entries. Without any, entries are not split. */
   auditors: string[];
   servedBy: { party: string; line: number }[];
+  /** The party is "" if the vault mirrors no database. */
+  mirror: { party: string; eraseHours: number };
   logKey: string;
   witnesses: WitnessPolicy;
   parties: Party[];
@@ -244,6 +246,7 @@ export function readPlan(document: string): Plan | undefined {
     region: region.length === 1 && countriesOf(region[0]!).length > 1 ? region[0]! : "", home: [...new Set([textAt(root, "subjects", "country"), ...region.flatMap(countriesOf)])],
     idCategory: textAt(root, "subjects", "id-category"), auditors: readQuorum(at(root, "auditors"), parties).all,
     name: textAt(root, "agreement"), version: Number(textAt(root, "version")), until: textAt(root, "until"), subjectsCountry: textAt(root, "subjects", "country"),
+    mirror: { party: textAt(root, "subjects", "mirrored-by", "party"), eraseHours: hoursOf(textAt(root, "subjects", "mirrored-by", "erase-within")) },
     servedBy: listAt(root, "subjects", "served-by").map((item) => ({ party: item.text ?? "", line: item.line })),
     logKey: textAt(root, "log"), witnesses: readWitnesses(at(root, "witnesses")), parties, collections,
     flows: membersAt(root, "flows").map(({ name, line, value }) => readFlow(name, line, value, trustee, parties, collections)),

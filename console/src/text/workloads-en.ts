@@ -203,8 +203,8 @@ export const workloads = {
     choices: "Choices and pauses apply to the data stored here. They do not control what the app’s server does with its own copy.",
     erasure: "This does not delete data in the app’s own database, or data that the app sent to others. Ask the operator to delete it too.",
     mirror:
-      "This is a copy of your data in the app’s own database. The app can read that database without a log entry, and your choices here do not bind it. Its backups are outside Holdfast.",
-    mirrorErasure:
-      "The app is notified, and must delete or anonymise your account in its database. This does not reach its backups, its other files, or data that it sent to others.",
+      "This data is copied from the app’s own database, which may hold more. The app can read that database without a log entry, and your choices here do not bind it. Its backups are outside Holdfast.",
+    mirrorErasure: (time: string): string =>
+      `The app is notified, and must delete or anonymise your account in its database within ${time}. This does not reach its backups, its other files, or data that it sent to others.`,
   },
 };

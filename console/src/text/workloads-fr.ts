@@ -205,8 +205,8 @@ export const workloads: typeof english.workloads = {
     erasure:
       "Cela ne supprime ni les données de la base propre à l’application, ni celles qu’elle a envoyées à d’autres. Demandez à l’opérateur de les supprimer aussi.",
     mirror:
-      "Ceci est une copie de vos données dans la base de l’application. Elle peut lire cette base sans entrée au journal, et vos choix ici ne la lient pas. Ses sauvegardes sont hors de Holdfast.",
-    mirrorErasure:
-      "L’application est avertie, et doit supprimer ou anonymiser votre compte dans sa base. Cela n’atteint ni ses sauvegardes, ni ses autres fichiers, ni les données qu’elle a envoyées à d’autres.",
+      "Ces données sont copiées de la base de l’application, qui peut en contenir d’autres. L’application peut lire cette base sans entrée au journal, et vos choix ici ne la lient pas. Ses sauvegardes sont hors de Holdfast.",
+    mirrorErasure: (time: string): string =>
+      `L’application est avertie, et doit supprimer ou anonymiser votre compte dans sa base sous ${time}. Cela n’atteint ni ses sauvegardes, ni ses autres fichiers, ni les données qu’elle a envoyées à d’autres.`,
   },
 };

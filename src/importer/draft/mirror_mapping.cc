@@ -33,25 +33,51 @@ std::string soft_delete_hint(const SourceTable& table) {
   return "";
 }
 
+std::string clear_statement(const SourceTable& table, std::size_t column, const std::string& condition) {
+  return fmt::format("          - {}\n", yaml_text(fmt::format("UPDATE {} t SET {} = NULL WHERE {}", sql_name(table),
+                                                               sql_identifier(table.columns[column].name), condition)));
+}
+
+/// A table that holds nobody's rows can still name a person, as in products.updated_by, and would block their deletion.
+std::string clear_left_out_references(const Source& source, const Proposal& proposal, std::size_t people) {
+  std::string out;
+  for (std::size_t at = 0; at < source.tables.size(); ++at) {
+    if (std::ranges::any_of(proposal.collections, [at](const auto& each) { return each.rows.table == at; })) continue;
+    const SourceTable& table = source.tables[at];
+    for (const ForeignKey& key : table.foreign_keys) {
+      if (key.target == people && key.declared && !key.cascades && !table.columns[key.columns.back()].required)
+        out += clear_statement(table, key.columns.back(), person_condition(source, proposal, at, {key}));
+    }
+  }
+  return out;
+}
+
 /// All deletions are in one statement, because PostgreSQL checks foreign keys at its end.
 std::string erase_statements(const Source& source, const Proposal& proposal, std::size_t people) {
-  std::string out, deletions;
+  std::string out = clear_left_out_references(source, proposal, people), deletions;
   unsigned count = 0;
   for (const ProposedCollection& collection : proposal.collections) {
     const Owned& rows = collection.rows;
     const SourceTable& table = source.tables[rows.table];
     std::vector<std::string> conditions;
-    if (!rows.path.empty() && rows.path.back().target == people)
-      conditions.push_back(person_condition(source, proposal, rows.table, rows.path));
+    if (!rows.path.empty() && rows.path.back().target == people) {
+      const std::string condition = person_condition(source, proposal, rows.table, rows.path);
+      // A guessed link to another table may be no link at all, and would delete other people's rows.
+      if (std::all_of(rows.path.begin(), rows.path.end() - 1, [](const ForeignKey& key) { return key.declared; })) {
+        conditions.push_back(condition);
+      } else {
+        out += fmt::format(
+            "          # These rows stay, unless you confirm the guessed link by uncommenting:\n          # - {}\n",
+            yaml_text(fmt::format("DELETE FROM {} t WHERE {}", sql_name(table), condition)));
+      }
+    }
     for (const ProposedField& field : collection.fields) {
       if (!field.is_reference() || field.person.empty() || field.person.back().target != people) continue;
       const std::string condition = person_condition(source, proposal, rows.table, field.person);
       if (field.on_erasure == agreement::OnErasure::remove && !rows.path.empty()) {
         conditions.push_back(condition);
       } else if (!table.columns[field.column].required) {
-        out += fmt::format("          - {}\n",
-                           yaml_text(fmt::format("UPDATE {} t SET {} = NULL WHERE {}", sql_name(table),
-                                                 sql_identifier(table.columns[field.column].name), condition)));
+        out += clear_statement(table, field.column, condition);
       }
     }
     if (conditions.empty()) continue;

@@ -33,7 +33,8 @@ tl::unexpected<Error> statement_error(const PGconn* connection, const PGresult* 
   const std::string message =
       one_line(state.empty() ? PQerrorMessage(connection) : error_field(result, PG_DIAG_MESSAGE_PRIMARY));
   if (state.empty() || kind == "08" || kind == "40" || kind == "53" || kind == "57" || state == "55P03") {
-    return fail(Code::unavailable, "cli.postgres.lost", where, "the database stopped responding: " + message);
+    return fail(Code::unavailable, "cli.postgres.lost", where,
+                "the database stopped responding" + (message.empty() ? "" : ": " + message));
   }
   // The message depends on the server's language, but the name of the function that raised it does not.
   if (error_field(result, PG_DIAG_SOURCE_FUNCTION) == "check_enable_rls") {

@@ -23,10 +23,10 @@ struct Mark {
   std::uint64_t value = 0;
   State state = State::none;
   bool is_of_this_run = false;  ///< not saved
+  bool is_used = false;         ///< the slot of the hash table
   bool is_skipped = false;      ///< the row is unchanged, and the server has not listed its record; not saved
   bool is_stale = false;        ///< the source no longer has the row, and the server has its record; not saved
   bool had_record = false;      ///< an earlier run stored the row; not saved
-  bool is_used = false;         ///< the slot of the hash table
 };
 
 /// A hash table of marks with its append-only file. A large table lives in an unnamed file beside that one, so the

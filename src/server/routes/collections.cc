@@ -146,6 +146,7 @@ Task<void> get_sync_basis(Service& service, Exchange& exchange) {
 Task<void> register_subjects(Service& service, Exchange& exchange) {
   HF_CO_CHECK(exchange.require_media(kJson));
   HF_CO_CHECK(refuse_request_condition(exchange));
+  HF_CO_CHECK(idempotency_key(exchange));  // A repeat changes nothing, so no response is stored.
   HF_CO_TRY(std::string body, co_await exchange.body());
   HF_CO_TRY(std::string pseudonyms, co_await service.trustee.writes().register_subjects(
                                         exchange.caller(), exchange.parameter(0), std::move(body)));

@@ -412,7 +412,7 @@ def test_large_objects_and_keys_that_are_built_from_times(postgres, tmp_path):
 
 @pytest.mark.parametrize("name", [path.stem if path.stem in ("awkward", "rental") else pytest.param(path.stem, marks=pytest.mark.full)
                                   for path in sorted(SCHEMAS.glob("*.sql"))])
-def test_the_mapping_mirrors_what_the_import_stored_and_erases_a_person(postgres, tmp_path, name):
+def test_the_mapping_takes_over_from_the_import_and_erases_a_person(postgres, tmp_path, name):
     def wait_for(condition):
         deadline = time.monotonic() + HANG_SECONDS
         while not condition(status := json.loads(holdfast(tmp_path, "mirror", "status", "--wait", "--json", check=False).stdout or "{}")):
@@ -420,13 +420,14 @@ def test_the_mapping_mirrors_what_the_import_stored_and_erases_a_person(postgres
         return status
 
     with of_schema(postgres, tmp_path, name) as draft:
-        draft.shell("holdfast mirror compare --as app")
-        mirror = subprocess.Popen([BINARY, "mirror", "run", "--dir", "trial", "--as", "app"], cwd=tmp_path, env=ENVIRONMENT | {"PGPASSWORD": PASSWORD})
+        mirror = subprocess.Popen([BINARY, "mirror", "run", "--dir", "trial", "--as", "app"], cwd=tmp_path,
+                                  env=ENVIRONMENT | {"PGPASSWORD": PASSWORD})
         try:
             status = wait_for(bool)
             assert not (status["problems"] or status["pauses"] or status["rejected"]), status
             listed = draft.shell(f"curl -sf --cacert trial/tls/ca.crt --cert trial/clients/app.crt --key trial/clients/app.key "
-                                 f"{json.loads((tmp_path / 'trial/ready.json').read_text())['url']}/v1/collections/{next(iter(draft.collections))}/subjects")
+                                 f"{json.loads((tmp_path / 'trial/ready.json').read_text())['url']}"
+                                 f"/v1/collections/{next(iter(draft.collections))}/subjects")
             holdfast(tmp_path, "erase", min(json.loads(listed)["subjects"]), "--yes", "--dir", "trial", "--as", "app")
             wait_for(lambda status: status["pending_erasures"] == 0)
             draft.shell("holdfast mirror compare --as app")

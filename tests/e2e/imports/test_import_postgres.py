@@ -320,7 +320,8 @@ def test_people_who_reference_each_other(job):
     assert counts(job.run("members"), "created", "unchanged") == (3, 3)
     job.erase("p2")
     job.sql("UPDATE members SET name = 'G' WHERE name IN ('A', 'B')")
-    assert counts(job.run("members", code=1), "erased", "rejected") == (1, 1) and job.read("p2", "site", "members") == 404
+    assert counts(job.run("members"), "erased", "changed") == (1, 1) and job.read("p2", "site", "members") == 404
+    assert job.read("p1", "site", "members") == {"name": "G"}
 
 
 def test_a_query_whose_rows_vary_fails_the_count(job):

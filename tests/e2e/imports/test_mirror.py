@@ -60,7 +60,8 @@ def test_changes_arrive_through_joins_keys_and_swaps(shop):
     assert shop.read(2)["lines"] == [{"amount": 2}], "the app's own deletion did not come back as an erasure"
     assert not re.search(f"example.org|Zoë|{PASSWORD}".encode(), on_disk(shop))
 
-    shop.server.client("app-us").call("PUT", "/v1/collections/users/subjects/1", '{"about": "x", "friend": "10"}', {"Content-Type": "application/json"})
+    shop.server.client("app-us").call("PUT", "/v1/collections/users/subjects/1", '{"about": "x", "friend": "10"}',
+                                      {"Content-Type": "application/json"})
     shop.server.client("app-us").call("PUT", "/v1/collections/lines/subjects/1/records/x", '{"amount": 1}', {"Content-Type": "application/json"})
     assert shop.differences("--repair") == [("users", "1", ["email", "about"]), ("lines", "1", "only in the vault")]
     shop.settle()
@@ -151,7 +152,8 @@ def test_an_endpoint_erases_and_the_notice_waits_for_the_rows(shop, tmp_path):
     with http.server.HTTPServer(("127.0.0.1", 0), App) as app:
         threading.Thread(target=app.serve_forever, args=(0.05,), daemon=True).start()
         (tmp_path / "token").write_text("sesame\r\n")
-        shop.edit(ERASE, f"{{url: 'http://127.0.0.1:{app.server_port}/users/{{id}}', token-file: {tmp_path}/token}}\n    anonymised-when: t.email IS NULL")
+        shop.edit(ERASE,
+                  f"{{url: 'http://127.0.0.1:{app.server_port}/users/{{id}}', token-file: {tmp_path}/token}}\n    anonymised-when: t.email IS NULL")
         shop.start().wait()
         shop.erase(5)
         shop.wait(lambda status: "waiting for the app" in str(status["erasures"]))
@@ -244,13 +246,14 @@ def test_the_printed_statements_suffice_and_never_break_the_app(shop):
              "ALTER TABLE follows DROP CONSTRAINT follows_pkey, ADD PRIMARY KEY (follower, followed) DEFERRABLE, REPLICA IDENTITY DEFAULT")
     shop.edit("//mirror:", "//plain:")
     shop.sql("".join(line + "\n" for line in failure().splitlines() if line.startswith(("ALTER", "CREATE", "GRANT"))))
+    shop.edit(ERASE, "{sql: delete from orders where buyer = $1}")
     assert "what 'erase' needs" in failure()
-    shop.edit(ERASE, "{sql: DELETE FROM users}")
+    shop.edit(" where buyer = $1", "")
     assert "would affect everybody" in failure()
-    shop.edit("{sql: DELETE FROM users}", "by hand")
+    shop.edit("{sql: delete from orders}", ERASE)
     shop.mapping.write_bytes(b"\xef\xbb\xbf" + shop.mapping.read_bytes().replace(b"\n", b"\r\n"))
     shop.start().wait()
-    assert shop.log.read_text().index("does not carry public.follows") < shop.log.read_text().index("copying")
+    assert shop.log.read_text().index("follows: read in full") < shop.log.read_text().index("copying")
     with subprocess.Popen(shop.postgres.psql(shop.database), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as slow:
         print("BEGIN; UPDATE follows SET followed = 3 WHERE follower = 1; SELECT 1;", file=slow.stdin, flush=True)
         slow.stdout.readline()
@@ -287,7 +290,8 @@ def test_the_slot_advances_only_behind_the_vault_and_a_commit_is_read_once_it_is
 def test_every_party_can_see_what_the_mirror_means_and_only_it_gets_digests(shop):
     shop.start().wait()
     said = "Reads there are not logged"
-    assert said in run("agreement", "ask", "can bytedance learn user.name", shop.server.folder / "agreement-1.yaml", check=False).stdout
+    answer = run("agreement", "ask", "can bytedance learn user.name", shop.server.folder / "agreement-1.yaml", check=False).stdout
+    assert said in answer and "covers only the vault" in answer.splitlines()[0]
     assert said in shop.server.report("--json") and said in shop.server.cli("export", 1).stdout
     other, app = shop.server.client("oracle"), shop.server.client("app-us")
     assert other.call("GET", "/v1/collections/profile/subjects?with=records").code == "caller.mirror"
@@ -296,7 +300,8 @@ def test_every_party_can_see_what_the_mirror_means_and_only_it_gets_digests(shop
     pseudonym = shop.pseudonym(1)
     shop.erase(1)
     shop.server.deposit(other, "1")
-    stale = app.call("PATCH", "/v1/collections/users/import", f"subject,about\n{pseudonym} 1,x\n", {"Content-Type": "text/csv", "Holdfast-Sync": "mirror"})
+    stale = app.call("PATCH", "/v1/collections/users/import", f"subject,about\n{pseudonym} 1,x\n",
+                     {"Content-Type": "text/csv", "Holdfast-Sync": "mirror"})
     assert stale.json()["absent_lines"] == [2]
     assert app.call("POST", "/v1/collections/users/sync", json.dumps({"1": pseudonym}), {"Content-Type": "application/json"}).json() == {"1": None}
 

@@ -15,7 +15,12 @@ import type { Held } from "./held";
 import { Holds } from "./holds";
 import { SaveArchive } from "./save-archive";
 
-export const hasMirror = (held: Held): boolean => held.channels?.some((one) => one.channel === "mirror" && one["in-force"]) ?? false;
+/** Says that the app follows an erasure; "" if the agreement names no mirror. */
+function useMirrorErasure(): string {
+  const { t, duration } = useWords(), log = useLog();
+  const hours = log.phase === "open" ? log.adoptions[0]?.plan.mirror.eraseHours : 0;
+  return hours ? t.workloads.mine.mirrorErasure(duration(hours * 3600)) : "";
+}
 
 interface Done {
   /** The entry that says that the erasure is done. */
@@ -23,15 +28,15 @@ interface Done {
   at: string;
   holds: Hold[];
   keptReferences: string[];
-  isMirrored: boolean;
 }
 
 /** It outlives the session of who was erased. */
 const erased = new Shared<Done | undefined>(undefined);
 export const useErased = (): Done | undefined => erased.use();
 
-export function Erased({ index, at, holds, keptReferences, isMirrored }: Done): VNode {
-  const { t: { myData: { erase: t }, workloads, dataModel: { mine } }, moment, number } = useWords();
+export function Erased({ index, at, holds, keptReferences }: Done): VNode {
+  const mirrorErasure = useMirrorErasure();
+  const { t: { myData: { erase: t }, dataModel: { mine } }, moment, number } = useWords();
   const log = useLog(), heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => { heading.current?.focus(); scrollTo(0, 0); void refresh(); }, []);
   const isThere = log.phase === "open" && log.opened.size > index;
@@ -39,7 +44,7 @@ export function Erased({ index, at, holds, keptReferences, isMirrored }: Done): 
     <section class="panel empty">
       <h1 ref={heading} tabIndex={-1}>{t.done}</h1>
       <p>{t.doneText(moment(at))}</p>
-      {isMirrored && <p>{workloads.mine.mirrorErasure}</p>}
+      {mirrorErasure && <p>{mirrorErasure}</p>}
       {holds.length > 0 && (
         <>
           <h2>{mine.erase.kept}</h2>
@@ -67,7 +72,7 @@ interface Properties {
 
 function Sure({ held, hasFiles, close, saveAll }: Properties & { close: () => void }): VNode {
   const { t: { myData: all, workloads, files, dataModel: { mine } }, list, called } = useWords();
-  const t = all.erase;
+  const t = all.erase, mirrorErasure = useMirrorErasure();
   const [isUnderstood, setUnderstood] = useState(false);
   const [isGoing, setGoing] = useState(false);
   const [refusal, setRefusal] = useState<Refusal>();
@@ -75,14 +80,15 @@ function Sure({ held, hasFiles, close, saveAll }: Properties & { close: () => vo
   const log = useLog(), flows = log.phase === "open" ? log.adoptions.flatMap(({ plan }) => plan.flows) : [];
   // The page promises a notice only where every version of the flow had one.
   const isTold = ({ flow }: Held["recipients"][number]): boolean => flows.some(({ name }) => name === flow) && flows.every(({ name, eraseHours }) => name !== flow || eraseHours > 0);
-  const partiesOf = (some: Held["recipients"]): string[] => [...new Set(some.map(({ to }) => plain(to)))];
+  const mirror = log.phase === "open" ? log.adoptions[0]?.plan.mirror.party : "";
+  const partiesOf = (some: Held["recipients"]): string[] => [...new Set(some.filter(({ to }) => to !== mirror).map(({ to }) => plain(to)))];
   const receivers = partiesOf(held.recipients.filter((one) => !isTold(one))), told = partiesOf(held.recipients).filter((party) => !receivers.includes(party));
   const erase = async (): Promise<void> => {
     setGoing(true);
     setRefusal(undefined);
     try {
       const { done, kept = [] } = await callJson<{ done: number; kept?: Hold[] }>(`v1/subjects/${encodeURIComponent(held.subject)}`, { method: "DELETE" });
-      erased.set({ index: done, at: new Date().toISOString(), holds: kept, keptReferences, isMirrored: hasMirror(held) });
+      erased.set({ index: done, at: new Date().toISOString(), holds: kept, keptReferences });
       await signOut().catch(() => leave()); // there is nobody left to be signed in
     } catch (error) {
       setGoing(false);
@@ -95,11 +101,11 @@ function Sure({ held, hasFiles, close, saveAll }: Properties & { close: () => vo
         {deleted.length > 0 && <li>{t.gone(list(deleted.map(called)))}</li>}
         {removed.length > 0 && <li>{mine.erase.removed(list(removed.map(called)))}</li>}
         {blanked.length > 0 && <li>{mine.erase.blanked(list(blanked.map(called)))}</li>}
-        <li>{hasMirror(held) ? workloads.mine.mirrorErasure : t.app}</li>
+        <li>{mirrorErasure || t.app}</li>
         {told.length > 0 && <li>{t.told(list(told))}</li>}
         {receivers.length > 0 && <li>{t.stays(list(receivers))}</li>}
         {held.recipients.some(({ channel }) => channel === "file-link") && <li>{files.mine.erasure}</li>}
-        {held.workloads && !hasMirror(held) && <li>{workloads.mine.erasure}</li>}
+        {held.workloads && !mirrorErasure && <li>{workloads.mine.erasure}</li>}
       </ul>
       {holds.length > 0 && <><h3>{mine.erase.willKeep}</h3><Holds holds={holds} keptReferences={keptReferences} /></>}
       {hasFiles ? <div class="save-all">{t.save} {files.mine.wait} <SaveArchive subject={held.subject} look="quiet" /></div>

@@ -12,7 +12,7 @@ import { Channels } from "./channels";
 import { CollectionCard } from "./collection";
 import { Contacts } from "./contacts";
 import { Destinations } from "./destinations";
-import { Erase, Erased, hasMirror, useErased } from "./erase";
+import { Erase, Erased, useErased } from "./erase";
 import { type Collection, type FieldTypes, hasFiles, type Held, readHeld, toCsv } from "./held";
 import { OwnVerdict, useOwnEntries } from "./own-entries";
 import { ReceivedCard } from "./received";
@@ -79,7 +79,7 @@ function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => 
     <>
       <h1>{t.title}</h1>
       <p class="lead">{t.lead(plain(trustee))}</p>
-      {hasMirror(held) && <p class="panel">{workloads.mine.mirror}</p>}
+      {plan.mirror.party && <p class="panel">{workloads.mine.mirror}</p>}
       {held.restricted && <p class="panel off" role="status">{t.paused}</p>}
       <h2>{t.held.title}</h2>
       {collections.length === 0 && <p class="panel">{t.held.nothing}</p>}
@@ -103,7 +103,7 @@ function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => 
       <Contacts parties={held.parties ?? []} />
       <Take copy={copy} saveAll={saveAll} typesOf={typesOf} />
       <Says held={held} plan={plan} again={again} />
-      {(held.workloads || hasMirror(held)) && <p class="soft">{workloads.mine.choices}</p>}
+      {(held.workloads || plan.mirror.party) && <p class="soft">{workloads.mine.choices}</p>}
       <Erase held={held} hasFiles={hasFiles(held, typesOf)} saveAll={saveAll} />
       <p class="soft small">{t.seen}</p>
     </>

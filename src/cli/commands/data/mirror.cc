@@ -68,6 +68,12 @@ std::string plain_item(const boost::json::value& item) {
   return item.is_string() ? to_plain(item.get_string(), "\n") : "";
 }
 
+std::string in_tables(JsonObjectRef object, std::string_view name) {
+  std::string out;
+  for (const auto& table : json_items(object, name)) out += (out.empty() ? ", still in " : ", ") + plain_item(table);
+  return out;
+}
+
 void print_mirror_status(const boost::json::object& status, const std::string& folder) {
   const auto line = [](std::string_view name, const std::string& text) {
     print_line(fmt::format("{:<18}{}", name, text));
@@ -77,7 +83,7 @@ void print_mirror_status(const boost::json::object& status, const std::string& f
                                                         : "NOT RUNNING; the figures are from when it stopped");
   line("lag",
        json_member(status, "lag_seconds").is_null() ? "the first copy is not complete" : count("lag_seconds") + " s");
-  line("log kept for it", size_text(json_count(status, "retained_wal_bytes")));
+  line("retained WAL", size_text(json_count(status, "retained_wal_bytes")));
   line("rejected rows", count("rejected_rows"));
   std::size_t shown = 0;
   for (const auto& row : json_items(status, "rejected")) {
@@ -87,19 +93,16 @@ void print_mirror_status(const boost::json::object& status, const std::string& f
   }
   if (shown > kMirrorLinesShown) print_line("  --json lists up to 1,000");
   if (const std::uint64_t rows = json_count(status, "rows_without_person"))
-    line("not mirrored",
-         counted(rows, "row", "rows") + (rows < 100'000 ? "" : " or more") + " of nobody, or of deleted people");
+    line("not mirrored", counted(rows, "row", "rows") + (rows < 100'000 ? "" : " or more") +
+                             " of nobody, or of deleted people" + in_tables(status, "tables_without_person"));
   line("pending erasures",
-       count("pending_erasures") +
+       count("pending_erasures") + " in the app" +
            (json_count(status, "overdue_erasures") > 0 ? ", " + count("overdue_erasures") + " OVERDUE" : ""));
   for (const auto& erasure : json_items(status, "erasures")) {
-    std::string tables;
-    for (const auto& table : json_items(erasure, "tables"))
-      tables += (tables.empty() ? ", still in " : ", ") + plain_item(table);
     print_line(fmt::format("  {}: due {:.16} UTC{}: {}", json_text(erasure, "subject"), json_text(erasure, "due"),
-                           tables, json_text(erasure, "detail")));
+                           in_tables(erasure, "tables"), json_text(erasure, "detail")));
   }
-  if (const std::string copy = json_text(status, "last_copy"); !copy.empty()) line("last copy", copy);
+  if (const std::string copy = json_text(status, "last_copy"); !copy.empty()) line("last change", copy);
   for (const auto& pause : json_object(status, "pauses")) {
     print_line(fmt::format("\nPAUSED ({0}): {1}:\n  holdfast mirror confirm {2} {0} --state {3}",
                            json_count(pause.value(), "count"), json_text(pause.value(), "text"),
@@ -152,8 +155,8 @@ void print_differences(const std::vector<mirror::Difference>& kept, std::uint64_
                          count == 0 ? "no difference" : counted(count, "record differs", "records differ")));
   if (count > 0)
     print_line(
-        "Rows that changed just now, rejected rows, pauses and pending erasures differ too. For anything else, use "
-        "--repair.");
+        "Rows that changed just now, rejected rows, pauses and pending erasures differ too.\n--repair sends every row "
+        "again, and removes the records that are only in the vault.");
 }
 
 Result<int> compare_mirror(const MirrorOptions& options, bool as_json) {
@@ -172,7 +175,7 @@ Result<int> compare_mirror(const MirrorOptions& options, bool as_json) {
   print_differences(kept, rows, count, as_json);
   if (count > 0 && options.repairs) {
     HF_CHECK(mirror::request_repair(options.folder()));
-    fmt::print(stderr, "note: the mirror will send every row again; 'holdfast mirror status' shows its progress\n");
+    fmt::print(stderr, "note: the repair is requested; 'holdfast mirror status' shows its progress\n");
   }
   return count == 0 ? exit_ok : exit_error;
 }
@@ -222,7 +225,8 @@ void add_mirror(CLI::App& program, Session& session) {
       ->check(whole_number());
   CLI::App* compare = add("compare", "List the values that differ between the database and the vault",
                           "mirror.yaml --as app", "mirror.yaml --as app --repair", compare_mirror);
-  compare->add_flag("--repair", options->repairs, "If anything differs, have the running mirror send every row again");
+  compare->add_flag("--repair", options->repairs,
+                    "If anything differs, have the mirror send every row again and remove other records");
   add_client_options(*compare, options->client);
   add("remove", "Drop the mirror's replication slot and publication", "mirror.yaml", "mirror.yaml --json",
       remove_mirror);

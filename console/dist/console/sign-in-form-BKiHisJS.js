@@ -1,1 +1,0 @@
-import{u as t,a}from"./main-DJrdQt1B.js";import{a as n,K as r}from"./key-form-Bfct1D5h.js";function m({only:o}){const s=t().t.signIn;return a(r,{label:s.party.go,act:n,instead:"holdfast console",...o&&{only:o}})}export{m as S};
