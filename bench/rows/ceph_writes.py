@@ -21,12 +21,13 @@ def measure(bench: Any) -> None:
         return float(sum(cpu_seconds(daemon.pid) for daemon in ceph.daemons.values()))
 
     ours.batch([f"p{i}" for i in range(PEOPLE)])  # Both kinds of write then find the keys in the cache.
-    for _ in bench.rounds("single deposits and batches on Ceph"):
+    for _ in bench.rounds("single deposits on Ceph"):
         single.append(ours.deposits(bench.connections, bench.seconds))
-        if has_batches:
-            before = ceph_seconds()
-            batched.append(events.send(events.addition, bench.seconds))
-            of_ceph.append((ceph_seconds() - before) * 1e6 / batched[-1]["count"])
+    # The batches come last, because the work that they leave to Ceph would slow down only this program's deposits.
+    for _ in bench.rounds("batches on Ceph") if has_batches else ():
+        before = ceph_seconds()
+        batched.append(events.send(events.addition, bench.seconds))
+        of_ceph.append((ceph_seconds() - before) * 1e6 / batched[-1]["count"])
     ours.stop()
     ceph.stop()
     rates, costs, row = [each["rps"] for each in single], [each["cpu_us"] for each in single], bench.table.row
