@@ -166,6 +166,23 @@ def test_an_endpoint_erases_and_the_notice_waits_for_the_rows(shop, tmp_path):
     assert shop.notices() == 0
 
 
+def test_a_legal_hold_keeps_the_rows_of_a_deleted_person_and_its_end_is_no_request(shop):
+    hold = "orders: {legal-hold: {basis: legal claims, for: 180d, reason: Orders are evidence.}, from:"
+    shop.server.adopt(2, edit=lambda text: with_shop(text).replace("orders: {from:", hold))
+    shop.start().wait()
+    shop.sql("DELETE FROM users WHERE id = 3")
+    shop.settle()
+    assert "1 hold.placed" in shop.server.verify().stdout
+    app = shop.server.client("app-us")
+    [kept] = app.call("DELETE", "/v1/subjects/4").json()["kept"]
+    removal = app.call("DELETE", f"/v1/collections/orders/subjects/{kept['hold']}/records/4")
+    shop.server.stop()
+    app = shop.server.start().client("app-us")  # The sweep at the start ends the empty hold.
+    later = [int(removal.headers["Holdfast-Receipt"]) + step for step in range(12)]
+    shop.server.wait_for(lambda: any(app.call("GET", f"/v1/entries/{index}").json().get("cause") == "hold" for index in later))
+    shop.settle()
+
+
 def restore(shop, records, keys):
     shop.server.stop()
     shutil.rmtree(shop.server.dir / "data")
@@ -216,7 +233,7 @@ def test_migrations_new_versions_restrictions_and_suspensions(shop):
     assert shop.settle()["warnings"] == [] and shop.read(1)["users"]["city"] == "Ulm"
 
     shop.sql("ALTER TABLE lines RENAME amount TO quantity")
-    assert "amount does not exist" in str(shop.wait(lambda status: status["problems"])["problems"])
+    shop.wait(lambda status: "amount does not exist" in str(status["problems"]))
     shop.sql("UPDATE lines SET quantity = 0; UPDATE users SET city = 'Bonn'")
     shop.server.wait_for(lambda: shop.read(1)["users"]["city"] == "Bonn")
     shop.sql("ALTER TABLE lines RENAME quantity TO amount; ALTER TABLE users ENABLE ROW LEVEL SECURITY; UPDATE users SET city = 'Jena'")
@@ -345,7 +362,8 @@ def test_random_changes_survive_kills_of_any_side(shop, postgres):
         victim.start()
         if kill % 5 == 0:
             shop.settle()
-    assert [shop.pseudonym(subject) for subject in range(1, 11)] == pseudonyms and max(shop.users()) <= 30 and shop.notices() == 0
+    assert [shop.pseudonym(subject) for subject in range(1, 11)] == pseudonyms and max(shop.users()) <= 30
+    shop.wait(lambda _: shop.notices() == 0)
 
 
 @pytest.mark.full
