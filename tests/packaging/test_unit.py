@@ -131,6 +131,21 @@ def check_witness(machine):
     assert machine("curl", "-sf", "http://127.0.0.1:8470/witness.vkey").stdout.startswith("w.example/w+")
 
 
+def check_mirror(machine):
+    """This machine has no database, so the mirror gets as far as reporting that."""
+    folder = "/var/lib/holdfast-mirror"
+    for name in ("tls/ca.crt", "clients/app-us.crt", "clients/app-us.key"):
+        machine("install", "-D", "-m", "600", f"{WORK}/{name}", f"{folder}/profile/{name}")
+    machine.path(f"{folder}/profile/profile.json").write_text('{"name": "app-us", "server": "https://127.0.0.1:8443"}')
+    machine.path(f"{folder}/mirror.yaml").write_text("mirror: 1\nsource: postgres://app@127.0.0.1:1/shop\n"
+                                                     "collections: {profile: {table: users, subject: t.id, people: {erase: by hand}}}\n")
+    machine("chown", "-R", "holdfast:", folder)
+    machine("systemctl", "start", "holdfast-mirror")
+    wait_for(lambda: "Connection refused" in machine("holdfast", "mirror", "status", f"{folder}/mirror.yaml", check=False).stdout, "its status")
+    assert "holdfast_mirror_pauses" in machine("runuser", "-u", "nobody", "--", "cat", f"{folder}/mirror.state/metrics.prom").stdout
+    assert machine("runuser", "-u", "nobody", "--", "cat", f"{folder}/mirror.state/state.db", check=False).returncode != 0
+
+
 def test_it_serves_and_jails_modules_and_comes_back(machine, package):  # noqa: F811
     folder = "/root/parties"
     machine.path(f"{folder}/source").mkdir(parents=True)
@@ -187,6 +202,7 @@ def test_it_serves_and_jails_modules_and_comes_back(machine, package):  # noqa: 
     third = serving(machine, but=second)
     assert machine("systemctl", "show", "-P", "MainPID", "holdfast").stdout.strip() == str(third)
     check_witness(machine)
+    check_mirror(machine)
     assert '"evidence_url"' in machine("journalctl", "-u", "holdfast", "-o", "cat", "--no-pager").stdout
     machine("dpkg", "-r", "holdfast")
     assert machine("systemctl", "is-active", "holdfast", check=False).stdout.strip() != "active"
