@@ -26,7 +26,7 @@ class TableSync {
   Result<void> apply(const Changes& changes);
   /// Reads the rows that are due. Returns true if there were any.
   Result<bool> retry();
-  /// Of a table of people: whoever still has a row is live again.
+  /// Reads these people from a table of people. A person who still has a row becomes live again.
   Result<void> look_for(std::span<const std::string> subjects);
   /// Sends the removals that wait for nothing. Returns true if there were any.
   Result<bool> send_removals();
