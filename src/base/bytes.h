@@ -56,6 +56,8 @@ std::optional<Bytes> from_base64(std::string_view text);
 /// URL-safe alphabet, no padding (RFC 4648 §5).
 std::string to_base64url(ByteView raw);
 std::optional<Bytes> from_base64url(std::string_view text);
+/// All but unreserved characters (RFC 3986 §2.3) as %XX.
+std::string percent_encode(std::string_view text);
 
 void put_u16(Bytes& out, std::uint16_t value);  ///< big-endian
 void put_u32(Bytes& out, std::uint32_t value);

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <cctype>
-
 #include "base/file.h"
 #include "base/json.h"
 #include "base/plain.h"
@@ -43,13 +41,7 @@ Result<void> call_endpoint(fetch::HttpClient& http, const EraseHook& hook, const
     // A server would resolve these as steps of the path, however they are encoded (RFC 3986, 6.2.2).
     if (id == "." || id == "..")
       return fail(Code::invalid, "mirror.erase", "", "this id cannot be part of a URL; erase the person by hand");
-    std::string encoded;
-    for (const char c : id) {
-      const auto byte = static_cast<unsigned char>(c);
-      encoded += std::isalnum(byte) != 0 || c == '-' || c == '_' || c == '.' ? std::string(1, c)
-                                                                             : fmt::format("%{:02X}", byte);
-    }
-    request.url.replace(at, 4, encoded);
+    request.url.replace(at, 4, percent_encode(id));
   }
   if (!hook.token_file.empty()) {
     HF_TRY(const std::string token, read_file(hook.token_file, 16'384));

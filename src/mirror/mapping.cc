@@ -125,9 +125,7 @@ Mapping read_root(const Node& root, Findings& findings) {
 
 Result<Mapping> read_mapping(const std::string& path) {
   HF_TRY(std::string text, read_file(path, agreement::kDocumentBytesMax));
-  if (text.starts_with("\xef\xbb\xbf")) text.erase(0, 3);
-  if (text.find('\n') != std::string::npos) std::erase(text, '\r');
-  text += '\n';
+  agreement::normalise_saved_text(text);
   Findings findings;
   const auto root = agreement::read_yaml(text, findings);
   if (root && root->find("holdfast"))

@@ -14,11 +14,6 @@ namespace json = boost::json;
 /// Keeps a request far below the server's limit, and its outcomes within the socket's buffers.
 constexpr std::size_t kRequestBytes = 256u << 10, kLinesPerRequest = 2048;
 
-tl::unexpected<Error> unfit_response() {
-  return fail(Code::corrupt, "cli.import.answer", "",
-              "the server's response lacks what an import from a database needs; is it an older release?");
-}
-
 /// `read` may throw if a member is missing.
 Result<void> parse_response(Result<std::string> response, const std::function<void(const json::object&)>& read) {
   HF_TRY(const std::string body, std::move(response));
@@ -42,6 +37,11 @@ std::string path_of(const std::string& collection, std::string_view rest) {
 }
 
 }  // namespace
+
+tl::unexpected<Error> unfit_response() {
+  return fail(Code::corrupt, "cli.import.answer", "",
+              "the server's response lacks what an import from a database needs; is it an older release?");
+}
 
 Result<agreement::PlanPtr> VaultClient::agreement() {
   HF_TRY(const std::string text, transport_(get("/v1/agreement")));

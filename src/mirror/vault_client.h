@@ -31,7 +31,10 @@ struct Rejection {
 /// By the row's position among those that were sent.
 using Rejections = std::map<std::size_t, Rejection>;
 
-/// Errors: those of the transport; corrupt "cli.import.answer". Not thread-safe.
+/// corrupt "cli.import.answer".
+tl::unexpected<Error> unfit_response();
+
+/// Errors: those of the transport; unfit_response(). Not thread-safe.
 class VaultClient {
  public:
   /// Sends one request, whose `url` is a path, and returns the body. Any status other than 2xx is an error.

@@ -237,6 +237,16 @@ const Node::Member* Node::find(std::string_view key) const {
   return found == members.end() ? nullptr : &*found;
 }
 
+void normalise_saved_text(std::string& document) {
+  if (document.starts_with("\xef\xbb\xbf")) document.erase(0, 3);
+  std::size_t size = 0;
+  for (std::size_t at = 0; at < document.size(); ++at) {
+    if (document.compare(at, 2, "\r\n") != 0) document[size++] = document[at];
+  }
+  document.resize(size);
+  if (!document.ends_with('\n')) document += '\n';
+}
+
 std::optional<Node> read_yaml(std::string_view document, Findings& findings) {
   if (!check_text(document, findings)) return std::nullopt;
   Node root;

@@ -40,5 +40,7 @@ inline constexpr std::size_t kNodesMax = 200'000;
 /// Nothing when the document cannot be read on at all; repeated keys and the like are findings, and the rest is read.
 /// Takes any bytes.
 std::optional<Node> read_yaml(std::string_view document, Findings& findings);
+/// Drops a byte order mark, converts CRLF and ends the last line, as read_yaml demands. Not for a signed document.
+void normalise_saved_text(std::string& document);
 
 }  // namespace holdfast::agreement

@@ -18,19 +18,6 @@ constexpr std::size_t kProfileBytesMax = 200;      ///< a file's name has 255, a
 
 }  // namespace
 
-std::string percent_encode(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    const bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    if (letter || c == '-' || c == '.' || c == '_' || c == '~') {
-      out.push_back(c);
-    } else {
-      out += fmt::format("%{:02X}", static_cast<unsigned>(static_cast<unsigned char>(c)));
-    }
-  }
-  return out;
-}
-
 Result<void> check_party(std::string_view name) {
   if (agreement::is_name(name)) return {};
   return fail(Code::invalid, "certificate.party", "",

@@ -12,9 +12,6 @@
 
 namespace holdfast::cli {
 
-/// All but unreserved characters (RFC 3986 §2.3) as %XX.
-std::string percent_encode(std::string_view text);
-
 /// Names that a certificate may bear. Errors: invalid "certificate.party", for a name that no agreement's party can
 /// have; "certificate.subject", for what the server takes for no subject's id; "certificate.trust-domain"
 /// (SPIFFE ID §2.1).

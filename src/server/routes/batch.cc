@@ -57,7 +57,7 @@ void append_erasure(std::string& out, const trustee::Erasure& done) {
   if (done.is_replayed) out += R"(,"replayed":true)";
 }
 
-void name_unreached_workloads(const Service& service, Exchange& exchange) {
+void name_other_copies(const Service& service, Exchange& exchange) {
   const std::vector<std::string> names = service.trustee.workloads().names();
   if (!names.empty()) exchange.set_field("Holdfast-Workloads", fmt::format("{}", fmt::join(names, ", ")));
   if (const std::string mirror = service.trustee.rights().mirror(); !mirror.empty())

@@ -32,7 +32,7 @@ Task<void> answer_batch(Service& service, Exchange& exchange, BatchTerms terms);
 void append_error(std::string& out, const Error& error, std::string_view where = {});
 /// Appends the JSON members that describe an erasure.
 void append_erasure(std::string& out, const trustee::Erasure& done);
-/// Tells the caller of an erasure which workloads it does not reach.
-void name_unreached_workloads(const Service& service, Exchange& exchange);
+/// Tells the caller of an erasure which workloads it does not reach, and which mirror passes it on.
+void name_other_copies(const Service& service, Exchange& exchange);
 
 }  // namespace holdfast::server

@@ -197,7 +197,7 @@ Task<void> erase(Service& service, Exchange& exchange) {
   if (!erased && !doubts[0].detail.empty()) erased.error().what += ", but " + doubts[0].detail;
   HF_CO_TRY(const trustee::Erasure erasure, std::move(erased));
   exchange.set_field("Holdfast-Receipt", std::to_string(erasure.done));
-  name_unreached_workloads(service, exchange);
+  name_other_copies(service, exchange);
   if (erasure.is_replayed) exchange.set_field("Idempotency-Replayed", "true");
   std::string body = "{" + doubts[0].json_member();
   append_members(body, erasure);
@@ -314,7 +314,7 @@ Task<void> object_many(Service& service, Exchange& exchange) {
 
 /// As many as are erased for the price of one.
 Task<void> erase_many(Service& service, Exchange& exchange) {
-  name_unreached_workloads(service, exchange);
+  name_other_copies(service, exchange);
   return answer_batch(service, exchange, {erase_lines, kErasuresTogether, BatchTerms::When::together});
 }
 

@@ -52,7 +52,7 @@ Task<void> answer_writes(Service& service, Exchange& exchange, const trustee::Wr
   HF_CO_CHECK(outcomes);
   if (!has_begun) {
     exchange.set_field("Cache-Control", "no-store");
-    name_unreached_workloads(service, exchange);
+    name_other_copies(service, exchange);
     HF_CO_CHECK(co_await exchange.begin_stream(kNdjson));
   }
   const std::string lines = outcome_lines(numbers, *outcomes);

@@ -11,11 +11,6 @@
 namespace holdfast::cli {
 namespace {
 
-tl::unexpected<Error> unfit_sync_answer() {
-  return fail(Code::corrupt, "cli.import.answer", "",
-              "the server's response lacks what an import from a database needs; is it an older release?");
-}
-
 std::string list_record_names(std::span<const mirror::RecordName> records, std::uint64_t count) {
   constexpr std::size_t kNamed = 10;
   std::string out;
@@ -107,9 +102,9 @@ Result<void> DatabaseImport::add_answer(const importer::Chunk& chunk, const std:
     // A row is remembered as stored only if the answer accounts for every row.
     const bool is_complete = parsed.at("rows").to_number<std::size_t>() == chunk.rows.size() &&
                              parsed.at("rejected").to_number<std::size_t>() == rejected.size() + absent.size();
-    if (!is_complete) return unfit_sync_answer();
+    if (!is_complete) return mirror::unfit_response();
   } catch (const std::exception&) {
-    return unfit_sync_answer();
+    return mirror::unfit_response();
   }
   HF_TRY(importer::postgres::AbsentRows rows, sync_->confirm(chunk, rejected, absent));
   sum.erased += rows.erased;

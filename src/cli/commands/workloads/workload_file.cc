@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <boost/algorithm/string/replace.hpp>
 #include <filesystem>
 
 #include "agreement/syntax/spelling.h"
@@ -149,9 +148,7 @@ Result<WorkloadFile> read_workload_file(const std::string& path) {
   HF_CHECK(require_input(path));
   HF_TRY(std::string document, read_input(path, agreement::kDocumentBytesMax));
   // The statement is signed, and not this file, so the way in which an editor saved it does not matter.
-  if (document.starts_with("\xef\xbb\xbf")) document.erase(0, 3);
-  boost::algorithm::replace_all(document, "\r\n", "\n");
-  if (!document.ends_with('\n')) document += '\n';
+  agreement::normalise_saved_text(document);
   agreement::Findings findings;
   const std::optional<Node> root = agreement::read_yaml(document, findings);
   WorkloadFile out = root ? WorkloadFileReader(path, findings).read(*root) : WorkloadFile{};
