@@ -107,16 +107,6 @@ void put_sized(Bytes& out, ByteView value) {
   out.append(value);
 }
 
-ByteView ByteReader::take(std::size_t count) {
-  if (!ok_ || count > in_.size()) {
-    ok_ = false;
-    return {};
-  }
-  const ByteView out = in_.substr(0, count);
-  in_.remove_prefix(count);
-  return out;
-}
-
 namespace {
 std::uint64_t big_endian(ByteView raw) {
   std::uint64_t out = 0;
@@ -130,13 +120,7 @@ std::uint16_t ByteReader::u16() { return static_cast<std::uint16_t>(big_endian(t
 std::uint32_t ByteReader::u32() { return static_cast<std::uint32_t>(big_endian(take(4))); }
 std::uint64_t ByteReader::u64() { return big_endian(take(8)); }
 
-std::uint64_t ByteReader::varint() {
-  // Most are small: lengths of values, counts.
-  if (ok_ && !in_.empty() && static_cast<unsigned char>(in_.front()) < 0x80) {
-    const auto small = static_cast<unsigned char>(in_.front());
-    in_.remove_prefix(1);
-    return small;
-  }
+std::uint64_t ByteReader::long_varint() {
   std::uint64_t out = 0;
   for (unsigned shift = 0; shift < 64; shift += 7) {
     const std::uint8_t byte = u8();
@@ -147,11 +131,6 @@ std::uint64_t ByteReader::varint() {
   }
   ok_ = false;
   return 0;
-}
-
-ByteView ByteReader::sized() {
-  const std::uint64_t size = varint();
-  return take(size > left() ? left() + 1 : static_cast<std::size_t>(size));
 }
 
 bool is_utf8(std::string_view text) {

@@ -76,9 +76,18 @@ class ByteReader {
   std::uint16_t u16();
   std::uint32_t u32();
   std::uint64_t u64();
-  std::uint64_t varint();
-  ByteView sized();
-  ByteView take(std::size_t count);
+  // These are inline, because a search in a chunk calls them for each value of each row.
+  std::uint64_t varint() {
+    if (!ok_ || in_.empty() || static_cast<unsigned char>(in_.front()) >= 0x80) return long_varint();
+    return static_cast<unsigned char>(take(1).front());
+  }
+  ByteView sized() { return take(varint()); }
+  ByteView take(std::uint64_t count) {
+    if (!ok_ || count > in_.size()) return fail(), ByteView();
+    const ByteView out(in_.data(), count);
+    in_.remove_prefix(count);
+    return out;
+  }
   bool ok() const { return ok_; }
   bool done() const { return ok_ && in_.empty(); }
   std::size_t left() const { return in_.size(); }
@@ -86,6 +95,8 @@ class ByteReader {
   void fail() { ok_ = false; }
 
  private:
+  std::uint64_t long_varint();
+
   ByteView in_;
   bool ok_ = true;
 };

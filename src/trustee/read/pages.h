@@ -27,7 +27,7 @@ struct SubjectsWanted {
   std::string collection;
   std::size_t limit = kPageUsual;  ///< so many at most
   std::string cursor = {};
-  bool has_records = false;  ///< lists each record instead (list_records.h)
+  bool has_records = false;  ///< also lists the key of each record
 };
 
 }  // namespace holdfast::trustee
