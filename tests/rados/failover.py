@@ -7,6 +7,7 @@ With --cuts it also cuts links. For that it needs root and nftables, and moves i
 import argparse
 import collections
 import contextlib
+import json
 import os
 import pathlib
 import random
@@ -193,13 +194,28 @@ class Failover:
         self.cut(None)
 
     def cut_between(self, leader, follower):
-        """As by a firewall: the follower goes on by passing its callers on."""
-        before = said(follower, '"cluster.unlinked"')
+        """As by a firewall: the follower goes on by passing its callers on. A write that it gave up must not arrive after a newer one."""
+        before, stuck, direct = said(follower, '"cluster.unlinked"'), follower.client("app-us"), leader.client("app-us")
+        assert put_zip(stuck, "11111").status < 300
         self.cut(follower, leader)
+        with contextlib.suppress(*judge.CUT):
+            put_zip(stuck, "22222")
         follower.wait_for(lambda: said(follower, '"cluster.unlinked"') > before)
-        assert listed(follower)
+        assert listed(follower) and put_zip(direct, "33333").status < 300
         self.work([follower, leader])
         self.cut(None)
+        leader.wait_for(lambda: not closed_with_unsent_bytes())
+        if put_zip(direct, "33333").json()["outcome"] != "unchanged":
+            self.memory.wrong("a write without a response has replaced a later one that was acknowledged")
+
+
+def put_zip(client, code):
+    record = json.dumps({"name": "late", "email": "late@example.org", "zip": code})
+    return client.call("PUT", "/v1/collections/profile/subjects/late", record, {"Content-Type": "application/json"}, retry=False)
+
+
+def closed_with_unsent_bytes():
+    return subprocess.run(["ss", "-Htn", "state", "fin-wait-1"], capture_output=True, text=True, check=True).stdout
 
 
 def said(server, words):

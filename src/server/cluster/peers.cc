@@ -85,6 +85,8 @@ Async<bool> Upstream::open(const LeaderAddress& leader, PeerPurpose purpose, Byt
   const auto [unreached] = co_await socket_.async_connect(leader.endpoint, trustee::kNoThrow);
   if (unreached || !socket_.is_open()) co_return false;
   transport_ = std::make_unique<Transport>(std::exchange(socket_, Socket(socket_.get_executor())), leader.tls);
+  // After an ordinary close the kernel keeps sending, and a write that has failed could then replace a later one.
+  if (purpose == PeerPurpose::requests) transport_->drop_unsent();
   if (transport_->tls()) SSL_set_connect_state(transport_->tls());
   const auto refused = co_await transport_->handshake();
   if (refused) co_return false;

@@ -151,6 +151,9 @@ struct Relay::Impl {
     tune_relayed(link->leader, bounds.idle);
     error_code ignored;
     link->leader.set_option(asio::socket_base::receive_buffer_size(64 << 10), ignored);
+    // A request that has failed must not arrive later. Asio's own option would be cleared with the socket.
+    const linger drop_unsent{1, 0};
+    ::setsockopt(link->leader.native_handle(), SOL_SOCKET, SO_LINGER, &drop_unsent, sizeof drop_unsent);
     heed_reset(link);
     asio::co_spawn(io, relay_bytes(link, link->caller, link->leader), asio::detached);
     co_await relay_bytes(link, link->leader, link->caller);
