@@ -10,6 +10,8 @@ namespace {
 using importer::postgres::ReplicationMessage;
 
 constexpr std::size_t kBatchEvents = 32'768;
+/// The server rewrites a person's records once for all their changes in a request, so a backlog goes in larger batches.
+constexpr std::size_t kBacklogEvents = 8 * kBatchEvents;
 constexpr std::chrono::milliseconds kReportInterval{200};
 
 }  // namespace
@@ -124,7 +126,7 @@ Result<void> ChangeStream::hand_over(const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
   // Erasures wait for the end of a transaction, so the start of a large one must not hide the end of the one before.
   const auto has_room = [this] {
-    return open_.is_partial ? ready_.events == 0 : ready_.events + ready_.transactions.size() < kBatchEvents;
+    return open_.is_partial ? ready_.events == 0 : ready_.events + ready_.transactions.size() < kBacklogEvents;
   };
   while (!changed_.wait_for(lock, kReportInterval, has_room)) {
     if (stop.stop_requested()) return {};

@@ -6,7 +6,7 @@
 namespace holdfast::mirror {
 namespace {
 
-constexpr std::size_t kChunkRows = 65'536, kChunkBytes = 8u << 20;
+constexpr std::size_t kChunkRows = 131'072, kChunkBytes = 8u << 20;
 
 /// The fields of the lookup or index that an error calls "COLLECTION.NAME".
 std::vector<std::string> unique_fields(const RowSource& source, const std::string& where) {

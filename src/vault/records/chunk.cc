@@ -166,19 +166,29 @@ Result<Chunk> Chunk::after(UnixMillis cutoff) const {
 }
 
 Result<Chunk> Chunk::with(std::uint32_t row, std::optional<ByteView> record) const {
-  // A change that keeps the row's fields replaces only its values, and the other rows are copied as they are.
+  // Most changes leave the chunk's bounds and shapes as they are, so the other rows are copied without decoding.
   RowReader reader(*this);
-  bool is_there = record.has_value();
+  bool is_there = true;
   for (std::uint32_t number = 0; is_there && number <= row; ++number) is_there = reader.next();
-  if (record && is_there) {
-    ByteReader in(
-        ByteView(rows_).substr(static_cast<std::size_t>(reader.key().data() - rows_.data()) + reader.key().size()));
+  if (is_there) {
+    const ByteView key = reader.key();
+    const std::size_t key_end = static_cast<std::size_t>(key.data() - rows_.data()) + key.size();
+    ByteReader in(ByteView(rows_).substr(key_end));
     in.varint();  // the time
     const Shape& shape = shapes_[in.varint()];
     Chunk out = *this;
     out.rows_.resize(rows_.size() - in.left());
     for (std::size_t i = 0; i < shape.size(); ++i) in.sized();
-    if (out.add_values(*record, shape)) {
+    const bool leaves_gap =
+        !record && row > 0 && row + 1 < header_.count && key != min_key_ && key != max_key_ && shapes_.size() == 1;
+    if (leaves_gap) {
+      Bytes sized_key;
+      put_sized(sized_key, key);
+      out.rows_.resize(key_end - sized_key.size());
+      out.add_gap(1);
+      --out.header_.count;
+    }
+    if (leaves_gap || (record && out.add_values(*record, shape))) {
       out.rows_ += in.take(in.left());
       return out;
     }

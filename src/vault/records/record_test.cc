@@ -138,6 +138,34 @@ TEST(Chunk, DropsTheOldAndRemembersTheLargestKey) {
   EXPECT_EQ(chunk.after(300)->header().count, 0u);
 }
 
+TEST(Chunk, KeepsOrdinalsAndBoundsWhenRowsAreRemovedInAnyOrder) {
+  const auto key_of = [](std::uint64_t n) { return "key" + std::string(n * 7 % 30 * 5, '-') + "."; };
+  for (unsigned seed = 0; seed < 20; ++seed) {
+    std::mt19937 random(seed);
+    Chunk chunk;
+    std::vector<std::uint64_t> left;
+    for (std::uint64_t n = 0; n < 30; ++n) {
+      chunk.add(key_of(n), static_cast<UnixMillis>(n), encoded({{{1, std::to_string(n)}}}));
+      left.push_back(n);
+    }
+    while (left.size() > 1) {
+      const auto row = static_cast<std::uint32_t>(random() % left.size());
+      const std::string removed = key_of(left[row]);
+      left.erase(left.begin() + row);
+      chunk = chunk.with(row, std::nullopt).value();
+      EXPECT_TRUE(removed == chunk.running_max() || chunk.encode().find(removed) == Bytes::npos);
+      EXPECT_EQ(chunk.header().first, static_cast<UnixMillis>(left.front()));
+      EXPECT_EQ(chunk.header().last, static_cast<UnixMillis>(left.back()));
+      RowReader reader(chunk);
+      for (const std::uint64_t n : left) {
+        ASSERT_TRUE(reader.next() && reader.holds(encoded({{{1, std::to_string(n)}}})));
+        EXPECT_TRUE(reader.ordinal() == n && reader.key() == key_of(n) && chunk.covers(key_of(n), key_of(n)));
+      }
+      EXPECT_TRUE(!reader.next() && reader.ok() && reader.ordinal() == 30);
+    }
+  }
+}
+
 TEST(Chunk, NoticesRowsThatAreNone) {
   Chunk chunk;
   chunk.add("k", 5, encoded({{{1, "value"}}}));

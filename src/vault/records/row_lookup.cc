@@ -13,6 +13,8 @@ namespace {
 
 /// One sweep adds at most this many of a subject's chunks to the directory, which bounds its draft.
 constexpr std::uint32_t kChunksPerExtension = 4096;
+/// Opening this many full chunks costs less than a seek in the directory.
+constexpr std::uint32_t kChunksWithoutDirectory = 2;
 
 Bytes item_of(char letter, CollectionId collection) {
   Bytes out(1, letter);
@@ -67,7 +69,8 @@ Result<std::optional<LocatedRow>> Vault::Impl::locate_row(const Subject& subject
   if (!any || found || is_above || chunks.header().number == 0) return found;
 
   // Chunks that a draft has filled count as not covered, because the directory is read from the store.
-  HF_TRY(const std::uint32_t covered, directory_size(subject, nullptr, collection));
+  HF_TRY(const std::uint32_t covered,
+         chunks.header().number <= kChunksWithoutDirectory ? 0 : directory_size(subject, nullptr, collection));
   while (chunks.header().number > covered) {
     HF_TRY(const bool more, chunks.next());
     if (!more || chunks.header().last < span.first) return found;
@@ -75,6 +78,7 @@ Result<std::optional<LocatedRow>> Vault::Impl::locate_row(const Subject& subject
     if (found || is_above) return found;
   }
   std::uint32_t end = chunks.header().number;
+  if (end == 0) return found;
   std::vector<std::uint32_t> listed;
   HF_CHECK(store.scan(storage::Shelf::records, subject.locker(), directory_prefix(subject.key_, collection, key), {},
                       [&](ByteView item, ByteView) {
