@@ -19,6 +19,7 @@ import { linkTo, type Open, replaceRoute, useRoute, useWords } from "../state";
 import { DataModel } from "./data-model";
 import { useStanding } from "./orders/standing";
 import { Stopped } from "./orders/stopped";
+import { MirrorNotice } from "./mirror-notice";
 import { AgreedWorkloads } from "./workloads/terms";
 
 const Ask = lazily(() => import("../parts/ask"));
@@ -175,6 +176,7 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
       {isInForce && <Stopped log={log} {...orders} />}
       <h2>{t.agreement.matrix}</h2>
       <p class="soft">{t.agreement.matrixText}{plan.workloads.length > 0 && ` ${t.workloads.matrixText}`}{plan.flows.some(({ links }) => links) && ` ${t.files.links.matrix}`}</p>
+      <MirrorNotice plan={plan} />
       <CountryFilter plans={[plan]} choose={(code) => replaceRoute("agreement", { version: route.get("version"), country: code })} />
       <CountryNotice plans={[plan]} />
       <Matrix plan={plan} sheet={sheet} choose={(next, from) => { button.current = from; setChosen(next); }} chosen={current && chosen && { ...chosen, cell: current }} />

@@ -20,6 +20,7 @@ import { BorderPicture } from "./border-picture";
 import { isOfWorkload, type Lane, lanesOf, type Recipient } from "./lanes";
 import { isStopped, useStanding } from "./orders/standing";
 import { Stopped } from "./orders/stopped";
+import { MirrorNotice } from "./mirror-notice";
 import { closedBy, WorkloadTraffic } from "./workloads/endpoints";
 
 interface Period {
@@ -161,6 +162,7 @@ function Crossing({ log }: { log: Open }): VNode {
       <h1>{t.border.title}</h1>
       <p class="lead">{t.border.lead(home(plan))}{plan.workloads.length > 0 && ` ${t.workloads.borderLead}`}</p>
       <Stopped log={log} {...orders} />
+      <MirrorNotice plan={plan} />
       <PeriodChoice period={{ unit, since, until }} newest={newest}>
         <CountryFilter plans={plans} choose={(code) => { location.hash = linkFor(code); }} />
       </PeriodChoice>

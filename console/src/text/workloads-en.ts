@@ -44,6 +44,8 @@ export const workloads = {
   matrixAuditors: (auditors: string) =>
     `Auditors (${auditors}) read each workload’s byte counts and blocked attempts. A workload can spell out any data that it holds in them, which the table does not show.`,
   borderLead: "A workload’s connections have a band of fixed width, in the forms that the workload can hold.",
+  mirror: (party: string): string =>
+    `This covers only the vault. ${party} also keeps the data in plaintext in the app’s database, which the vault mirrors. Reads there are not logged, restrictions and objections do not bind the app, and the database’s backups are outside Holdfast.`,
 
   trafficTitle: "Workload traffic",
   trafficText: "Holdfast does not inspect this traffic. A connection can carry any data that the workload holds, about any number of people.",

@@ -46,6 +46,8 @@ export const workloads: typeof english.workloads = {
   matrixAuditors: (auditors: string) =>
     `Les auditeurs (${auditors}) lisent les nombres d’octets et les tentatives bloquées de chaque service confiné. Un service peut y coder toute donnée qu’il détient, ce que le tableau ne montre pas.`,
   borderLead: "Les connexions d’un service confiné ont une bande de largeur fixe, aux couleurs des formes qu’il peut détenir.",
+  mirror: (party: string): string =>
+    `Ceci ne concerne que le coffre. ${party} garde aussi les données en clair dans la base de l’application, que le coffre réplique. Les lectures n’y sont pas journalisées, les limitations et les oppositions ne lient pas l’application, et les sauvegardes de la base sont hors de Holdfast.`,
 
   trafficTitle: "Trafic des services confinés",
   trafficText:

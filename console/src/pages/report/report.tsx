@@ -20,6 +20,7 @@ import { save } from "../../parts/save";
 import { Busy, TroublePanel, WithLog } from "../../parts/states";
 import { linkTo, type Open, replaceRoute, useAnswer, useRoute, useWords } from "../../state";
 import { kindOf, sentence } from "../sentence";
+import { MirrorNotice } from "../mirror-notice";
 import { WorkloadTraffic } from "../workloads/endpoints";
 import { Bars } from "./bars";
 import { narrowTo } from "./narrow";
@@ -209,6 +210,7 @@ function Whole({ told, forged, unrevealed, restores, traffic, log, since, until 
       {unrevealed.length > 0 && <p class="panel bad" role="alert">{common.partial.faults(list(unrevealed.slice(0, 20).map(String)))}</p>}
       {told.withheld > 0 && <div class="panel off"><PartlyChecked count={told.withheld} /></div>}
       <Restores restores={restores} />
+      <MirrorNotice plan={plan} />
       {told.replaced_keys.length > 0 && <div class="panel off"><ReplacedKeys keys={told.replaced_keys} /></div>}
       <CountryNotice plans={[plan, ...earlier]} more={common.parties.countries.report} />
       <dl class="tiles panel">{tiles.map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
