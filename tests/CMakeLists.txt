@@ -18,9 +18,9 @@ function(holdfast_pytest name path)
 endfunction()
 
 if(HOLDFAST_FUZZ)
-  # The code that faces the network runs again in the sanitized program: the server, the trustee, pki and the gateway.
+  # The code that faces the network runs again in the sanitized program: the server, the trustee, pki, the gateway and the mirror.
   foreach(test network/hostile_requests network/hostile_tls network/certificates operations/enrolment reads/disclosure writes/deposit
-               writes/write_stream files/files workloads/workload_gateway)
+               writes/write_stream files/files workloads/workload_gateway imports/mirror)
     string(REPLACE / /test_ file ${test})
     get_filename_component(name ${test} NAME)
     holdfast_pytest(e2e_${name} e2e/${file}.py)

@@ -47,6 +47,16 @@ constexpr const char* kCatalogueQuery = R"(
        LEFT JOIN pg_publication_rel m ON m.prrelid = root AND m.prpubid = (SELECT oid FROM pg_publication WHERE pubname = $2)
   ORDER BY name, a.attnum)";
 
+/// A proxy that opens a session for each client passes startup options on. PgBouncer refuses or drops them
+/// (pgbouncer(5), ignore_startup_parameters).
+Result<bool> is_pooler(const std::string& url) {
+  auto probe = Connection::open(url, {{"options", "-c row_security=off"}});
+  if (!probe && probe.error().what.find("option") != std::string::npos) return true;
+  HF_TRY(Connection session, std::move(probe));
+  HF_TRY(const auto rows, session.run_script("SELECT source FROM pg_settings WHERE name = 'row_security'"));
+  return rows.at(0).at(0) != "client";
+}
+
 }  // namespace
 
 void append_to_array(std::string& array, std::string_view item) {
@@ -65,6 +75,13 @@ std::int64_t to_number(const std::optional<std::string>& text) {
 
 Result<Connection> connect_to_source(const Mapping& mapping, const importer::postgres::Parameters& further) {
   HF_TRY(Connection out, Connection::open(mapping.source, further));
+  // A pooler would hand the session to the app, with the mirror's settings.
+  HF_TRY(const bool is_proxied, out.is_proxied());
+  HF_TRY(const bool is_pooled, is_proxied ? is_pooler(mapping.source) : false);
+  if (is_pooled) {
+    return fail(Code::invalid, "mirror.prerequisites", out.display(),
+                "this address is a connection pooler; set 'source' in the mapping to PostgreSQL's own host and port");
+  }
   // The lock timeout is below the default deadlock_timeout, so the mirror gives way before a migration can fail.
   HF_TRY(const auto version,
          out.run_script(

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <numeric>
+#include <ranges>
 
 #include "base/plain.h"
 
@@ -166,6 +168,15 @@ std::string RowSource::key_sql(std::size_t table) const {
   return out;
 }
 
+std::string RowSource::name_sql() const {
+  const auto& expressions = converter_.expressions();
+  return collection_->key ? expressions.front() + ", " + expressions.back() : expressions.front();
+}
+
+std::string RowSource::hash_sql() const {
+  return fmt::format("pg_catalog.hashtextextended(ROW({})::text, 0)", name_sql());
+}
+
 bool RowSource::uses(const Column& column) const { return has_word(select_, column.name); }
 
 std::string RowSource::format() const {
@@ -215,8 +226,23 @@ Selection RowSource::by_subjects(std::span<const std::string> ids) const {
   return out;
 }
 
+Selection RowSource::without(const FailingRows& rows) const {
+  if (rows.empty()) return {};
+  return {fmt::format("{} NOT IN ({})", hash_sql(), fmt::join(std::views::keys(rows), ", "))};
+}
+
 std::string RowSource::link_to(std::size_t table, std::string_view id) const {
   return fmt::format("\n{} {} {}", tag(), table, id);
+}
+
+void RowSource::name_row(SourceRow& row, std::span<Cell> cells) const {
+  row.subject.clear();
+  if (!cells.front().text.empty()) row.subject.append(mapped_->id_prefix).append(cells.front().text);
+  row.key = collection_->key ? cells.back().text : "";
+  row.cells = cells;
+  if (!is_polled()) return;
+  append_to_row_id(row.id, true, row.subject);
+  if (collection_->key) append_to_row_id(row.id, false, row.key);
 }
 
 Result<void> RowSource::read(Connection& source, const Selection& selection,
@@ -231,14 +257,8 @@ Result<void> RowSource::read(Connection& source, const Selection& selection,
         row.id = take_row_id(cells, is_polled() ? 0 : tables_.front()->key.size());
         for (std::size_t i = 1; i < tables_.size() && !is_polled(); ++i)
           row.joined.push_back(link_to(i, take_row_id(cells, tables_[i]->key.size())));
-        row.subject.clear();
-        if (!cells.front().text.empty()) row.subject.append(mapped_->id_prefix).append(cells.front().text);
-        row.key = collection_->key ? cells.back().text : "";
-        row.cells = cells;
-        if (!is_polled()) return take(row);
-        append_to_row_id(row.id, true, row.subject);
-        if (collection_->key) append_to_row_id(row.id, false, row.key);
-        return row.subject.empty() ? Result<void>() : take(row);
+        name_row(row, cells);
+        return is_polled() && row.subject.empty() ? Result<void>() : take(row);
       });
   return read ? read : tl::unexpected(about_mapping(std::move(read).error()));
 }
@@ -250,6 +270,28 @@ Result<void> RowSource::read_ids(Connection& source, const Selection& selection,
                   selection.parameters.empty() ? tables_.front()->name + " t" : from_, selection.where),
       selection.parameters,
       [&](std::span<Cell> cells) { return take(take_row_id(cells, cells.size())), Result<void>(); });
+}
+
+Result<void> RowSource::find_failing(Connection& source, std::int64_t first, std::int64_t last,
+                                     FailingRows& out) const {
+  const std::string range = fmt::format("{} BETWEEN {} AND {}", hash_sql(), first, last);
+  Result<void> outcome = read(source, {range}, [](SourceRow&) { return Result<void>(); });
+  if (!is_bad_value(outcome) || out.size() >= kFailingRowsMax) return outcome;
+  if (first == last) {
+    const auto add = [&](std::span<Cell> cells) {
+      SourceRow row;
+      name_row(row, cells);
+      out[first] = row.id;
+      return Result<void>();
+    };
+    return source.stream(fmt::format("SELECT {} FROM {} WHERE {}", name_sql(), from_, range), {}, add);
+  }
+  HF_TRY(const auto bounds,
+         source.query(fmt::format("SELECT min({0}), max({0}) FROM {1} WHERE {2}", hash_sql(), from_, range)));
+  const std::int64_t low = to_number(bounds.at(0)[0]), high = to_number(bounds.at(0)[1]);
+  const std::int64_t middle = std::midpoint(low, high);
+  HF_CHECK(find_failing(source, low, middle, out));
+  return middle < high ? find_failing(source, middle + 1, high, out) : Result<void>();
 }
 
 RowSource::Fate RowSource::resolve_references(SourceRow& row,

@@ -1,6 +1,7 @@
 // Reads the rows of one collection from the database, and converts them as an import does.
 #pragma once
 
+#include <map>
 #include <span>
 
 #include "importer/postgres/row_converter.h"
@@ -27,6 +28,14 @@ struct Selection {
   std::string where = "true";
   std::vector<std::string> parameters{};
 };
+
+/// The ids of polled rows on which an expression fails, by the hash with which PostgreSQL can select them.
+using FailingRows = std::map<std::int64_t, std::string>;
+/// Each step of the search for them scans the table.
+inline constexpr std::size_t kFailingRowsMax = 10;
+
+/// PostgreSQL could not compute or encode a value of some row.
+inline bool is_bad_value(const Result<void>& read) { return !read && read.error().slug == "cli.postgres.value"; }
 
 class RowSource {
  public:
@@ -57,6 +66,7 @@ class RowSource {
   /// `table` is a position in tables(), and `ids` name rows of that table.
   Selection by_rows(std::size_t table, std::span<const std::string> ids) const;
   Selection by_subjects(std::span<const std::string> ids) const;
+  Selection without(const FailingRows& rows) const;
   std::string link_to(std::size_t table, std::string_view id) const;
 
   Result<void> read(Connection& source, const Selection& selection,
@@ -64,6 +74,10 @@ class RowSource {
   /// Evaluates no field, so it also works where read() fails on a value. Not for a polled source.
   Result<void> read_ids(Connection& source, const Selection& selection,
                         const std::function<void(const std::string&)>& take) const;
+
+  /// Adds the failing rows whose hash is in this range, by bisection. Only for a polled source. Fails as read() does
+  /// if there are too many, or if the subject or the key itself fails.
+  Result<void> find_failing(Connection& source, std::int64_t first, std::int64_t last, FailingRows& out) const;
 
   /// What becomes of a row that references somebody who has no records, by the strictest `on-erasure` among them.
   enum class Fate : std::uint8_t { stored, frozen, removed };
@@ -76,6 +90,9 @@ class RowSource {
   Result<void> find_tables(const Catalogue& catalogue);
   std::vector<std::pair<std::string, std::string>> choose_fields(const Mapping& mapping) const;
   std::string key_sql(std::size_t table) const;
+  std::string name_sql() const;
+  std::string hash_sql() const;
+  void name_row(SourceRow& row, std::span<Cell> cells) const;
 
   const CollectionMapping* mapped_ = nullptr;
   const agreement::Collection* collection_ = nullptr;

@@ -55,7 +55,7 @@ Result<void> Session::scan(TableSync& table, bool is_copy) {
   std::vector<std::string>& problems = mirror_.health.problems;
   const std::string about = source.mapping().name + ": ";
   std::erase_if(problems, [&](const std::string& problem) { return problem.starts_with(about); });
-  if (!scanned && scanned.error().slug == "cli.postgres.value" && source.is_polled()) {
+  if (is_bad_value(scanned) && source.is_polled()) {
     problems.push_back(about + scanned.error().what);
     return {};
   }

@@ -1,6 +1,7 @@
 #include "mirror/table_sync.h"
 
 #include <algorithm>
+#include <limits>
 #include <unordered_set>
 
 namespace holdfast::mirror {
@@ -8,9 +9,6 @@ namespace {
 
 /// The server has lower limits, and names them. This one keeps a single row from failing a whole request.
 constexpr std::size_t kIdBytesMax = 4096;
-
-/// PostgreSQL could not compute or encode a value of some row.
-bool is_bad_value(const Result<void>& read) { return !read && read.error().slug == "cli.postgres.value"; }
 
 Rejection as_rejection(const Error& error) { return {std::string(error.slug), error.where, error.what}; }
 
@@ -325,10 +323,13 @@ Result<void> TableSync::scan(bool is_copy, const std::function<Result<void>(std:
   const auto note = [this](const std::string& id) {
     return is_first_copy_ || state_.run("INSERT OR IGNORE INTO seen VALUES (?)", {id}) > 0;
   };
-  Result<void> outcome = read({}, [&](const std::string& id) -> Result<bool> {
+  const OnSeen on_seen = [&](const std::string& id) -> Result<bool> {
     if (++count % 4096 == 0) HF_CHECK(check(count, false));
     return note(id);
-  });
+  };
+  for (const auto& [hash, id] : std::exchange(failing_, {}))
+    HF_CHECK(source_.find_failing(reader_, hash, hash, failing_));
+  Result<void> outcome = read(source_.without(failing_), on_seen);
   if (is_bad_value(outcome)) HF_CHECK(reader_.run_script("ROLLBACK"));  // The error has ended the slot's snapshot.
   if (is_bad_value(outcome) && !source_.is_polled()) {
     outcome = source_.read_ids(reader_, {}, [&](const std::string& id) {
@@ -336,7 +337,21 @@ Result<void> TableSync::scan(bool is_copy, const std::function<Result<void>(std:
       read_later(id);
     });
   }
+  if (is_bad_value(outcome) && source_.is_polled() && failing_.size() < kFailingRowsMax) {
+    using Hashes = std::numeric_limits<std::int64_t>;
+    failure_ = outcome.error().what;
+    failing_.clear();
+    HF_CHECK(source_.find_failing(reader_, Hashes::min(), Hashes::max(), failing_));
+    begin(cause_);
+    state_.run("DELETE FROM seen");
+    count = 0;
+    outcome = read(source_.without(failing_), on_seen);
+  }
   HF_CHECK(outcome);
+  for (const auto& [hash, id] : failing_) {
+    note(id);
+    reject_row(state_, source_.tag(), id, 10, {"cli.postgres.value", "", failure_});
+  }
   HF_CHECK(check(count, true));
   if (!is_first_copy_) drop_unseen();
   return {};

@@ -69,6 +69,8 @@ class TableSync {
   Connection& reader_;
   RowSource source_;
   std::int64_t format_;
+  FailingRows failing_;  ///< as of the last poll, so that the next need not search for them
+  std::string failure_;
   Cause cause_ = Cause::change;
   // These spare a lookup for each row in the usual case:
   bool is_first_copy_ = false, has_retries_ = false, has_removals_ = false;

@@ -8,6 +8,7 @@ import os
 import pathlib
 import shutil
 import signal
+import socket
 import ssl
 import subprocess
 import time
@@ -68,6 +69,11 @@ class Client:
         if self.connection is not None:
             self.connection.close()
         self.connection = None
+
+
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return listener.getsockname()[1]
 
 
 def run(*arguments, check=True, timeout=HANG_SECONDS, **options):

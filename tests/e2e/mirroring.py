@@ -2,7 +2,7 @@
 import json
 import subprocess
 
-from holdfast import BINARY, Holdfast, disclose, run
+from holdfast import BINARY, disclose, run
 from postgres import PASSWORD
 
 SETTINGS = "wal_level = logical\nmax_slot_wal_keep_size = 10GB\nDateStyle = 'German, DMY'\nTimeZone = 'Asia/Kolkata'\nwal_writer_delay = 10ms\n"
@@ -125,8 +125,8 @@ class Mirror:
 
 
 class Shop(Mirror):
-    def __init__(self, postgres, folder):
-        super().__init__(Holdfast(folder).start(adopt=False), folder / "mirror.yaml")
+    def __init__(self, postgres, server):
+        super().__init__(server.start(adopt=False), server.folder / "mirror.yaml")
         self.server.adopt(edit=with_shop)
         self.server.adopted = True
         # The mirror must find the server again after a restart.

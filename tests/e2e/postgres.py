@@ -1,16 +1,16 @@
 """A throwaway PostgreSQL on loopback, from Debian's package. As root, it runs as the user `postgres`."""
+import contextlib
 import os
 import pathlib
 import pwd
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
 import time
 import urllib.parse
 
-from holdfast import HANG_SECONDS, SHARED
+from holdfast import HANG_SECONDS, SHARED, free_port
 
 CHINOOK = SHARED / "chinook" / "Chinook_PostgreSql.sql"
 PASSWORD = "s3cret-Tr0ub4dor"
@@ -35,8 +35,7 @@ class Postgres:
             subprocess.run([self.programs / "initdb", "--pgdata", self.data, "--username", "postgres", "--auth-local", "trust",
                             "--auth-host", "scram-sha-256", "--encoding", "UTF8", "--no-sync"],
                            check=True, capture_output=True, cwd=self.folder, env=self.environment, **self.user)
-            with socket.create_server(("127.0.0.1", 0)) as free:
-                self.port = free.getsockname()[1]
+            self.port = free_port()
             with open(self.data / "postgresql.conf", "a") as config:
                 config.write(f"port = {self.port}\nlisten_addresses = '127.0.0.1'\nunix_socket_directories = '{self.folder}'\n"
                              f"fsync = off\n{settings}\n")
@@ -53,13 +52,36 @@ class Postgres:
         self.close()
 
     def start(self):
+        self.process = self.serve([self.programs / "postgres", "-D", self.data], self.port)
+
+    def serve(self, command, port):
         with open(self.folder / "log", "ab") as log:
-            self.process = subprocess.Popen([self.programs / "postgres", "-D", self.data], stdout=log, stderr=log, cwd=self.folder,
-                                            env=self.environment, **self.user)
+            process = subprocess.Popen(command, stdout=log, stderr=log, cwd=self.folder, env=self.environment, **self.user)
         deadline = time.monotonic() + HANG_SECONDS
-        while subprocess.run([self.programs / "pg_isready", "-q", "-h", self.folder, "-p", str(self.port), "-U", "postgres"]).returncode:
-            assert self.process.poll() is None and time.monotonic() < deadline, (self.folder / "log").read_text()
+        while subprocess.run([self.programs / "pg_isready", "-q", "-h", self.folder, "-p", str(port), "-U", "postgres"]).returncode:
+            assert process.poll() is None and time.monotonic() < deadline, (self.folder / "log").read_text()
             time.sleep(0.02)
+        return process
+
+    def make_standby(self):
+        """Returns the data folder of a standby that receives no later change."""
+        subprocess.run([self.programs / "pg_basebackup", "-h", self.folder, "-p", str(self.port), "-U", "postgres", "-D", "standby",
+                        "--checkpoint", "fast", "--no-sync"], check=True, cwd=self.folder, env=self.environment, **self.user)
+        (self.folder / "standby/standby.signal").touch()
+        return self.folder / "standby"
+
+    @contextlib.contextmanager
+    def pooler(self, user, settings):
+        """Yields the port of a PgBouncer whose clients all share one session of that user."""
+        port, config = free_port(), self.folder / "pgbouncer.ini"
+        config.write_text(f"[databases]\n* = host={self.folder} port={self.port} user={user}\n[pgbouncer]\nlisten_addr = 127.0.0.1\n"
+                          f"listen_port = {port}\nunix_socket_dir = {self.folder}\nauth_type = any\npool_mode = transaction\n"
+                          f"default_pool_size = 1\n{settings}\n")
+        with self.serve(["/usr/sbin/pgbouncer", config], port) as process:
+            try:
+                yield port
+            finally:
+                process.kill()
 
     def stop(self):
         if self.process and self.process.poll() is None:

@@ -4,11 +4,14 @@ import json
 import os
 import pathlib
 import sys
+from unittest import mock
 
 import pytest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
 from holdfast import Holdfast, disclose, run  # noqa: E402
+from mirroring import ERASE, SETTINGS, Shop, with_shop  # noqa: E402
+from postgres import Postgres  # noqa: E402
 
 import campaign  # noqa: E402
 
@@ -32,14 +35,14 @@ class Clocked(Holdfast):
     def set_clock(self, ahead):
         self.control[campaign.CLOCK_MS] = ahead
 
+    def lend_clock(self):
+        """Processes that start within this context have the server's clock."""
+        return mock.patch.dict(os.environ, LD_PRELOAD=str(campaign.LIBRARY), HOLDFAST_FAULT_CONTROL=str(self.folder / "control"),
+                               HOLDFAST_FAULT_DATA=str(self.dir / "data"))
+
     def start(self, adopt=True):
-        os.environ |= {"LD_PRELOAD": str(campaign.LIBRARY), "HOLDFAST_FAULT_CONTROL": str(self.folder / "control"),
-                       "HOLDFAST_FAULT_DATA": str(self.dir / "data")}
-        try:
+        with self.lend_clock():
             super().start(adopt=False)
-        finally:
-            for name in ("LD_PRELOAD", "HOLDFAST_FAULT_CONTROL", "HOLDFAST_FAULT_DATA"):
-                del os.environ[name]
         assert self.control[campaign.LOADED]
         if adopt and not getattr(self, "adopted", False):
             self.adopt()
@@ -166,3 +169,30 @@ def test_a_recipient_that_lets_a_notice_lie_is_named(clocked):
     assert [(each["party"], each["overdue"]) for each in clocked.status()["notices"]] == [("bytedance", 1)]
     assert b'{name="notices_overdue"} 1' in clocked.client().call("GET", "/metrics").body
     assert "OVERDUE  bytedance has not acknowledged 1 erasure notice" in clocked.verify().stdout
+
+
+def test_retention_erases_nobody_in_a_mirrored_app_and_a_late_erasure_is_overdue(tmp_path):
+    server = Clocked(tmp_path)
+    with Postgres(SETTINGS) as postgres, Shop(postgres, server) as shop:
+        server.cli("agreement", "adopt", server.signed(2, edit=lambda text: with_shop(text).replace("keep: 5y", "keep: 2d")), "--yes", profile="oracle")
+        shop.edit(ERASE, "by hand")
+        shop.start().wait()
+        shop.erase(1)
+        assert shop.wait(lambda status: status["pending_erasures"] == 1)["overdue_erasures"] == 0
+        shop.kill()
+        server.restart(8 * DAY)
+        server.cli("clock", "confirm", "--yes", profile="oracle")
+        server.restart(8 * DAY)
+        server.wait_for(lambda: "retention.swept" in server.verify().stdout)
+        with server.lend_clock():
+            assert shop.start().wait()["overdue_erasures"] == 1
+            assert "overdue" in run("mirror", "status", shop.mapping, check=False).stdout.lower()
+            assert [each["overdue"] for each in server.status()["notices"]] == [1]
+            assert [each["overdue"] for each in json.loads(server.report("--json"))["notices"]] == [1]
+            shop.kill()
+            shop.edit("by hand", ERASE)
+            shop.start().wait(lambda _: shop.notices() == 0)
+            assert shop.users() == list(range(2, 11)) and shop.read(3) == 404
+            shop.sql("UPDATE users SET about = 'active again' WHERE id = 3")
+            shop.wait()
+            assert shop.read(3)["users"]["about"] == "active again"

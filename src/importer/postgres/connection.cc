@@ -123,6 +123,11 @@ Result<Connection> Connection::open(const std::string& url, const Parameters& fu
 
 std::string Connection::database() const { return PQdb(handle_.get()); }
 
+Result<bool> Connection::is_proxied() {
+  HF_TRY(const auto rows, run_script("SELECT pg_catalog.pg_backend_pid()"));
+  return rows.at(0).at(0) != std::to_string(PQbackendPID(handle_.get()));
+}
+
 Result<Connection::Response> Connection::checked(PGresult* result) const {
   Response response(result, PQclear);
   const ExecStatusType status = PQresultStatus(result);

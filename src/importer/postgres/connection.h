@@ -52,6 +52,8 @@ class Connection {
   /// The URL without its password.
   const std::string& display() const { return display_; }
   std::string database() const;
+  /// True if a proxy or a pooler has accepted the connection in the server's place.
+  Result<bool> is_proxied();
 
   /// Begins a read-only transaction in which all statements see the same data. Floats keep all their digits.
   Result<void> begin_snapshot(RowSecurity row_security = RowSecurity::refuse, Styles styles = Styles::fixed);

@@ -4,14 +4,13 @@ import pathlib
 import pty
 import re
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
 
 import pytest
 
-from holdfast import BINARY, HANG_SECONDS, ROOT
+from holdfast import BINARY, HANG_SECONDS, ROOT, free_port
 
 sys.path.insert(0, str(ROOT / "tests/node"))
 import tools  # noqa: E402
@@ -36,11 +35,6 @@ def steps():
     for role, section in re.findall(r"^## \d+\. (\w+):(.*?)(?=^## )", PAGE, re.M | re.S):
         for block in re.findall(r"^```sh\n(.*?)^```$", section, re.M | re.S):
             yield from ((role, command) for command in block.replace("\\\n", "").splitlines())
-
-
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return listener.getsockname()[1]
 
 
 class Machines:

@@ -13,7 +13,7 @@ import time
 import pytest
 import yaml
 
-from holdfast import ROOT, run
+from holdfast import ROOT, Holdfast, run
 from mirroring import ERASE, SETTINGS, Shop, with_shop
 from postgres import MISSING, PASSWORD, Postgres
 
@@ -28,7 +28,7 @@ def postgres():
 
 @pytest.fixture
 def shop(postgres, tmp_path):
-    with Shop(postgres, tmp_path) as one:
+    with Shop(postgres, Holdfast(tmp_path)) as one:
         yield one
 
 
@@ -81,6 +81,25 @@ def test_a_bad_row_is_listed_without_its_value_and_stops_nothing(shop):
     assert shop.read(9)["lines"] == [{"amount": 77}]
     shop.sql("DELETE FROM lines WHERE order_id = 1; UPDATE orders SET at = NULL; UPDATE users SET email = NULL WHERE id = 4")
     shop.settle()
+
+
+def test_a_bad_row_of_a_polled_table_is_listed_too(shop):
+    def rejected():
+        return sorted(each["key"] for each in shop.wait()["rejected"])
+
+    shop.sql("CREATE VIEW all_lines AS TABLE lines; GRANT SELECT ON all_lines TO mirror; UPDATE lines SET amount = 'secret' WHERE order_id = 1")
+    shop.edit("table: lines", "table: all_lines")
+    shop.start()
+    assert rejected() == ["1,1:tea"]
+    shop.sql("UPDATE lines SET amount = 'secret' WHERE order_id = 2; UPDATE lines SET amount = 77 WHERE order_id > 2")
+    assert rejected() == ["1,1:tea", "2,2:tea"] and [shop.read(n)["lines"] for n in (1, 2, 3)] == [[], [{"amount": 2}], [{"amount": 77}]]
+    shop.erase(5)
+    shop.wait(lambda _: shop.notices() == 0)
+    shop.sql("INSERT INTO lines SELECT 3, n, 'secret' FROM generate_series(1, 9) n")
+    shop.wait(lambda status: "SQLSTATE 22P02" in str(status["problems"]))
+    shop.sql("DELETE FROM lines WHERE order_id = 1; UPDATE lines SET amount = 2")
+    shop.settle()
+    assert b"secret" not in on_disk(shop)
 
 
 def test_a_burst_and_a_truncate_wait_for_confirmation(shop):
@@ -222,6 +241,32 @@ def test_a_lost_slot_and_a_restored_database_lead_to_a_comparison(shop, postgres
     postgres.sql(f"DROP DATABASE {shop.database}; ALTER DATABASE earlier RENAME TO {shop.database}")
     assert shop.start().pauses() == {"missing-people": 1, "returned": 1}
     assert shop.read(10) == 404 and "about" not in shop.read(1)["users"]
+
+
+def test_a_promoted_standby_that_was_behind_revives_nobody_and_erases_nobody(tmp_path):
+    with Postgres(SETTINGS) as postgres, Shop(postgres, Holdfast(tmp_path)) as shop:
+        shop.start().wait()
+        standby = postgres.make_standby()
+        shop.erase(1)
+        shop.sql("INSERT INTO users VALUES (11, 'new@example.org'); UPDATE users SET about = 'lost'")
+        shop.settle()
+        postgres.kill()
+        postgres.data = standby
+        postgres.start()
+        shop.wait(lambda status: "This server is a standby" in str(status["problems"]))
+        postgres.sql("SELECT pg_promote()")
+        assert shop.pauses() == {"missing-people": 1, "returned": 1}
+        assert shop.read(1) == 404 and shop.read(11) != 404 and "about" not in shop.read(2)["users"]
+
+
+@pytest.mark.parametrize("ignored", ["", "options, replication"])
+def test_a_pooler_is_refused_and_its_sessions_stay_as_they_were(shop, postgres, ignored):
+    with postgres.pooler("mirror", f"ignore_startup_parameters = {ignored}") as port:
+        shop.edit(f":{postgres.port}/", f":{port}/")
+        for command in ("run", "compare"):
+            refused = shop.server.cli("mirror", command, shop.mapping, check=False)
+            assert refused.returncode == 2 and "connection pooler" in refused.stderr
+        assert postgres.sql(f"\\c {shop.database} mirror 127.0.0.1 {port}\nUPDATE users SET about = 'written'; SHOW row_security") == "on"
 
 
 def test_migrations_new_versions_restrictions_and_suspensions(shop):

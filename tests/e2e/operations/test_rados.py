@@ -13,6 +13,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from holdfast import BINARY, HANG_SECONDS, ROOT, TRUST_DOMAIN, Holdfast, bring_in, disclose, run
 from media import Media, content, stored_files, with_media
+from mirroring import SETTINGS, Shop
+from postgres import Postgres
 from raw import Wire
 from social import with_social
 from social_model import Change, Circle, caller
@@ -659,3 +661,19 @@ def test_without_the_library_the_message_names_the_package(tmp_path, ceph):
         config.write(f"store: rados\nrados: {{pool: {POOL}, conf: {ceph.conf}}}\n")
     done = subprocess.run([alone, "serve", "--dir", tmp_path / "hf"], capture_output=True, text=True, check=False)
     assert done.returncode != 0 and "apt install holdfast-rados" in done.stderr
+
+
+def test_a_mirror_continues_across_a_failover(tmp_path, ceph):
+    with Postgres(SETTINGS) as postgres, Shop(postgres, use(Holdfast(tmp_path), ceph, "mirror", TAKEOVER)) as shop:
+        servers = Servers(shop.server, 2)
+        config = servers[1].dir / "holdfast.yaml"
+        config.write_text(config.read_text().replace(shop.server.url.removeprefix("https://"), "127.0.0.1:0"))
+        try:
+            shop.server = servers.settle()[1]
+            shop.start().settle()
+            shop.erase(1)
+            shop.sql("DELETE FROM users WHERE id = 2; UPDATE users SET about = 'during the failover'")
+        finally:
+            servers[0].kill()
+        shop.settle()
+        assert shop.users() == list(range(3, 11)) and (shop.read(2), shop.read(3)["users"]["about"]) == (404, "during the failover")
