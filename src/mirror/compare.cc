@@ -35,14 +35,14 @@ struct Comparison {
   }
 
   Result<void> read_people(const RowSource& source) {
-    return source.read(database, {}, [this](SourceRow& row) {
+    return source.read(database, {.failure = "only the subject is needed"}, [this](SourceRow& row) {
       if (row.is_live && !row.subject.empty()) scratch.run("INSERT OR IGNORE INTO people VALUES (?)", {row.subject});
       return Result<void>();
     });
   }
 
   /// The server's own parser turns each row into what it would store.
-  Result<void> read_rows(RowSource& source) {
+  Result<void> read_rows(RowSource& source, const Selection& selection) {
     std::string hashes, line;
     bool has_values = true;
     const auto on_row = [&](trustee::IncomingRow&& row) {
@@ -59,7 +59,7 @@ struct Comparison {
     const auto is_person = [this](const std::string& id) {
       return !scratch.value("SELECT 1 FROM people WHERE subject = ?", {id}).is_null;
     };
-    return source.read(database, {}, [&](SourceRow& row) -> Result<void> {
+    return source.read(database, selection, [&](SourceRow& row) -> Result<void> {
       progress(++rows);
       const auto fate =
           row.is_live && is_person(row.subject) ? source.resolve_references(row, is_person) : RowSource::Fate::removed;
@@ -99,8 +99,21 @@ struct Comparison {
     report(std::move(difference));
   }
 
+  Result<void> read_table(RowSource& source) {
+    const std::uint64_t rows_before = rows;
+    if (Result<void> read = read_rows(source, {}); !is_bad_value(read)) return read;
+    rows = rows_before;
+    scratch.run("DELETE FROM expected");
+    FailingRows failing;
+    HF_CHECK(source.find_failing(database, failing));
+    for (const Selection& part : source.all_rows(failing)) HF_CHECK(read_rows(source, part));
+    return {};
+  }
+
   Result<void> run(RowSource& source) {
-    HF_CHECK(read_rows(source));
+    Result<void> read = read_table(source);
+    if (is_bad_value(read)) read.error().where = source.mapping().name;
+    HF_CHECK(std::move(read));
     HF_CHECK(scratch.commit());
     HF_CHECK(vault.list(source.mapping().name, true, [&](const ListedRecord& record) {
       return progress(rows), check(source, record), Result<void>();

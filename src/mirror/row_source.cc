@@ -23,7 +23,8 @@ bool has_word(std::string_view sql, std::string_view word) {
     return at < sql.size() && (std::isalnum(static_cast<unsigned char>(sql[at])) != 0 || sql[at] == '_');
   };
   for (std::size_t at = 0; at + word.size() <= sql.size(); ++at) {
-    if (!is_letter(at - 1) && !is_letter(at + word.size()) && ::strncasecmp(&sql[at], word.data(), word.size()) == 0)
+    if (!is_letter(at - 1) && (word.ends_with('(') || !is_letter(at + word.size())) &&
+        ::strncasecmp(&sql[at], word.data(), word.size()) == 0)
       return true;
   }
   return false;
@@ -124,7 +125,14 @@ Result<RowSource> RowSource::create(Connection& source, const Catalogue& catalog
     return fail(Code::invalid, "mirror.mapping", "",
                 "the mapping needs a 'key' exactly if the agreement's collection has one");
   auto outputs = out.choose_fields(mapping);
-  for (const auto& [field, sql] : outputs) out.fields_.push_back(field);
+  const std::string is_kept = fmt::format("({} OR {}) IS NOT TRUE", enclosed(mapped.deleted_when),
+                                          mapped.is_people ? enclosed(mapped.anonymised_when) : "false");
+  for (auto& [field, sql] : outputs) {
+    out.fields_.push_back(field);
+    // An expression need not work on the rows that the mapping leaves out.
+    if (sql != "t." + quote_identifier(field))
+      sql = fmt::format("CASE WHEN {} AND {} THEN {} END", enclosed(mapped.where), is_kept, enclosed(sql));
+  }
   outputs.emplace_back("subject", mapped.subject);
   if (collection.key) outputs.emplace_back(*collection.key, mapped.key);
   std::string list;
@@ -144,20 +152,29 @@ Result<RowSource> RowSource::create(Connection& source, const Catalogue& catalog
   if (!converter) return tl::unexpected(about_mapping(std::move(converter).error()));
   out.converter_ = *std::move(converter);
 
-  const std::string flags = fmt::format("({} AND {} IS NOT TRUE), {} IS TRUE", enclosed(mapped.where),
-                                        enclosed(mapped.deleted_when), enclosed(mapped.anonymised_when));
+  const std::string flags =
+      fmt::format("{} IS TRUE, {}, {} IS TRUE", enclosed(mapped.where), is_kept, enclosed(mapped.anonymised_when));
   if (has_word(list + out.from_ + flags, "select"))
     out.why_polled_ = "replication cannot follow a subquery; use 'joins'";
-  for (const char* const clock : {"now()", "current_date", "current_timestamp", "localtimestamp", "clock_timestamp"}) {
-    if (has_word(flags, clock) || has_word(list, clock)) out.why_polled_ = "an expression depends on the time";
+  for (const char* const clock : {"now(", "age(", "current_date", "current_timestamp", "localtimestamp",
+                                  "clock_timestamp", "statement_timestamp", "transaction_timestamp"}) {
+    if (has_word(list + out.from_ + flags, clock)) out.why_polled_ = "an expression depends on the time";
   }
-  out.identity_ = out.is_polled() ? "polled" : out.key_sql(0);
-  out.select_ = "SELECT " + flags;
-  for (std::size_t i = 0; i < out.tables_.size() && !out.is_polled(); ++i) out.select_ += ", " + out.key_sql(i);
-  out.select_ += fmt::format(", {} FROM {} WHERE ", fmt::join(out.converter_.expressions(), ", "), out.from_);
+  out.write_queries(flags);
   // Only running it checks the privileges.
   HF_CHECK(out.read(source, {"false"}, {}));
   return out;
+}
+
+void RowSource::write_queries(const std::string& flags) {
+  identity_ = is_polled() ? "polled" : key_sql(0);
+  std::string head = "SELECT " + flags;
+  for (std::size_t i = 0; i < tables_.size() && !is_polled(); ++i) head += ", " + key_sql(i);
+  std::vector<std::string> cells = converter_.expressions();
+  const auto select = [&] { return fmt::format("{}, {} FROM {} WHERE ", head, fmt::join(cells, ", "), from_); };
+  select_ = select();
+  std::fill(cells.begin() + 1, cells.end() - (collection_->key ? 1 : 0), "NULL");
+  select_without_fields_ = select();
 }
 
 std::string RowSource::key_sql(std::size_t table) const {
@@ -168,13 +185,9 @@ std::string RowSource::key_sql(std::size_t table) const {
   return out;
 }
 
-std::string RowSource::name_sql() const {
-  const auto& expressions = converter_.expressions();
-  return collection_->key ? expressions.front() + ", " + expressions.back() : expressions.front();
-}
-
 std::string RowSource::hash_sql() const {
-  return fmt::format("pg_catalog.hashtextextended(ROW({})::text, 0)", name_sql());
+  return fmt::format("pg_catalog.hashtextextended(ROW({}, {})::text, 0)", enclosed(mapped_->subject),
+                     collection_->key ? enclosed(mapped_->key) : "0");
 }
 
 bool RowSource::uses(const Column& column) const { return has_word(select_, column.name); }
@@ -226,9 +239,12 @@ Selection RowSource::by_subjects(std::span<const std::string> ids) const {
   return out;
 }
 
-Selection RowSource::without(const FailingRows& rows) const {
-  if (rows.empty()) return {};
-  return {fmt::format("{} NOT IN ({})", hash_sql(), fmt::join(std::views::keys(rows), ", "))};
+std::vector<Selection> RowSource::all_rows(const FailingRows& failing) const {
+  std::vector<Selection> out(1);
+  if (!failing.empty())
+    out.front().where = fmt::format("{} NOT IN ({})", hash_sql(), fmt::join(std::views::keys(failing), ", "));
+  for (const auto& [hash, why] : failing) out.push_back({fmt::format("{} = {}", hash_sql(), hash), {}, why});
+  return out;
 }
 
 std::string RowSource::link_to(std::size_t table, std::string_view id) const {
@@ -248,18 +264,21 @@ void RowSource::name_row(SourceRow& row, std::span<Cell> cells) const {
 Result<void> RowSource::read(Connection& source, const Selection& selection,
                              const std::function<Result<void>(SourceRow&)>& take) const {
   SourceRow row;
-  auto read =
-      source.stream(select_ + selection.where, selection.parameters, [&](std::span<Cell> cells) -> Result<void> {
-        row.is_anonymised = cells[1].text == "t";
-        row.is_live = cells[0].text == "t" && !(row.is_anonymised && mapped_->is_people);
-        cells = cells.subspan(2);
-        row.joined.clear();
-        row.id = take_row_id(cells, is_polled() ? 0 : tables_.front()->key.size());
-        for (std::size_t i = 1; i < tables_.size() && !is_polled(); ++i)
-          row.joined.push_back(link_to(i, take_row_id(cells, tables_[i]->key.size())));
-        name_row(row, cells);
-        return is_polled() && row.subject.empty() ? Result<void>() : take(row);
-      });
+  row.failure = selection.failure;
+  const std::string& select = row.failure.empty() ? select_ : select_without_fields_;
+  auto read = source.stream(select + selection.where, selection.parameters, [&](std::span<Cell> cells) -> Result<void> {
+    const bool passes = cells[0].text == "t", is_kept = cells[1].text == "t";
+    row.is_live = is_kept && passes;
+    row.is_filtered = is_kept && !passes;
+    row.is_anonymised = cells[2].text == "t";
+    cells = cells.subspan(3);
+    row.joined.clear();
+    row.id = take_row_id(cells, is_polled() ? 0 : tables_.front()->key.size());
+    for (std::size_t i = 1; i < tables_.size() && !is_polled(); ++i)
+      row.joined.push_back(link_to(i, take_row_id(cells, tables_[i]->key.size())));
+    name_row(row, cells);
+    return is_polled() && row.subject.empty() ? Result<void>() : take(row);
+  });
   return read ? read : tl::unexpected(about_mapping(std::move(read).error()));
 }
 
@@ -272,26 +291,21 @@ Result<void> RowSource::read_ids(Connection& source, const Selection& selection,
       [&](std::span<Cell> cells) { return take(take_row_id(cells, cells.size())), Result<void>(); });
 }
 
-Result<void> RowSource::find_failing(Connection& source, std::int64_t first, std::int64_t last,
-                                     FailingRows& out) const {
+Result<void> RowSource::find_failing(Connection& source, FailingRows& out, std::int64_t first,
+                                     std::int64_t last) const {
   const std::string range = fmt::format("{} BETWEEN {} AND {}", hash_sql(), first, last);
   Result<void> outcome = read(source, {range}, [](SourceRow&) { return Result<void>(); });
   if (!is_bad_value(outcome) || out.size() >= kFailingRowsMax) return outcome;
   if (first == last) {
-    const auto add = [&](std::span<Cell> cells) {
-      SourceRow row;
-      name_row(row, cells);
-      out[first] = row.id;
-      return Result<void>();
-    };
-    return source.stream(fmt::format("SELECT {} FROM {} WHERE {}", name_sql(), from_, range), {}, add);
+    out[first] = outcome.error().what;
+    return {};
   }
   HF_TRY(const auto bounds,
          source.query(fmt::format("SELECT min({0}), max({0}) FROM {1} WHERE {2}", hash_sql(), from_, range)));
   const std::int64_t low = to_number(bounds.at(0)[0]), high = to_number(bounds.at(0)[1]);
   const std::int64_t middle = std::midpoint(low, high);
-  HF_CHECK(find_failing(source, low, middle, out));
-  return middle < high ? find_failing(source, middle + 1, high, out) : Result<void>();
+  HF_CHECK(find_failing(source, out, low, middle));
+  return middle < high ? find_failing(source, out, middle + 1, high) : Result<void>();
 }
 
 RowSource::Fate RowSource::resolve_references(SourceRow& row,
@@ -308,6 +322,7 @@ RowSource::Fate RowSource::resolve_references(SourceRow& row,
 
 Result<void> RowSource::convert(SourceRow& row, std::string& line) {
   line.clear();
+  if (!row.failure.empty()) return fail(Code::invalid, "cli.postgres.value", "", std::string(row.failure));
   row.cells.front().text = "-";
   std::vector<Error> faults = converter_.append(row.cells, line);
   if (!faults.empty()) return tl::unexpected(about_mapping(std::move(faults.front())));

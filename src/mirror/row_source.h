@@ -19,7 +19,9 @@ struct SourceRow {
   std::string id, subject, key;     ///< the subject is empty if the row belongs to nobody
   std::vector<std::string> joined;  ///< as RowSource::link_to names them
   bool is_live = false;             ///< it passes the filter, and is not that of a deleted or anonymised person
+  bool is_filtered = false;         ///< only the filter keeps it from being live
   bool is_anonymised = false;
+  std::string_view failure;  ///< as in Selection
   std::span<Cell> cells;
 };
 
@@ -27,9 +29,11 @@ struct SourceRow {
 struct Selection {
   std::string where = "true";
   std::vector<std::string> parameters{};
+  /// If it is set, the rows are read without their fields, and convert() gives this as the reason.
+  std::string failure{};
 };
 
-/// The ids of polled rows on which an expression fails, by the hash with which PostgreSQL can select them.
+/// Why an expression fails on a row, by PostgreSQL's hash of the row's subject and key.
 using FailingRows = std::map<std::int64_t, std::string>;
 /// Each step of the search for them scans the table.
 inline constexpr std::size_t kFailingRowsMax = 10;
@@ -66,7 +70,8 @@ class RowSource {
   /// `table` is a position in tables(), and `ids` name rows of that table.
   Selection by_rows(std::size_t table, std::span<const std::string> ids) const;
   Selection by_subjects(std::span<const std::string> ids) const;
-  Selection without(const FailingRows& rows) const;
+  /// Together these select all rows, and the failing ones without their fields.
+  std::vector<Selection> all_rows(const FailingRows& failing) const;
   std::string link_to(std::size_t table, std::string_view id) const;
 
   Result<void> read(Connection& source, const Selection& selection,
@@ -75,9 +80,10 @@ class RowSource {
   Result<void> read_ids(Connection& source, const Selection& selection,
                         const std::function<void(const std::string&)>& take) const;
 
-  /// Adds the failing rows whose hash is in this range, by bisection. Only for a polled source. Fails as read() does
-  /// if there are too many, or if the subject or the key itself fails.
-  Result<void> find_failing(Connection& source, std::int64_t first, std::int64_t last, FailingRows& out) const;
+  /// Adds the failing rows whose hash is in this range, by bisection. Fails as read() does if there are too many, or if
+  /// the subject or the key itself fails.
+  Result<void> find_failing(Connection& source, FailingRows& out, std::int64_t first = INT64_MIN,
+                            std::int64_t last = INT64_MAX) const;
 
   /// What becomes of a row that references somebody who has no records, by the strictest `on-erasure` among them.
   enum class Fate : std::uint8_t { stored, frozen, removed };
@@ -89,8 +95,8 @@ class RowSource {
  private:
   Result<void> find_tables(const Catalogue& catalogue);
   std::vector<std::pair<std::string, std::string>> choose_fields(const Mapping& mapping) const;
+  void write_queries(const std::string& flags);
   std::string key_sql(std::size_t table) const;
-  std::string name_sql() const;
   std::string hash_sql() const;
   void name_row(SourceRow& row, std::span<Cell> cells) const;
 
@@ -98,7 +104,7 @@ class RowSource {
   const agreement::Collection* collection_ = nullptr;
   std::vector<const Table*> tables_;
   std::vector<std::string> fields_;
-  std::string select_, from_, identity_, why_polled_, timezone_;
+  std::string select_, select_without_fields_, from_, identity_, why_polled_, timezone_;
   importer::postgres::RowConverter converter_;
 };
 

@@ -97,6 +97,12 @@ Result<void> Session::open_tables(bool is_strict) {
     health.warnings.push_back(published.error().what);
   }
   HF_TRY(catalogue_, read_catalogue(control_, mirror_.mapping));
+  HF_TRY(const std::string unpublish, unmapped_tables_statement(control_, mirror_.mapping, catalogue_));
+  if (!unpublish.empty()) {
+    health.warnings.push_back(
+        "tables outside the mapping are published, so their updates fail if they lose their primary key. Run: " +
+        to_plain(unpublish));
+  }
   std::map<std::string, std::vector<std::string>> polled;  // by the reason
   for (const CollectionMapping& mapped : mirror_.mapping.collections) {
     auto source = open_source(mapped);

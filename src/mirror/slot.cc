@@ -30,6 +30,11 @@ constexpr const char* kGrantsQuery = R"(
   WHERE NOT CASE privilege WHEN 'DELETE' THEN has_table_privilege(name, privilege) ELSE has_any_column_privilege(name, privilege) END
   GROUP BY privilege)";
 
+constexpr const char* kUnmappedQuery = R"(
+  SELECT format('ALTER PUBLICATION %I DROP TABLE %s;', pubname, string_agg('ONLY ' || prrelid::regclass, ', '))
+  FROM pg_publication p JOIN pg_publication_rel ON prpubid = p.oid
+  WHERE pubname = $1 AND prrelid <> ALL ($2::oid[]) GROUP BY pubname)";
+
 constexpr const char* kSlotQuery = R"(
   SELECT s.slot_name, s.wal_status <> 'lost', s.plugin = 'pgoutput' AND s.database = current_database(),
          s.confirmed_flush_lsn - '0/0', pg_current_wal_flush_lsn() - s.restart_lsn, pg_current_wal_flush_lsn() - '0/0',
@@ -126,6 +131,13 @@ Result<void> update_publication(Connection& source, const Mapping& mapping, cons
   if (!done && done.error().code != Code::unavailable) return must_be_done(source, as_owner(catalogue) + statements);
   HF_CHECK(std::move(done));
   return {};
+}
+
+Result<std::string> unmapped_tables_statement(Connection& source, const Mapping& mapping, const Catalogue& catalogue) {
+  std::string mapped = "{}";
+  for (const auto& [name, table] : catalogue) append_to_array(mapped, std::to_string(table.oid));
+  HF_TRY(const auto rows, source.query(kUnmappedQuery, {mapping.name, mapped}));
+  return rows.empty() ? "" : rows[0][0].value_or("");
 }
 
 Result<Slot> read_slot(Connection& source, const Mapping& mapping) {

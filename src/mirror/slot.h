@@ -25,6 +25,9 @@ struct Slot {
 };
 Result<Slot> read_slot(Connection& source, const Mapping& mapping);
 
+/// The statement that drops the tables which the mapping does not name from the publication; empty if there are none.
+Result<std::string> unmapped_tables_statement(Connection& source, const Mapping& mapping, const Catalogue& catalogue);
+
 /// The system identifier, the timeline and the database.
 Result<std::string> identify_source(Connection& replication);
 

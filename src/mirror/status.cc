@@ -30,8 +30,8 @@ constexpr std::array<Pause, 7> kPauses{{
      "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold = 'deletions'",
      {"UPDATE people SET hold = 'approved' WHERE stage = 'deleted' AND hold = 'deletions'"}},
     {"missing-people",
-     "people are gone from the database without a DELETE, as after a TRUNCATE or a lost slot. Confirming erases them "
-     "in the vault",
+     "people are gone without a DELETE, as after a TRUNCATE or a lost slot, or by the mapping's 'where'. Confirming "
+     "erases them in the vault",
      "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold = 'missing'",
      {"UPDATE people SET hold = 'approved' WHERE stage = 'deleted' AND hold = 'missing'"}},
     {"missing-rows",
@@ -131,8 +131,10 @@ json::array pending_erasures(State& state, const Mapping& mapping) {
     json::array tables;
     for (const auto& left : state.rows("SELECT DISTINCT collection FROM rows WHERE subject = ?", {row[0].text}))
       tables.emplace_back(table_of(mapping, left[0].number));
-    const std::string_view reason =
-        row[3].number != 0 ? "waiting for the app; if it anonymises rows, set 'anonymised-when'" : "not started";
+    const std::string_view reason = tables.empty() ? "no row is left; waiting until the mirror is current"
+                                    : row[3].number != 0
+                                        ? "waiting for the app; if it anonymises rows, set 'anonymised-when'"
+                                        : "not started";
     out.push_back(json::object{{"subject", row[0].text},
                                {"due", to_rfc3339(row[1].number)},
                                {"tables", std::move(tables)},

@@ -1,7 +1,6 @@
 #include "mirror/table_sync.h"
 
 #include <algorithm>
-#include <limits>
 #include <unordered_set>
 
 namespace holdfast::mirror {
@@ -76,6 +75,10 @@ void TableSync::release(const std::string& id, const Stored& stored, Loss loss) 
       "(SELECT 1 FROM rows WHERE subject = ?2 AND collection = ?3 AND key = '' AND row <> ?4)",
       {hold, subject, source_.tag(), id});
   state_.person_changed(subject);
+}
+
+void TableSync::hold_erasure(const std::string& subject) {
+  state_.run("UPDATE people SET hold = 'missing' WHERE subject = ? AND stage = 'deleted' AND hold IS NULL", {subject});
 }
 
 /// A copy runs ahead of the stream, so it also finds ordinary deletions. They need no confirmation once they arrive.
@@ -164,6 +167,8 @@ Result<void> TableSync::take(SourceRow& row, Outbox& outbox) {
   // A person's row has no record while it references somebody who is gone.
   if (is_people && before.exists && !before.has_record && (!row.is_live || before.record.subject != row.subject))
     release(row.id, before, Loss::excluded);
+  // Only a deletion erases without confirmation. Each deleted person is looked up before that, and so comes here.
+  if (is_people && row.is_filtered) hold_erasure(row.subject);
   if (is_people && row.is_live && !row.subject.empty()) rejection = admit_person(row.subject);
   const Person& person = state_.person(row.subject);
   const Person::Stage stage = person.stage;
@@ -225,8 +230,14 @@ Result<void> TableSync::read(const Selection& selection, const OnSeen& on_seen) 
 /// A missing row counts as deleted only if the stream says so. Otherwise a later event explains it, perhaps a TRUNCATE.
 Result<void> TableSync::read_rows(std::span<const std::string> ids, const ChangedRows* changed) {
   std::unordered_set<std::string> seen;
-  const Result<void> outcome =
-      read(source_.by_rows(0, ids), [&](const std::string& id) { return seen.insert(id).second; });
+  const OnSeen on_seen = [&](const std::string& id) { return seen.insert(id).second; };
+  Selection selection = source_.by_rows(0, ids);
+  Result<void> outcome = read(selection, on_seen);
+  if (is_bad_value(outcome) && ids.size() == 1) {
+    // An erasure must wait for this row too, so the state needs its subject.
+    selection.failure = outcome.error().what;
+    outcome = read(selection, on_seen);
+  }
   if (is_bad_value(outcome)) {
     has_retries_ = true;
     if (ids.size() > 1) {
@@ -289,8 +300,7 @@ Result<void> TableSync::look_for(std::span<const std::string> subjects) {
     return look_for(subjects.subspan(subjects.size() / 2));
   }
   // Either the id cannot occur in this table, or its row cannot be read. Somebody must decide which.
-  state_.run("UPDATE people SET hold = 'missing' WHERE subject = ? AND stage = 'deleted' AND hold IS NULL",
-             {subjects.front()});
+  hold_erasure(subjects.front());
   return {};
 }
 
@@ -327,9 +337,13 @@ Result<void> TableSync::scan(bool is_copy, const std::function<Result<void>(std:
     if (++count % 4096 == 0) HF_CHECK(check(count, false));
     return note(id);
   };
-  for (const auto& [hash, id] : std::exchange(failing_, {}))
-    HF_CHECK(source_.find_failing(reader_, hash, hash, failing_));
-  Result<void> outcome = read(source_.without(failing_), on_seen);
+  const auto read_all = [&]() -> Result<void> {
+    for (const Selection& part : source_.all_rows(failing_)) HF_CHECK(read(part, on_seen));
+    return {};
+  };
+  for (const auto& [hash, why] : std::exchange(failing_, {}))
+    HF_CHECK(source_.find_failing(reader_, failing_, hash, hash));
+  Result<void> outcome = read_all();
   if (is_bad_value(outcome)) HF_CHECK(reader_.run_script("ROLLBACK"));  // The error has ended the slot's snapshot.
   if (is_bad_value(outcome) && !source_.is_polled()) {
     outcome = source_.read_ids(reader_, {}, [&](const std::string& id) {
@@ -338,20 +352,14 @@ Result<void> TableSync::scan(bool is_copy, const std::function<Result<void>(std:
     });
   }
   if (is_bad_value(outcome) && source_.is_polled() && failing_.size() < kFailingRowsMax) {
-    using Hashes = std::numeric_limits<std::int64_t>;
-    failure_ = outcome.error().what;
     failing_.clear();
-    HF_CHECK(source_.find_failing(reader_, Hashes::min(), Hashes::max(), failing_));
+    HF_CHECK(source_.find_failing(reader_, failing_));
     begin(cause_);
     state_.run("DELETE FROM seen");
     count = 0;
-    outcome = read(source_.without(failing_), on_seen);
+    outcome = read_all();
   }
   HF_CHECK(outcome);
-  for (const auto& [hash, id] : failing_) {
-    note(id);
-    reject_row(state_, source_.tag(), id, 10, {"cli.postgres.value", "", failure_});
-  }
   HF_CHECK(check(count, true));
   if (!is_first_copy_) drop_unseen();
   return {};

@@ -58,6 +58,7 @@ class TableSync {
   Stored find(const std::string& id);
   bool save(const std::string& id, const Stored& before, Stored& after);
   void release(const std::string& id, const Stored& stored, Loss loss);
+  void hold_erasure(const std::string& subject);
   void drop(const std::string& id);
   void drop_unseen();
   void vouch_for(const std::string& id);
@@ -70,7 +71,6 @@ class TableSync {
   RowSource source_;
   std::int64_t format_;
   FailingRows failing_;  ///< as of the last poll, so that the next need not search for them
-  std::string failure_;
   Cause cause_ = Cause::change;
   // These spare a lookup for each row in the usual case:
   bool is_first_copy_ = false, has_retries_ = false, has_removals_ = false;

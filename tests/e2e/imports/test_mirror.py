@@ -93,6 +93,8 @@ def test_a_bad_row_of_a_polled_table_is_listed_too(shop):
     assert rejected() == ["1,1:tea"]
     shop.sql("UPDATE lines SET amount = 'secret' WHERE order_id = 2; UPDATE lines SET amount = 77 WHERE order_id > 2")
     assert rejected() == ["1,1:tea", "2,2:tea"] and [shop.read(n)["lines"] for n in (1, 2, 3)] == [[], [{"amount": 2}], [{"amount": 77}]]
+    assert sorted(shop.differences()) == [("lines", "1", "only in the database"), ("lines", "2", "differs")]
+    assert "DROP TABLE ONLY lines;" in str(shop.wait()["warnings"])
     shop.erase(5)
     shop.wait(lambda _: shop.notices() == 0)
     shop.sql("INSERT INTO lines SELECT 3, n, 'secret' FROM generate_series(1, 9) n")
@@ -100,6 +102,23 @@ def test_a_bad_row_of_a_polled_table_is_listed_too(shop):
     shop.sql("DELETE FROM lines WHERE order_id = 1; UPDATE lines SET amount = 2")
     shop.settle()
     assert b"secret" not in on_disk(shop)
+
+
+@pytest.mark.parametrize("clock", ["true", "age(date '2000-01-01') IS NOT NULL"], ids=["followed", "polled"])
+def test_an_erasure_waits_for_a_bad_row_and_a_filter_erases_nobody_unconfirmed(shop, clock):
+    shop.sql("ALTER TABLE orders DROP CONSTRAINT orders_buyer_fkey; UPDATE lines SET amount = 'secret' WHERE order_id = 5")
+    shop.edit("    subject: t.id\n", f"    subject: t.id\n    where: t.email IS NOT NULL AND {clock}\n    fields: {{about: t.about::int::text}}\n")
+    shop.edit("    subject: o.buyer\n", f"    subject: o.buyer\n    where: ({clock})\n")
+    assert ("depends on the time" in str(shop.start().wait()["warnings"])) == (clock != "true")
+    shop.erase(5)
+    shop.wait(lambda status: [sorted(each["tables"]) for each in status["erasures"]] == [["lines", "orders"]])
+    pseudonym = shop.pseudonym(3)
+    shop.sql("DELETE FROM orders WHERE id = 5; UPDATE users SET gone = true, about = 'deleted' WHERE id = 4;"
+             "UPDATE users SET email = NULL, about = 'hidden' WHERE id = 3; DELETE FROM lines WHERE order_id = 5")
+    assert shop.pauses() == {"missing-people": 1} and shop.read(4) == 404
+    shop.sql("UPDATE users SET email = 'back@example.org', about = '1' WHERE id = 3")
+    shop.settle()
+    assert shop.pseudonym(3) == pseudonym
 
 
 def test_a_burst_and_a_truncate_wait_for_confirmation(shop):
