@@ -172,6 +172,11 @@ const calls = {
     }
     return { ...out, unconfirmed: writer.unconfirmed.length };
   },
+  async share_writer(lines) {
+    const writer = client.writer();
+    const send = ([subject, write]) => writer.write(subject, optionsOf(write)).then(() => writer.flush()).then(() => null, (error) => error.code);
+    return [...(await Promise.all(lines.map(send))), await send(lines[0])];
+  },
   async changes(collection, take, { end_after: seconds, ...options } = {}) {
     const out = [];
     if (seconds) options.signal = AbortSignal.timeout(seconds * 1000);

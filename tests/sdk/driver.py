@@ -12,6 +12,7 @@ import sys
 import time
 import types
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 
 import holdfast
 import holdfast.proxy
@@ -200,6 +201,14 @@ class Calls:
             failure = error.code
         return {"outcomes": [[each.subject, each.outcome or each.error.code] for each in outcomes], "ahead": ahead, "failure": failure,
                 "unconfirmed": len(writer.unconfirmed)}
+
+    def share_writer(self, lines):
+        """Two callers write and then flush, and the first flushes again. Returns what each flush raised."""
+        writer = self.client.writer()
+        with ThreadPoolExecutor(1) as first, ThreadPoolExecutor(1) as second:
+            for thread, (subject, write) in zip((first, second), lines):
+                thread.submit(writer.write, subject, holdfast.Write(**write)).result()
+            return [getattr(thread.submit(writer.flush).exception(), "code", None) for thread in (first, second, first)]
 
     def changes(self, collection, take, **options):
         return [dataclasses.asdict(one) for one in itertools.islice(self.client.changes(collection, **options), take)]

@@ -238,3 +238,8 @@ def test_a_writer_keeps_the_order_and_holds_its_caller_back(hf):
     assert written["ahead"] <= 2 * 2048 and (written["failure"], written["unconfirmed"]) == (None, 0)
     assert hf.write_many([[people[1], missing], [people[1], visit]], listens=False)["failure"] == "vault.record.unknown"
     assert [hf.get("social", person)["data"]["login"]["visits"] for person in people[:3]] == [1, 101, 100]
+
+
+def test_a_shared_writer_reports_no_success_for_a_rejected_write(hf):
+    good, bad = {"op": "increment", "collection": "login", "fields": {"visits": 1}}, {"op": "remove", "collection": "posts", "key": "none"}
+    assert hf.share_writer([["sharing", good], ["sharing", bad]])[1:] == ["vault.record.unknown", None]

@@ -56,7 +56,8 @@ export class Writer<Collections> {
   readonly #onOutcome: (outcome: WriteOutcome<Collections>) => void;
   readonly #batches: Batch<Collections>[] = [];
   #failure: { error: unknown } | undefined;
-  #rejection: HoldfastError | undefined;
+  /** The flushes that wait at one time share it, so that none succeeds because another took the error. */
+  #rejection: { error?: HoldfastError } = {};
 
   constructor(send: (body: string, erases: boolean) => Promise<string>, onOutcome?: (outcome: WriteOutcome<Collections>) => void) {
     this.#send = send;
@@ -78,11 +79,12 @@ export class Writer<Collections> {
 
   /** Resolves when all earlier writes have an outcome. Without `onOutcome`, it throws the first error among them. */
   async flush(): Promise<void> {
+    const rejection = this.#rejection;
     await this.#batches.at(-1)?.finished;
     this.#requireRunning();
-    const rejection = this.#rejection;
-    this.#rejection = undefined;
-    if (rejection) throw rejection;
+    if (!rejection.error) return;
+    if (this.#rejection === rejection) this.#rejection = {};
+    throw rejection.error;
   }
 
   /** The writes of unfinished batches. After a failure, some of them may have been applied. */
@@ -93,7 +95,7 @@ export class Writer<Collections> {
   #noteRejection({ subject, error }: WriteOutcome<Collections>): void {
     if (!error) return;
     const { status, code, where, detail } = error;
-    this.#rejection ??= errorOf({ status, code, where, detail: `a write for subject ${JSON.stringify(subject)} was rejected: ${detail}` });
+    this.#rejection.error ??= errorOf({ status, code, where, detail: `a write for subject ${JSON.stringify(subject)} was rejected: ${detail}` });
   }
 
   #requireRunning(): void {

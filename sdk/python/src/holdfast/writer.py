@@ -50,7 +50,9 @@ class Writer:
         self._taken = self._confirmed = 0
         self._sender: Optional[threading.Thread] = None
         self._failure: Optional[BaseException] = None
-        self._rejection: Optional[HoldfastError] = None
+        # It holds at most one error. Each thread keeps the list of its first unflushed write, so that no other flush hides that error.
+        self._rejection: List[HoldfastError] = []
+        self._thread = threading.local()
 
     def write(self, subject: str, write: Write) -> None:
         """Queues a write, and blocks while the next batch is full."""
@@ -65,11 +67,12 @@ class Writer:
     def flush(self) -> None:
         """Returns when all earlier writes have an outcome. Without `on_outcome`, it raises the first error among them."""
         with self._changed:
-            taken = self._taken
+            taken, rejection = self._taken, vars(self._thread).pop("rejection", self._rejection)
             self._wait_for(lambda: self._confirmed >= taken)
-            rejection, self._rejection = self._rejection, None
-        if rejection:
-            raise rejection
+            if rejection:
+                if rejection is self._rejection:
+                    self._rejection = []
+                raise rejection[0]
 
     @property
     def unconfirmed(self) -> List[Queued]:
@@ -97,6 +100,7 @@ class Writer:
             self._queued.append((subject, write))
             self._body += line
             self._taken += 1
+            vars(self._thread).setdefault("rejection", self._rejection)
             if self._sender is None:  # It is not a daemon, so the process sends what is queued before it exits.
                 self._sender = threading.Thread(target=self._send_all, name="holdfast-writer", daemon=False)
                 self._sender.start()
@@ -105,7 +109,8 @@ class Writer:
         if error := outcome.error:
             named = error_of(error.status, error.code, f"a write for subject {outcome.subject!r} was rejected: {error.detail}", error.where)
             with self._changed:
-                self._rejection = self._rejection or named
+                if not self._rejection:
+                    self._rejection.append(named)
 
     def _next_body(self) -> bytes:
         with self._changed:
