@@ -116,7 +116,6 @@ Result<std::vector<trustee::Write>> parse_writes(std::string_view body) {
 }
 
 Result<trustee::SubjectWrite> parse_subject_write(std::string_view line) {
-  if (line.starts_with("\xef\xbb\xbf")) line.remove_prefix(3);
   std::array<unsigned char, 2048> scratch;
   boost::json::monotonic_resource memory(scratch.data(), scratch.size());
   const boost::json::value parsed = parse_json(line, &memory);

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kWriteLineBytesMax = 1u << 20;
 
-/// The splitter skips empty lines, and returns one in place of a line that is too long.
+/// Blank lines are skipped, so an empty one stands for a line that is too long.
 Result<trustee::SubjectWrite> parse_stream_line(std::string_view line) {
   if (line.empty()) return fail(Code::invalid, "record.large", "", "a line may have at most 1 MiB");
   return parse_subject_write(line);
@@ -80,8 +80,10 @@ Task<void> write_stream(Service& service, Exchange& exchange) {
     splitter.feed(piece);
     if (has_ended) splitter.finish();
     while (const auto line = splitter.next()) {
+      const std::string_view text = line->text.substr(line->text.starts_with("\xef\xbb\xbf") ? 3 : 0);
+      if (!line->too_long && text.find_first_not_of(" \t") == std::string_view::npos) continue;
       numbers.push_back(line->number);
-      bytes += batch.lines.emplace_back(line->text).size();
+      bytes += batch.lines.emplace_back(text).size();
       if (numbers.size() < trustee::kBatchWritesMax && bytes < trustee::kBatchBytesMax) continue;
       // Nothing is read until the caller has taken the outcomes, which bounds what a slow one holds.
       HF_CO_CHECK(co_await answer_writes(service, exchange, batch, numbers));

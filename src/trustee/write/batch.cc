@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <unordered_map>
-#include <unordered_set>
 
 #include "base/hash.h"
 #include "trustee/rights/rights.h"
@@ -22,8 +21,8 @@ constexpr unsigned kDeferralsMax = 2;
 /// Lines of a batch in which an erasure is its subject's last line, so that the erasures can run together.
 class BatchSegment {
  public:
-  BatchSegment(Trustee::Impl& self, Rights& rights, const WriteBatch& batch, std::size_t first)
-      : self_(self), rights_(rights), batch_(batch), first_(first), context_{self, batch.caller} {
+  BatchSegment(Trustee::Impl& self, Rights& rights, const WriteBatch& batch, std::size_t first, ErasureCounts& erasures)
+      : self_(self), rights_(rights), batch_(batch), first_(first), context_{self, batch.caller, erasures} {
     if (!batch.idempotency_key) return;
     request_ = RequestKey{batch.caller, "writes from " + std::to_string(batch.offset + first), *batch.idempotency_key};
   }
@@ -31,7 +30,10 @@ class BatchSegment {
   /// Adds the outcomes of its lines to `out`.
   Task<void> run(BatchOutcomes& out) {
     HF_CO_CHECK(co_await write());
-    HF_CO_CHECK(co_await erase());
+    HF_CO_CHECK(co_await erase(lines_.size()));
+    // Under a later agreement, a retry would otherwise erase what the following lines have written.
+    const auto is_refused = [](const BatchLine& line) { return line.request.erases && !line.outcome; };
+    if (request_ && std::ranges::any_of(lines_, is_refused)) HF_CO_CHECK(co_await store_outcomes());
     const auto add = [&out](auto& outcome) {
       if (outcome) {
         out.lines.emplace_back(std::move(*outcome));
@@ -39,7 +41,8 @@ class BatchSegment {
         out.lines.emplace_back(tl::unexpected<Error>(std::move(outcome.error())));
       }
     };
-    for (BatchLine& line : lines_) line.request.erases ? add(erased_.at(line.request.subject)) : add(line.outcome);
+    for (BatchLine& line : lines_)
+      line.request.erases&& line.outcome ? add(erased_.at(line.request.subject)) : add(line.outcome);
     co_return Result<void>{};
   }
 
@@ -47,6 +50,9 @@ class BatchSegment {
   Task<void> write() {
     const auto begin = [this] { return parse(), look_up(); };
     HF_CO_CHECK(co_await await_long_job(threads(), begin));
+    ErasureCounts& counts = context_.erasures;
+    if (first_ == 0) counts.at_start = erasures_;
+    for (const std::string& id : std::exchange(counts.just_erased, {})) counts.after_own[id] = erasures_;
     for (std::vector<SubjectLines*> due = next_pass(); !due.empty(); due = next_pass()) {
       if (self_.changes.ended()) {
         co_return fail(Code::unavailable, "server.stopping", "",
@@ -54,29 +60,38 @@ class BatchSegment {
       }
       // If the next write has been deferred behind an erasure, it may need a unique value of the erased person.
       if (first_write_->deferrals > 0 && std::ranges::find_if(lines_, &BatchLine::is_pending)->request.erases)
-        HF_CO_CHECK(co_await erase());
+        HF_CO_CHECK(co_await erase(static_cast<std::size_t>(first_write_ - lines_.data())));
       HF_CO_CHECK(co_await run_pass(due));
     }
     // A failed line leaves nothing with its subject, and an erasure removes what was left.
     const auto is_remembered = [](const BatchLine& line) { return line.outcome && !line.request.erases; };
     if (!request_ || is_replayed_ || std::ranges::all_of(lines_, is_remembered)) co_return Result<void>{};
+    co_return co_await store_outcomes();
+  }
+
+  Task<void> store_outcomes() {
     const auto finish = [this] { return store(encode_outcomes(all_lines())); };
     co_return co_await await_long_job(threads(), finish);
   }
 
-  /// Runs the erasures of those who have no pending write.
-  Task<void> erase() {
-    std::unordered_set<std::string_view> writing;
-    for (const SubjectLines& subject : subjects_) writing.insert(subject.id);
+  /// Runs the erasures among the first `count` lines, which have no pending write.
+  Task<void> erase(std::size_t count) {
+    std::vector<BatchLine*> due;
     std::vector<std::string> ids;
-    for (BatchLine& line : lines_) {
-      if (!line.request.erases || !line.is_pending || writing.contains(line.request.subject)) continue;
+    for (BatchLine& line : std::span(lines_).first(count)) {
+      if (!line.request.erases || !line.is_pending || !line.outcome) continue;
+      due.push_back(&line);
       ids.push_back(line.request.subject);
       line.is_pending = false;
     }
     auto results = co_await rights_.erase_batch(batch_.caller, ids, request_);
     for (std::size_t i = 0; i < ids.size(); ++i) {
       if (!results[i] && is_transient(results[i].error())) co_return tl::unexpected<Error>(results[i].error());
+      if (!results[i] && results[i].error().code == Code::refused) {
+        due[i]->outcome = tl::unexpected<Error>(results[i].error());
+        continue;
+      }
+      context_.erasures.just_erased.push_back(ids[i]);
       erased_.at(ids[i]) = std::move(results[i]);
     }
     co_return Result<void>{};
@@ -111,7 +126,7 @@ class BatchSegment {
 
   /// The first attempt stores the digest of its lines and the count of erasures before it changes anything.
   Result<void> look_up() {
-    context_.erasures = self_.vault->lifecycle().erasures();
+    erasures_ = self_.vault->lifecycle().erasures();
     if (!request_) return {};
     slot_ = self_.responses->slot_of(*request_, ByteView("\0", 1));  // Its erasures use the slots of valid ids.
     context_.key = slot_.name;
@@ -124,7 +139,7 @@ class BatchSegment {
     ByteReader in(*stored);
     if (in.take(Hash::kSize) != digest_.view()) return key_reused();
     context_.is_retry = true;
-    context_.erasures = in.u64();
+    erasures_ = in.u64();
     HF_TRY(const std::size_t known, decode_outcomes(in.take(in.left()), all_lines()));
     is_replayed_ = known > 0;
     if (is_replayed_) subjects_.clear();
@@ -133,7 +148,7 @@ class BatchSegment {
 
   Result<void> store(ByteView outcomes) const {
     Bytes state(digest_.view());
-    put_u64(state, context_.erasures);
+    put_u64(state, erasures_);
     StoredResponses::Pending pending;
     StoredResponses::add(pending, slot_, nullptr, state.append(outcomes));
     return self_.responses->store(pending);
@@ -194,7 +209,8 @@ class BatchSegment {
   StoredResponses::Slot slot_;
   std::shared_ptr<void> running_;
   Hash digest_;
-  bool is_replayed_ = false;  ///< an earlier attempt has stored the outcomes of all writes
+  std::uint64_t erasures_ = 0;  ///< Lifecycle::erasures() at this segment's first attempt
+  bool is_replayed_ = false;    ///< an earlier attempt has stored the outcomes of all writes
 };
 
 }  // namespace
@@ -207,8 +223,9 @@ Task<BatchOutcomes> Writes::write_batch(const WriteBatch& batch) {
   HF_CO_CHECK(party);
   BatchOutcomes out;
   out.lines.reserve(batch.lines.size());
+  ErasureCounts erasures;
   while (out.lines.size() < batch.lines.size()) {
-    BatchSegment segment(*impl_, trustee_.rights(), batch, out.lines.size());
+    BatchSegment segment(*impl_, trustee_.rights(), batch, out.lines.size(), erasures);
     HF_CO_CHECK(co_await segment.run(out));
   }
   co_return out;

@@ -106,6 +106,17 @@ class BatchPart {
     return out;
   }
 
+  std::vector<Result<void>> refuse_erased(std::span<const SubjectStep> steps, std::span<const LockerId> lockers) const {
+    auto out = refuse_erased_since(self_, lockers, batch_.erasures.at_start, "request");
+    for (std::size_t i = 0; i < steps.size(); ++i) {
+      if (out[i]) continue;
+      const auto own = batch_.erasures.after_own.find(std::string(steps[i].subject->id));
+      if (own != batch_.erasures.after_own.end())
+        out[i] = refuse_erased_since(self_, lockers.subspan(i, 1), own->second, "request").front();
+    }
+    return out;
+  }
+
   /// Erasures are checked before the subjects are opened, which would recreate them, and again afterwards.
   std::vector<Result<vault::Draft>> begin_drafts(std::span<const SubjectStep> steps) const {
     std::vector<LockerId> lockers;
@@ -114,10 +125,10 @@ class BatchPart {
       lockers.push_back(step.subject->locker);
       requests.push_back(draft_request(step));
     }
-    const auto before = refuse_erased_since(self_, lockers, batch_.erasures, "request");
+    const auto before = refuse_erased(steps, lockers);
     for (std::size_t i = 0; i < steps.size(); ++i) requests[i].may_create = requests[i].may_create && before[i];
     auto out = self_.vault->drafts().begin(requests);
-    const auto after = refuse_erased_since(self_, lockers, batch_.erasures, "request");
+    const auto after = refuse_erased(steps, lockers);
     for (std::size_t i = 0; i < steps.size(); ++i) {
       if (const Result<void>& stays = before[i] ? after[i] : before[i]; !stays)
         out[i] = tl::unexpected<Error>(stays.error());

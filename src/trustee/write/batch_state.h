@@ -2,6 +2,7 @@
 #pragma once
 
 #include <span>
+#include <unordered_map>
 
 #include "trustee/impl.h"
 #include "trustee/write/batch.h"
@@ -30,13 +31,20 @@ struct SubjectLines {
   std::span<BatchLine* const> pending() const { return std::span(lines).subspan(done); }
 };
 
+/// Values of Lifecycle::erasures() at the first attempt. A batch does not recreate a person who was erased later.
+struct ErasureCounts {
+  std::uint64_t at_start = 0;
+  std::unordered_map<std::string, std::uint64_t> after_own;  ///< for those whom the batch itself has erased
+  std::vector<std::string> just_erased;                      ///< they get the count that the next segment stores
+};
+
 /// What the parts of a pass share. It does not change during the pass.
 struct BatchContext {
   Trustee::Impl& self;
   const Caller& caller;
+  ErasureCounts& erasures;
   std::string key{};  ///< under which outcomes are stored; empty without an idempotency key
   bool is_retry = false;
-  std::uint64_t erasures = 0;  ///< Lifecycle::erasures() at the first attempt
   std::span<const BatchLine> lines{};
 };
 

@@ -420,7 +420,7 @@ Result<void> check_addressing(const agreement::Collection& collection, const std
   if (collection.key && !key) {
     return fail(Code::invalid, "collection.append_only", collection.name,
                 "this collection holds many records per subject; address one by its key, as in …/records/{" +
-                    *collection.key + "}");
+                    *collection.key + "}, or with \"key\" in a write");
   }
   if (!collection.key && key) {
     return fail(Code::invalid, "collection.single", collection.name,

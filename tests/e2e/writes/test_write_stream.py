@@ -95,7 +95,7 @@ def test_a_bad_line_fails_alone(app):
     good = json.dumps(visit("ana")).encode()
     bad = [b"{", b"[]", b'"ana"', b"\xff\xfe", good.replace(b'"ana"', b"7"), good.replace(b'"ana"', b'""'), good[:-1] + b', "op": "erase"}',
            json.dumps(line("ana", "erase", "posts", "a")).encode(), b'{"op": "erase"}', b"[" * 5000, b"x" * (3 << 20)]
-    outcomes = app.call("POST", "/v1/writes", b"\r\n".join([b"\xef\xbb\xbf" + good, *bad, b"", good]), NDJSON).lines()
+    outcomes = app.call("POST", "/v1/writes", b"\r\n".join([b"\xef\xbb\xbf" + good, *bad, b" \t", good]), NDJSON).lines()
     assert [each["error"]["status"] // 100 for each in outcomes[1:-1]] == [4] * len(bad)
     assert outcomes[-1]["line"] == len(bad) + 3 and visits(app, "ana") == 2
     assert app.stream([]) == []
@@ -185,6 +185,33 @@ def test_erasures_keep_their_place_and_a_retry_neither_repeats_nor_undoes_them(a
     hold = first[2]["kept"][0]["hold"]
     assert brief(app.stream([line(hold, "merge", "reports", "r", text="x"), line(hold, "put", "reports", "new", text="x")])) == [
         "replaced", "vault.hold.closed"]
+
+
+def test_a_retry_of_a_batch_with_erasures_recreates_nobody_else(server, app):
+    lines = [visit("first"), *[visit("q"), line("q", "erase")] * 40, visit("q"), visit("zoe")]
+    app.stream([visit("zoe")])
+    with ThreadPoolExecutor(1) as pool:
+        pool.submit(App(server).stream, lines, "crashed")
+        server.wait_for(lambda: server.client("app-us").call("GET", "/v1/subjects/first/export").status == 200)
+        server.kill()
+    app = App(server.start())
+    app.stream([line("zoe", "erase")])
+    assert brief(app.stream(lines, "crashed"))[-2:] == ["created", "subject.erased"] and visits(app, "first") == visits(app, "q") == 1
+
+
+def test_a_refused_erasure_stays_refused_in_a_retry(server, app):
+    lines = [line("ada", "erase"), visit("ada")]
+    for version, served_by in ((2, "[oracle]"), (3, "[app-us, oracle]")):
+        server.adopt(version, edit=lambda text: with_orders(with_social(text)).replace("served-by: [app-us, oracle]", f"served-by: {served_by}"))
+        assert brief(app.stream(lines, "refused")) == ["caller.serves", "created"]
+    assert visits(app, "ada") == 1
+
+
+def test_an_erasure_overtakes_no_earlier_line(app):
+    app.stream([line("ada", "put", "posts", "slug", likes=1)])
+    lines = [visit("cy"), line("ada", "erase"), line("bo", "put", "posts", "slug", likes=1), line("bo", "put", "reports", "r", accused="cy"),
+             line("cy", "erase")]
+    assert brief(app.stream(lines)) == ["created", "erased", "created", "created", "erased"]
 
 
 def test_orders_restrictions_and_new_versions_apply_within_a_stream(server, app):
