@@ -154,11 +154,11 @@ Result<RowSource> RowSource::create(Connection& source, const Catalogue& catalog
 
   const std::string flags =
       fmt::format("{} IS TRUE, {}, {} IS TRUE", enclosed(mapped.where), is_kept, enclosed(mapped.anonymised_when));
-  if (has_word(list + out.from_ + flags, "select"))
-    out.why_polled_ = "replication cannot follow a subquery; use 'joins'";
+  const std::string all_sql = list + out.from_ + flags;
+  if (has_word(all_sql, "select")) out.why_polled_ = "replication cannot follow a subquery; use 'joins'";
   for (const char* const clock : {"now(", "age(", "current_date", "current_timestamp", "localtimestamp",
                                   "clock_timestamp", "statement_timestamp", "transaction_timestamp"}) {
-    if (has_word(list + out.from_ + flags, clock)) out.why_polled_ = "an expression depends on the time";
+    if (has_word(all_sql, clock)) out.why_polled_ = "an expression depends on the time";
   }
   out.write_queries(flags);
   // Only running it checks the privileges.

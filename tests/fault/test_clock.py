@@ -174,7 +174,8 @@ def test_a_recipient_that_lets_a_notice_lie_is_named(clocked):
 def test_retention_erases_nobody_in_a_mirrored_app_and_a_late_erasure_is_overdue(tmp_path):
     server = Clocked(tmp_path)
     with Postgres(SETTINGS) as postgres, Shop(postgres, server) as shop:
-        server.cli("agreement", "adopt", server.signed(2, edit=lambda text: with_shop(text).replace("keep: 5y", "keep: 2d")), "--yes", profile="oracle")
+        shorter = server.signed(2, edit=lambda text: with_shop(text).replace("keep: 5y", "keep: 2d"))
+        server.cli("agreement", "adopt", shorter, "--yes", profile="oracle")
         shop.edit(ERASE, "by hand")
         shop.start().wait()
         shop.erase(1)

@@ -42,7 +42,7 @@ class BatchSegment {
       }
     };
     for (BatchLine& line : lines_)
-      line.request.erases&& line.outcome ? add(erased_.at(line.request.subject)) : add(line.outcome);
+      (line.request.erases && line.outcome) ? add(erased_.at(line.request.subject)) : add(line.outcome);
     co_return Result<void>{};
   }
 
