@@ -63,13 +63,25 @@ void add_people(const vault::StoredRecord& stored, Permit& permit) {
   }
 }
 
+/// A caller without a link would take a 404 to mean that the file is gone. Its next request gets the file or the
+/// reason.
+TransferCheck without_link(TransferCheck check) {
+  return [check = std::move(check)]() -> Result<void> {
+    Result<void> allowed = check();
+    if (allowed || allowed.error().code != Code::not_found) return allowed;
+    return fail(Code::unavailable, "file.interrupted", "",
+                "the file or the permission to read it changed as the download began; try again", 1);
+  };
+}
+
 std::unique_ptr<Download> start_download(Trustee::Impl& self, StoredFile file, const Permit& permit,
-                                         FileAddress address, std::chrono::seconds keep) {
+                                         FileAddress address, std::chrono::seconds keep, bool has_link = true) {
   const auto is_held = [&self, address = std::move(address), id = file.id, keep]() -> Result<void> {
     HF_CHECK(read_again(self, address, id, keep));
     return {};
   };
-  return std::make_unique<Download>(self, std::move(file), permit.as_check(self), is_held);
+  if (has_link) return std::make_unique<Download>(self, std::move(file), permit.as_check(self), is_held);
+  return std::make_unique<Download>(self, std::move(file), without_link(permit.as_check(self)), without_link(is_held));
 }
 
 /// The permit's first person is the address's owner.
@@ -267,8 +279,8 @@ Task<ReleasedFile> Downloads::release(Caller caller, std::string flow, FilePlace
   const FileRequest request{std::move(caller), std::move(flow), std::move(place), ticket};
   PreparedFile done;
   HF_CO_TRY(Disclosure disclosure, co_await release_file(*impl_, request, done));
-  co_return ReleasedFile{std::move(disclosure),
-                         start_download(*impl_, std::move(done.file), done.permit, std::move(done.address), done.keep)};
+  co_return ReleasedFile{std::move(disclosure), start_download(*impl_, std::move(done.file), done.permit,
+                                                               std::move(done.address), done.keep, false)};
 }
 
 Task<FileLink> Downloads::make_link(Caller caller, std::string flow, FilePlace place,

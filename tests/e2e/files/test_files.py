@@ -1,6 +1,7 @@
 """Uploads, downloads, ranges, names and exports of files."""
 import base64
 import hashlib
+import http.client
 import io
 import json
 import random
@@ -8,6 +9,7 @@ import socket
 import subprocess
 import urllib.parse
 import zipfile
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -273,3 +275,25 @@ def test_the_analysis_says_that_a_link_reaches_anybody(server, tmp_path):
     assert run("agreement", "ask", question, linked, check=False).stdout.startswith("Yes, with a link.")
     assert run("agreement", "ask", question, plain, check=False).stdout.startswith("No")
     assert "for anybody who holds one" in run("agreement", "diff", plain, linked, check=False).stdout
+
+
+def test_a_download_beside_an_adoption_never_says_that_the_file_is_gone(tmp_path):
+    def download(client):
+        statuses = set()
+        while not adoptions.done():
+            try:
+                statuses.add(client.call("GET", download_path("members.avatar", "ada")).status)
+            except (OSError, http.client.HTTPException):  # An adoption cuts a transfer that has begun.
+                client.close()
+        return statuses
+
+    server = start_media(tmp_path)
+    try:
+        Media(server).upload("members.avatar", "ada", b"picture")
+        versions = [server.signed(version, edit=with_media) for version in range(2, 6)]
+        with ThreadPoolExecutor(17) as pool:
+            adoptions = pool.submit(lambda: [server.cli("agreement", "adopt", each, profile="oracle") for each in versions])
+            assert set().union(*pool.map(download, [server.client("app-us") for _ in range(16)])) - {503} == {200}
+            adoptions.result()
+    finally:
+        server.stop()
