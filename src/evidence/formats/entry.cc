@@ -268,15 +268,24 @@ void members(Json& json, E& entry, T& event) {
   json.secret("subject", event.subject);
 }
 
-/// The kinds that say no more than whom they are about, and perhaps a cause.
+/// The kinds that say no more than whom they are about.
 template <class T>
-concept OnlySubject =
-    Is<T, SubjectRestricted> || Is<T, SubjectUnrestricted> || Is<T, ErasureAsked> || Is<T, ErasureDone>;
+concept OnlySubject = Is<T, SubjectRestricted> || Is<T, SubjectUnrestricted> || Is<T, ErasureAsked>;
 
 template <class Json, class E, OnlySubject T>
 void members(Json& json, E& entry, T& event) {
   head(json, entry);
-  if constexpr (Is<T, ErasureDone>) json("cause", event.cause);
+  middle(json, entry);
+  json("party", entry.party);
+  json.commitment();
+  json.salt();
+  json.secret("subject", event.subject);
+}
+
+template <class Json, class E, Is<ErasureDone> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json("cause", event.cause);
   middle(json, entry);
   json("party", entry.party);
   json.commitment();
