@@ -95,9 +95,9 @@ def test_a_bad_line_fails_alone(app):
     good = json.dumps(visit("ana")).encode()
     bad = [b"{", b"[]", b'"ana"', b"\xff\xfe", good.replace(b'"ana"', b"7"), good.replace(b'"ana"', b'""'), good[:-1] + b', "op": "erase"}',
            json.dumps(line("ana", "erase", "posts", "a")).encode(), b'{"op": "erase"}', b"[" * 5000, b"x" * (3 << 20)]
-    outcomes = app.call("POST", "/v1/writes", b"\r\n".join([b"\xef\xbb\xbf" + good, *bad, b" \t", good]), NDJSON).lines()
+    outcomes = app.call("POST", "/v1/writes", b"\r\n".join([b"\xef\xbb\xbf" + good, *bad, b"", b" \t", good]), NDJSON).lines()
     assert [each["error"]["status"] // 100 for each in outcomes[1:-1]] == [4] * len(bad)
-    assert outcomes[-1]["line"] == len(bad) + 3 and visits(app, "ana") == 2
+    assert outcomes[-1]["line"] == len(bad) + 4 and visits(app, "ana") == 2
     assert app.stream([]) == []
     assert app.call("POST", "/v1/writes", good, {**NDJSON, "If-Match": "*"}, status=400).code == "request.precondition"
 
