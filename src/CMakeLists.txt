@@ -8,7 +8,7 @@ set_source_files_properties(agreement/checks/channels.cc ledger/subjects/disclos
 # The kernel's header does not go with the C library's, a report's flow is not an agreement's, and Google's headers define
 # names of everybody's.
 set_source_files_properties(base/priority.cc disclosure/phone.cc page/report_page.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-holdfast_room(base LIBS OpenSSL::Crypto PkgConfig::sodium PkgConfig::utf8proc fmt::fmt)
+holdfast_room(base LIBS Boost::json OpenSSL::Crypto PkgConfig::sodium PkgConfig::utf8proc fmt::fmt)
 holdfast_room(storage USES base LIBS fmt::fmt)
 # What engines on this machine's own disk share, and no part of the port.
 holdfast_room(storage_local DIR storage/local USES storage base LIBS fmt::fmt)

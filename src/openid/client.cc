@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/hash.h"
+#include "base/json_access.h"
 #include "fetch/http_client.h"
 #include "openid/id_token.h"
 #include "openid/subject.h"
@@ -50,11 +51,6 @@ std::string form(std::initializer_list<std::pair<std::string_view, std::string_v
   return out;
 }
 
-std::string text_at(const json::object& from, std::string_view name) {
-  const json::value* const value = from.if_contains(name);
-  return value && value->is_string() ? std::string(value->get_string()) : std::string();
-}
-
 Result<json::object> object_of(const fetch::Response& response, const std::string& url) {
   if (!response.ok()) return no_issuer(url, "it returned status " + std::to_string(response.status));
   boost::system::error_code wrong;
@@ -72,7 +68,7 @@ Result<json::object> get(const std::string& url, Client::Deadline deadline) {
 tl::unexpected<Error> token_refusal(const fetch::Response& response, const std::string& url) {
   boost::system::error_code ignored;
   const json::value body = json::parse({response.body.data(), response.body.size()}, ignored);
-  const std::string error(standard_error(body.is_object() ? text_at(body.get_object(), "error") : ""));
+  const std::string error(standard_error(body.is_object() ? json_string(body.get_object(), "error") : ""));
   const std::string said = std::to_string(response.status) + (error.empty() ? "" : " " + error);
   if (response.status == 401 || error == "invalid_client" || error == "unauthorized_client") {
     return fail(Code::unavailable, "openid.code", url,
@@ -133,15 +129,15 @@ Result<std::shared_ptr<const Client::Issuer>> Client::discover(Deadline deadline
   while (url.ends_with('/')) url.pop_back();
   url += "/.well-known/openid-configuration";
   HF_TRY(const json::object document, get(url, deadline));
-  if (text_at(document, "issuer") != settings_.issuer) {
+  if (json_string(document, "issuer") != settings_.issuer) {
     return no_issuer(url,
-                     "it identifies itself as '" + text_at(document, "issuer").substr(0, 200) +
+                     "it identifies itself as '" + json_string(document, "issuer").substr(0, 200) +
                          "', and 'issuer' in holdfast.yaml must be the same; for Entra, name one tenant by its id");
   }
   auto out = std::make_shared<Issuer>();
-  out->authorization = text_at(document, "authorization_endpoint");
-  out->token = text_at(document, "token_endpoint");
-  const std::string keys = text_at(document, "jwks_uri");
+  out->authorization = json_string(document, "authorization_endpoint");
+  out->token = json_string(document, "token_endpoint");
+  const std::string keys = json_string(document, "jwks_uri");
   for (const std::string& endpoint : {out->authorization, out->token, keys}) {
     if (!is_safe(endpoint, settings_.issuer)) return no_issuer(url, "an address that it names is missing or not HTTPS");
   }
@@ -195,7 +191,7 @@ Result<std::string> Client::id_token(const Issuer& at, const std::string& code, 
   HF_TRY(const fetch::Response response, send_to_issuer(request, deadline));
   if (response.status >= 400 && response.status < 500) return token_refusal(response, at.token);
   HF_TRY(const json::object tokens, object_of(response, at.token));
-  return text_at(tokens, "id_token");
+  return json_string(tokens, "id_token");
 }
 
 Result<std::string> Client::subject(const std::string& code, const Attempt& attempt, Deadline deadline) {

@@ -9,6 +9,7 @@
 
 #include "base/file.h"
 #include "base/hash.h"
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "sealed/provenance/workload_spec.h"
 
@@ -20,21 +21,8 @@ namespace json = boost::json;
 
 constexpr std::size_t kJsonBytesMax = 4U << 20, kLayersMax = 256, kManifestsMax = 256;
 
-const json::value& member_of(const json::value& object, std::string_view name) {
-  static const json::value absent;
-  const json::value* found = object.is_object() ? object.get_object().if_contains(name) : nullptr;
-  return found ? *found : absent;
-}
-
-std::string string_of(const json::value& value) { return value.is_string() ? std::string(value.get_string()) : ""; }
-
-const json::array& items_of(const json::value& value) {
-  static const json::array none;
-  return value.is_array() ? value.get_array() : none;
-}
-
-void append_strings(const json::value& list, std::vector<std::string>& out) {
-  for (const json::value& each : items_of(list)) out.push_back(string_of(each));
+void append_strings(const json::array& list, std::vector<std::string>& out) {
+  for (const json::value& each : list) out.push_back(json_string(each));
 }
 
 Result<json::value> parse_image_json(const std::string& text) {
@@ -46,7 +34,7 @@ Result<json::value> parse_image_json(const std::string& text) {
 
 /// True if the descriptor has one of these media types, in the OCI's or Docker's spelling, or states none.
 bool has_media_type(const json::value& descriptor, std::initializer_list<std::string_view> types) {
-  const std::string stated = string_of(member_of(descriptor, "mediaType"));
+  const std::string stated = json_string(descriptor, "mediaType");
   return stated.empty() || std::ranges::count(types, stated) > 0;
 }
 
@@ -61,12 +49,12 @@ bool is_index_or_manifest(const json::value& descriptor) {
 /// Artifact Usage"). Those of cosign and BuildKit have an image's, but layers that are not file systems.
 bool is_image_manifest(const json::value& manifest) {
   const auto is_file_system = [](const json::value& layer) {
-    const std::string type = string_of(member_of(layer, "mediaType"));
+    const std::string type = json_string(layer, "mediaType");
     return type.empty() || type.find(".tar") != std::string::npos;
   };
-  return has_media_type(member_of(manifest, "config"), {"application/vnd.oci.image.config.v1+json",
-                                                        "application/vnd.docker.container.image.v1+json"}) &&
-         std::ranges::all_of(items_of(member_of(manifest, "layers")), is_file_system);
+  return has_media_type(json_member(manifest, "config"), {"application/vnd.oci.image.config.v1+json",
+                                                          "application/vnd.docker.container.image.v1+json"}) &&
+         std::ranges::all_of(json_items(manifest, "layers"), is_file_system);
 }
 
 /// Finds the images in an extracted archive.
@@ -107,7 +95,7 @@ class LayoutReader {
   }
 
   static std::string blob_name(const json::value& descriptor) {
-    std::string digest = string_of(member_of(descriptor, "digest"));
+    std::string digest = json_string(descriptor, "digest");
     std::ranges::replace(digest, ':', '/');
     return "blobs/" + digest;
   }
@@ -139,11 +127,12 @@ class LayoutReader {
   Result<void> read_docker_manifest() {
     HF_TRY(const std::string text, read_member("manifest.json"));
     HF_TRY(const json::value manifest, parse_image_json(text));
-    for (const json::value& each : items_of(manifest)) {
+    if (!manifest.is_array()) return {};
+    for (const json::value& each : manifest.get_array()) {
       HF_CHECK(count_manifest());
       std::vector<std::string> layers;
-      append_strings(member_of(each, "Layers"), layers);
-      HF_CHECK(add_image(string_of(member_of(each, "Config")), layers));
+      append_strings(json_items(each, "Layers"), layers);
+      HF_CHECK(add_image(json_string(each, "Config"), layers));
     }
     return {};
   }
@@ -151,13 +140,13 @@ class LayoutReader {
   /// An index or an image manifest (OCI image-spec, image-index.md and manifest.md).
   Result<void> read_oci_document(const std::string& text, int depth) {
     HF_TRY(const json::value document, parse_image_json(text));
-    if (const json::value& config = member_of(document, "config"); config.is_object()) {
+    if (const json::value& config = json_member(document, "config"); config.is_object()) {
       if (!is_image_manifest(document)) return {};
       std::vector<std::string> layers;
-      for (const json::value& layer : items_of(member_of(document, "layers"))) layers.push_back(blob_name(layer));
+      for (const json::value& layer : json_items(document, "layers")) layers.push_back(blob_name(layer));
       return add_image(blob_name(config), layers);
     }
-    for (const json::value& each : items_of(member_of(document, "manifests"))) {
+    for (const json::value& each : json_items(document, "manifests")) {
       HF_CHECK(count_manifest());
       HF_CHECK(read_listed(each, depth));
     }
@@ -167,16 +156,15 @@ class LayoutReader {
   /// An index may list unknown media types (image-index.md), attestations with the platform "unknown", and platforms
   /// or artifacts whose files were not saved.
   Result<void> read_listed(const json::value& descriptor, int depth) {
-    const json::value& platform = member_of(descriptor, "platform");
-    const bool may_be_absent = depth > 0 || member_of(descriptor, "artifactType").is_string();
+    const json::value& platform = json_member(descriptor, "platform");
+    const bool may_be_absent = depth > 0 || json_member(descriptor, "artifactType").is_string();
     if (!is_index_or_manifest(descriptor) || (may_be_absent && !locate(blob_name(descriptor))) ||
-        (platform.is_object() && string_of(member_of(platform, "os")) != "linux")) {
+        (platform.is_object() && json_string(platform, "os") != "linux")) {
       return {};
     }
     const Result<std::string> nested = read_blob(blob_name(descriptor));
     Result<void> read = nested ? read_oci_document(*nested, depth + 1) : tl::unexpected<Error>(nested.error());
-    const bool is_foreign =
-        platform.is_object() && string_of(member_of(platform, "architecture")) != host_architecture();
+    const bool is_foreign = platform.is_object() && json_string(platform, "architecture") != host_architecture();
     if (read || !is_foreign) return read;
     foreign_error_ = read.error();
     return {};
@@ -206,26 +194,26 @@ std::string_view host_architecture() {
 
 Result<ImageConfig> ImageConfig::parse(const std::string& text) {
   HF_TRY(const json::value document, parse_image_json(text));
-  const json::value& run = member_of(document, "config");
+  const json::value& run = json_member(document, "config");
   ImageConfig out;
-  append_strings(member_of(run, "Entrypoint"), out.command);
+  append_strings(json_items(run, "Entrypoint"), out.command);
   if (out.command.size() == 1 && out.command[0].empty()) out.command.clear();  // This resets a base image's.
-  append_strings(member_of(run, "Cmd"), out.command);
-  if (const json::object* volumes = member_of(run, "Volumes").if_object()) {
+  append_strings(json_items(run, "Cmd"), out.command);
+  if (const json::object* volumes = json_member(run, "Volumes").if_object()) {
     for (const auto& volume : *volumes) {
       std::string path = (fs::path("/") / std::string(volume.key())).lexically_normal();
       if (path.size() > 1 && path.ends_with('/')) path.pop_back();
       out.volumes.push_back(std::move(path));
     }
   }
-  append_strings(member_of(run, "Env"), out.environment);
-  out.user = string_of(member_of(run, "User"));
-  out.workdir = string_of(member_of(run, "WorkingDir"));
-  out.stop_signal = string_of(member_of(run, "StopSignal"));
-  out.os = string_of(member_of(document, "os"));
-  out.architecture = string_of(member_of(document, "architecture"));
-  for (const json::value& each : items_of(member_of(member_of(document, "rootfs"), "diff_ids"))) {
-    const auto digest = sealed::parse_image_digest(string_of(each));
+  append_strings(json_items(run, "Env"), out.environment);
+  out.user = json_string(run, "User");
+  out.workdir = json_string(run, "WorkingDir");
+  out.stop_signal = json_string(run, "StopSignal");
+  out.os = json_string(document, "os");
+  out.architecture = json_string(document, "architecture");
+  for (const json::value& each : json_items(json_member(document, "rootfs"), "diff_ids")) {
+    const auto digest = sealed::parse_image_digest(json_string(each));
     if (!digest) return damaged_image("a layer's digest is not SHA-256");
     out.layer_digests.push_back(*digest);
   }

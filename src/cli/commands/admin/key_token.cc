@@ -14,10 +14,10 @@
 
 #include "agreement/errors.h"
 #include "base/file.h"
+#include "base/json_access.h"
 #include "cli/commands/admin/store.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
-#include "cli/frame/json_access.h"
 #include "cli/frame/passphrase.h"
 #include "cli/workdir/profile.h"
 #include "cli/workdir/workdir.h"

@@ -11,11 +11,11 @@
 #include "agreement/agreement.h"
 #include "analysis/compare.h"
 #include "base/file.h"
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
-#include "cli/frame/json_access.h"
 #include "cli/workdir/certificates.h"
 #include "config/rules_folder.h"
 

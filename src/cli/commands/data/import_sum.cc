@@ -6,9 +6,9 @@
 #include <boost/json.hpp>
 #include <charconv>
 
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/frame/command.h"
-#include "cli/frame/json_access.h"
 #include "trustee/write/rows.h"
 
 namespace holdfast::cli {

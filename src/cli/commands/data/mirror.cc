@@ -8,11 +8,11 @@
 #include <csignal>
 #include <filesystem>
 
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/data/import_database.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
-#include "cli/frame/json_access.h"
 #include "cli/frame/progress.h"
 #include "mirror/slot.h"
 #include "mirror/status.h"

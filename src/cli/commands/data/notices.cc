@@ -4,11 +4,11 @@
 #include <boost/json.hpp>
 #include <memory>
 
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
-#include "cli/frame/json_access.h"
 
 namespace holdfast::cli {
 namespace {

@@ -10,10 +10,10 @@
 #include <optional>
 #include <system_error>
 
+#include "base/json_access.h"
 #include "cli/commands/data/subject_misses.h"
 #include "cli/frame/command.h"
 #include "cli/frame/interruption.h"
-#include "cli/frame/json_access.h"
 #include "cli/frame/progress.h"
 #include "vault/vault.h"
 

@@ -10,7 +10,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "cli/frame/json_access.h"
+#include "base/json_access.h"
 #include "config/rules_folder.h"
 
 namespace holdfast::cli {

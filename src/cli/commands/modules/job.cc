@@ -6,11 +6,11 @@
 #include <memory>
 #include <thread>
 
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
-#include "cli/frame/json_access.h"
 #include "cli/frame/progress.h"
 
 namespace holdfast::cli {

@@ -10,11 +10,11 @@
 
 #include "base/file.h"
 #include "base/hash.h"
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/groups.h"
 #include "cli/evidence/evidence_place.h"
 #include "cli/frame/client.h"
-#include "cli/frame/json_access.h"
 #include "cli/frame/passphrase.h"
 #include "cli/frame/signing_key.h"
 #include "sealed/formats/module.h"

@@ -4,12 +4,12 @@
 #include <boost/json.hpp>
 #include <memory>
 
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/orders/order.h"
 #include "cli/commands/orders/order_counter.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
-#include "cli/frame/json_access.h"
 
 namespace holdfast::cli {
 namespace {

@@ -5,7 +5,7 @@
 #include <boost/json.hpp>
 
 #include "base/gateway_proof.h"
-#include "cli/frame/json_access.h"
+#include "base/json_access.h"
 #include "workload/gateway/server_link.h"
 
 namespace holdfast::cli {

@@ -3,10 +3,10 @@
 #include <boost/json.hpp>
 
 #include "agreement/syntax/spelling.h"
+#include "base/json_access.h"
 #include "base/near.h"
 #include "base/plain.h"
 #include "cli/commands/groups.h"
-#include "cli/frame/json_access.h"
 #include "sealed/provenance/workload_spec.h"
 
 namespace holdfast::cli {

@@ -5,11 +5,11 @@
 #include <filesystem>
 #include <memory>
 
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/modules/module.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/commands/workloads/workload_file.h"
-#include "cli/frame/json_access.h"
 #include "cli/frame/passphrase.h"
 #include "cli/frame/progress.h"
 #include "cli/frame/signing_key.h"

@@ -12,11 +12,11 @@
 
 #include "base/file.h"
 #include "base/gateway_proof.h"
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "base/secret.h"
 #include "cli/commands/workloads/server_control.h"
 #include "cli/commands/workloads/workload_settings.h"
-#include "cli/frame/json_access.h"
 #include "cli/workdir/certificates.h"
 #include "ledger/modules/workloads.h"
 #include "workload/runner.h"

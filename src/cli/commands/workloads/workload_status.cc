@@ -5,10 +5,10 @@
 #include <memory>
 
 #include "base/hash.h"
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "base/secret.h"
 #include "cli/commands/workloads/workload.h"
-#include "cli/frame/json_access.h"
 #include "cli/frame/progress.h"
 #include "workload/sandbox/output_log.h"
 

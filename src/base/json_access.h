@@ -1,4 +1,4 @@
-// Lenient access to the members of a JSON response. A member that is absent or of another type reads as empty.
+// Lenient access to the members of a JSON document. A member that is absent or of another type reads as empty.
 #pragma once
 
 #include <boost/json/value.hpp>
@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace holdfast::cli {
+namespace holdfast {
 
 /// Borrows a JSON object. A null pointer, or a value that is not an object, has no members.
 class JsonObjectRef {
@@ -28,6 +28,7 @@ const boost::json::array& json_items(JsonObjectRef object, std::string_view name
 
 /// A string as it was sent, including any control characters.
 std::string json_string(JsonObjectRef object, std::string_view name);
+std::string json_string(const boost::json::value& value);
 /// A string that is safe to print.
 std::string json_text(JsonObjectRef object, std::string_view name);
 /// A string as it was sent, or the JSON text of a member of any other type.
@@ -38,4 +39,4 @@ std::uint64_t json_number(JsonObjectRef object, std::string_view name);
 /// A non-negative integer below 2^63, written without a fraction or an exponent.
 std::uint64_t json_count(JsonObjectRef object, std::string_view name);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast

@@ -1,10 +1,10 @@
-#include "cli/frame/json_access.h"
+#include "base/json_access.h"
 
 #include <boost/json/serialize.hpp>
 
 #include "base/plain.h"
 
-namespace holdfast::cli {
+namespace holdfast {
 
 const boost::json::value& json_member(JsonObjectRef object, std::string_view name) {
   static const boost::json::value absent;
@@ -24,10 +24,11 @@ const boost::json::array& json_items(JsonObjectRef object, std::string_view name
   return found.is_array() ? found.get_array() : none;
 }
 
-std::string json_string(JsonObjectRef object, std::string_view name) {
-  const boost::json::value& found = json_member(object, name);
-  return found.is_string() ? std::string(found.get_string()) : std::string();
+std::string json_string(const boost::json::value& value) {
+  return value.is_string() ? std::string(value.get_string()) : std::string();
 }
+
+std::string json_string(JsonObjectRef object, std::string_view name) { return json_string(json_member(object, name)); }
 
 std::string json_text(JsonObjectRef object, std::string_view name) { return to_plain(json_string(object, name)); }
 
@@ -47,4 +48,4 @@ std::uint64_t json_count(JsonObjectRef object, std::string_view name) {
   return json_member(object, name).is_int64() ? json_number(object, name) : 0;
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast
