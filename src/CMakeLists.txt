@@ -63,6 +63,7 @@ holdfast_room(importer_postgres DIR importer/postgres USES importer_table writte
 holdfast_room(importer_draft DIR importer/draft USES importer_postgres importer_table written disclosure agreement base LIBS PkgConfig::utf8proc fmt::fmt)
 # Confined workloads: the gateway's parsers and counters, child processes, images, and the sandbox.
 holdfast_room(workload_filter DIR workload/filter USES base)
+holdfast_room(workload_manifests DIR workload/manifests USES provenance base LIBS yaml-cpp Boost::json fmt::fmt)
 holdfast_room(workload_host DIR workload/host USES base LIBS fmt::fmt)
 holdfast_room(workload_image DIR workload/image USES workload_host provenance base LIBS Boost::json ZLIB::ZLIB PkgConfig::zstd fmt::fmt)
 if(NOT HOLDFAST_FUZZ)
@@ -79,7 +80,7 @@ else()
   add_compile_options(-O0 -fno-sanitize=fuzzer-no-link)
 endif()
 holdfast_room(trustee_loops DIR trustee/loops USES sealed sealed_ring evidence evidence_formats vault storage base LIBS Boost::headers Threads::Threads)
-holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads USES trustee_loops trustee_modules sealed sealed_ring sealed_formats provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base LIBS Boost::headers Boost::json csv fmt::fmt Threads::Threads)
+holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads USES workload_manifests trustee_loops trustee_modules sealed sealed_ring sealed_formats provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base LIBS Boost::headers Boost::json csv fmt::fmt Threads::Threads)
 # Follows an app's PostgreSQL. It uses the trustee's row parser to compare values.
 holdfast_room(mirror USES importer_postgres importer_table written trustee fetch agreement base LIBS PkgConfig::sqlite PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
 # The certificate authority and invitations, for the server and the command line.
@@ -98,11 +99,12 @@ holdfast_room(witness_rounds DIR witness/rounds USES evidence evidence_formats f
 # What strangers run, who see to it that a log shows one history: small, so that an overseer can read it.
 holdfast_room(witness USES evidence_formats base LIBS Boost::headers Threads::Threads)
 holdfast_room(workload_sandbox DIR workload/sandbox USES workload_image workload_host provenance base LIBS Boost::json fmt::fmt Threads::Threads)
-holdfast_room(workload FOLDERS gateway USES workload_sandbox workload_image workload_host workload_filter ledger agreement provenance base LIBS Boost::headers OpenSSL::SSL OpenSSL::Crypto fmt::fmt Threads::Threads)
+holdfast_room(workload_cluster DIR workload/cluster USES workload_manifests workload_image workload_host provenance base LIBS Boost::json fmt::fmt Threads::Threads)
+holdfast_room(workload FOLDERS gateway USES workload_cluster workload_sandbox workload_image workload_host workload_filter ledger agreement provenance base LIBS Boost::headers OpenSSL::SSL OpenSSL::Crypto fmt::fmt Threads::Threads)
 holdfast_room(cli_workdir DIR cli/workdir USES pki config trustee vault agreement base LIBS Boost::json fmt::fmt)
 holdfast_room(cli_frame DIR cli/frame USES pki cli_workdir config fetch base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 holdfast_room(cli_evidence DIR cli/evidence USES cli_frame cli_workdir verify ledger agreement evidence_formats base LIBS CLI11::CLI11 fmt::fmt)
-holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin USES mirror pki keys pkcs11 typegen workload workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_draft importer_postgres importer_table cli_workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
+holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin USES mirror pki keys pkcs11 typegen workload workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_draft importer_postgres importer_table cli_workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
 holdfast_room(cli USES cli_commands cli_frame importer_postgres base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
   add_executable(holdfast cli/main.cc)
@@ -121,7 +123,7 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
 endif()
 # No read or deposit spends time in these libraries, and g++ optimises for size in less time than for speed.
 if(HOLDFAST_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT HOLDFAST_SANITIZE)
-  foreach(library cli cli_commands cli_evidence cli_frame cli_workdir typegen importer_draft analysis page config pki openid witness)
+  foreach(library cli cli_commands cli_evidence cli_frame cli_workdir typegen importer_draft analysis page config pki openid witness workload_cluster workload_manifests)
     target_compile_options(${library} PRIVATE -Os)
   endforeach()
   # Each imported row calls many small functions of these. Under -fPIC, g++ otherwise inlines none that is exported.

@@ -403,6 +403,15 @@ struct PublishedPort {
   std::string use;                  ///< empty for subjects
   std::vector<std::string> from;    ///< address ranges; empty: any address
   ByteLimit limit;                  ///< of what the workload sends to one address, on one machine
+  bool proxy_protocol = false;      ///< The workload is told each client's address.
+  std::uint32_t line = 0;
+};
+
+/// Who may read a workload's output under a ticket.
+struct LogAccess {
+  std::vector<PartyIndex> readers;
+  std::string use;
+  Request request;  ///< Its `subjects` is 0, because the output can be about anybody.
   std::uint32_t line = 0;
 };
 
@@ -415,6 +424,8 @@ struct Workload {
   std::vector<FieldIndex> collects;  ///< indices into Plan::collected: what it receives from users directly
   std::vector<Destination> destinations;
   std::vector<PublishedPort> ports;
+  bool is_kubernetes = false;  ///< It is a dedicated cluster, and not containers under runc.
+  std::optional<LogAccess> logs;
   std::shared_ptr<const std::vector<Datum>> holds;  ///< everything that can reach it (channels.h)
   std::uint32_t line = 0;
 
@@ -507,6 +518,8 @@ struct Channel {
     file_link,        ///< anybody who holds a link that a flow made can download that file
     references,       ///< a flow's entries and counts show whom records reference, although it does not give the field
     mirror,           ///< the app's own database holds the data too, and its mirror compares the two
+    workload_logs,    ///< a party reads a workload's output under a ticket
+    workload_status,  ///< the operator learns a fixed word about a cluster's rollout, which the workload influences
   };
   Kind kind = Kind::fields;
   std::optional<PartyIndex> to;  ///< nothing: anybody
@@ -583,6 +596,8 @@ struct Plan {
   Quorum change_agreement;
   std::optional<Quorum> change_module;     ///< none: no sealed module can be released
   std::vector<PartyIndex> module_seen_by;  ///< who must have been shown a module before it is released
+  std::optional<Quorum> change_workload;   ///< none: the rules for modules apply
+  std::vector<PartyIndex> workload_seen_by;
   std::optional<Quorum> change_emergency;  ///< none: nobody may declare one
   std::chrono::seconds emergency_at_most{0};
   std::optional<Quorum> change_lost_key;  ///< none: a key is replaced like anything else
@@ -599,6 +614,11 @@ struct Plan {
   const Workload* find_workload(std::string_view name) const;
   /// The workload that runs as `party`; null if there is none.
   const Workload* workload_of(PartyIndex party) const;
+  /// Who signs, and who must have seen, a release of the module or workload with this name.
+  const std::optional<Quorum>& release_quorum(std::string_view name) const;
+  const std::vector<PartyIndex>& release_seen_by(std::string_view name) const;
+  /// The terms for tickets of the flow with this name, or for the output of such a workload; null if it has none.
+  const Request* ticket_terms(std::string_view name) const;
   /// When `flow` ends: by itself, or with the agreement if that is sooner. What shows people their own data does not
   /// end with the agreement.
   std::optional<Until> until_of(const Flow& flow) const;

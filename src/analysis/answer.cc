@@ -48,6 +48,12 @@ std::string workload_way_name(const Plan& plan, const Channel& channel) {
   if (channel.kind == Channel::Kind::published_port) {
     return fmt::format("port '{}' of workload '{}'", workload.ports[channel.endpoint].name, workload.name);
   }
+  if (channel.kind == Channel::Kind::workload_logs) {
+    return fmt::format("the output of workload '{}' under a ticket", workload.name);
+  }
+  if (channel.kind == Channel::Kind::workload_status) {
+    return fmt::format("the status words of workload '{}'", workload.name);
+  }
   return fmt::format("{} workload '{}'", channel.kind == Channel::Kind::workload_host ? "hosting" : "auditing",
                      workload.name);
 }
@@ -255,6 +261,9 @@ std::string ended_before(const Plan& plan, const Until& day) {
         "the agreement ({}), so its flows to parties are closed. People still see their own data, and channels "
         "outside flows stay open{}",
         plan.until->text(), plan.workloads.empty() ? "" : ", except the destinations and ports of workloads"));
+    if (std::ranges::count(plan.channels, Channel::Kind::workload_logs, &Channel::kind) > 0) {
+      ended.back() += " and tickets for their output";
+    }
   }
   for (const Flow& flow : plan.flows) {
     if (flow.until && *flow.until < day) ended.push_back(fmt::format("flow '{}' ({})", flow.name, flow.until->text()));

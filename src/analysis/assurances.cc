@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "agreement/checks/channels.h"
+#include "agreement/party_names.h"
+#include "agreement/span.h"
 
 namespace holdfast::analysis {
 namespace {
@@ -26,14 +28,46 @@ void add_enforced(const Plan& plan, const Workload& workload, std::vector<Assura
     ports.push_back(fmt::format("'{}' (port {}, from {}, at most {} on each machine)", each.name, each.port,
                                 ranges_text(each), each.limit.text));
   }
-  out.push_back({true, fmt::format("Holdfast enforces that workload '{}' runs only a signed release, and that only its "
-                                   "gateway can call the vault as '{}'.",
-                                   workload.name, plan.parties[workload.party].name)});
+  // Holdfast builds the sandbox under runc. Of a cluster, it controls only the deployer and the gateway.
+  const auto add = [&](std::string_view part, const std::string& claim) {
+    out.push_back({true, fmt::format("Holdfast enforces that {}workload '{}' {}.", workload.is_kubernetes ? part : "",
+                                     workload.name, claim)});
+  };
+  add("the deployer of ", fmt::format("{} only a signed release, and that only its gateway can call the vault as '{}'",
+                                      workload.is_kubernetes ? "applies" : "runs", plan.parties[workload.party].name));
+  add("the gateway of ", fmt::format("connects only to the vault{}{}", destinations.empty() ? "" : " and to ",
+                                     fmt::join(destinations, ", ")));
+  add("the gateway of ",
+      fmt::format("accepts {}{}", ports.empty() ? "no connections" : "connections only on ", fmt::join(ports, ", ")));
+  if (!workload.logs) return;
   out.push_back(
-      {true, fmt::format("Holdfast enforces that workload '{}' connects only to the vault{}{}.", workload.name,
-                         destinations.empty() ? "" : " and to ", fmt::join(destinations, ", "))});
-  out.push_back({true, fmt::format("Holdfast enforces that workload '{}' accepts {}{}.", workload.name,
-                                   ports.empty() ? "no connections" : "connections only on ", fmt::join(ports, ", "))});
+      {true, fmt::format("Holdfast enforces that the output of workload '{}' goes only to the trustee, and to "
+                         "'{}' under a ticket {}. It logs each read that it serves.",
+                         workload.name, fmt::join(names_of(plan, workload.logs->readers), "', '"),
+                         approval_text(plan, *workload.logs))});
+}
+
+void add_cluster_limits(const Workload& workload, std::vector<Assurance>& out) {
+  out.push_back(
+      {false, fmt::format("The absence of a second route into or out of the cluster of workload '{}' rests on "
+                          "the trustee, which builds its network. 'holdfast doctor' tests one listener at "
+                          "one moment.",
+                          workload.name)});
+  out.push_back(
+      {false, fmt::format("It rests on the trustee's word that nobody else has credentials for the cluster of "
+                          "workload '{}', and that only the deployer changes it. Access with kubectl or on a "
+                          "node is not logged.",
+                          workload.name)});
+  out.push_back(
+      {false, fmt::format("It rests on the trustee's word that the deployer of workload '{}' keeps running. "
+                          "Pods of earlier releases run until a rollout succeeds, and the log does not record "
+                          "when they end.",
+                          workload.name)});
+  out.push_back(
+      {false, fmt::format("It rests on the operator's word that workload '{}' does not signal data through the "
+                          "status words of its rollouts, which the operator sees. Prohibitions do not count "
+                          "this channel.",
+                          workload.name)});
 }
 
 std::string port_assurance(const Plan& plan, const Workload& workload, const PublishedPort& port) {
@@ -49,6 +83,7 @@ std::string port_assurance(const Plan& plan, const Workload& workload, const Pub
 }
 
 void add_declared(const Plan& plan, const Workload& workload, std::vector<Assurance>& out) {
+  if (workload.is_kubernetes) add_cluster_limits(workload, out);
   for (const PublishedPort& port : workload.ports) out.push_back({false, port_assurance(plan, workload, port)});
   if (narrows_collection(plan, workload)) {
     out.push_back(
@@ -62,6 +97,13 @@ void add_declared(const Plan& plan, const Workload& workload, std::vector<Assura
                                       "there.",
                                       party_and_countries(plan, each.party), each.address(), each.name, workload.name,
                                       each.use)});
+  }
+  if (!workload.logs) return;
+  for (const PartyIndex reader : workload.logs->readers) {
+    out.push_back({false, fmt::format("It rests on the word of {} that only the engineer whom a ticket names reads the "
+                                      "output of workload '{}', and only for {}. Holdfast checks only the party's "
+                                      "certificate.",
+                                      party_and_countries(plan, reader), workload.name, workload.logs->use)});
   }
 }
 
@@ -111,6 +153,11 @@ std::string collected_text(const Plan& plan, const Workload& workload) {
   std::string out;
   for (const FieldIndex each : workload.collects) out += (out.empty() ? "" : ", ") + plan.collected[each].category;
   return out.empty() ? "nothing" : out;
+}
+
+std::string approval_text(const Plan& plan, const LogAccess& logs) {
+  return fmt::format("approved by '{}' for at most {}", plan.parties[logs.request.approver].name,
+                     span_text(logs.request.at_most));
 }
 
 std::string ranges_text(const PublishedPort& port) {

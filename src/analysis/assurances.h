@@ -24,6 +24,8 @@ std::optional<Assurance> operation_assurance(const agreement::Plan& plan, agreem
 bool narrows_collection(const agreement::Plan& plan, const agreement::Workload& workload);
 /// "user.contact.email, user.name", or "nothing".
 std::string collected_text(const agreement::Plan& plan, const agreement::Workload& workload);
+/// "approved by 'oracle' for at most 4 hours".
+std::string approval_text(const agreement::Plan& plan, const agreement::LogAccess& logs);
 /// "192.0.2.0/24, 2001:db8::/32", or "any address".
 std::string ranges_text(const agreement::PublishedPort& port);
 

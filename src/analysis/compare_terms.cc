@@ -169,9 +169,19 @@ void compare_collections(const Plan& before, const Plan& after, std::vector<Chan
   }
 }
 
+/// The rules of `plan`. If only `other` has a rule for workloads, the one for modules takes its place.
+std::vector<ChangeRule> comparable_rules(const Plan& plan, const Plan& other) {
+  std::vector<ChangeRule> out = change_rules(plan);
+  const auto module = std::ranges::find(out, "module", &ChangeRule::name);
+  if (other.change_workload && !plan.change_workload && module != out.end()) {
+    out.push_back({"workload", "a workload", module->signed_by, module->besides});
+  }
+  return out;
+}
+
 /// By whom a change, a module, an emergency and a suspension are signed, and what else these take.
 void compare_change_rules(const Plan& before, const Plan& after, std::vector<Change>& out) {
-  const std::vector<ChangeRule> was = change_rules(before), now = change_rules(after);
+  const std::vector<ChangeRule> was = comparable_rules(before, after), now = comparable_rules(after, before);
   for (const ChangeRule& rule : now) {
     const auto old = std::ranges::find(was, rule.name, &ChangeRule::name);
     const std::string had = old == was.end() ? "it was not possible" : old->needs();

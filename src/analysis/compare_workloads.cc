@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "agreement/party_names.h"
 #include "agreement/taxonomy.h"
 #include "analysis/assurances.h"
 #include "analysis/danger.h"
@@ -64,8 +65,9 @@ std::string endpoint_terms(const Plan& plan, const Destination& destination) {
 }
 
 std::string endpoint_terms(const Plan& plan, const PublishedPort& port) {
-  return fmt::format("{} to {}{}{}, from {}, at most {}", port.port, audience_text(plan, port.party),
-                     port.use.empty() ? "" : ", for ", port.use, ranges_text(port), port.limit.text);
+  return fmt::format("{} to {}{}{}, from {}, at most {}{}", port.port, audience_text(plan, port.party),
+                     port.use.empty() ? "" : ", for ", port.use, ranges_text(port), port.limit.text,
+                     port.proxy_protocol ? ", with the PROXY protocol" : "");
 }
 
 /// Collects the changes to one workload, destination or port.
@@ -77,7 +79,7 @@ struct WorkloadChanges {
   std::vector<Change>& out;
 
   void add(Kind kind, std::string_view text) const {
-    const bool is_term = kind == Kind::loosens || kind == Kind::tightens;
+    const bool is_term = kind == Kind::loosens || kind == Kind::tightens || kind == Kind::alters;
     out.push_back({kind, is_term ? danger_of(kind) : danger_of(kind, Level::clear, plan, party),
                    fmt::format("{} {}", what, text), "", line, old_line});
   }
@@ -111,6 +113,10 @@ void compare_endpoint(const Plan& before, const PublishedPort& was, const Publis
   changes.add_if_other(Kind::opens, "is published to", audience_text(changes.plan, now.party),
                        audience_text(before, was.party));
   changes.add_if_other(Kind::opens, "is for", use(now), use(was));
+  if (now.proxy_protocol && !was.proxy_protocol) changes.add(Kind::widens, "tells the workload each client's address");
+  if (was.proxy_protocol && !now.proxy_protocol) {
+    changes.add(Kind::narrows, "no longer tells the workload each client's address");
+  }
   const bool is_narrower = are_ranges_within(now.from, was.from);
   if (!is_narrower || !are_ranges_within(was.from, now.from)) {
     changes.add_if_other(is_narrower ? Kind::tightens : Kind::loosens, "accepts connections from", ranges_text(now),
@@ -143,10 +149,37 @@ void compare_endpoints(const Plan& before, const Workload& was, const Plan& afte
   }
 }
 
+void compare_log_access(const Plan& before, const Workload& was, const Plan& after, const Workload& now,
+                        std::vector<Change>& out) {
+  const LogAccess old = was.logs.value_or(LogAccess()), logs = now.logs.value_or(LogAccess());
+  const auto old_names = names_of(before, old.readers), names = names_of(after, logs.readers);
+  const auto access_of = [](const Plan& plan, PartyIndex reader, const Workload& workload) {
+    return fmt::format("the access of {} to the output of workload '{}'", audience_text(plan, reader), workload.name);
+  };
+  for (const PartyIndex reader : logs.readers) {
+    const WorkloadChanges changes{access_of(after, reader, now), after, reader, logs.line, old.line, out};
+    if (std::ranges::count(old_names, after.parties[reader].name) == 0) {
+      changes.add(Kind::opens, fmt::format("is new: for {}, under a ticket {}", logs.use, approval_text(after, logs)));
+      continue;
+    }
+    changes.add_if_other(Kind::opens, "is for", logs.use, old.use);
+    const bool has_same_approver =
+        before.parties[old.request.approver].name == after.parties[logs.request.approver].name;
+    const Kind unless_longer = has_same_approver ? Kind::tightens : Kind::alters;
+    changes.add_if_other(logs.request.at_most > old.request.at_most ? Kind::loosens : unless_longer, "needs a ticket",
+                         approval_text(after, logs), approval_text(before, old));
+  }
+  for (const PartyIndex reader : old.readers) {
+    if (std::ranges::count(names, before.parties[reader].name) > 0) continue;
+    WorkloadChanges{access_of(before, reader, was), before, reader, 0, old.line, out}.add(Kind::closes, "is removed");
+  }
+}
+
 void compare_all_endpoints(const Plan& before, const Workload& was, const Plan& after, const Workload& now,
                            std::vector<Change>& out) {
   compare_endpoints(before, was, after, now, &Workload::destinations, out);
   compare_endpoints(before, was, after, now, &Workload::ports, out);
+  compare_log_access(before, was, after, now, out);
 }
 
 void compare_workload_terms(const Plan& before, const Workload& was, const Workload& now,
@@ -176,6 +209,13 @@ void compare_workloads(const Plan& before, const Plan& after, std::vector<Change
                                            "read its byte counts and blocked attempts",
                                            audience_text(after, now.party), collected_text(after, now)));
     }
+    const bool was_kubernetes = was != nullptr && was->is_kubernetes;
+    if (now.is_kubernetes && !was_kubernetes) {
+      changes.add(Kind::loosens,
+                  "runs on Kubernetes: the absence of a second route rests on the trustee, and the operator sees the "
+                  "status words of rollouts");
+    }
+    if (was_kubernetes && !now.is_kubernetes) changes.add(Kind::tightens, "runs under runc; before: on Kubernetes");
     compare_all_endpoints(before, was != nullptr ? *was : none, after, now, out);
   }
   for (const Workload& was : before.workloads) {

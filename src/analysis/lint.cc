@@ -291,6 +291,7 @@ class Lint {
     for (const Flow& flow : plan_.flows) active.insert(flow.to);
     for (const Workload& workload : plan_.workloads) active.insert(workload.party);
     for (const Channel& channel : plan_.channels) {
+      if (channel.kind == Channel::Kind::workload_status) continue;
       if (channel.workload && channel.to) active.insert(*channel.to);
     }
     for (const Collection& collection : plan_.collections)

@@ -138,12 +138,13 @@ std::string links_of(const Asked& asked, const Reach& reach) {
 
 std::string reliance_of(const Asked& asked, const Reach& reach) {
   const Plan& plan = *reach.plan;
-  std::vector<std::string> claims;
+  std::vector<std::string> claims, clusters;
   for (const Workload& workload : plan.workloads) {
     for (const PublishedPort& port : workload.ports) {
       if (port.party) continue;
       claims.push_back(fmt::format("port '{}' of workload '{}' serves only subjects", port.name, workload.name));
     }
+    if (workload.is_kubernetes) clusters.push_back(workload.name);
     if (asked.flow || !narrows_collection(plan, workload)) continue;
     claims.push_back(fmt::format("workload '{}' collects no more than it declares", workload.name));
   }
@@ -152,6 +153,15 @@ std::string reliance_of(const Asked& asked, const Reach& reach) {
     out = fmt::format(
         " This covers only the vault: Holdfast does not control who reads the database of '{}', which may hold more.",
         plan.parties[mirror->party].name);
+  }
+  for (const std::string& name : clusters) {
+    out += fmt::format(" The absence of a second route out of workload '{}' rests on the trustee.", name);
+  }
+  for (const Channel* channel : reach.channels) {
+    if (channel->kind != Channel::Kind::workload_status || !reaches_asked(asked, reach, *channel)) continue;
+    std::string claim = fmt::format("workload '{}' signals nothing through its status words",
+                                    plan.workloads[channel->workload.value_or(0)].name);
+    if (std::ranges::count(claims, claim) == 0) claims.push_back(std::move(claim));
   }
   return claims.empty()
              ? out

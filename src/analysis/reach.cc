@@ -40,6 +40,7 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
       return Source::Kind::exports;
     case Channel::Kind::destination:
     case Channel::Kind::published_port:
+    case Channel::Kind::workload_logs:
       return Source::Kind::sends;
     case Channel::Kind::deposit_times:
     case Channel::Kind::flow_errors:
@@ -59,6 +60,7 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::log:
     case Channel::Kind::workload_host:
     case Channel::Kind::workload_audit:
+    case Channel::Kind::workload_status:
       break;
   }
   return std::nullopt;
@@ -99,7 +101,8 @@ std::optional<Plan> with_reduced_holdings(const Plan& plan, const Without& witho
 void add_sources(const Plan& plan, const Channel& channel, std::vector<Source>& out) {
   if (!channel.to) return;  // Answers state these, and a sole depositor's own data, as caveats.
   const Source::Kind kind = cell_kind_of(channel.kind).value_or(Source::Kind::gives);
-  const bool needs_opening = channel.flow && plan.flows[*channel.flow].by != Flow::By::itself;
+  const bool needs_opening =
+      channel.flow ? plan.flows[*channel.flow].by != Flow::By::itself : channel.kind == Channel::Kind::workload_logs;
   for (const Datum& datum : carried_by(plan, channel)) {
     if (agreement::category_of(plan, datum).empty() || returns_own_data(plan, channel, datum)) continue;
     out.push_back({kind, channel.flow.value_or(0), *channel.to, datum.collection, datum.field, datum.level, datum.form,

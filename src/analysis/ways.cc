@@ -87,7 +87,8 @@ class WayLister {
     const auto [place, is_new] = places_.try_emplace({to, title_of(plan_, channel)}, ways_.size());
     if (is_new) {
       const agreement::Flow* const flow = channel.flow ? &plan_.flows[*channel.flow] : nullptr;
-      ways_.push_back({to, flow ? flow->name : "", flow && flow->request, channel.line, {}, {}});
+      const bool needs_ticket = (flow && flow->request) || channel.kind == Channel::Kind::workload_logs;
+      ways_.push_back({to, flow ? flow->name : "", needs_ticket, channel.line, {}, {}});
       first_channels_.push_back(&channel);
     }
     item.channel = channel.kind;

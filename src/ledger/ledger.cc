@@ -33,7 +33,7 @@ concept KindAmong = (std::is_same_v<Kind, Kinds> || ...);
 
 template <class Kind>
 concept WorkloadKind = KindAmong<Kind, WorkloadStarted, WorkloadStopped, WorkloadConnected, WorkloadReserved,
-                                 WorkloadTraffic, WorkloadBlocked, WorkloadLogRead>;
+                                 WorkloadTraffic, WorkloadBlocked, WorkloadLogRead, WorkloadChecked>;
 
 }  // namespace
 
@@ -175,6 +175,7 @@ class WithheldEffects {
   }
   void operator()(const RunFailed& failed) const { state_.take_failed_run(entry_, failed); }
   void operator()(const WorkloadKind auto&) const { state_.take_workload(index_, entry_); }
+  void operator()(const TicketAsked& asked) const { Effects(state_, index_, entry_)(asked); }
 
   /// These kinds change nothing without their private part, or never have one.
   void operator()(
@@ -182,7 +183,7 @@ class WithheldEffects {
                       ErasureDone, RetentionSwept, RootKeyRotated, BackupTaken, ModuleSubmitted, ModuleShown,
                       ModuleReleased, ModuleWithdrawn, ModuleLogRead, JobStarted, JobFinished, JobFailed, JobCancelled,
                       AggregateReleased, RecordCorrected, RecordRemoved, SubjectsListed, LookupMissed, SubjectObjected,
-                      SubjectConsented, ChoiceWithdrawn, SessionOpened, OrderGiven, EmergencyEnded, TicketAsked,
+                      SubjectConsented, ChoiceWithdrawn, SessionOpened, OrderGiven, EmergencyEnded,
                       TicketEnded, NoticesAcknowledged, QueryAnswered, HoldPlaced, CertificateUsed> auto&) const {}
 
  private:

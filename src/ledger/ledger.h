@@ -140,6 +140,9 @@ class Ledger {
     State state = State::asked;
     std::string ended_by;              ///< a party that ended it early
     std::optional<Suspension> answer;  ///< the order that approved it, or else refused it
+    std::string engineer;              ///< of a workload's ticket; private, and empty if it is withheld
+    /// True if `flow` names a workload, whose output the ticket is for.
+    bool is_for_workload() const { return subjects_most == 0; }
     bool waits(UnixMillis now) const { return state == State::asked && now < until; }
     bool stands(UnixMillis now) const { return state == State::approved && now < until; }
     std::string_view state_at(UnixMillis now) const;  ///< "waiting", "open", "refused", "ended"
@@ -268,6 +271,9 @@ class Ledger {
   /// Can `workload` send to the party `to`, or without one to subjects? Errors: "agreement.ended", "party.suspended".
   Result<void> may_send(const agreement::Workload& workload, std::optional<agreement::PartyIndex> to,
                         UnixMillis now) const;
+  /// Errors: "workload.undeclared", "party.wrong", "ticket.…"; those of may_send.
+  Result<void> may_read_output(std::string_view workload, std::string_view party, std::optional<std::uint64_t> ticket,
+                               UnixMillis now) const;
 
   /// The whole state but the documents. It shares the lists of subjects with the ledger, so it is quick at any size.
   evidence::FrozenState freeze() const;

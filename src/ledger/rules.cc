@@ -264,7 +264,7 @@ class Rules {
   }
   Result<void> operator()(const TicketAsked& asked) const {
     HF_CHECK(version_in_force());
-    return state_.may_ask(asked, entry_.party, entry_.at);
+    return state_.may_ask(asked, entry_);
   }
   Result<void> operator()(const TicketEnded& ended) const {
     HF_CHECK(version_not_ahead());
@@ -284,6 +284,7 @@ class Rules {
   Result<void> operator()(const WorkloadTraffic&) const { return of_workload(); }
   Result<void> operator()(const WorkloadBlocked&) const { return of_workload(); }
   Result<void> operator()(const WorkloadLogRead&) const { return of_workload(); }
+  Result<void> operator()(const WorkloadChecked&) const { return of_workload(); }
 
   /// An entry about a person is split exactly if the agreement in force names auditors.
   Result<void> split_as_agreed() const {

@@ -157,9 +157,9 @@ struct Ledger::State {
   Result<void> may_end(const evidence::EmergencyEnded& ended) const;
 
   // tickets.cc: flows that give by request alone.
-  /// How `flow` does, by name; null if it does not.
-  const agreement::Request* request_of(std::string_view flow) const;
-  Result<void> may_ask(const evidence::TicketAsked& asked, std::string_view party, UnixMillis at) const;
+  Result<void> may_ask(const evidence::TicketAsked& asked, const evidence::Entry& entry) const;
+  /// Checks that the ticket is open, and is for the flow or workload `name`.
+  Result<const Ticket*> open_ticket(const std::string& name, std::uint64_t number, UnixMillis at) const;
   Result<void> may_answer(const Order& order, const std::vector<agreement::PartyIndex>& signed_by, UnixMillis at) const;
   Result<void> may_end(const evidence::TicketEnded& ended, std::string_view party, UnixMillis at) const;
   /// Does `flow` give by this ticket, or by none if it needs none?

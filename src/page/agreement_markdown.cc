@@ -61,7 +61,8 @@ std::string workloads_markdown(const Sheet& sheet) {
   const agreement::Plan& plan = *sheet.plan;
   if (plan.workloads.empty()) return "";
   std::string out =
-      "\n## Workloads\n\nEverything that a workload holds counts as given to the party of each destination and port.\n";
+      "\n## Workloads\n\nEverything that a workload holds counts as given to the party of each destination and port, "
+      "and to each reader of its logs.\n";
   for (const agreement::Workload& workload : plan.workloads) {
     out += fmt::format("\n**{}** (line {}) {}.\n", plain(workload.name), workload.line,
                        plain(workload_summary(plan, workload)));

@@ -58,6 +58,7 @@ Cell cell_of(const Sheet& sheet, const analysis::Cell& found) {
   if (source.kind == analysis::Source::Kind::finds) cell.form = "to find people by";
   if (source.channel->kind == agreement::Channel::Kind::count) cell.form = "exact counts";
   if (source.kind == analysis::Source::Kind::exports) cell.form = "at the subject's request";
+  cell.needs_opening = source.needs_opening;
   if (source.has_flow()) cell.flow = source.flow;
   cell.way = source.has_flow() ? sheet.way(source.flow) : "its own copy";
   if (source.channel->workload) cell.way = analysis::workload_way_name(*reach.plan, *source.channel);
@@ -140,8 +141,7 @@ Sheet make_sheet(agreement::PlanPtr plan, std::vector<PartyIndex> signed_by) {
                    [](const Column& a, const Column& b) { return a.abroad && !b.abroad; });
   // Of two that reveal as much the one that is always open says more than one that somebody has to open.
   const auto is_freer = [&](const analysis::Cell& found, const Cell& known) {
-    const bool needs_opening = known.flow && plan->flows[*known.flow].by != Flow::By::itself;
-    return needs_opening && !sheet.reach.sources[found.source].needs_opening;
+    return known.needs_opening && !sheet.reach.sources[found.source].needs_opening;
   };
   std::map<std::string, Row> rows;
   for (std::size_t i = 0; i < sheet.columns.size(); ++i) {

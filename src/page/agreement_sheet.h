@@ -27,6 +27,7 @@ struct Cell {
   std::string passed_on;                     ///< by whom, when it does not leave to the column's party itself
   std::string path;                          ///< the whole way, for people
   std::string way{};  ///< briefly: a flow as Sheet::way gives it, or a workload's destination or port
+  bool needs_opening = false;
 };
 
 struct Column {

@@ -169,6 +169,7 @@ json::array export_workload_rows(const json::object& held) {
     for (const json::value& each : workload.at("destinations").as_array()) {
       const json::object& said = each.as_object();
       destinations.push_back(json::object{{"to", said.at("to")},
+                                          {"is_logs", member_text(said, "channel") == "workload-logs"},
                                           {"legal_name", member_text(said, "legal-name")},
                                           {"countries", member_text(said, "countries")},
                                           {"address", member_text(said, "address")},

@@ -137,6 +137,12 @@ std::string learned_text(const Disclosure& disclosure) {
   return fmt::format("{}", fmt::join(names, "; "));
 }
 
+std::string ticket_use_text(const Ticket& ticket, bool is_partial) {
+  if (ticket.is_for_workload()) return counted(ticket.reads, "read", "reads") + " of the workload's output";
+  return fmt::format("{}{} {}", count_text(is_partial, ticket.subjects), is_partial ? "; at most" : " of",
+                     counted(ticket.subjects_most, "subject", "subjects"));
+}
+
 json::array country_rows(const Report& report) {
   json::array out;
   for (const Country& country : report.countries) {
@@ -265,9 +271,7 @@ class Page {
                                      {"state", each.state},
                                      {"answer", fmt::format("{}{}{}", fmt::join(each.signed_by, ", "),
                                                             each.reason.empty() ? "" : ": ", each.reason)},
-                                     {"given", fmt::format("{}{} {}", count_text(evidence.partial, each.subjects),
-                                                           evidence.partial ? "; at most" : " of",
-                                                           counted(each.subjects_most, "subject", "subjects"))}});
+                                     {"given", ticket_use_text(each, evidence.partial)}});
     }
     out["has_tickets"] = !tickets.empty();
     out["tickets"] = std::move(tickets);
@@ -606,6 +610,7 @@ class Page {
                                     : doing.kind == "certificate.used" ? "Certificate first used"
                                     : doing.kind == "order.given"      ? "Order issued"
                                     : doing.kind == "emergency.ended"  ? "Emergency ended"
+                                    : doing.kind == "workload.checked" ? "Cluster checked"
                                                                        : std::string_view(doing.kind);
       rows.push_back({doing.entry,
                       {{"at", minute_text(doing.at)},

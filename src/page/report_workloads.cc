@@ -104,6 +104,7 @@ boost::json::object blocked_row(const report::BlockedAttempts& blocked) {
 
 boost::json::object output_row(const report::OutputReads& reads) {
   return {{"workload", reads.workload},
+          {"readers", fmt::format("{}", fmt::join(reads.readers, ", "))},
           {"times", counted(reads.trace.entries.count(), "time", "times")},
           {"bytes", reads.trace.withheld ? "the size is not visible without the private parts"
                                          : binary_size_text(reads.bytes) + " in all"},
@@ -135,16 +136,17 @@ std::string minute_text(UnixMillis at) {
 
 std::string traffic_text(const verify::EndpointTraffic& traffic) {
   if (!traffic.knows_connections()) return "connections and bytes are not visible without the private parts";
-  const std::string connections = counted(traffic.connections, "connection", "connections");
+  const std::string connections = traffic.is_logs ? counted(traffic.connections, "read", "reads")
+                                                  : counted(traffic.connections, "connection", "connections");
   if (traffic.is_withheld) return connections + "; bytes are not visible without the private parts";
   return fmt::format("{}, {}{} sent", connections,
-                     traffic.is_port ? "" : binary_size_text(traffic.reserved) + " reserved, ",
+                     traffic.is_destination() ? binary_size_text(traffic.reserved) + " reserved, " : "",
                      binary_size_text(traffic.sent));
 }
 
 boost::json::object workloads_view(const report::Report& report, const NameSource& name_source) {
   const report::Workloads& workloads = report.workloads;
-  boost::json::array starts, destinations, ports, blocked, output;
+  boost::json::array starts, destinations, ports, logs, blocked, output;
   const auto add = [&](boost::json::array& rows, boost::json::object row, const report::Trace& trace) {
     name_source(row, trace);
     rows.push_back(std::move(row));
@@ -152,7 +154,7 @@ boost::json::object workloads_view(const report::Report& report, const NameSourc
   for (const report::WorkloadStart& each : workloads.starts) starts.push_back(workload_start_row(each));
   for (std::size_t i = 0; i < workloads.endpoints.size(); ++i) {
     const report::Endpoint& each = workloads.endpoints[i];
-    add(each.traffic.is_port ? ports : destinations, endpoint_row(each, i), each.trace);
+    add(each.traffic.is_logs ? logs : each.traffic.is_port ? ports : destinations, endpoint_row(each, i), each.trace);
   }
   for (const report::BlockedAttempts& each : workloads.blocked) add(blocked, blocked_row(each), each.trace);
   for (const report::OutputReads& each : workloads.output_reads) add(output, output_row(each), each.trace);
@@ -165,6 +167,7 @@ boost::json::object workloads_view(const report::Report& report, const NameSourc
   put("starts", std::move(starts));
   put("destinations", std::move(destinations));
   put("ports", std::move(ports));
+  put("logs", std::move(logs));
   put("blocked", std::move(blocked));
   put("output", std::move(output));
   put("enforced", assurance_rows(report, true));

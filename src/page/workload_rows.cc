@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "agreement/span.h"
 #include "analysis/assurances.h"
 
 namespace holdfast::page {
@@ -14,14 +15,24 @@ std::vector<EndpointRow> endpoint_rows(const agreement::Plan& plan, const agreem
                    each.party, plan.parties[each.party].name, each.use, each.limit.text, each.line});
   }
   for (const agreement::PublishedPort& each : workload.ports) {
-    out.push_back({"port", each.name, fmt::format("{}, from {}", each.port, analysis::ranges_text(each)), each.party,
-                   each.party ? plan.parties[*each.party].name : "subjects", each.use, each.limit.text, each.line});
+    const std::string where = fmt::format("{}, from {}{}", each.port, analysis::ranges_text(each),
+                                          each.proxy_protocol ? ", with the PROXY protocol" : "");
+    out.push_back({"port", each.name, where, each.party, each.party ? plan.parties[*each.party].name : "subjects",
+                   each.use, each.limit.text, each.line});
+  }
+  if (!workload.logs) return out;
+  const agreement::LogAccess& logs = *workload.logs;
+  for (const agreement::PartyIndex reader : logs.readers) {
+    out.push_back({"logs", "by ticket", "approved by " + plan.parties[logs.request.approver].name, reader,
+                   plan.parties[reader].name, logs.use, agreement::span_text(logs.request.at_most) + " per ticket",
+                   logs.line});
   }
   return out;
 }
 
 std::string workload_summary(const agreement::Plan& plan, const agreement::Workload& workload) {
-  return fmt::format("runs as {}; collects {}", plan.parties[workload.party].name,
+  return fmt::format("runs as {}{}; collects {}", plan.parties[workload.party].name,
+                     workload.is_kubernetes ? " on Kubernetes" : "",
                      analysis::narrows_collection(plan, workload)
                          ? analysis::collected_text(plan, workload) + ", on the operator's word"
                          : "any user data");

@@ -10,9 +10,9 @@
 
 namespace holdfast::page {
 
-/// A destination or a published port.
+/// A destination, a published port or a reader of logs.
 struct EndpointRow {
-  std::string kind;  ///< "destination" or "port"
+  std::string kind;  ///< "destination", "port" or "logs"
   std::string name;
   std::string where;                           ///< "mail.example:587 (smtp)" or "8000, from any address"
   std::optional<agreement::PartyIndex> party;  ///< nothing for a port to subjects

@@ -86,6 +86,9 @@ class AccessTracker final : public verify::Listener {
       const Reservation& its = connected->reserved;
       count({its.to, endpoint_key(its.workload, its.destination), std::nullopt});
     }
+    if (const auto* read = std::get_if<WorkloadLogRead>(&entry.event); read && read->ticket) {
+      count({entry.party, endpoint_key(read->workload, ""), read->ticket});
+    }
   }
 
   void on_end(const Ledger& ledger) override { catch_up(ledger, period_.until); }
@@ -137,6 +140,7 @@ class AccessTracker final : public verify::Listener {
     const agreement::Plan& plan = *ledger.plan();
     for (const agreement::Workload& workload : plan.workloads) {
       WorkloadAccess& access = out_.workloads[workload.name];
+      access.is_kubernetes = access.is_kubernetes || workload.is_kubernetes;
       for (const agreement::PartyIndex auditor : plan.auditors) access.auditors.insert(plan.parties[auditor].name);
       if (!ledger.released_module(workload.name) || !ledger.may_send(workload, std::nullopt, at)) continue;
       for (const agreement::PublishedPort& port : workload.ports) {
@@ -186,15 +190,32 @@ class AccessTracker final : public verify::Listener {
       for (const agreement::PublishedPort& each : workload.ports) {
         if (each.party) add(each.name, *each.party, true);
       }
+      if (!workload.logs) continue;
+      for (const agreement::PartyIndex reader : workload.logs->readers) {
+        AccessWay way = way_to(plan.parties[reader], ledger.may_send(workload, reader, at));
+        way.workload = workload.name;
+        add_log_reader(ledger, std::move(way), at, out);
+      }
     }
     return out;
+  }
+
+  /// Adds a way for each of the reader's open tickets, or one that is shut.
+  static void add_log_reader(const Ledger& ledger, AccessWay way, UnixMillis at, std::vector<AccessWay>& out) {
+    const std::size_t known = out.size();
+    if (way.shut.empty()) {
+      add_tickets(ledger, way, at, out);
+      way.shut = "no ticket was open";
+    }
+    if (out.size() == known) out.push_back(std::move(way));
   }
 
   /// Adds a way for each open ticket, and one for all of them. Which to keep is known only at the end of the log.
   static void add_tickets(const Ledger& ledger, const AccessWay& way, UnixMillis at, std::vector<AccessWay>& out) {
     AccessWay all = way;
     for (const auto& each : ledger.tickets()) {
-      if (each.flow != way.flow || !each.stands(at) || !each.answer) continue;
+      const bool is_its = way.is_logs() ? each.flow == way.workload && each.party == way.party : each.flow == way.flow;
+      if (!is_its || !each.stands(at) || !each.answer) continue;
       out.push_back(way);
       out.back().ticket = each.number;
       out.back().grounds.push_back(ground_of(*each.answer, each.purpose));
@@ -248,7 +269,8 @@ Result<Access> find_access(verify::Options options, Period period) {
   options.listener = &tracker;
   HF_TRY(out.evidence, verify::verify(options));
   std::erase_if(out.spans, [&](const AccessSpan& span) {
-    return out.evidence.partial ? span.way.ticket.has_value() : span.way.all_tickets;
+    // A read of logs names its ticket in public.
+    return out.evidence.partial && !span.way.is_logs() ? span.way.ticket.has_value() : span.way.all_tickets;
   });
   std::erase_if(out.spans, [](const AccessSpan& span) { return span.from == span.until && span.releases == 0; });
   std::ranges::sort(out.spans, {}, [](const AccessSpan& span) {

@@ -34,6 +34,8 @@ struct AccessWay {
   bool is_port = false;  ///< its connections are not counted, because only totals are logged
   /// What a flow allows besides `gives`, such as "receives exact counts of visits.by-day by flow 'tally'".
   std::vector<std::string> besides{};
+  /// True for a workload's output under a ticket. The span then counts reads.
+  bool is_logs() const { return !workload.empty() && endpoint.empty(); }
   bool operator==(const AccessWay&) const = default;
 };
 
@@ -47,6 +49,7 @@ struct AccessSpan {
 struct WorkloadAccess {
   std::set<std::string> subject_ports;  ///< ports to subjects that were open at some time in the period
   std::set<std::string> auditors;
+  bool is_kubernetes = false;  ///< at some time in the period
 };
 
 struct Access {

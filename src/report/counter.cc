@@ -585,6 +585,7 @@ void Counter::follow_ticket(const ledger::Ledger& ledger) {
   }
   const auto known = std::ranges::lower_bound(report_.tickets, row.number, {}, &Ticket::number);
   if (known != report_.tickets.end() && known->number == row.number) {
+    row.reads = known->reads;
     *known = std::move(row);
   } else if (report_.tickets.size() < kRowsMax) {
     report_.tickets.insert(known, std::move(row));

@@ -86,6 +86,7 @@ class Counter final : public verify::Listener {
   void count(const Heard& heard, const evidence::WorkloadTraffic&);
   void count(const Heard& heard, const evidence::WorkloadBlocked& blocked);
   void count(const Heard& heard, const evidence::WorkloadLogRead& read);
+  void count(const Heard& heard, const evidence::WorkloadChecked& checked);
   void count_traffic(const Heard& heard);
   /// Removes the instance if it ended before the period.
   void end_instance(const Heard& heard, std::vector<WorkloadStart>::iterator instance);

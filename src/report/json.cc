@@ -276,18 +276,24 @@ json::array each(const List& list, const Make& make) {
 }
 
 json::object ticket_json(const Ticket& ticket, bool partial) {
-  return {{"ticket", ticket.number},
-          {"flow", ticket.flow},
-          {"party", ticket.party},
-          {"purpose", ticket.purpose},
-          {"state", ticket.state},
-          {"asked", to_rfc3339(ticket.asked)},
-          {"until", to_rfc3339(ticket.until)},
-          {"signed_by", strings(ticket.signed_by)},
-          {"reason", ticket.reason},
-          {"subjects", unless_withheld(partial, ticket.subjects)},
-          {"subjects_at_most", ticket.subjects_most},
-          {"releases", unless_withheld(partial, ticket.releases)}};
+  json::object out{{"ticket", ticket.number},
+                   {"flow", ticket.flow},
+                   {"party", ticket.party},
+                   {"purpose", ticket.purpose},
+                   {"state", ticket.state},
+                   {"asked", to_rfc3339(ticket.asked)},
+                   {"until", to_rfc3339(ticket.until)},
+                   {"signed_by", strings(ticket.signed_by)},
+                   {"reason", ticket.reason},
+                   {"subjects", unless_withheld(partial, ticket.subjects)},
+                   {"subjects_at_most", ticket.subjects_most},
+                   {"releases", unless_withheld(partial, ticket.releases)}};
+  if (ticket.is_for_workload()) {
+    out["workload"] = ticket.flow;
+    out["reads"] = ticket.reads;
+    out["subjects"] = nullptr;  // The output can be about anybody.
+  }
+  return out;
 }
 
 json::object start_json(const WorkloadStart& start) {
@@ -326,6 +332,7 @@ json::object blocked_json(const BlockedAttempts& blocked) {
 
 json::object output_reads_json(const OutputReads& reads) {
   return {{"workload", reads.workload},
+          {"by", json::value_from(reads.readers)},
           {"reads", reads.trace.entries.count()},
           {"bytes", unless_withheld(reads.trace.withheld, reads.bytes)},
           {"first", to_rfc3339(reads.first)},
@@ -340,7 +347,7 @@ json::object assurance_json(const WorkloadAssurance& assurance) {
 }
 
 json::object workloads_json(const Report& report) {
-  json::array releases, destinations, ports;
+  json::array releases, destinations, ports, logs;
   for (const ModuleChange& change : report.modules) {
     if (!change.is_workload_release()) continue;
     releases.push_back(json::object{{"entry", change.entry},
@@ -352,12 +359,14 @@ json::object workloads_json(const Report& report) {
                                     {"right", change.right}});
   }
   for (const Endpoint& endpoint : report.workloads.endpoints) {
-    (endpoint.traffic.is_port ? ports : destinations).push_back(endpoint_json(endpoint));
+    const verify::EndpointTraffic& traffic = endpoint.traffic;
+    (traffic.is_logs ? logs : traffic.is_port ? ports : destinations).push_back(endpoint_json(endpoint));
   }
   return {{"releases", std::move(releases)},
           {"starts", each(report.workloads.starts, start_json)},
           {"destinations", std::move(destinations)},
           {"ports", std::move(ports)},
+          {"logs", std::move(logs)},
           {"blocked", each(report.workloads.blocked, blocked_json)},
           {"output_reads", each(report.workloads.output_reads, output_reads_json)},
           {"assurances", each(report.workloads.assurances, assurance_json)}};

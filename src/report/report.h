@@ -204,6 +204,10 @@ struct Ticket {
   std::vector<std::string> signed_by;  ///< who approved or refused it; empty: nobody
   std::string reason;
   std::uint64_t subjects = 0, subjects_most = 0, releases = 0;
+  std::uint64_t reads = 0;  ///< of a workload's output
+
+  /// True if `flow` names a workload, whose output the ticket is for.
+  bool is_for_workload() const { return subjects_most == 0; }
 };
 
 /// A step in the approval of a sealed module or a workload.
@@ -238,7 +242,7 @@ struct WorkloadStart {
   std::optional<End> end;  ///< nothing: no end is logged before the end of the period
 };
 
-/// A destination or a published port that was used in the period.
+/// A destination, a published port or a reader of logs that was active in the period.
 struct Endpoint {
   Trace trace;
   verify::EndpointTraffic traffic;
@@ -262,6 +266,7 @@ struct OutputReads {
   std::string workload;
   UnixMillis first = 0, last = 0;
   std::uint64_t bytes = 0;
+  std::set<std::string> readers;  ///< parties
 };
 
 /// An analysis::Assurance of the period's agreements.

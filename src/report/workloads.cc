@@ -5,6 +5,7 @@
 
 #include "agreement/checks/channels.h"
 #include "analysis/assurances.h"
+#include "base/plain.h"
 #include "report/counter.h"
 #include "sealed/provenance/workload_spec.h"
 
@@ -74,7 +75,7 @@ void Counter::count(const Heard& heard, const evidence::WorkloadStarted& started
   row.machine = verify::bounded_text(started.machine);
   row.version = started.version;
   row.sha256 = to_hex(started.hash.view());
-  for (std::size_t i = 0; i < std::min(started.images.size(), sealed::kContainersMax); ++i) {
+  for (std::size_t i = 0; i < std::min(started.images.size(), sealed::kClusterImagesMax); ++i) {
     row.images.push_back(sealed::image_digest_text(started.images[i]));
   }
   row.is_valid = is_valid;
@@ -100,7 +101,8 @@ void Counter::count_traffic(const Heard& heard) {
     const verify::EndpointTraffic& traffic = traffic_.rows()[*place];
     Endpoint& row = rows.emplace_back();
     // Entries that name an endpoint or a party which was not agreed get a figure of their own.
-    row.trace = traced(fmt::format("{}:{}:{}@{}{}", traffic.kind(), traffic.workload, traffic.name, traffic.agreement,
+    row.trace = traced(fmt::format("{}:{}:{}@{}{}", traffic.kind(), traffic.workload,
+                                   traffic.is_logs ? traffic.to : traffic.name, traffic.agreement,
                                    traffic.is_declared ? "" : "#" + traffic.to));
     if (!traffic.is_to_subjects()) row.party = party_of(traffic.to);
     if (plan_ && traffic.is_declared) row.holds = holdings_of(*plan_, traffic.workload);
@@ -145,8 +147,26 @@ void Counter::count(const Heard& heard, const evidence::WorkloadBlocked& blocked
 }
 
 void Counter::count(const Heard& heard, const evidence::WorkloadLogRead& read) {
+  if (read.ticket) {
+    count_traffic(heard);
+    const auto ticket = std::ranges::lower_bound(report_.tickets, *read.ticket, {}, &Ticket::number);
+    if (ticket != report_.tickets.end() && ticket->number == *read.ticket) ++ticket->reads;
+  }
   OutputReads* const row = workload_row(heard, report_.workloads.output_reads, "output", read.workload);
-  if (row && !heard.entry.is_withheld()) verify::add_saturating(row->bytes, read.size_bytes);
+  if (!row) return;
+  if (row->readers.size() < kWorkloadRowsMax) row->readers.insert(verify::bounded_text(heard.entry.party));
+  if (!heard.entry.is_withheld()) verify::add_saturating(row->bytes, read.size_bytes);
+}
+
+void Counter::count(const Heard& heard, const evidence::WorkloadChecked& checked) {
+  std::string text = verify::bounded_text(fmt::format("{}: {}", checked.workload, checked.result));
+  if (!heard.before.admit(heard.entry)) {
+    text += "; against the agreement, logged by " + verify::bounded_text(heard.entry.party);
+  } else if (!checked.findings.empty()) {
+    // A finding can describe an open route, and a report is made to be passed on.
+    text += fmt::format("; {} in the entry's private part", counted(checked.findings.size(), "finding", "findings"));
+  }
+  upkeep(heard, std::move(text));
 }
 
 void Counter::add_traffic() {

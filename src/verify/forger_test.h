@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <map>
+#include <sstream>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -121,9 +122,17 @@ class Forger {
     return entry->encode();
   }
 
-  /// The statement that "release of WORKLOAD IMAGE" names; nothing for any other text.
+  /// The statement that "release of WORKLOAD IMAGE" or "manifests of WORKLOAD IMAGE…" names; nothing for other texts.
   static std::optional<sealed::ModuleStatement> workload_release(const std::string& text, unsigned version = 1) {
-    constexpr std::string_view kHead = "release of ";
+    constexpr std::string_view kHead = "release of ", kClusterHead = "manifests of ";
+    if (text.starts_with(kClusterHead)) {
+      std::istringstream words(text.substr(kClusterHead.size()));
+      std::string workload;
+      words >> workload;
+      sealed::ClusterSpec cluster{sha256(text), {}};
+      for (std::string image; words >> image;) cluster.images.push_back(sha256(image));
+      return sealed::workload_statement(workload, version, {{}, cluster});
+    }
     if (!text.starts_with(kHead)) return std::nullopt;
     const std::size_t space = text.find(' ', kHead.size());
     return LogBuilder::workload_release(text.substr(kHead.size(), space - kHead.size()), version,

@@ -38,6 +38,18 @@ EndpointTraffic describe_endpoint(const agreement::Plan* plan, std::string_view 
   return out;
 }
 
+EndpointTraffic describe_log_reader(const agreement::Plan* plan, std::string_view workload, const std::string& reader) {
+  // No destination or port can have a space in its name.
+  EndpointTraffic out = describe_endpoint(plan, workload, "by ticket", &reader);
+  out.is_logs = true;
+  const agreement::Workload* declared = plan ? plan->find_workload(workload) : nullptr;
+  if (!declared || !declared->logs) return out;
+  const auto party = plan->find_party(reader);
+  out.is_declared = party && std::ranges::count(declared->logs->readers, *party) > 0;
+  if (out.is_declared) out.use = declared->logs->use;
+  return out;
+}
+
 void add_reservation(EndpointTraffic& row, const evidence::Entry& entry, const evidence::Reservation& reservation,
                      const ledger::Ledger& before) {
   if (std::holds_alternative<evidence::WorkloadConnected>(entry.event)) add_saturating(row.connections, 1);
@@ -66,6 +78,7 @@ void add_saturating(std::uint64_t& total, std::uint64_t more) {
 std::string bounded_text(std::string_view text) { return to_plain(text.substr(0, ledger::kAttemptBytesMax)); }
 
 bool TrafficCounter::counts(const evidence::Entry& entry) {
+  if (const auto* read = std::get_if<evidence::WorkloadLogRead>(&entry.event)) return read->ticket.has_value();
   return ledger::reservation_of(entry.event) != nullptr ||
          std::holds_alternative<evidence::WorkloadTraffic>(entry.event);
 }
@@ -73,9 +86,11 @@ bool TrafficCounter::counts(const evidence::Entry& entry) {
 std::optional<std::size_t> TrafficCounter::add(const evidence::Entry& entry, const ledger::Ledger& before) {
   const evidence::Reservation* reservation = ledger::reservation_of(entry.event);
   const auto* totals = std::get_if<evidence::WorkloadTraffic>(&entry.event);
+  const auto* read = std::get_if<evidence::WorkloadLogRead>(&entry.event);
   const agreement::Plan* plan = before.plan().get();
   EndpointTraffic fresh =
       reservation ? describe_endpoint(plan, reservation->workload, reservation->destination, &reservation->to)
+      : read      ? describe_log_reader(plan, read->workload, entry.party)
                   : describe_endpoint(plan, totals->workload, totals->endpoint, nullptr);
   Key key(fresh.agreement, fresh.workload, fresh.name, fresh.to);
   auto place = places_.find(key);
@@ -91,6 +106,9 @@ std::optional<std::size_t> TrafficCounter::add(const evidence::Entry& entry, con
   row.is_withheld = row.is_withheld || entry.is_withheld();
   if (reservation) {
     add_reservation(row, entry, *reservation, before);
+  } else if (read) {
+    add_saturating(row.connections, 1);
+    if (!entry.is_withheld()) add_saturating(row.sent, read->size_bytes);
   } else if (!entry.is_withheld()) {
     add_totals(row, *totals);
   }
@@ -100,6 +118,17 @@ std::optional<std::size_t> TrafficCounter::add(const evidence::Entry& entry, con
 boost::json::object traffic_json(const EndpointTraffic& traffic) {
   using boost::json::value;
   const auto bytes = [&](std::uint64_t count) { return traffic.is_withheld ? value() : value(count); };
+  if (traffic.is_logs) {
+    return {{"workload", traffic.workload},
+            {"agreement", traffic.agreement},
+            {"declared", traffic.is_declared},
+            {"to", traffic.to},
+            {"use", traffic.use},
+            {"reads", traffic.connections},
+            {"sent_bytes", bytes(traffic.sent)},
+            {"first", to_rfc3339(traffic.first)},
+            {"last", to_rfc3339(traffic.last)}};
+  }
   boost::json::object out{{"workload", traffic.workload},
                           {traffic.kind(), traffic.name},
                           {"agreement", traffic.agreement},

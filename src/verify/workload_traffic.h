@@ -15,11 +15,12 @@
 
 namespace holdfast::verify {
 
-/// The totals of one destination or published port, under one version of the agreement.
+/// The totals of one destination, published port or reader of logs, under one version of the agreement.
 struct EndpointTraffic {
   std::string workload, name;
   std::uint32_t agreement = 0;
   bool is_port = false;
+  bool is_logs = false;      ///< reads of the output under tickets, which `connections` and `sent` then count
   bool is_declared = false;  ///< false: the agreement has no such endpoint for this party, which is a violation
   std::string to;            ///< a party; empty for a port to subjects, or if no entry names one
   std::string address, use;
@@ -33,7 +34,8 @@ struct EndpointTraffic {
   /// Each outbound connection has a public entry. The connections of a port are counted in private parts.
   bool knows_connections() const { return !is_withheld || !is_port; }
   bool is_to_subjects() const { return is_port && to.empty(); }
-  std::string_view kind() const { return is_port ? "port" : "destination"; }
+  bool is_destination() const { return !is_port && !is_logs; }
+  std::string_view kind() const { return is_logs ? "logs" : is_port ? "port" : "destination"; }
 };
 
 /// Figures that are not known are null.
@@ -44,7 +46,7 @@ class TrafficCounter {
   /// A forged log can name any number of destinations.
   static constexpr std::size_t kEndpointsMax = 16'384;
 
-  /// True for the entries that `add` counts: connections, reservations and totals.
+  /// True for the entries that `add` counts: connections, reservations, totals, and reads under a ticket.
   static bool counts(const evidence::Entry& entry);
   /// Counts the entry, whether it is valid or not, and returns its row. Nothing if the table is full.
   /// Precondition: counts(entry).

@@ -19,8 +19,9 @@ constexpr auto kUpgradeCheckEvery = 100ms;
 /// Clients wait for a replaced container to listen until this long after its start.
 constexpr auto kHoldClientsFor = 30s;
 
+/// The server also responds with such errors during a failover.
 bool is_loss_of_contact(const Error& error) {
-  return error.code == Code::unavailable && error.slug.starts_with("http.");
+  return error.code == Code::unavailable && !error.slug.starts_with("workload.") && !error.slug.starts_with("file.");
 }
 
 /// Keeps a gateway and its containers in step with the server.
@@ -40,7 +41,7 @@ class Instance {
       start_task(sandbox_.loop().get_executor(), follow_policy());
       start_task(sandbox_.loop().get_executor(), send_reports());
       launch_.gateway.notify("the start is logged and the gateway is open; starting the containers");
-      sandbox_.start_staged();
+      sandbox_.runtime().start_staged();
       sandbox_.loop().run();
     }
     sandbox_.finish();
@@ -56,9 +57,18 @@ class Instance {
     ready,      ///< Only containers of the new release remain, and its start is not logged yet.
   };
 
+  void serve_reads(const Policy& policy) {
+    for (const OutputRequest& read : policy.reads) {
+      // If the delivery fails, the reader gets a timeout.
+      asio::post(sandbox_.pools().output,
+                 [this, read] { static_cast<void>(control_.deliver(read.id, sandbox_.runtime().read(read))); });
+    }
+  }
+
   Result<void> apply_first_policy() {
     const Moment asked = steady_now();
-    HF_TRY(const Policy policy, control_.policy("", {}));
+    HF_TRY(const Policy policy, control_.policy("", sandbox_.runtime().state()));
+    serve_reads(policy);
     return gateway_.apply(policy, asked + kLease);
   }
 
@@ -102,7 +112,7 @@ class Instance {
 
   Async<Result<void>> renew_policy() {
     const std::string seen = upgrade_ == Upgrade::none ? seen_ : "";
-    const auto fetch = [this, &seen] { return control_.policy(seen, sandbox_.states()); };
+    const auto fetch = [this, &seen] { return control_.policy(seen, sandbox_.runtime().state()); };
     const auto register_again = [this] { return log_start(); };
     const Moment asked = steady_now();
     const Result<Policy> policy = co_await run_blocking(sandbox_.pools().watch, fetch);
@@ -111,10 +121,12 @@ class Instance {
       const Result<void> applied = gateway_.apply(*policy, asked + kLease);
       if (!applied && policy->tag != seen_) launch_.gateway.notify(applied.error().text());
       seen_ = policy->tag;
+      last_reason_.clear();
+      serve_reads(*policy);
       if (policy->is_superseded) {
         begin_upgrade();
       } else if (upgrade_ == Upgrade::none && std::exchange(has_containers_to_start_, false)) {
-        sandbox_.start_staged();
+        sandbox_.runtime().start_staged();
         gateway_.hold_clients_until(steady_now() + kHoldClientsFor);
         seen_.clear();  // The server learns of the new containers at once.
       }
@@ -130,7 +142,10 @@ class Instance {
   }
 
   void close_for(const Error& error) {
-    if (is_loss_of_contact(error)) return gateway_.close_without_contact();
+    // A server that responds may say why it is unavailable.
+    const bool has_reason = is_loss_of_contact(error) && !error.slug.starts_with("http.");
+    if (has_reason && std::exchange(last_reason_, error.slug) != error.slug) launch_.gateway.notify(error.text());
+    if (is_loss_of_contact(error)) return gateway_.pause_without_contact();
     gateway_.close_all(error.what + " [" + std::string(error.slug) + "]");
   }
 
@@ -140,7 +155,7 @@ class Instance {
       is_stop_logged_ = true;
       launch_.gateway.notify(error.what);
     } else if (error.slug == "workload.instance.replaced" || error.slug == "caller.gateway" ||
-               error.slug == "caller.workload") {
+               error.slug == "caller.workload" || error.slug == "workload.runtime") {
       end_ = tl::unexpected<Error>(error);
     } else {
       return false;
@@ -159,10 +174,10 @@ class Instance {
   Async<void> prepare_upgrade() {
     const auto stage = [this]() -> Result<void> {
       HF_TRY(const sealed::WorkloadSpec spec, next_release_());
-      return sandbox_.stage(spec);
+      return sandbox_.runtime().stage(spec);
     };
     const auto stop_replaced = [this] {
-      sandbox_.stop_replaced();
+      sandbox_.runtime().stop_replaced();
       return true;
     };
     while (true) {
@@ -180,7 +195,7 @@ class Instance {
     upgrade_ = Upgrade::ready;
   }
 
-  /// The replaced containers have ended, so none of them can use a destination under the new release's name.
+  /// Under runc the replaced containers have ended, so none of them can use a destination under the new release's name.
   Async<Result<void>> start_new_release() {
     gateway_.drop_credit(true);
     const Report last = is_stop_logged_ ? Report() : std::exchange(gateway_.unreported(), {});
@@ -245,7 +260,7 @@ class Instance {
   Control& control_;
   const Launch& launch_;
   const NextRelease& next_release_;
-  std::string seen_;
+  std::string seen_, last_reason_;
   Result<void> end_;
   Upgrade upgrade_ = Upgrade::none;
   bool has_containers_to_start_ = false;  ///< They start once a policy has opened their destinations.
@@ -254,17 +269,17 @@ class Instance {
 
 }  // namespace
 
-Result<void> run_instance(const Launch& launch, Control& control, const NextRelease& next_release) {
-  HF_TRY(SandboxNetwork network, SandboxNetwork::create());
-  Sandbox sandbox(launch, std::move(network), &control);
+Result<void> run_instance(const Launch& launch, const SandboxNetwork& network, Control& control,
+                          const NextRelease& next_release) {
+  Sandbox sandbox(launch, network, &control);
   HF_CHECK(sandbox.prepare(launch.events));
   return Instance(sandbox, control, launch, next_release).run();
 }
 
 Result<Report> run_trial(const Launch& launch, const std::vector<EndpointRule>& ports,
                          std::optional<std::chrono::seconds> duration) {
-  HF_TRY(SandboxNetwork network, SandboxNetwork::create());
-  Sandbox sandbox(launch, std::move(network), nullptr);
+  HF_TRY(const SandboxNetwork network, SandboxNetwork::create());
+  Sandbox sandbox(launch, network, nullptr);
   asio::steady_timer end(sandbox.loop());
   std::size_t running = launch.spec.containers.size();
   PodEvents events = launch.events;
@@ -280,7 +295,7 @@ Result<Report> run_trial(const Launch& launch, const std::vector<EndpointRule>& 
   HF_CHECK(sandbox.gateway().apply(policy, Moment::max()));
   end.expires_at(duration ? steady_now() + *duration : Moment::max());
   end.async_wait([&sandbox](const boost::system::error_code&) { sandbox.loop().stop(); });
-  sandbox.start_staged();
+  sandbox.runtime().start_staged();
   sandbox.loop().run();
   sandbox.finish();
   sandbox.loop().restart();

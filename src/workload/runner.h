@@ -11,6 +11,8 @@
 
 namespace holdfast::workload {
 
+struct ClusterSetup;
+
 struct Launch {
   sealed::WorkloadSpec spec;
   std::string images_folder;  ///< an ImageStore that has all images of `spec`
@@ -18,6 +20,8 @@ struct Launch {
   GatewayOptions gateway;
   PodEvents events;
   std::chrono::seconds stop_grace{10};
+  std::string output_folder;              ///< of the OutputLog
+  const ClusterSetup* cluster = nullptr;  ///< set: the containers run there, and keep running when the instance ends
 };
 
 /// Fetches the release in force, which the next Control::start names, and imports its images. It runs on a thread of
@@ -27,7 +31,8 @@ using NextRelease = std::function<Result<sealed::WorkloadSpec>()>;
 /// Runs `launch.spec` and each later release. Returns when a signal or the trustee has stopped it, or a release cannot
 /// run, and its containers are gone. While the server is unreachable, the containers keep running and nothing passes.
 /// prepare_host must have been called.
-Result<void> run_instance(const Launch& launch, Control& control, const NextRelease& next_release);
+Result<void> run_instance(const Launch& launch, const SandboxNetwork& network, Control& control,
+                          const NextRelease& next_release);
 
 /// Runs without a server or destinations, until a signal, until `duration` has passed or until every container has
 /// exited. `ports` are published. Returns the blocked attempts.

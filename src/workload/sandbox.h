@@ -1,32 +1,23 @@
 #pragma once
 
 #include <boost/asio/signal_set.hpp>
-#include <optional>
-#include <string>
 
 #include "workload/gateway/gateway.h"
-#include "workload/runner.h"
+#include "workload/runtime.h"
 
 namespace holdfast::workload {
 
 /// The sandbox with its gateway and containers. The destructor ends them in the order that opens no path.
 class Sandbox {
  public:
-  Sandbox(const Launch& launch, SandboxNetwork network, Control* control);
+  Sandbox(const Launch& launch, const SandboxNetwork& network, Control* control);
   Sandbox(const Sandbox&) = delete;
   Sandbox& operator=(const Sandbox&) = delete;
   ~Sandbox();
 
   /// Does everything that can fail because of the first release or the machine, and starts nothing.
   Result<void> prepare(PodEvents events);
-  /// Prepares a release while the staged one runs. A container keeps its bundle, and so its processes, if its settings,
-  /// image and secrets are the same. It blocks, and may run on another thread than the loop's.
-  Result<void> stage(const sealed::WorkloadSpec& spec);
-  /// Stops the containers that the staged release does not keep. It blocks like stage().
-  void stop_replaced();
-  /// Starts the staged release's containers that do not run yet.
-  void start_staged();
-  std::vector<ContainerState> states() const;
+  Runtime& runtime() { return *runtime_; }
 
   /// Closes all ports and destinations, and stops the containers. The loop serves the vault meanwhile.
   void finish();
@@ -44,18 +35,13 @@ class Sandbox {
     void destroy_tasks() { shutdown(); }
   };
 
-  Result<std::shared_ptr<const Bundle>> stage_container(const sealed::ContainerSpec& container, const PodSetup& setup);
-
   const Launch& launch_;
-  SandboxNetwork network_;
-  std::optional<PrivateTmpfs> runtime_files_;
-  std::string runc_;
-  Bundles staged_;
+  const SandboxNetwork& network_;
   EventLoop loop_;
   asio::signal_set signals_{loop_, SIGTERM, SIGINT};
   BlockingPools pools_;
   Gateway gateway_;
-  std::unique_ptr<Pod> pod_;
+  std::unique_ptr<Runtime> runtime_;
 };
 
 }  // namespace holdfast::workload

@@ -382,6 +382,8 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
     case ChannelKind::published_port:
     case ChannelKind::workload_host:
     case ChannelKind::workload_audit:
+    case ChannelKind::workload_logs:
+    case ChannelKind::workload_status:
       return carried_by_workload(plan, channel);
     case ChannelKind::receipts:  // A party knows whom it asked about, and `references` covers the other people.
       return {};
@@ -487,6 +489,10 @@ std::string_view to_string(Channel::Kind kind) {
       return "workload-host";
     case ChannelKind::workload_audit:
       return "workload-audit";
+    case ChannelKind::workload_logs:
+      return "workload-logs";
+    case ChannelKind::workload_status:
+      return "workload-status";
     case ChannelKind::query:
       return "query";
     case ChannelKind::count:
@@ -568,6 +574,8 @@ std::string describe(const Plan& plan, const Channel& channel) {
     case ChannelKind::published_port:
     case ChannelKind::workload_host:
     case ChannelKind::workload_audit:
+    case ChannelKind::workload_logs:
+    case ChannelKind::workload_status:
       return describe_workload_channel(plan, channel);
     case ChannelKind::mirror:
     case ChannelKind::log:
@@ -597,6 +605,8 @@ bool closes_on_suspension(Channel::Kind kind) {
     case ChannelKind::destination:
     case ChannelKind::published_port:
     case ChannelKind::workload_audit:
+    case ChannelKind::workload_logs:
+    case ChannelKind::workload_status:
     case ChannelKind::query:
     case ChannelKind::count:
     case ChannelKind::record_ids:
@@ -662,6 +672,8 @@ bool is_logged_per_subject(Channel::Kind kind) {
     case ChannelKind::published_port:
     case ChannelKind::workload_host:
     case ChannelKind::workload_audit:
+    case ChannelKind::workload_logs:
+    case ChannelKind::workload_status:
       return false;
   }
   return false;
@@ -704,6 +716,7 @@ std::string_view use_of(const Plan& plan, const Channel& channel) {
   const Workload& workload = plan.workloads[*channel.workload];
   if (channel.kind == ChannelKind::destination) return workload.destinations[channel.endpoint].use;
   if (channel.kind == ChannelKind::published_port) return workload.ports[channel.endpoint].use;
+  if (channel.kind == ChannelKind::workload_logs && workload.logs) return workload.logs->use;
   return {};
 }
 

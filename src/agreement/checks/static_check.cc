@@ -128,6 +128,8 @@ Judged judge(const Plan& plan, const Channel& channel, const Datum& datum) {
     case Channel::Kind::published_port:
     case Channel::Kind::workload_host:
     case Channel::Kind::workload_audit:
+    case Channel::Kind::workload_logs:
+    case Channel::Kind::workload_status:
     case Channel::Kind::references:
       return Judged::always;
     case Channel::Kind::custody:

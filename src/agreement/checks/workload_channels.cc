@@ -25,6 +25,7 @@ std::vector<bool> upstream_parties(const Plan& plan, const Spread& spread, Party
       if (!out[party] && spread.distance(party, reached)) pending.push_back(party);
     }
     for (const Channel& channel : plan.channels) {
+      if (channel.kind == Channel::Kind::workload_status) continue;
       if (channel.workload && channel.to == reached) pending.push_back(plan.workloads[*channel.workload].party);
     }
   }
@@ -85,6 +86,14 @@ void list_workload_channels(const Plan& plan, std::vector<Channel>& out) {
     }
     add(Channel::Kind::workload_host, plan.trustee(), workload.line);
     for (const PartyIndex auditor : plan.auditors) add(Channel::Kind::workload_audit, auditor, workload.line);
+    if (workload.logs) {
+      for (const PartyIndex reader : workload.logs->readers)
+        add(Channel::Kind::workload_logs, reader, workload.logs->line);
+    }
+    for (std::size_t party = 0; workload.is_kubernetes && party < plan.parties.size(); ++party) {
+      if (plan.parties[party].role != Role::operator_) continue;
+      add(Channel::Kind::workload_status, static_cast<PartyIndex>(party), workload.line);
+    }
   }
 }
 
@@ -108,6 +117,8 @@ void find_workload_holdings(Plan& plan) {
 }
 
 std::vector<Datum> carried_by_workload(const Plan& plan, const Channel& channel) {
+  // Fixed words have no room for a value. Their timing is a covert channel, like that of the public log.
+  if (channel.kind == Channel::Kind::workload_status) return {};
   std::vector<Datum> out = *plan.workloads[channel.workload.value_or(0)].holds;
   for (Datum& datum : out) datum.line = channel.line;
   return out;
@@ -123,6 +134,15 @@ std::string describe_workload_channel(const Plan& plan, const Channel& channel) 
   if (channel.kind == Channel::Kind::published_port) {
     return fmt::format("receives whatever workload '{}' sends from its port '{}'", workload.name,
                        workload.ports[channel.endpoint].name);
+  }
+  if (channel.kind == Channel::Kind::workload_logs) {
+    return fmt::format("reads the output of workload '{}' under a ticket, which can contain anything that it holds",
+                       workload.name);
+  }
+  if (channel.kind == Channel::Kind::workload_status) {
+    return fmt::format(
+        "learns whether and when each rollout of workload '{}' succeeds or fails, which the workload can influence",
+        workload.name);
   }
   if (channel.kind == Channel::Kind::workload_host) {
     return fmt::format("hosts workload '{}' and reads its output", workload.name);

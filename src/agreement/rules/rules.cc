@@ -91,6 +91,8 @@ Treatment treatment_of(Channel::Kind kind) {
     case Kind::published_port:
     case Kind::workload_host:
     case Kind::workload_audit:
+    case Kind::workload_logs:
+    case Kind::workload_status:
       return Treatment::uncounted;
     case Kind::link:
     case Kind::mirror:

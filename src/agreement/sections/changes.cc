@@ -101,15 +101,17 @@ void read_emergency(const Node& node, Draft& draft) {
   }
 }
 
-void read_module_change(const Node& node, Draft& draft) {
-  const Terms terms(node, "a module change", {"signed-by", "seen-by"}, draft.findings);
-  draft.plan.change_module = required_quorum(terms, draft);
+std::optional<Quorum> read_release_change(const Node& node, std::string_view what, std::vector<PartyIndex>& viewers,
+                                          Draft& draft) {
+  const Terms terms(node, what, {"signed-by", "seen-by"}, draft.findings);
+  std::optional<Quorum> quorum = required_quorum(terms, draft);
   if (const Node* seen_by = terms.optional("seen-by")) {
     each_text(*seen_by, "roles and parties", true, draft.findings, [&](const Node& item) {
-      for (const PartyIndex party : parties_meant(item, draft)) add_once(draft.plan.module_seen_by, party);
+      for (const PartyIndex party : parties_meant(item, draft)) add_once(viewers, party);
     });
-    std::ranges::sort(draft.plan.module_seen_by);
+    std::ranges::sort(viewers);
   }
+  return quorum;
 }
 
 }  // namespace
@@ -133,9 +135,15 @@ std::vector<PartyIndex> parties_meant(const Node& node, Draft& draft) {
 }
 
 void read_changes(const Node& node, Draft& draft) {
-  const Terms terms(node, "changes", {"agreement", "module", "emergency", "suspend", "lost-key"}, draft.findings);
+  const Terms terms(node, "changes", {"agreement", "module", "workload", "emergency", "suspend", "lost-key"},
+                    draft.findings);
   if (const Node* change = terms.required("agreement", "{signed-by: …}")) read_agreement_change(*change, draft);
-  if (const Node* module = terms.optional("module")) read_module_change(*module, draft);
+  if (const Node* module = terms.optional("module")) {
+    draft.plan.change_module = read_release_change(*module, "a module change", draft.plan.module_seen_by, draft);
+  }
+  if (const Node* workload = terms.optional("workload")) {
+    draft.plan.change_workload = read_release_change(*workload, "a workload change", draft.plan.workload_seen_by, draft);
+  }
   if (const Node* emergency = terms.optional("emergency")) read_emergency(*emergency, draft);
   if (const Node* suspend = terms.optional("suspend")) {
     const Terms inner(*suspend, "a suspension", {"signed-by"}, draft.findings);

@@ -20,7 +20,7 @@ PartyIndex head_of(const Plan& plan, PartyIndex party) {
   return party;
 }
 
-std::optional<PartyIndex> read_approver(const Node& node, const Flow& flow, Draft& draft) {
+std::optional<PartyIndex> read_approver(const Node& node, const std::vector<PartyIndex>& requesters, Draft& draft) {
   const std::string* text = text_of(node, "a role or a party, such as trustee", draft.findings);
   const auto meant = text ? parties_meant(node, draft) : std::vector<PartyIndex>();
   if (meant.empty()) return std::nullopt;
@@ -31,7 +31,8 @@ std::optional<PartyIndex> read_approver(const Node& node, const Flow& flow, Draf
                                         : fmt::format("'{}' has no key, so it cannot approve anything", who.name));
     return std::nullopt;
   }
-  if (head_of(draft.plan, meant.front()) == head_of(draft.plan, flow.to)) {
+  const auto head = [&draft](PartyIndex party) { return head_of(draft.plan, party); };
+  if (std::ranges::count(requesters, head(meant.front()), head) > 0) {
     draft.findings.add("agreement.request.approver", node.at,
                        fmt::format("'{}' would approve its own requests, or those of a party that it operates; name "
                                    "another approver",
@@ -41,6 +42,28 @@ std::optional<PartyIndex> read_approver(const Node& node, const Flow& flow, Draf
 }
 
 }  // namespace
+
+Request read_approval(const Terms& terms, const std::vector<PartyIndex>& requesters, Draft& draft) {
+  Request request;
+  if (const Node* node = terms.required("approved-by", "who approves each request, such as trustee")) {
+    if (const auto approver = read_approver(*node, requesters, draft)) request.approver = *approver;
+  }
+  if (const Node* node = terms.required("for-at-most", "the maximum lifetime of a ticket, such as 4h")) {
+    const std::string* text = text_of(*node, "a duration such as 4h", draft.findings);
+    const auto at_most = text ? parse_duration(*text) : std::nullopt;
+    if (text && !at_most) {
+      add_expected("agreement.duration.malformed", *node, "a duration such as 4h or 2d", draft.findings);
+    }
+    request.at_most = at_most.value_or(request.at_most);
+  }
+  return request;
+}
+
+const Request* Plan::ticket_terms(std::string_view name) const {
+  if (const Workload* workload = find_workload(name); workload && workload->logs) return &workload->logs->request;
+  const auto flow = find_flow(name);
+  return flow && flows[*flow].request ? &*flows[*flow].request : nullptr;
+}
 
 void read_request(const Terms& terms, Position at, Flow& flow, Draft& draft) {
   if (flow.kind != Flow::Kind::gives) {
@@ -52,18 +75,7 @@ void read_request(const Terms& terms, Position at, Flow& flow, Draft& draft) {
                              "a count can be about anybody, so a ticket cannot limit it to its subjects; move 'counts' "
                              "to a flow without 'by: request'");
   }
-  Request request;
-  if (const Node* node = terms.required("approved-by", "who approves each request, such as trustee")) {
-    if (const auto approver = read_approver(*node, flow, draft)) request.approver = *approver;
-  }
-  if (const Node* node = terms.required("for-at-most", "the maximum lifetime of a ticket, such as 4h")) {
-    const std::string* text = text_of(*node, "a duration such as 4h", draft.findings);
-    const auto at_most = text ? parse_duration(*text) : std::nullopt;
-    if (text && !at_most) {
-      add_expected("agreement.duration.malformed", *node, "a duration such as 4h or 2d", draft.findings);
-    }
-    request.at_most = at_most.value_or(request.at_most);
-  }
+  Request request = read_approval(terms, {flow.to}, draft);
   if (const Node* node = terms.required("subjects-at-most", "the maximum number of people per ticket, such as 20")) {
     const auto most = number_of(*node, "a number of people from 1 to 1000", kSubjectsMax, draft.findings);
     if (most && *most == 0) {

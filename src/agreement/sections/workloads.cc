@@ -6,6 +6,7 @@
 
 #include "agreement/syntax/spelling.h"
 #include "agreement/syntax/terms.h"
+#include "agreement/taxonomy.h"
 #include "base/address.h"
 
 namespace holdfast::agreement {
@@ -109,7 +110,8 @@ void read_published_port(const Node::Member& member, Workload& workload, Draft& 
   PublishedPort out;
   out.name = member.key;
   out.line = member.at.line;
-  const Terms terms(member.value, "a published port", {"port", "to", "use", "from", "limit"}, draft.findings);
+  const Terms terms(member.value, "a published port", {"port", "to", "use", "from", "limit", "proxy-protocol"},
+                    draft.findings);
   out.port = read_port_number(terms, draft);
   if (out.port >= kGatewayPortFirst && out.port <= kGatewayPortLast) {
     draft.findings.add("agreement.port.reserved", member.at,
@@ -123,6 +125,16 @@ void read_published_port(const Node::Member& member, Workload& workload, Draft& 
   if (to_party || terms.optional("use")) out.use = read_use(terms, draft);
   if (const Node* node = terms.optional("from")) read_ranges(*node, out, draft);
   out.limit = read_byte_limit(terms, true, draft);
+  if (const Node* node = terms.optional("proxy-protocol")) {
+    out.proxy_protocol = boolean_of(*node, "agreement.port.proxy", draft.findings);
+    const auto covers_address = [&](FieldIndex each) {
+      return covers(draft.plan.collected[each].category, "user.device.ip_address");
+    };
+    if (out.proxy_protocol && std::ranges::none_of(workload.collects, covers_address)) {
+      draft.findings.add("agreement.port.proxy", node->at,
+                         "the workload would learn its clients' addresses; add user.device.ip_address to 'collects'");
+    }
+  }
   if (workload.find_destination(out.name)) {
     draft.findings.add("agreement.port.repeated", member.at, "a destination of this workload has the same name");
   }
@@ -172,6 +184,29 @@ void read_runs_as(const Node& node, Workload& workload, Draft& draft) {
   workload.party = *party;
 }
 
+void read_log_access(const Node& node, Workload& workload, Draft& draft) {
+  const auto refuse = [&](const char* why) { draft.findings.add("agreement.workload.logs", node.at, why); };
+  const std::size_t findings_before = draft.findings.count();
+  const Terms terms(node, "access to logs", {"to", "use", "approved-by", "for-at-most"}, draft.findings);
+  LogAccess& out = workload.logs.emplace();
+  out.line = node.at.line;
+  if (const Node* to = terms.required("to", "the parties that may ask for a ticket")) {
+    each_text(*to, "parties", true, draft.findings, [&](const Node& item) {
+      if (const auto party = resolve_party(item, draft)) out.readers.push_back(*party);
+    });
+  }
+  out.use = read_use(terms, draft);
+  out.request = read_approval(terms, out.readers, draft);
+  if (draft.findings.count() != findings_before || out.readers.empty()) return;
+  const PartyIndex approver = out.request.approver;
+  if (draft.plan.parties[approver].role != Role::trustee && !draft.plan.is_auditor(approver)) {
+    refuse("the approver must be the trustee or an auditor, because only they see which engineer a ticket names");
+  }
+  if (std::ranges::count(draft.plan.flows, workload.name, &Flow::name) > 0) {
+    refuse("a flow has this workload's name, so a ticket could mean either; rename the flow");
+  }
+}
+
 void read_workload(const Node::Member& member, Draft& draft) {
   Workload out;
   out.name = member.key;
@@ -182,10 +217,18 @@ void read_workload(const Node::Member& member, Draft& draft) {
   if (std::ranges::any_of(draft.plan.flows, [&](const Flow& flow) { return flow.runs(out.name); })) {
     draft.findings.add("agreement.workload.name", member.at, "a sealed module has this name; rename one of the two");
   }
-  const Terms terms(member.value, "a workload", {"runs-as", "collects", "destinations", "ports"}, draft.findings);
+  const Terms terms(member.value, "a workload", {"runs-as", "runs-on", "collects", "destinations", "ports", "logs"},
+                    draft.findings);
   if (const Node* node = terms.required("runs-as", "the party whose flows the workload reads")) {
     read_runs_as(*node, out, draft);
   }
+  if (const Node* node = terms.optional("runs-on")) {
+    out.is_kubernetes = node->text == "kubernetes";
+    if (!out.is_kubernetes && node->text != "runc") {
+      add_expected("agreement.workload.runtime", *node, "runc or kubernetes", draft.findings);
+    }
+  }
+  if (const Node* node = terms.optional("logs")) read_log_access(*node, out, draft);
   read_collects(terms.optional("collects"), out, draft);
   if (const Node* node = terms.optional("destinations")) {
     each_named(*node, "destination", kDestinationsMax, draft.findings,
@@ -211,10 +254,9 @@ void read_workloads(const Node& root, Draft& draft) {
                        "and byte counts, so these stay out of the public log");
   }
   const Node::Member* changes = root.find("changes");
-  if (changes && !changes->value.find("module")) {
+  if (changes && !changes->value.find("module") && !changes->value.find("workload")) {
     draft.findings.add("agreement.workload.quorum", section->at,
-                       "nobody could release a workload; add 'module: {signed-by: …}' to 'changes', which applies to "
-                       "workloads too");
+                       "nobody could release a workload; add 'workload: {signed-by: …}' to 'changes'");
   }
 }
 
@@ -238,6 +280,14 @@ const PublishedPort* Workload::find_port(std::string_view wanted) const {
 const Workload* Plan::find_workload(std::string_view name) const {
   const auto found = std::ranges::find(workloads, name, &Workload::name);
   return found == workloads.end() ? nullptr : &*found;
+}
+
+const std::optional<Quorum>& Plan::release_quorum(std::string_view name) const {
+  return change_workload && find_workload(name) ? change_workload : change_module;
+}
+
+const std::vector<PartyIndex>& Plan::release_seen_by(std::string_view name) const {
+  return change_workload && find_workload(name) ? workload_seen_by : module_seen_by;
 }
 
 const Workload* Plan::workload_of(PartyIndex party) const {

@@ -84,15 +84,16 @@ Result<void> check_quorum(const Plan& in_force, const Plan& proposed, const Note
                           names(in_force, signed_by)));
 }
 
-Result<void> check_module_quorum(const Plan& in_force, const std::vector<PartyIndex>& signed_by) {
-  if (!in_force.change_module) {
+Result<void> check_module_quorum(const Plan& in_force, const std::vector<PartyIndex>& signed_by, std::string_view name) {
+  const std::optional<Quorum>& quorum = in_force.release_quorum(name);
+  if (!quorum) {
     return fail(Code::unsupported, "agreement.module.undeclared", "",
                 "the agreement does not say who releases sealed modules: changes.module is missing");
   }
-  if (meets(*in_force.change_module, in_force, signed_by)) return {};
+  if (meets(*quorum, in_force, signed_by)) return {};
   return fail(Code::refused, "agreement.module.quorum", "",
-              fmt::format("a module needs {}; signed by {}", describe(in_force, *in_force.change_module),
-                          names(in_force, signed_by)));
+              fmt::format("a {} needs {}; signed by {}", in_force.find_workload(name) ? "workload" : "module",
+                          describe(in_force, *quorum), names(in_force, signed_by)));
 }
 
 Result<void> check_suspend_quorum(const Plan& in_force, const std::vector<PartyIndex>& signed_by) {
@@ -146,6 +147,10 @@ std::vector<ChangeRule> change_rules(const Plan& plan) {
   if (plan.change_module) {
     out.push_back({"module", "a module", describe(plan, *plan.change_module),
                    plan.module_seen_by.empty() ? "" : "seen by " + names(plan, plan.module_seen_by)});
+  }
+  if (plan.change_workload) {
+    out.push_back({"workload", "a workload", describe(plan, *plan.change_workload),
+                   plan.workload_seen_by.empty() ? "" : "seen by " + names(plan, plan.workload_seen_by)});
   }
   if (plan.change_emergency) {
     out.push_back({"emergency", "an emergency", describe(plan, *plan.change_emergency),

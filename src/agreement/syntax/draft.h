@@ -107,6 +107,8 @@ void read_witnessed(const Node& node, Flow& flow, Draft& draft);
 std::optional<Until> read_until(const Node& node, Draft& draft);
 /// What opens it, if it is not always open. Behind what kind of flow it is.
 void read_by(const Terms& terms, Flow& flow, Draft& draft);
+/// Reads `approved-by` and `for-at-most`.
+Request read_approval(const Terms& terms, const std::vector<PartyIndex>& requesters, Draft& draft);
 /// Who approves a request and how much one may be for, of a flow that is `by: request`; `at` is where it says so.
 void read_request(const Terms& terms, Position at, Flow& flow, Draft& draft);
 /// The parties that a role or a name means; none after a finding.

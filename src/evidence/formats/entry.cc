@@ -59,7 +59,8 @@ constexpr std::array<std::string_view, std::variant_size_v<Event>> kKinds = {"ag
                                                                              "workload.log-read",
                                                                              "query.answered",
                                                                              "hold.placed",
-                                                                             "certificate.used"};
+                                                                             "certificate.used",
+                                                                             "workload.checked"};
 
 template <class T, class Kind>
 concept Is = std::same_as<std::remove_const_t<T>, Kind>;
@@ -519,11 +520,14 @@ void members(Json& json, E& entry, T& event) {
 template <class Json, class E, Is<TicketAsked> T>
 void members(Json& json, E& entry, T& event) {
   head(json, entry);
+  json.secret("engineer", event.engineer);
   json("flow", event.flow);
   middle(json, entry);
   json("minutes", event.minutes);
   json("party", entry.party);
+  json.commitment();
   json("purpose", event.purpose);
+  json.salt();
   json("subjects", event.subjects);
   json("ticket", event.ticket);
 }
@@ -623,13 +627,27 @@ void members(Json& json, E& entry, T& event) {
   json.commitment();
   json.salt();
   json.secret("size", event.size_bytes);
+  json("ticket", event.ticket);
+  json("workload", event.workload);
+}
+
+template <class Json, class E, Is<WorkloadChecked> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json.secret("findings", event.findings);
+  middle(json, entry);
+  json.secret("listener", event.listener);
+  json("party", entry.party);
+  json.commitment();
+  json("result", event.result);
+  json.salt();
   json("workload", event.workload);
 }
 
 /// The kinds that have private members although they name no subject.
 template <class T>
 concept AlwaysPrivate = Is<T, NoticesAcknowledged> || Reserves<T> || Is<T, WorkloadTraffic> || Is<T, WorkloadBlocked> ||
-    Is<T, WorkloadLogRead>;
+    Is<T, WorkloadLogRead> || Is<T, WorkloadChecked>;
 
 /// The kind named in `json`, before anything else of it is known. The last occurrence is the entry's own: what comes
 /// after it are strings, in which a quotation mark has a backslash before it.
@@ -678,7 +696,8 @@ const Pseudonym* Entry::subject() const {
 }
 
 bool Entry::has_private_members() const {
-  return is_withheld() || subject() != nullptr ||
+  const auto* const asked = std::get_if<TicketAsked>(&event);
+  return is_withheld() || subject() != nullptr || (asked && asked->engineer) ||
          std::visit([]<class Kind>(const Kind&) { return AlwaysPrivate<Kind>; }, event);
 }
 

@@ -270,6 +270,8 @@ struct TicketAsked {
   /// The ticket's number in a log that was restored. Such a log reuses indices, and an approval signed for a lost
   /// ticket must not fit a new one.
   std::optional<std::uint64_t> ticket = {};
+  /// Private: who reads, if the ticket is for a workload's output. `flow` then names the workload, and `subjects` is 0.
+  std::optional<std::string> engineer = {};
 };
 struct TicketEnded {  // "ticket.ended": nothing is given by it any more
   std::uint64_t ticket = 0;
@@ -321,10 +323,17 @@ struct WorkloadBlocked {  // "workload.blocked": what the gateway refused since 
   std::vector<std::string> attempts;  ///< "dns telemetry.example", "tcp 192.0.2.1:443" …
   std::vector<std::uint64_t> counts;  ///< one for each attempt
 };
-struct WorkloadLogRead {  // "workload.log-read": the trustee read the containers' output
+struct WorkloadLogRead {  // "workload.log-read": a party read the containers' output
   std::string workload;
   Hash digest;                   ///< salted
   std::uint64_t size_bytes = 0;  ///< private
+  std::optional<std::uint64_t> ticket = {};  ///< Only the trustee needs none.
+};
+struct WorkloadChecked {  // "workload.checked": the trustee looked for other exits of a cluster, and for drift
+  std::string workload;
+  std::string listener;               ///< private: what the canary tried to reach
+  std::vector<std::string> findings;  ///< private
+  std::string result;                 ///< "passed" without findings, otherwise "failed"
 };
 
 using Event =
@@ -335,7 +344,7 @@ using Event =
                  SubjectsListed, LookupMissed, SubjectObjected, SubjectConsented, ChoiceWithdrawn, SessionOpened,
                  OrderGiven, EmergencyEnded, TicketAsked, TicketEnded, NoticesAcknowledged, WorkloadStarted,
                  WorkloadStopped, WorkloadConnected, WorkloadReserved, WorkloadTraffic, WorkloadBlocked,
-                 WorkloadLogRead, QueryAnswered, HoldPlaced, CertificateUsed>;
+                 WorkloadLogRead, QueryAnswered, HoldPlaced, CertificateUsed, WorkloadChecked>;
 
 using PrivateSalt = Fixed<16, struct PrivateSaltTag>;
 

@@ -141,7 +141,10 @@ const std::vector<Event>& one_of_each() {
       WorkloadLogRead{.workload = "web", .digest = kDigest, .size_bytes = 4000},
       QueryAnswered{.flow = "social", .query = "comments.by-video", .result = "count", .digest = kDigest},
       HoldPlaced{.collection = "reports", .subject = kSubject, .records = 2, .until = 1'811'025'720'007},
-      CertificateUsed{.certificate = kDigest, .serial = "1A2B", .issued = 1'795'473'720'000}};
+      CertificateUsed{.certificate = kDigest, .serial = "1A2B", .issued = 1'795'473'720'000},
+      TicketAsked{.flow = "web", .purpose = "errors", .minutes = 60, .subjects = 0, .engineer = "employee 4711"},
+      WorkloadLogRead{.workload = "web", .digest = kDigest, .size_bytes = 4000, .ticket = 1041},
+      WorkloadChecked{.workload = "web", .listener = "192.0.2.1:9", .findings = {"drift"}, .result = "failed"}};
   return events;
 }
 
@@ -223,6 +226,7 @@ TEST(Entry, WhatAWorkloadControlsIsPrivate) {
       {"workload.reserved", "bytes salt "},
       {"workload.traffic", "connections received returned salt sent "},
       {"workload.blocked", "attempts counts salt "},
+      {"workload.checked", "findings listener salt "},
       {"workload.log-read", "salt size "}};
   for (const Event& event : one_of_each()) {
     Entry entry = entry_of(event);

@@ -82,14 +82,18 @@ std::optional<std::uint64_t> number_of(std::string_view word) {
   return whole && out > 0 && out <= kNumberMax && word.front() != '0' ? std::optional(out) : std::nullopt;
 }
 
-/// "approve ticket 1041 of flow support with 5 subjects", "refuse ticket 1041 of flow support"
+/// "approve ticket 1041 of flow support with 5 subjects", "refuse ticket 1041 of flow support",
+/// "approve ticket 1041 of workload site"
 bool read_ticket(const std::vector<std::string_view>& words, Order& out) {
   const bool approves = out.does == Order::Does::approve;
-  if (words.size() != (approves ? 9u : 6u) || out.lasts.has_value() != approves || out.until) return false;
-  if (!number_of(words[2]) || words[3] != "of" || words[4] != "flow" || !is_name(words[5])) return false;
+  out.is_for_workload = words.size() > 4 && words[4] == "workload";
+  const bool has_subjects = approves && !out.is_for_workload;
+  if (words.size() != (has_subjects ? 9u : 6u) || out.lasts.has_value() != approves || out.until) return false;
+  if (!number_of(words[2]) || words[3] != "of" || !is_name(words[5])) return false;
+  if (words[4] != "flow" && !out.is_for_workload) return false;
   out.name = words[2];
   out.flow = words[5];
-  if (!approves) return true;
+  if (!has_subjects) return true;
   const auto subjects = number_of(words[7]);
   out.subjects = subjects.value_or(0);
   return subjects && words[6] == "with" && words[8] == "subjects";
@@ -184,8 +188,9 @@ std::string Order::says() const {
   if (what == What::certificates) out += " of";
   out.append(" ").append(name);
   if (!party.empty()) out.append(" of ").append(party);
-  if (what == What::ticket) out.append(" of flow ").append(flow);
-  if (does == Does::approve) out.append(" with ").append(std::to_string(subjects)).append(" subjects");
+  if (what == What::ticket) out.append(is_for_workload ? " of workload " : " of flow ").append(flow);
+  if (does == Does::approve && !is_for_workload)
+    out.append(" with ").append(std::to_string(subjects)).append(" subjects");
   if (before) out.append(" before ").append(to_rfc3339(*before));
   if (until) out.append(" until ").append(to_rfc3339(*until));
   if (lasts) out.append(" for ").append(lasts_text(*lasts));

@@ -54,6 +54,7 @@ struct Order {
   UnixMillis signed_at = 0;
   /// In words; may be empty, but of `open`, `review` and `refuse`. It is public, as the order is.
   std::string reason;
+  bool is_for_workload = false;  ///< of `ticket`: `flow` names a workload, and there are no `subjects`
 
   /// invalid "order.malformed" for anything that text() would not write.
   static Result<Order> parse(std::string_view text);

@@ -17,7 +17,7 @@ using State = Ledger::Ticket::State;
 constexpr std::size_t kTicketsMax = 1000;
 /// So many are kept of all, for whoever asks what became of one: the oldest that are over go first.
 constexpr std::size_t kTicketsKept = 2000;
-constexpr std::size_t kPurposeBytesMax = 500;
+constexpr std::size_t kPurposeBytesMax = 500, kEngineerBytesMax = 200;
 
 /// Of an order that was read: digits, below 2^53.
 std::uint64_t number_in(const Order& order) {
@@ -27,6 +27,36 @@ std::uint64_t number_in(const Order& order) {
 }
 
 std::string name_of(std::uint64_t number) { return "ticket " + std::to_string(number); }
+
+Result<void> may_ask_for_flow(const agreement::Plan& plan, const evidence::TicketAsked& asked,
+                              const evidence::Entry& entry) {
+  const auto index = plan.find_flow(asked.flow);
+  if (!index || plan.parties[plan.flows[*index].to].name != entry.party) {
+    return fail(Code::refused, "release.recipient", shown(asked.flow),
+                "the agreement in force has no such flow to this party");
+  }
+  if (!plan.flows[*index].request) {
+    return fail(Code::refused, "ticket.needless", asked.flow,
+                "this flow does not use tickets: only a flow with 'by: request' in the agreement does");
+  }
+  if (!entry.has_private_members()) return {};
+  return fail(Code::invalid, "ticket.engineer", asked.flow, "only a ticket for a workload's output names an engineer");
+}
+
+Result<void> may_ask_for_output(const agreement::Plan& plan, const agreement::Workload& workload,
+                                const evidence::TicketAsked& asked, const evidence::Entry& entry) {
+  const auto party = plan.find_party(entry.party);
+  if (!party || !workload.logs || std::ranges::count(workload.logs->readers, *party) == 0) {
+    return fail(Code::refused, "release.recipient", workload.name,
+                "the agreement in force does not list this party under the workload's 'logs'");
+  }
+  const std::string engineer = asked.engineer.value_or("");
+  if (entry.is_withheld() || (!engineer.empty() && engineer.size() <= kEngineerBytesMax && is_plain_line(engineer))) {
+    return {};
+  }
+  return fail(Code::invalid, "ticket.engineer", workload.name,
+              "name the engineer who will read the output (--engineer), on one line of at most 200 bytes");
+}
 
 }  // namespace
 
@@ -141,6 +171,7 @@ void Tickets::encode(SnapshotWriter& writer) const {
     put_sized(out, each.ended_by);
     out.push_back(each.answer ? 1 : 0);
     if (each.answer) put_suspension(out, *each.answer);
+    if (each.is_for_workload()) put_sized(out, each.engineer);
     held.subjects.encode(writer);
   }
 }
@@ -164,6 +195,7 @@ void Tickets::decode(SnapshotReader& in) {
     const std::uint8_t answered = in.u8();
     if (answered > 1) return in.fail();
     if (answered == 1) each.answer = take_suspension(in);
+    if (each.is_for_workload()) each.engineer = in.sized();
     held.subjects.decode(in);
     const std::uint64_t number = each.number;
     if (!all_.emplace(number, std::move(held)).second) return in.fail();
@@ -173,51 +205,43 @@ void Tickets::decode(SnapshotReader& in) {
 
 // ---- What is right
 
-Result<void> Ledger::State::may_ask(const evidence::TicketAsked& asked, std::string_view party, UnixMillis at) const {
+Result<void> Ledger::State::may_ask(const evidence::TicketAsked& asked, const evidence::Entry& entry) const {
+  const UnixMillis at = entry.at;
   const auto index = find_flow(asked.flow);
-  const agreement::Flow* const flow = index ? &plan->flows[*index] : nullptr;
-  if (!flow || plan->parties[flow->to].name != party) {
-    return fail(Code::refused, "release.recipient", shown(asked.flow),
-                "the agreement in force has no such flow to this party");
-  }
-  if (!flow->request) {
-    return fail(Code::refused, "ticket.needless", flow->name,
-                "this flow does not use tickets: only a flow with 'by: request' in the agreement does");
-  }
-  HF_CHECK(in_term(*flow, at));
+  const agreement::Workload* const workload = index ? nullptr : plan->find_workload(asked.flow);
+  HF_CHECK(workload ? may_ask_for_output(*plan, *workload, asked, entry) : may_ask_for_flow(*plan, asked, entry));
+  HF_CHECK(workload ? in_term(at) : in_term(plan->flows[*index], at));
   if (asked.purpose.empty() || asked.purpose.size() > kPurposeBytesMax || !is_plain_line(asked.purpose)) {
-    return fail(Code::invalid, "ticket.purpose", flow->name,
+    return fail(Code::invalid, "ticket.purpose", asked.flow,
                 "state the purpose on one line of at most " + std::to_string(kPurposeBytesMax) +
                     " bytes; it is public in the evidence, so do not name anybody");
   }
-  const auto most = std::chrono::duration_cast<std::chrono::minutes>(flow->request->at_most).count();
-  if (asked.minutes == 0 || asked.minutes > static_cast<std::uint64_t>(most) || asked.subjects == 0 ||
-      asked.subjects > flow->request->subjects) {
-    return fail(Code::refused, "ticket.large", flow->name,
-                "the agreement limits a ticket for this flow to 1 to " + std::to_string(most) + " minutes and 1 to " +
-                    std::to_string(flow->request->subjects) + " subjects");
+  const agreement::Request& terms = *plan->ticket_terms(asked.flow);
+  const auto most = std::chrono::duration_cast<std::chrono::minutes>(terms.at_most).count();
+  if (asked.minutes == 0 || asked.minutes > static_cast<std::uint64_t>(most) || (asked.subjects == 0 && !workload) ||
+      asked.subjects > terms.subjects) {
+    const std::string minutes = " to 1 to " + std::to_string(most) + " minutes";
+    return fail(Code::refused, "ticket.large", asked.flow,
+                workload ? "the agreement limits a ticket for this workload" + minutes + ", without a number of subjects"
+                         : "the agreement limits a ticket for this flow" + minutes + " and 1 to " +
+                               std::to_string(terms.subjects) + " subjects");
   }
   if (asked.ticket && *asked.ticket < tickets.lowest_free_number()) {
-    return fail(Code::conflict, "ticket.number", flow->name,
+    return fail(Code::conflict, "ticket.number", asked.flow,
                 "a ticket that states its number must have one above 2^40 and above those of all earlier tickets");
   }
-  if (tickets.count(flow->name, at) < kTicketsMax) return {};
+  if (tickets.count(asked.flow, at) < kTicketsMax) return {};
   return fail(
-      Code::refused, "ticket.many", flow->name,
+      Code::refused, "ticket.many", asked.flow,
       std::to_string(kTicketsMax) + " tickets for this flow are pending or open; end those that are not needed");
-}
-
-const agreement::Request* Ledger::State::request_of(std::string_view flow) const {
-  const auto index = find_flow(flow);
-  return index && plan->flows[*index].request ? &*plan->flows[*index].request : nullptr;
 }
 
 Result<void> Ledger::State::may_answer(const Order& order, const std::vector<agreement::PartyIndex>& signed_by,
                                        UnixMillis at) const {
   const std::uint64_t number = number_in(order);
   const Ticket* const ticket = tickets.find(number);
-  const agreement::Request* const request = request_of(order.flow);
-  if (!ticket || !request || ticket->flow != order.flow) {
+  const agreement::Request* const request = plan->ticket_terms(order.flow);
+  if (!ticket || !request || ticket->flow != order.flow || ticket->is_for_workload() != order.is_for_workload) {
     return fail(Code::not_found, "ticket.unknown", order.name,
                 "this ticket was not requested for this flow (holdfast ticket list)");
   }
@@ -230,12 +254,13 @@ Result<void> Ledger::State::may_answer(const Order& order, const std::vector<agr
     return fail(Code::refused, "ticket.large", ticket->flow,
                 name_of(number) +
                     " cannot be approved for more than was requested: " + std::to_string(ticket->lasts.count()) +
-                    " minutes and " + std::to_string(ticket->subjects_most) + " subjects");
+                    " minutes" +
+                    (order.is_for_workload ? "" : " and " + std::to_string(ticket->subjects_most) + " subjects"));
   }
   if (std::ranges::find(signed_by, request->approver) != signed_by.end()) return {};
   return fail(Code::refused, "ticket.approver", ticket->flow,
               "the agreement requires '" + plan->parties[request->approver].name +
-                  "' to approve or refuse tickets for this flow, but that party did not sign this order");
+                  "' to approve or refuse this ticket, but that party did not sign this order");
 }
 
 Result<void> Ledger::State::may_end(const evidence::TicketEnded& ended, std::string_view party, UnixMillis at) const {
@@ -244,7 +269,7 @@ Result<void> Ledger::State::may_end(const evidence::TicketEnded& ended, std::str
     return fail(Code::not_found, "ticket.unknown", std::to_string(ended.ticket),
                 "no ticket with this number is pending or open");
   }
-  const agreement::Request* const request = request_of(ticket->flow);
+  const agreement::Request* const request = plan->ticket_terms(ticket->flow);
   const bool approver = request && plan->parties[request->approver].name == party;
   return approver || ticket->party == party || is_trustee(party) ? Result<void>() : wrong_party(party, "ticket.ended");
 }
@@ -261,25 +286,31 @@ Result<void> Ledger::State::by_ticket(const agreement::Flow& flow, const std::op
                     ". Ask for a ticket (holdfast ticket ask " + flow.name +
                     " --purpose '…'), and pass it with --ticket NUMBER or the header Holdfast-Ticket");
   }
-  const Ticket* const ticket = tickets.find(*number);
-  if (!ticket || ticket->flow != flow.name) {
-    return fail(Code::refused, "ticket.unknown", flow.name,
-                "there is no " + name_of(*number) + " for this flow, or it ended long ago (holdfast ticket list)");
+  HF_CHECK(open_ticket(flow.name, *number, at));
+  return {};
+}
+
+Result<const Ledger::Ticket*> Ledger::State::open_ticket(const std::string& name, std::uint64_t number,
+                                                         UnixMillis at) const {
+  const Ticket* const ticket = tickets.find(number);
+  if (!ticket || ticket->flow != name) {
+    return fail(Code::refused, "ticket.unknown", name,
+                "there is no " + name_of(number) + " for this flow or workload, or it ended long ago (holdfast ticket list)");
   }
-  if (ticket->stands(at)) return {};
+  if (ticket->stands(at)) return ticket;
   if (ticket->waits(at)) {
     return fail(
-        Code::refused, "ticket.waits", flow.name,
-        name_of(*number) + " is waiting for '" + plan->parties[flow.request->approver].name + "' to approve it");
+        Code::refused, "ticket.waits", name,
+        name_of(number) + " is waiting for '" + plan->parties[plan->ticket_terms(name)->approver].name + "' to approve it");
   }
   if (ticket->state == Ticket::State::refused) {
-    return fail(Code::refused, "ticket.refused", flow.name,
-                name_of(*number) + " was refused at " + to_rfc3339(ticket->until) + ": " + ticket->answer->says.reason);
+    return fail(Code::refused, "ticket.refused", name,
+                name_of(number) + " was refused at " + to_rfc3339(ticket->until) + ": " + ticket->answer->says.reason);
   }
   const std::string how = ticket->state == Ticket::State::asked ? "was not answered within 7 days"
                                                                 : "ended at " + to_rfc3339(ticket->until);
-  return fail(Code::refused, "ticket.ended", flow.name,
-              name_of(*number) + " " + how + "; ask for another: holdfast ticket ask " + flow.name);
+  return fail(Code::refused, "ticket.ended", name,
+              name_of(number) + " " + how + "; ask for another: holdfast ticket ask " + name);
 }
 
 Result<void> Ledger::State::within_ticket(const std::optional<std::uint64_t>& number, const Pseudonym& subject) const {
@@ -299,6 +330,7 @@ void Ledger::State::take_ticket(std::uint64_t index, const evidence::Entry& entr
   ticket.flow = asked.flow;
   ticket.party = entry.party;
   ticket.purpose = asked.purpose;
+  ticket.engineer = asked.engineer.value_or("");
   ticket.asked_at = std::max(entry.at, newest_at);
   ticket.until = ticket.asked_at + kOrderLasts.count();
   ticket.lasts = std::chrono::minutes(static_cast<std::int64_t>(asked.minutes));

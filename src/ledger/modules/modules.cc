@@ -38,6 +38,9 @@ Result<void> says(const agreement::Plan& plan, const SignedStatement& signed_sta
                 statement.workload ? "the statement is about a workload, but this name belongs to a sealed module"
                                    : "the statement is about a sealed module, but this name belongs to a workload");
   }
+  if (statement.workload) {
+    HF_CHECK(check_runtime(*plan.find_workload(event.module), statement.workload->cluster.has_value()));
+  }
   if (statement.name == event.module && statement.module == event.hash && statement.version == event.version) return {};
   return fail(Code::refused, "module.statement.other", shown(event.module),
               "the statement's module, hash or version does not match the entry");
@@ -59,10 +62,10 @@ Result<std::vector<agreement::PartyIndex>> signers(const agreement::Plan& plan, 
 }
 
 /// May `party` withdraw a module: one of those whose signature a release needs, or the trustee.
-bool withdraws(const agreement::Plan& plan, agreement::PartyIndex party) {
+bool withdraws(const agreement::Plan& plan, agreement::PartyIndex party, std::string_view name) {
   if (party == plan.trustee()) return true;
-  if (!plan.change_module) return false;
-  const agreement::Quorum& quorum = *plan.change_module;
+  if (!plan.release_quorum(name)) return false;
+  const agreement::Quorum& quorum = *plan.release_quorum(name);
   if (std::find(quorum.all.begin(), quorum.all.end(), party) != quorum.all.end()) return true;
   return quorum.any > 0 && plan.parties[party].key && plan.parties[party].role != agreement::Role::recipient;
 }
@@ -139,14 +142,14 @@ Result<void> Ledger::State::may_release(std::string_view party, const ModuleRele
                 "the statement is not the one that was submitted and shown");
   }
   HF_TRY(const auto signed_by, signers(*plan, statement.envelope));
-  HF_CHECK(agreement::check_module_quorum(*plan, signed_by));
+  HF_CHECK(agreement::check_module_quorum(*plan, signed_by, event.module));
   std::vector<std::string> keys;
   for (const agreement::PartyIndex signer : signed_by) keys.push_back(plan->parties[signer].key->text());
   if (keys != event.signed_by) {
     return fail(Code::refused, "module.signers.wrong", shown(event.module),
                 "the entry's list of signers does not match the signatures on the statement");
   }
-  for (const agreement::PartyIndex seer : plan->module_seen_by) {
+  for (const agreement::PartyIndex seer : plan->release_seen_by(event.module)) {
     const std::string& name = plan->parties[seer].name;
     const auto& shown_to = known->second.shown_to;
     if (std::binary_search(shown_to.begin(), shown_to.end(), name)) continue;
@@ -164,7 +167,7 @@ Result<void> Ledger::State::may_release(std::string_view party, const ModuleRele
 
 Result<void> Ledger::State::may_withdraw(std::string_view party, const ModuleWithdrawn& event) const {
   const auto who = plan->find_party(party);
-  if (!who || !withdraws(*plan, *who)) return wrong_party(party, "module.withdrawn");
+  if (!who || !withdraws(*plan, *who, event.module)) return wrong_party(party, "module.withdrawn");
   const auto known = submitted.find(event.hash);
   if (known != submitted.end() && known->second.module == event.module) return {};
   const auto released = module_releases.find(event.module);

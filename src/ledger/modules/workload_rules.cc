@@ -12,7 +12,7 @@ class WorkloadRules {
   WorkloadRules(const Ledger::State& state, UnixMillis at) : state_(state), plan_(*state.plan), at_(at) {}
 
   Result<void> check(const evidence::Entry& entry, const evidence::WorkloadStarted& started) const {
-    HF_CHECK(of_gateway(entry, started.workload));
+    HF_TRY(const agreement::Workload* const workload, of_gateway(entry, started.workload));
     HF_CHECK(state_.in_term(at_));
     HF_TRY(const Ledger::ReleasedModule* const release, in_force(started.workload, started.hash, started.version));
     HF_TRY(const SignedStatement signed_statement, read_statement(state_.documents, release->statement));
@@ -21,6 +21,7 @@ class WorkloadRules {
       return fail(Code::refused, "workload.images", shown(started.workload),
                   "the images are not those of the release that the parties signed");
     }
+    HF_CHECK(check_runtime(*workload, spec->cluster.has_value()));
     if (is_machine_name(started.machine)) return {};
     return fail(Code::invalid, "workload.machine", shown(started.machine),
                 "a machine's name must have 1 to 253 letters, digits, '-', '_' and '.'");
@@ -63,9 +64,6 @@ class WorkloadRules {
   Result<void> check(const evidence::Entry& entry, const evidence::WorkloadBlocked& blocked) const {
     HF_CHECK(of_gateway(entry, blocked.workload));
     HF_CHECK(known(blocked.workload, blocked.instance));
-    const auto is_printable = [](const std::string& text) {
-      return text.size() <= kAttemptBytesMax && is_plain_line(text);
-    };
     if (blocked.attempts.size() == blocked.counts.size() && blocked.attempts.size() <= kAttemptsPerEntryMax &&
         std::ranges::all_of(blocked.attempts, is_printable)) {
       return {};
@@ -75,8 +73,40 @@ class WorkloadRules {
   }
 
   Result<void> check(const evidence::Entry& entry, const evidence::WorkloadLogRead& read) const {
-    HF_CHECK(declared(read.workload));
-    return state_.is_trustee(entry.party) ? Result<void>() : wrong_party(entry.party, entry.kind());
+    return may_read_output(read.workload, entry.party, read.ticket);
+  }
+
+  Result<void> check(const evidence::Entry& entry, const evidence::WorkloadChecked& checked) const {
+    HF_TRY(const agreement::Workload* const workload, declared(checked.workload));
+    if (!state_.is_trustee(entry.party)) return wrong_party(entry.party, entry.kind());
+    const bool has_passed = entry.is_withheld() ? checked.result == "passed" : checked.findings.empty();
+    if (workload->is_kubernetes && checked.result == (has_passed ? "passed" : "failed") &&
+        is_printable(checked.listener) && checked.findings.size() <= kAttemptsPerEntryMax &&
+        std::ranges::all_of(checked.findings, is_printable)) {
+      return {};
+    }
+    return fail(
+        Code::invalid, "workload.check", workload->name,
+        "expected a workload on Kubernetes, at most 64 findings of one line each, and a result that matches them");
+  }
+
+  Result<void> may_read_output(std::string_view name, std::string_view party,
+                               std::optional<std::uint64_t> number) const {
+    HF_TRY(const agreement::Workload* const workload, declared(name));
+    if (!number && state_.is_trustee(party)) return {};
+    const auto reader = plan_.find_party(party);
+    if (!reader || !workload->logs || std::ranges::count(workload->logs->readers, *reader) == 0) {
+      return fail(Code::refused, "party.wrong", shown(party),
+                  "only the trustee, and with a ticket the parties under the workload's 'logs', can read its output");
+    }
+    if (!number) {
+      return fail(Code::refused, "ticket.missing", workload->name,
+                  "reading this output needs a ticket. Ask for one (holdfast ticket ask " + workload->name +
+                      " --engineer NAME --purpose '…'), and pass it with --ticket NUMBER");
+    }
+    HF_TRY(const Ledger::Ticket* const ticket, state_.open_ticket(workload->name, *number, at_));
+    if (ticket->party == party) return may_send(*workload, reader);
+    return fail(Code::refused, "party.wrong", shown(party), "another party asked for this ticket");
   }
 
   /// Ledger::judge sends only the kinds above here.
@@ -97,6 +127,8 @@ class WorkloadRules {
   }
 
  private:
+  static bool is_printable(const std::string& text) { return text.size() <= kAttemptBytesMax && is_plain_line(text); }
+
   static tl::unexpected<Error> undeclared_endpoint(std::string_view name) {
     return fail(Code::refused, "workload.destination", shown(name),
                 "the agreement in force gives the workload no such destination or port");
@@ -166,6 +198,19 @@ void Ledger::State::take_workload(std::uint64_t index, const evidence::Entry& en
   if (judge(entry)) workloads.apply(index, entry, *plan, at);
   const evidence::Reservation* reservation = reservation_of(entry.event);
   if (reservation && !entry.is_withheld()) workloads.reserve(*reservation, *plan, at);
+}
+
+Result<void> check_runtime(const agreement::Workload& workload, bool has_manifests) {
+  if (workload.is_kubernetes == has_manifests) return {};
+  return fail(Code::refused, "workload.runtime", workload.name,
+              has_manifests
+                  ? "the release has manifests, but the agreement lacks 'runs-on: kubernetes' for this workload"
+                  : "the agreement runs this workload on Kubernetes, so its release needs 'manifests'");
+}
+
+Result<void> Ledger::may_read_output(std::string_view workload, std::string_view party,
+                                     std::optional<std::uint64_t> ticket, UnixMillis now) const {
+  return WorkloadRules(*state_, time(now)).may_read_output(workload, party, ticket);
 }
 
 const Workloads& Ledger::workloads() const { return state_->workloads; }

@@ -79,6 +79,8 @@ class Workloads {
 bool is_about_workload(const evidence::Event& event);
 /// The reservation of a workload.connected or workload.reserved; null for other kinds.
 const evidence::Reservation* reservation_of(const evidence::Event& event);
+/// Checks that a release is of the kind that the agreement runs. Errors: refused "workload.runtime".
+Result<void> check_runtime(const agreement::Workload& workload, bool has_manifests);
 /// True for a machine's name: 1 to 253 letters, digits, '-', '_' and '.'.
 bool is_machine_name(std::string_view name);
 

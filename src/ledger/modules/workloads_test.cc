@@ -26,7 +26,8 @@ class WorkloadsTest : public testing::LogTest {
               "  mailer: {role: recipient, country: US}\nworkloads:\n  web:\n    runs-as: app\n    destinations:\n     "
               " " +
               destination + ": {host: mail.example, port: 443, party: mailer, use: essential.service, limit: " + limit +
-              "}\n    ports:\n      https: {port: 8443, to: subjects, limit: 1MiB per address and hour}\n",
+              "}\n    ports:\n      https: {port: 8443, to: subjects, limit: 1MiB per address and hour}\n"
+              "    logs: {to: mailer, use: essential.service, approved-by: overseer, for-at-most: 4h}\n",
           "  module: {signed-by: [operator]}\n  suspend: {signed-by: overseer}\n");
   }
   void release(const std::string& image) {
@@ -227,6 +228,39 @@ TEST_F(WorkloadsTest, ASnapshotKeepsInstancesLimitsAndAttempts) {
   EXPECT_EQ(report(east, 0, 400), "");
   for (std::size_t size = 0; size < snapshot.size(); ++size) {
     EXPECT_FALSE(Ledger::restore(snapshot.substr(0, size), reader())) << size;
+  }
+}
+
+TEST_F(WorkloadsTest, ASnapshotKeepsATicketForTheOutput) {
+  const std::uint64_t number = index;
+  Entry asked = split(TicketAsked{"web", "errors", 120, 0, std::nullopt, "employee 4711"});
+  asked.party = "mailer";
+  ASSERT_EQ(append(asked), "");
+  EXPECT_EQ(leaf_of(asked.encode()).find("employee"), std::string_view::npos);
+  order("approve ticket " + std::to_string(number) + " of workload web for 1h");
+  const Bytes snapshot = ledger.snapshot();
+  auto restored = Ledger::restore(snapshot, reader());
+  ASSERT_TRUE(restored) << restored.error().text();
+  EXPECT_EQ(restored->snapshot(), snapshot);
+  ASSERT_NE(restored->ticket(number), nullptr);
+  EXPECT_EQ(restored->ticket(number)->engineer, "employee 4711");
+  EXPECT_TRUE(restored->may_read_output("web", "mailer", number, now + kOneDay / 24 - 1));
+  EXPECT_FALSE(restored->may_read_output("web", "mailer", number, now + kOneDay / 24));
+}
+
+TEST_F(WorkloadsTest, AnOrderAboutItsTicketNamesNoSubjects) {
+  const auto read = [&](const std::string& says) {
+    const auto parsed = Order::parse("Holdfast order\nagreement: test\norder: " + says +
+                                     "\nsigned: " + to_rfc3339(now) + "\nreason: errors\n");
+    return parsed ? parsed->says() : std::string(parsed.error().slug);
+  };
+  for (const char* says : {"approve ticket 7 of workload web for 2h", "refuse ticket 7 of workload web"}) {
+    EXPECT_EQ(read(says), says);
+  }
+  for (const char* says :
+       {"approve ticket 7 of workload web with 1 subjects for 2h", "approve ticket 7 of workload web",
+        "approve ticket 7 of flow web for 2h", "refuse ticket 7 of workload web for 2h"}) {
+    EXPECT_EQ(read(says), "order.malformed") << says;
   }
 }
 

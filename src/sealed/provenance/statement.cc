@@ -15,6 +15,7 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::size_t kTextBytesMax = 4096, kFlagsMax = 256;
+constexpr std::string_view kClusterPredicate = "urn:holdfast:kubernetes-workload:1";
 
 /// What is signed: DSSE's pre-authentication encoding, version 1.
 std::string signed_bytes(std::string_view payload) {
@@ -55,7 +56,35 @@ Result<void> check(const ModuleStatement& statement) {
   return {};
 }
 
+std::string_view predicate_type_of(const ModuleStatement& statement) {
+  if (!statement.workload) return kStatementPredicate;
+  return statement.workload->cluster ? kClusterPredicate : kWorkloadPredicate;
+}
+
+Result<WorkloadSpec> read_workload_predicate(Members& predicate, bool is_cluster) {
+  if (!is_cluster) {
+    const json::array* containers = predicate.list("containers");
+    if (!predicate.done()) return bad_statement("predicate", "expected {version, containers}");
+    return spec_from_json(*containers);
+  }
+  ClusterSpec out{predicate.hash("manifests"), {}};
+  const json::array* images = predicate.list("images");
+  if (!predicate.done()) return bad_statement("predicate", "expected {version, manifests, images}");
+  for (const json::value& each : *images) {
+    const auto image = each.is_string() ? parse_image_digest(each.get_string()) : std::nullopt;
+    if (!image) return bad_statement("predicate.images", "expected 'sha256:' and 64 hex digits");
+    out.images.push_back(*image);
+  }
+  return WorkloadSpec{{}, std::move(out)};
+}
+
 json::object predicate_of(const ModuleStatement& statement) {
+  if (statement.cluster()) {
+    const ClusterSpec& cluster = *statement.cluster();
+    json::array images;
+    for (const Hash& image : cluster.images) images.emplace_back(image_digest_text(image));
+    return {{"version", statement.version}, {"manifests", hex(cluster.manifests)}, {"images", std::move(images)}};
+  }
   if (statement.workload) return {{"version", statement.version}, {"containers", spec_to_json(*statement.workload)}};
   return {{"version", statement.version},
           {"source", json::object{{"algorithm", std::string(kSourceAlgorithm)},
@@ -84,7 +113,7 @@ Result<std::string> to_json(const ModuleStatement& statement) {
       json::object{{"_type", "https://in-toto.io/Statement/v1"},
                    {"subject", json::array{json::object{{"name", statement.name},
                                                         {"digest", json::object{{"sha256", hex(statement.module)}}}}}},
-                   {"predicateType", std::string(statement.workload ? kWorkloadPredicate : kStatementPredicate)},
+                   {"predicateType", std::string(predicate_type_of(statement))},
                    {"predicate", predicate_of(statement)}});
 }
 
@@ -104,7 +133,8 @@ Result<ModuleStatement> parse_statement(std::string_view text) {
   Members top(&*document);
   const std::string predicate_type = top.text("predicateType");
   const bool types = top.text("_type") == "https://in-toto.io/Statement/v1" &&
-                     (predicate_type == kStatementPredicate || predicate_type == kWorkloadPredicate);
+                     (predicate_type == kStatementPredicate || predicate_type == kWorkloadPredicate ||
+                      predicate_type == kClusterPredicate);
   const json::array* subjects = top.list("subject");
   Members predicate(top.at("predicate"));
   if (!types || !top.done() || subjects->size() != 1) {
@@ -118,10 +148,8 @@ Result<ModuleStatement> parse_statement(std::string_view text) {
   if (!subject.done() || !digest.done()) return bad_statement("subject", "expected {name, digest: {sha256}}");
   const std::uint64_t version = predicate.number("version");
   out.version = version <= std::numeric_limits<std::uint32_t>::max() ? static_cast<std::uint32_t>(version) : 0;
-  if (predicate_type == kWorkloadPredicate) {
-    const json::array* containers = predicate.list("containers");
-    if (!predicate.done()) return bad_statement("predicate", "expected {version, containers}");
-    HF_TRY(out.workload, spec_from_json(*containers));
+  if (predicate_type != kStatementPredicate) {
+    HF_TRY(out.workload, read_workload_predicate(predicate, predicate_type == kClusterPredicate));
     HF_CHECK(check(out));
     return out;
   }

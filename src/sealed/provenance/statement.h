@@ -29,6 +29,8 @@ struct ModuleStatement {
   /// Set if the statement is about a confined workload. `module` is then WorkloadSpec::hash, and the source, builder,
   /// compiler and flags are empty.
   std::optional<WorkloadSpec> workload{};
+  /// Null unless the statement is about a Kubernetes cluster.
+  const ClusterSpec* cluster() const { return workload && workload->cluster ? &*workload->cluster : nullptr; }
   bool operator==(const ModuleStatement&) const = default;
 };
 

@@ -217,6 +217,31 @@ TEST(WorkloadStatement, OnlyARestartPolicyOtherThanTheDefaultChangesIt) {
   EXPECT_EQ(fault_of_changed_workload(":512", R"(:512,"restart":"always")"), "containers.web.restart");
 }
 
+TEST(WorkloadStatement, OfAClusterCoversItsManifestsAndImages) {
+  const ModuleStatement statement =
+      workload_statement("site", 3, {{}, ClusterSpec{sha256("manifests"), {sha256("django")}}});
+  EXPECT_EQ(to_hex(statement.module.view()), "4da4d3c29597d898264a8592be0d76b291a337c7d1f9713ca23cbe7a98554e0d");
+  const std::string json = to_json(statement).value();
+  EXPECT_EQ(parse_statement(json).value(), statement);
+  const auto fault_with = [&](const std::string& from, const std::string& to) {
+    const auto read = parse_statement(std::string(json).replace(json.find(from), from.size(), to));
+    return read ? "good" : read.error().where;
+  };
+  for (const char* part : {"manifests", "django"}) {
+    EXPECT_EQ(fault_with(to_hex(sha256(part).view()), to_hex(sha256("x").view())), "subject.digest") << part;
+  }
+  EXPECT_EQ(fault_with("sha256:", "sha512:"), "predicate.images");
+  EXPECT_EQ(fault_with("urn:holdfast:kubernetes-workload:1", "urn:holdfast:workload:1"), "predicate");
+}
+
+TEST(WorkloadStatement, OfAClusterHasAtMost256Images) {
+  ClusterSpec cluster{sha256("manifests"), {}};
+  for (int i = 0; i < 256; ++i) cluster.images.push_back(sha256(std::to_string(i)));
+  EXPECT_TRUE(parse_statement(to_json(workload_statement("site", 1, {{}, cluster})).value()));
+  cluster.images.push_back(sha256("one more"));
+  EXPECT_FALSE(to_json(workload_statement("site", 1, {{}, cluster})));
+}
+
 TEST(WorkloadStatement, WhatIsWrongIsNamed) {
   EXPECT_EQ(fault_of_changed_workload("urn:holdfast:workload:1", "urn:holdfast:sealed-module:1"), "predicate.source");
   EXPECT_EQ(fault_of_changed_workload(R"("version":3)", R"("version":3,"builder":"a")"), "predicate");

@@ -136,6 +136,7 @@ std::optional<Hash> parse_image_digest(std::string_view text) {
 }
 
 std::vector<Hash> WorkloadSpec::images() const {
+  if (cluster) return cluster->images;
   std::vector<Hash> out;
   out.reserve(containers.size());
   for (const ContainerSpec& container : containers) out.push_back(container.image);
@@ -143,7 +144,7 @@ std::vector<Hash> WorkloadSpec::images() const {
 }
 
 Hash WorkloadSpec::hash(std::string_view workload) const {
-  Bytes encoded = "holdfast workload 1\n";
+  Bytes encoded = cluster ? "holdfast kubernetes workload 1\n" : "holdfast workload 1\n";
   const auto put_list = [&encoded](const std::vector<std::string>& list) {
     put_varint(encoded, list.size());
     for (const std::string& each : list) put_sized(encoded, each);
@@ -156,6 +157,10 @@ Hash WorkloadSpec::hash(std::string_view workload) const {
     }
   };
   put_sized(encoded, workload);
+  if (cluster) {
+    encoded += cluster->manifests.view();
+    for (const Hash& image : cluster->images) encoded += image.view();
+  }
   for (const ContainerSpec& each : containers) {
     put_list({each.name, std::string(each.image.view()), each.user, each.workdir});
     for (const auto* list : {&each.command, &each.tmpfs, &each.secrets}) put_list(*list);
@@ -171,6 +176,10 @@ Hash WorkloadSpec::hash(std::string_view workload) const {
 }
 
 Result<void> check_spec(const WorkloadSpec& spec) {
+  if (spec.cluster) {
+    if (spec.cluster->images.size() <= kClusterImagesMax) return {};
+    return bad_spec("", "", "a release can have at most 256 images");
+  }
   if (spec.containers.empty() || spec.containers.size() > kContainersMax) {
     return bad_spec("", "", "a workload must have 1 to 16 containers");
   }

@@ -4,6 +4,7 @@
 #include <boost/json/fwd.hpp>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,7 +14,7 @@
 
 namespace holdfast::sealed {
 
-inline constexpr std::size_t kContainersMax = 16;
+inline constexpr std::size_t kContainersMax = 16, kClusterImagesMax = 256;
 
 enum class Restart : std::uint8_t {
   always,
@@ -38,8 +39,16 @@ struct ContainerSpec {
   bool operator==(const ContainerSpec&) const = default;
 };
 
+/// A release for a Kubernetes cluster.
+struct ClusterSpec {
+  Hash manifests;            ///< the SHA-256 of a salted document that is not public (workload/manifests/release.h)
+  std::vector<Hash> images;  ///< the digests of their OCI manifests, ascending
+  bool operator==(const ClusterSpec&) const = default;
+};
+
 struct WorkloadSpec {
-  std::vector<ContainerSpec> containers;
+  std::vector<ContainerSpec> containers;  ///< empty for a cluster
+  std::optional<ClusterSpec> cluster{};
   bool operator==(const WorkloadSpec&) const = default;
 
   std::vector<Hash> images() const;

@@ -11,6 +11,9 @@
 namespace holdfast::server {
 namespace {
 
+/// Manifests of 4 MiB, or output of 1 MiB, as a JSON string.
+constexpr std::size_t kWorkloadBodyBytesMax = 9U << 20;
+
 Result<trustee::Workloads::InstanceId> instance_of(const Exchange& exchange) {
   const auto index = parse_number(exchange.parameter(1));
   if (!index) return fail(Code::invalid, "request.index", "instance", "expected the number of an instance");
@@ -40,7 +43,8 @@ Task<void> list_workloads(Service& service, Exchange& exchange) {
 }
 
 Task<void> submit_workload(Service& service, Exchange& exchange) {
-  HF_CO_TRY(std::string body, co_await json_body(exchange));
+  HF_CO_CHECK(exchange.require_media(kJson));
+  HF_CO_TRY(std::string body, co_await exchange.body(kWorkloadBodyBytesMax));
   const auto index = co_await service.trustee.modules().submit_workload(exchange.caller(), std::move(body));
   co_return respond_with_receipt(exchange, 201, index);
 }
@@ -53,6 +57,44 @@ Task<void> record_log_read(Service& service, Exchange& exchange) {
   HF_CO_TRY(std::string body, co_await json_body(exchange));
   const auto index =
       co_await service.trustee.workloads().record_log_read(exchange.caller(), exchange.parameter(0), std::move(body));
+  co_return respond_with_receipt(exchange, 201, index);
+}
+
+Task<void> show_rollout(Service& service, Exchange& exchange) {
+  co_return respond(exchange, 200, service.trustee.workloads().rollout(exchange.caller(), exchange.parameter(0)));
+}
+
+Task<void> show_manifests(Service& service, Exchange& exchange) {
+  auto document =
+      co_await service.trustee.workloads().manifests(exchange.caller(), exchange.parameter(0), exchange.parameter(1));
+  co_return respond(exchange, 200, std::move(document));
+}
+
+Task<void> read_output(Service& service, Exchange& exchange) {
+  trustee::Workloads& workloads = service.trustee.workloads();
+  HF_CO_TRY(const auto ticket, ticket_of(exchange));
+  HF_CO_TRY(std::string body, co_await json_body(exchange));
+  HF_CO_TRY(auto output,
+            co_await workloads.read_output(exchange.caller(), exchange.parameter(0), ticket, std::move(body)));
+  set_receipt_fields(exchange, output);
+  exchange.watch([&workloads, caller = exchange.caller(), name = exchange.parameter(0), ticket] {
+    return workloads.may_read_output(caller, name, ticket);
+  });
+  co_return respond(exchange, 200, std::move(output.payload));
+}
+
+Task<void> deliver_output(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(exchange.require_media(kJson));
+  HF_CO_TRY(const std::string body, co_await exchange.body(kWorkloadBodyBytesMax));
+  HF_CO_CHECK(service.trustee.workloads().deliver_output(exchange.caller(), exchange.parameter(0),
+                                                         exchange.parameter(1), body));
+  co_return respond(exchange, 200, "{}\n");
+}
+
+Task<void> record_check(Service& service, Exchange& exchange) {
+  HF_CO_TRY(std::string body, co_await json_body(exchange));
+  const auto index =
+      co_await service.trustee.workloads().record_check(exchange.caller(), exchange.parameter(0), std::move(body));
   co_return respond_with_receipt(exchange, 201, index);
 }
 
@@ -70,11 +112,12 @@ Task<void> stop_instance(Service& service, Exchange& exchange) {
 }
 
 Task<void> show_policy(Service& service, Exchange& exchange) {
-  static constexpr std::string_view kKnown[] = {"machine", "seen", "containers", "grace"};
+  static constexpr std::string_view kKnown[] = {"machine", "seen", "containers", "grace", "rollout"};
   HF_CO_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
   HF_CO_TRY(auto id, instance_of(exchange));
   trustee::Workloads::PolicyRequest request{query.text("machine").value_or(""), query.text("seen").value_or(""),
-                                            query.text("containers").value_or(""), query.text("grace") == "true"};
+                                            query.text("containers").value_or(""), query.text("grace") == "true",
+                                            query.text("rollout").value_or("")};
   auto policy = co_await service.trustee.workloads().policy(exchange.caller(), std::move(id), std::move(request));
   co_return respond(exchange, 200, std::move(policy));
 }
@@ -106,6 +149,13 @@ std::vector<Operation> workload_routes() {
       route({"POST", "/v1/workloads"}, submit_workload),
       route({"GET", "/v1/workloads/{workload}/activity"}, show_activity, Discloses::by(Via::workload_audit)),
       route({"POST", "/v1/workloads/{workload}/log-reads"}, record_log_read),
+      // A stored response would be replayed without a log entry, so this route ignores an idempotency key.
+      with_guards(Guards::none, route({"POST", "/v1/workloads/{workload}/output"}, read_output,
+                                      Discloses::by(Via::workload_logs, Via::workload_host))),
+      route({"PUT", "/v1/workloads/{workload}/output/{read}"}, deliver_output),
+      route({"GET", "/v1/workloads/{workload}/rollout"}, show_rollout, Discloses::by(Via::workload_status)),
+      route({"GET", "/v1/workloads/{workload}/manifests/{hash}"}, show_manifests),
+      route({"POST", "/v1/workloads/{workload}/checks"}, record_check),
       route({"POST", "/v1/workloads/{workload}/instances"}, start_instance),
       route({"GET", "/v1/workloads/{workload}/instances/{instance}", false, true}, show_policy),
       route({"DELETE", "/v1/workloads/{workload}/instances/{instance}"}, stop_instance),

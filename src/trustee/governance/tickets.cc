@@ -25,8 +25,8 @@ json::object describe(const Ticket& each, const ledger::Ledger& ledger, UnixMill
                    {"for", ledger::lasts_text(each.lasts)},
                    {"asked", to_rfc3339(each.asked_at)},
                    {"until", to_rfc3339(each.until)}};
-  const auto flow = ledger.plan()->find_flow(each.flow);
-  const auto& request = flow ? ledger.plan()->flows[*flow].request : std::nullopt;
+  if (each.is_for_workload()) out["workload"] = each.flow;
+  const agreement::Request* const request = ledger.plan()->ticket_terms(each.flow);
   if (each.waits(now) && request) out["approver"] = ledger.plan()->parties[request->approver].name;
   if (each.answer) {
     out["signed-by"] = json::value_from(each.answer->signed_by);
@@ -51,14 +51,13 @@ Result<evidence::TicketAsked> read_asked(const agreement::Plan& plan, std::strin
   const json::object* const members = wrong ? nullptr : parsed.if_object();
   if (!members || json_members(text) != members->size()) return malformed();
   evidence::TicketAsked out;
-  out.subjects = 1;
   std::optional<std::chrono::minutes> lasts;
   for (const auto& [name, value] : *members) {
     const std::string member(name);
     const auto expected = [&member](const char* what) { return fail(Code::invalid, "request.json", member, what); };
-    if (name == "flow" || name == "purpose") {
+    if (name == "flow" || name == "purpose" || name == "engineer") {
       if (!value.is_string()) return expected("expected a text in quotes");
-      (name == "flow" ? out.flow : out.purpose) = value.get_string();
+      (name == "flow" ? out.flow : name == "purpose" ? out.purpose : out.engineer.emplace()) = value.get_string();
     } else if (name == "for") {
       lasts = value.is_string() ? ledger::parse_lasts(value.get_string()) : std::nullopt;
       if (!lasts) return expected(R"(expected whole hours or whole minutes, such as "2h", or "90m" for 1h30m)");
@@ -72,10 +71,9 @@ Result<evidence::TicketAsked> read_asked(const agreement::Plan& plan, std::strin
     }
   }
   if (out.flow.empty()) return malformed();
-  const auto flow = plan.find_flow(out.flow);
-  if (!lasts && flow && plan.flows[*flow].request) {
-    out.minutes = static_cast<std::uint64_t>(plan.flows[*flow].request->at_most.count()) / 60;
-  }
+  const agreement::Request* const terms = plan.ticket_terms(out.flow);
+  if (!lasts && terms) out.minutes = static_cast<std::uint64_t>(terms->at_most.count()) / 60;
+  if (out.subjects == 0 && plan.find_flow(out.flow)) out.subjects = 1;
   return out;
 }
 
@@ -96,7 +94,7 @@ Task<TicketOpened> Governance::ask_ticket(Caller caller, std::string wanted) {
       HF_TRY(const auto active, impl_->active());
       HF_TRY(const auto party, impl_->party(*active, caller));
       HF_TRY(auto ticket, read_asked(*active->plan, wanted));
-      HF_CHECK(find_flow(*active->plan, party, ticket.flow));
+      if (!active->plan->find_workload(ticket.flow)) HF_CHECK(find_flow(*active->plan, party, ticket.flow));
       std::unique_lock numbering(numbering_tickets_, std::defer_lock);
       if (impl_->vault->lifecycle().restored_at()) {
         // The clock gives numbers that no lost history has used.

@@ -8,11 +8,14 @@
 #include "agreement/agreement.h"
 #include "agreement/party_names.h"
 #include "base/hash.h"
+#include "base/json_access.h"
 #include "base/near.h"
+#include "ledger/modules/workloads.h"
 #include "sealed/provenance/statement.h"
 #include "trustee/impl.h"
 #include "trustee/modules/admission.h"
 #include "trustee/modules/submission.h"
+#include "trustee/workloads/releases.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -194,11 +197,16 @@ Result<std::uint64_t> submit(Trustee::Impl& self, std::mutex& admitting, std::mu
   return appended.index;
 }
 
-/// The images stay on the machines that run them, so a workload's submission is its statement alone.
+/// The images stay on the machines that run them, so a workload's submission is its statement's envelope, or for a
+/// cluster {envelope, manifests}.
 Result<std::uint64_t> submit_statement(Trustee::Impl& self, std::mutex& module_documents, const Caller& caller,
-                                       const std::string& envelope) {
+                                       const std::string& submission) {
   HF_TRY(const auto active, self.active());
   HF_CHECK(self.party(*active, caller));
+  boost::system::error_code malformed;
+  const json::value parts = json::parse(submission, malformed);
+  const std::string manifests = json_string(parts, "manifests");
+  const std::string envelope = manifests.empty() ? submission : json_display(parts, "envelope");
   HF_TRY(const Said said, read_envelope(envelope, *active->plan));
   const sealed::ModuleStatement& statement = said.statement;
   if (!statement.workload) {
@@ -217,6 +225,14 @@ Result<std::uint64_t> submit_statement(Trustee::Impl& self, std::mutex& module_d
   Documents documents(self.store);
   HF_CHECK(documents.put({{ledger::document_path(ledger::DocumentKind::statement, said.hash), said.bytes},
                           {report_blob(said.hash), "{}"}}));
+  if (const sealed::ClusterSpec* const cluster = statement.cluster()) {
+    const agreement::Workload& declared = *active->plan->find_workload(statement.name);
+    HF_CHECK(ledger::check_runtime(declared, true));
+    HF_CHECK(check_manifests(declared, *cluster, manifests));
+    if (!self.module_files->get(cluster->manifests)) {
+      HF_CHECK(documents.put({self.module_files->sealed(cluster->manifests, manifests)}));
+    }
+  }
   HF_TRY(const auto appended, self.append_now(caller.name, evidence::ModuleSubmitted{statement.name, statement.version,
                                                                                      statement.module, said.hash, 0}));
   documents.keep();
@@ -241,6 +257,11 @@ Result<std::uint64_t> release(Trustee::Impl& self, std::mutex& module_documents,
   const std::lock_guard together(module_documents);
   Documents documents(self.store);
   HF_CHECK(documents.put({{ledger::document_path(ledger::DocumentKind::statement, said.hash), said.bytes}}));
+  if (said.statement.cluster()) {
+    const storage::Blob predecessor = predecessor_blob(said.statement, last_released_statement(self, said.statement.name));
+    HF_TRY(const auto recorded, self.store.get_blob(predecessor.name));
+    if (!recorded) HF_CHECK(documents.put({predecessor}));
+  }
   HF_TRY(const auto appended, self.append_now(caller.name, std::move(event)));
   documents.keep();
   return appended.index;
@@ -308,7 +329,7 @@ Task<std::string> Modules::show_module(Caller caller, std::string hash_hex) {
   co_return co_await await_job(impl_->jobs, [&]() -> Result<std::string> {
     HF_TRY(const auto active, impl_->active());
     const agreement::Plan& plan = *active->plan;
-    HF_CHECK(recorded(*impl_, caller, "module-show", impl_->party(*active, caller)));
+    HF_TRY(const auto viewer, recorded(*impl_, caller, "module-show", impl_->party(*active, caller)));
     HF_TRY(const Hash hash, parse_module_hash(hash_hex));
     auto known = find_known(*impl_, hash);
     if (!known) return unknown_module();
@@ -337,8 +358,10 @@ Task<std::string> Modules::show_module(Caller caller, std::string hash_hex) {
     }
     if (said.statement.workload) out["kind"] = "workload";
     out["signed_by"] = json::value_from(agreement::names_of(plan, signed_by));
-    out["needs"] = plan.change_module ? agreement::describe(plan, *plan.change_module) : "nobody can release it";
-    out["to_be_shown_to"] = json::value_from(agreement::names_of(plan, plan.module_seen_by));
+    HF_CHECK(describe_manifests(*impl_, plan, viewer, said.statement, out));
+    const auto& quorum = plan.release_quorum(said.statement.name);
+    out["needs"] = quorum ? agreement::describe(plan, *quorum) : "nobody can release it";
+    out["to_be_shown_to"] = json::value_from(agreement::names_of(plan, plan.release_seen_by(said.statement.name)));
     out["envelope"] = json::parse(*envelope);
     out["said"] = json::parse(said.envelope.payload);
     out["report"] = json::parse(*report);

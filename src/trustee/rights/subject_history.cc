@@ -156,13 +156,16 @@ void add_holdings(const Plan& plan, const agreement::Workload& workload, json::a
   for (const Datum& datum : *workload.holds) add_name(plan, datum, names);
 }
 
-/// One item of `destinations`: a server that the workload connects to, or a party that connects to the workload.
+/// One item of `destinations`: a server that the workload connects to, a party that connects to the workload, or a
+/// party that can read its logs.
 json::object describe_destination(const Plan& plan, const agreement::Channel& channel,
                                   const agreement::Workload& workload, agreement::PartyIndex to) {
   json::object out{{"channel", to_string(channel.kind)}};
   if (channel.kind == agreement::Channel::Kind::destination) {
     out["name"] = workload.destinations[channel.endpoint].name;
     out["address"] = workload.destinations[channel.endpoint].address();
+  } else if (channel.kind == agreement::Channel::Kind::workload_logs) {
+    out["name"] = "logs";
   } else {
     out["name"] = workload.ports[channel.endpoint].name;
   }
@@ -248,7 +251,8 @@ json::array list_workloads(const Declared& declared, std::uint32_t version_in_fo
       add_holdings(plan, workload, out[place->second].as_object()["may-hold"].as_array());
     }
     for (const agreement::Channel& channel : plan.channels) {
-      const bool is_outlet = channel.kind == Kind::destination || channel.kind == Kind::published_port;
+      const bool is_outlet = channel.kind == Kind::destination || channel.kind == Kind::published_port ||
+                             channel.kind == Kind::workload_logs;
       if (!is_outlet || !channel.workload || !channel.to) continue;
       const agreement::Workload& workload = plan.workloads[*channel.workload];
       json::object item = describe_destination(plan, channel, workload, *channel.to);

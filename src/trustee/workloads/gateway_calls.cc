@@ -10,6 +10,7 @@
 #include "trustee/read/exit.h"
 #include "trustee/workloads/requests.h"
 #include "trustee/workloads/workloads.h"
+#include "workload/manifests/fields.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -20,17 +21,11 @@ namespace json = boost::json;
 constexpr std::chrono::milliseconds kPolicyWait{1000}, kPolicyCheckEvery{50};
 /// Another machine can reserve the last bytes first. The call then tries again with what is left.
 constexpr int kReserveTriesMax = 4;
+/// All that the operator learns of a cluster.
+constexpr std::string_view kRolloutWords = "pending missing-image missing-secret refused rolling-out ready failed";
 constexpr std::size_t kTotalsPerReportMax = 128;
 /// An instance keeps its ports for this long after a newer release, while its gateway unpacks the images.
 constexpr UnixMillis kUpgradeGraceMs = UnixMillis{10} * 60 * 1000;
-
-Result<const agreement::Workload*> own_workload(const agreement::Plan& plan, const Caller& caller,
-                                                const std::string& name) {
-  const agreement::Workload* workload = plan.find_workload(name);
-  if (workload && caller.is_gateway && plan.parties[workload->party].name == caller.name) return workload;
-  return fail(Code::refused, "caller.gateway", caller.name,
-              "only this workload's gateway can make this request, and the workload must be in the agreement in force");
-}
 
 /// A restored log may lack the instance, or have given its index to another machine. The gateway then registers again,
 /// unless a later start on its own machine has replaced it.
@@ -66,6 +61,8 @@ Result<json::object> policy_of(const ledger::Ledger& ledger, const Workloads::In
   out["agreement"] = ledger.plan()->version;
   if (!is_superseded) return out;
   out["superseded"] = true;
+  // A cluster's pods run on during a rollout, and its gateway logs the new start at once.
+  if (ledger.plan()->find_workload(id.workload)->is_kubernetes) return out;
   // The ledger accepts connections only from the release in force.
   for (json::value& destination : out["destinations"].as_array()) {
     destination.as_object()["open"] = false;
@@ -164,6 +161,14 @@ void cap_returned(const Trustee::Impl& self, const agreement::Workload& workload
 
 }  // namespace
 
+Result<const agreement::Workload*> own_workload(const agreement::Plan& plan, const Caller& caller,
+                                                const std::string& name) {
+  const agreement::Workload* workload = plan.find_workload(name);
+  if (workload && caller.is_gateway && plan.parties[workload->party].name == caller.name) return workload;
+  return fail(Code::refused, "caller.gateway", caller.name,
+              "only this workload's gateway can make this request, and the workload must be in the agreement in force");
+}
+
 Task<std::uint64_t> Workloads::start(Caller caller, std::string workload, std::string request) {
   HF_CO_TRY(const auto active, impl_->active());
   HF_CO_CHECK(own_workload(*active->plan, caller, workload));
@@ -175,6 +180,10 @@ Task<std::uint64_t> Workloads::start(Caller caller, std::string workload, std::s
 
 Task<std::string> Workloads::policy(Caller caller, InstanceId id, PolicyRequest request) {
   HF_CO_TRY(const json::array containers, parse_container_states(request.containers));
+  if (!request.rollout.empty() && !workload::is_among(request.rollout, kRolloutWords)) {
+    co_return fail(Code::invalid, "request.query", "rollout", "expected one of: " + std::string(kRolloutWords));
+  }
+  json::array reads;
   boost::asio::steady_timer pause(co_await boost::asio::this_coro::executor);
   const auto until = std::chrono::steady_clock::now() + kPolicyWait;
   while (true) {
@@ -187,16 +196,19 @@ Task<std::string> Workloads::policy(Caller caller, InstanceId id, PolicyRequest 
     const UnixMillis now = impl_->clock.now();
     const auto read = [&](const ledger::Ledger& ledger) { return policy_of(ledger, id, request, now); };
     HF_CO_TRY(json::object current, impl_->state->ledger(read));
-    note_contact(id.index, containers);
+    note_contact(id.index, containers, request.rollout);
     const std::string tag = sealed::hex(sha256(json::serialize(current))).substr(0, 32);
-    if (tag != request.seen || std::chrono::steady_clock::now() >= until) {
+    if (reads.empty()) reads = take_reads(id.workload, request.machine);
+    if (tag != request.seen || !reads.empty() || std::chrono::steady_clock::now() >= until) {
       current["tag"] = tag;
+      if (!reads.empty()) current["reads"] = reads;
       co_return json::serialize(current);
     }
     do {
       pause.expires_after(kPolicyCheckEvery);
       co_await pause.async_wait(kNoThrow);
-    } while (impl_->state->orders_taken() == orders && std::chrono::steady_clock::now() < until);
+      reads = take_reads(id.workload, request.machine);
+    } while (reads.empty() && impl_->state->orders_taken() == orders && std::chrono::steady_clock::now() < until);
   }
 }
 

@@ -12,6 +12,10 @@ inline tl::unexpected<Error> malformed_workload_request(const std::string& expec
   return fail(Code::invalid, "request.json", "", "expected " + expected);
 }
 
+/// Errors: refused "caller.gateway" unless the caller is this workload's gateway.
+Result<const agreement::Workload*> own_workload(const agreement::Plan& plan, const Caller& caller,
+                                                const std::string& name);
+
 /// Appends an entry of the caller's under the agreement in force, and records a refusal.
 Task<std::uint64_t> append_for_workload(Trustee::Impl& self, Caller caller, evidence::Event event);
 

@@ -18,6 +18,22 @@ bool sees_activity(const agreement::Plan& plan, agreement::PartyIndex party) {
   return plan.is_auditor(party) || party == plan.trustee();
 }
 
+bool sees_rollout(const agreement::Plan& plan, agreement::PartyIndex party) {
+  return sees_activity(plan, party) || std::ranges::any_of(plan.channels, [party](const agreement::Channel& each) {
+           return each.kind == agreement::Channel::Kind::workload_status && each.to == party;
+         });
+}
+
+json::array describe_engineers(const ledger::Ledger& ledger, const std::string& workload, UnixMillis now) {
+  json::array out;
+  for (const ledger::Ledger::Ticket& each : ledger.tickets()) {
+    if (each.flow != workload || !each.is_for_workload() || (!each.waits(now) && !each.stands(now))) continue;
+    out.push_back(json::object{
+        {"ticket", each.number}, {"party", each.party}, {"engineer", each.engineer}, {"state", each.state_at(now)}});
+  }
+  return out;
+}
+
 json::object describe_destination(const agreement::Plan& plan, const agreement::Destination& destination) {
   return {{"name", destination.name},
           {"host", destination.host},
@@ -34,6 +50,7 @@ json::object describe_port(const agreement::Plan& plan, const agreement::Publish
           {"port", port.port},
           {"to", port.party ? plan.parties[*port.party].name : "subjects"},
           {"from", json::value_from(port.from)},
+          {"proxy_protocol", port.proxy_protocol},
           {"limit", port.limit.text},
           {"limit_bytes", port.limit.bytes}};
 }
@@ -103,7 +120,9 @@ json::object describe_endpoints(const ledger::Ledger& ledger, const agreement::W
     ports.push_back(describe_port(plan, each));
     add_endpoint_state(ports.back().as_object(), ledger.may_send(workload, each.party, now));
   }
-  return {{"destinations", std::move(destinations)}, {"ports", std::move(ports)}};
+  return {{"runs_on", workload.is_kubernetes ? "kubernetes" : "runc"},
+          {"destinations", std::move(destinations)},
+          {"ports", std::move(ports)}};
 }
 
 Task<std::uint64_t> append_for_workload(Trustee::Impl& self, Caller caller, evidence::Event event) {
@@ -154,7 +173,7 @@ Result<std::string> Workloads::list(const Caller& caller) const {
       json::array instances;
       for (const auto& [index, instance] : ledger.workloads().instances()) {
         if (instance.workload != workload.name) continue;
-        const char* state = reported_containers(index) ? "running" : "no contact";
+        const char* state = last_contact(index) ? "running" : "no contact";
         instances.push_back(json::object{{"instance", index},
                                          {"machine", instance.machine},
                                          {"version", instance.version},
@@ -166,6 +185,7 @@ Result<std::string> Workloads::list(const Caller& caller) const {
     }
   });
   return json::serialize(json::object{{"workloads", std::move(all)},
+                                      {"sees_rollout", may_receive && sees_rollout(*active->plan, party)},
                                       {"sees_activity", may_receive && sees_activity(*active->plan, party)}});
 }
 
@@ -185,12 +205,40 @@ Result<std::string> Workloads::activity(const Caller& caller, const std::string&
   const UnixMillis now = impl_->clock.now();
   return json::serialize(impl_->state->ledger([&](const ledger::Ledger& ledger) {
     json::object out = describe_activity(ledger.workloads(), *declared, ledger.time(now));
+    out["tickets"] = describe_engineers(ledger, workload, ledger.time(now));
     json::array& instances = out["instances"].emplace_array();
     for (const auto& [index, instance] : ledger.workloads().instances()) {
       if (instance.workload != workload || !instance.stopped_by.empty()) continue;
-      if (const auto containers = reported_containers(index); containers && !containers->empty()) {
-        instances.push_back(json::object{{"instance", index}, {"containers", *containers}});
+      if (const auto contact = last_contact(index); contact && !contact->containers.empty()) {
+        instances.push_back(json::object{{"instance", index}, {"containers", contact->containers}});
       }
+    }
+    return out;
+  }));
+}
+
+Result<std::string> Workloads::rollout(const Caller& caller, const std::string& workload) const {
+  HF_TRY(const auto active, impl_->active());
+  HF_TRY(const auto party, impl_->party(*active, caller));
+  const agreement::Workload* declared = active->plan->find_workload(workload);
+  if (!declared || !declared->is_kubernetes) {
+    return fail(Code::not_found, "workload.undeclared", "",
+                "the agreement in force declares no such workload on Kubernetes");
+  }
+  if (!sees_rollout(*active->plan, party)) {
+    Error error{Code::refused, "caller.role", caller.name,
+                "only the operator, auditors and the trustee see a rollout's status"};
+    impl_->refuse(caller, "workload", {}, error);
+    return tl::unexpected<Error>(std::move(error));
+  }
+  return json::serialize(impl_->state->ledger([&](const ledger::Ledger& ledger) {
+    const auto* const release = ledger.released_module(workload);
+    json::object out{{"version", release ? release->version : 0}, {"status", release ? "no-deployer" : "no-release"}};
+    for (const auto& [index, instance] : ledger.workloads().instances()) {
+      const auto contact =
+          release && instance.workload == workload && instance.stopped_by.empty() ? last_contact(index) : std::nullopt;
+      if (contact && !contact->rollout.empty())
+        out["status"] = instance.version == release->version ? contact->rollout : "pending";
     }
     return out;
   }));
@@ -215,18 +263,19 @@ void Workloads::record_refusal(const Caller& caller, const Error& error) {
   impl_->refuse(caller, "workload", {}, error);
 }
 
-void Workloads::note_contact(std::uint64_t instance, json::array containers) {
+void Workloads::note_contact(std::uint64_t instance, json::array containers, std::string rollout) {
   const auto now = std::chrono::steady_clock::now();
   const std::lock_guard lock(contact_mutex_);
-  const bool is_new = last_contact_.insert_or_assign(instance, Contact{now, std::move(containers)}).second;
+  const bool is_new =
+      last_contact_.insert_or_assign(instance, Contact{now, std::move(containers), std::move(rollout)}).second;
   if (is_new) std::erase_if(last_contact_, [now](const auto& each) { return each.second.at + kContactLasts < now; });
 }
 
-std::optional<json::array> Workloads::reported_containers(std::uint64_t instance) const {
+std::optional<Workloads::Contact> Workloads::last_contact(std::uint64_t instance) const {
   const std::lock_guard lock(contact_mutex_);
   const auto found = last_contact_.find(instance);
   if (found == last_contact_.end() || found->second.at + kContactLasts < std::chrono::steady_clock::now()) return {};
-  return found->second.containers;
+  return found->second;
 }
 
 }  // namespace holdfast::trustee

@@ -1,15 +1,17 @@
 #pragma once
 
-#include <boost/json/array.hpp>
+#include <boost/json/value.hpp>
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "trustee/loops/task.h"
+#include "trustee/read/disclosure.h"
 #include "trustee/trustee.h"
 
 namespace holdfast::trustee {
@@ -30,6 +32,7 @@ class Workloads {
     std::string machine, seen;
     std::string containers;    ///< NAME:STATE:RESTARTS, separated by commas
     bool wants_grace = false;  ///< The gateway can prepare a newer release while its ports stay open.
+    std::string rollout{};     ///< the status word of a cluster's deployer
   };
 
   /// The workloads of the agreement in force, which is public.
@@ -44,8 +47,22 @@ class Workloads {
   Task<std::uint64_t> stop(Caller caller, InstanceId id);
   /// Records that the trustee is about to read a workload's output.
   Task<std::uint64_t> record_log_read(Caller caller, std::string workload, std::string request);
+  /// Fetches output from a gateway, and logs the read. Only the trustee needs no ticket.
+  Task<Disclosure> read_output(Caller caller, std::string workload, std::optional<std::uint64_t> ticket,
+                               std::string request);
+  Result<void> may_read_output(const Caller& caller, const std::string& workload,
+                               std::optional<std::uint64_t> ticket) const;
+  /// The status word of the release in force, for the operator, auditors and the trustee.
+  Result<std::string> rollout(const Caller& caller, const std::string& workload) const;
+  /// Logs the result of `doctor --workload`.
+  Task<std::uint64_t> record_check(Caller caller, std::string workload, std::string request);
 
   // ---- for gateways
+  /// Errors: not_found "module.unknown" for a release that was withdrawn.
+  Task<std::string> manifests(Caller caller, std::string workload, std::string hash_hex);
+  /// Completes the read `id` that a policy has carried. It is ignored if the reader no longer waits.
+  Result<void> deliver_output(const Caller& caller, const std::string& workload, const std::string& id,
+                              const std::string& request);
   /// Returns the index of the new instance.
   Task<std::uint64_t> start(Caller caller, std::string workload, std::string request);
   /// What the instance may do now. If that is still the policy tagged `seen`, waits up to a second for a change.
@@ -61,14 +78,25 @@ class Workloads {
   struct Contact {
     std::chrono::steady_clock::time_point at;
     boost::json::array containers;
+    std::string rollout;
   };
-  void note_contact(std::uint64_t instance, boost::json::array containers);
-  /// The containers that the instance's gateway reported last; nothing if it is out of contact.
-  std::optional<boost::json::array> reported_containers(std::uint64_t instance) const;
+  struct PendingRead {
+    std::string workload, machine;
+    boost::json::object request;
+    bool is_sent = false;  ///< under contact_mutex_
+    std::string result;    ///< under contact_mutex_; empty until the gateway has responded
+  };
+  void note_contact(std::uint64_t instance, boost::json::array containers, std::string rollout = {});
+  /// What the instance's gateway reported last; nothing if it is out of contact.
+  std::optional<Contact> last_contact(std::uint64_t instance) const;
+  Result<std::shared_ptr<PendingRead>> queue_read(const std::string& workload, boost::json::object request);
+  /// The requests for this machine that no policy has carried yet.
+  boost::json::array take_reads(const std::string& workload, const std::string& machine);
 
   Trustee::Impl* impl_;
   mutable std::mutex contact_mutex_;
   std::map<std::uint64_t, Contact> last_contact_;  ///< under contact_mutex_
+  std::vector<std::weak_ptr<PendingRead>> reads_;  ///< under contact_mutex_
 };
 
 }  // namespace holdfast::trustee

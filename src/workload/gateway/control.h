@@ -10,6 +10,7 @@
 #include "base/result.h"
 #include "workload/filter/allowances.h"
 #include "workload/gateway/loop.h"
+#include "workload/host/output_request.h"
 #include "workload/sandbox/container_state.h"
 
 namespace holdfast::workload {
@@ -26,6 +27,7 @@ struct EndpointRule {
   std::vector<std::string> from{};  ///< of a published port
   std::string limit{};
   std::uint64_t limit_bytes = 0;
+  bool proxy_protocol = false;
   bool operator==(const EndpointRule&) const = default;
 };
 
@@ -39,6 +41,12 @@ struct Policy {
   std::vector<Entry> endpoints;
   /// A newer release is in force. The instance keeps its ports for a limited time, to prepare that release.
   bool is_superseded = false;
+  std::vector<OutputRequest> reads{};  ///< Each comes only once.
+};
+
+struct InstanceState {
+  std::vector<ContainerState> containers;
+  std::string_view rollout{};  ///< of a cluster's deployer
 };
 
 struct Totals {
@@ -64,8 +72,10 @@ class Control {
   virtual ~Control() = default;
   /// Logs a start. The other calls are about the instance of the last start.
   virtual Result<void> start() = 0;
-  /// Waits up to a second while the policy still has the tag `seen`. The server keeps `containers` for `workload list`.
-  virtual Result<Policy> policy(const std::string& seen, const std::vector<ContainerState>& containers) = 0;
+  /// Waits up to a second while the policy still has the tag `seen`. The server keeps `state` for `workload list`.
+  virtual Result<Policy> policy(const std::string& seen, const InstanceState& state) = 0;
+  /// Completes one of a policy's reads.
+  virtual Result<void> deliver(const std::string& read, const Result<std::string>& output) = 0;
   /// Returns once the entry is on disk. A new connection waits for it, so it runs on the gateway's loop.
   virtual Async<Result<Grant>> reserve(ServerLink& server, const ReserveCall& call) = 0;
   virtual Result<void> report(const Report& report) = 0;

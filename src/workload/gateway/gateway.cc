@@ -4,6 +4,9 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 
+#include <set>
+
+#include "base/hash.h"
 #include "ledger/modules/workloads.h"
 #include "workload/filter/dns.h"
 #include "workload/gateway/vault_proxy.h"
@@ -13,6 +16,8 @@ namespace {
 
 constexpr std::size_t kRelayBufferBytes = 256U << 10, kHostsMax = 60'000;
 constexpr std::uint32_t kFirstHostAddress = 0x7f4d0001;  // 127.77.0.1
+/// 198.18.0.0/15, which is not routed on the Internet (RFC 6890, 2.2.2).
+constexpr std::uint32_t kFirstRoutableAddress = 0xc6120000, kRoutableAddresses = 1U << 17;
 /// Connections leave this many descriptors to the calls to the server and to the containers.
 constexpr int kDescriptorsKept = 256;
 /// SO_ORIGINAL_DST and IP6T_SO_ORIGINAL_DST. Their kernel headers conflict with the C library's.
@@ -35,6 +40,11 @@ template <class Socket>
 Result<Socket> bind_inside(const asio::any_io_executor& loop, const SandboxNetwork& network,
                            const typename Socket::endpoint_type& address) {
   Descriptor opened = network.open_socket(address.protocol().family(), address.protocol().type());
+  // An attached namespace may still have the last gateway's connections.
+  const int enabled = 1;
+  if (address.protocol().type() == SOCK_STREAM)
+    setsockopt(opened.get(), SOL_SOCKET, SO_REUSEADDR, &enabled, sizeof enabled);
+  if (address.address().is_v6()) setsockopt(opened.get(), IPPROTO_IPV6, IPV6_V6ONLY, &enabled, sizeof enabled);
   if (!opened || bind(opened.get(), address.data(), static_cast<socklen_t>(address.size())) != 0 ||
       (address.protocol().type() == SOCK_STREAM && ::listen(opened.get(), SOMAXCONN) != 0)) {
     return system_failure("listen inside the sandbox");
@@ -52,6 +62,7 @@ Gateway::Gateway(asio::io_context& loop, BlockingPools& pools, const SandboxNetw
       control_(control),
       options_(std::move(options)),
       lease_timer_(loop),
+      resumed_(loop, Moment::max()),
       buffer_(kRelayBufferBytes, '\0') {
   rlimit files{};
   getrlimit(RLIMIT_NOFILE, &files);
@@ -60,14 +71,15 @@ Gateway::Gateway(asio::io_context& loop, BlockingPools& pools, const SandboxNetw
 
 Gateway::~Gateway() = default;
 
-Result<void> Gateway::listen() {
+Result<void> Gateway::listen(PortTargets targets) {
+  targets_ = std::move(targets);
   if (options_.vault) {
     HF_TRY(server_, ServerLink::create(*options_.vault, loop_, pools_.server));
     HF_TRY(vault_, VaultProxy::create(*options_.vault, *server_));
     address_for(kVaultHost);
   }
-  std::vector<asio::ip::address> addresses{asio::ip::address_v4::loopback()};
-  if (network_.has_ipv6()) addresses.emplace_back(asio::ip::address_v6::loopback());
+  std::vector<asio::ip::address> addresses{asio::ip::make_address(network_.is_attached() ? "0.0.0.0" : "127.0.0.1")};
+  if (network_.has_ipv6()) addresses.push_back(asio::ip::make_address(network_.is_attached() ? "::" : "::1"));
   for (const asio::ip::address& address : addresses) {
     HF_TRY(auto catch_all, bind_inside<Tcp::acceptor>(loop_, network_, {address, kCatchAllPort}));
     start_task(loop_, accept_inside(std::move(catch_all)));
@@ -89,12 +101,17 @@ void Gateway::set_closed(Endpoint& endpoint, const std::string& reason) const {
 
 Result<void> Gateway::apply(const Policy& policy, Moment lease_end) {
   if (is_shut_down_) return {};
+  // A policy that arrives too late can still close something, but does not extend a pause.
+  if (steady_now() < lease_end) {
+    if (lease_end_ == Moment{} && agreement_ != 0) options_.notify("the gateway has a current policy again");
+    lease_end_ = lease_end;
+    lease_timer_.expires_at(lease_end);
+    lease_timer_.async_wait([this](const boost::system::error_code& cancelled) {
+      if (!cancelled && steady_now() >= lease_end_) pause_without_contact();
+    });
+  }
   agreement_ = policy.agreement;
-  lease_end_ = lease_end;
-  lease_timer_.expires_at(lease_end);
-  lease_timer_.async_wait([this](const boost::system::error_code& cancelled) {
-    if (!cancelled && steady_now() >= lease_end_) close_without_contact();
-  });
+  resumed_.cancel();
   std::erase_if(endpoints_, [&](const auto& each) {
     Endpoint& endpoint = *each.second;
     if (std::ranges::count(policy.endpoints, endpoint.rule, &Policy::Entry::rule) > 0) return false;
@@ -111,27 +128,39 @@ Result<void> Gateway::apply(const Policy& policy, Moment lease_end) {
     if (endpoint->is_destination() || endpoint->listener.is_open()) continue;
     if (Result<void> published = publish(endpoint); !published) out = std::move(published);
   }
+  if (network_.is_attached()) assign_routable_addresses();
   return out;
 }
 
 void Gateway::close_all(const std::string& reason) {
   lease_end_ = {};
+  resumed_.cancel();
   for (const auto& [name, endpoint] : endpoints_) {
     if (endpoint->closed.empty()) set_closed(*endpoint, reason);
   }
 }
 
-void Gateway::close_without_contact() {
-  if (std::exchange(lease_end_, {}) != Moment{} && !is_shut_down_) {
-    options_.notify("no contact with the server; connections are closed, containers keep running, retrying");
+void Gateway::pause_without_contact() {
+  if (std::exchange(lease_end_, {}) == Moment{} || is_shut_down_) return;
+  options_.notify(
+      "no contact with the server; connections are paused for up to 30 s, containers keep running, retrying");
+  lease_timer_.expires_after(kPauseMax);
+  lease_timer_.async_wait([this](const boost::system::error_code& cancelled) {
+    if (!cancelled && lease_end_ == Moment{}) close_all("no contact with the server");
+  });
+}
+
+Async<bool> Gateway::await_open(Connection& connection) {
+  while (!connection.is_aborted && connection.endpoint->closed.empty()) {
+    if (is_open(*connection.endpoint)) co_return true;
+    co_await resumed_.async_wait(kTuple);
   }
-  for (const auto& [name, endpoint] : endpoints_) {
-    if (endpoint->closed.empty()) endpoint->close("no contact with the server");
-  }
+  co_return false;
 }
 
 void Gateway::shut_down() {
   is_shut_down_ = true;
+  resumed_.cancel();
   for (const auto& [name, endpoint] : endpoints_) {
     endpoint->close("the workload is stopping");
     boost::system::error_code ignored;
@@ -205,13 +234,16 @@ void Gateway::dispatch(Tcp::socket socket) {
   }
   for (const auto& [name, endpoint] : endpoints_) {
     if (endpoint->rule.host != host || endpoint->rule.port != target->port) continue;
-    if (!is_open(*endpoint)) return count_blocked("closed " + name);
+    if (!endpoint->closed.empty()) return count_blocked("closed " + name);
     auto connection = std::make_shared<Connection>(loop_, endpoint);
     connection->inside = std::move(socket);
     return start_task(loop_, serve_outbound(std::move(connection)));
   }
-  count_blocked("tcp " + (named == host_of_address_.end() ? target->address.text(target->port)
-                                                          : fmt::format("{}:{}", host, target->port)));
+  std::string attempt = "tcp " + (named == host_of_address_.end() ? target->address.text(target->port)
+                                                                  : fmt::format("{}:{}", host, target->port));
+  boost::system::error_code unknown;
+  if (network_.is_attached()) attempt += " from " + socket.remote_endpoint(unknown).address().to_string();
+  count_blocked(attempt);
 }
 
 Async<void> Gateway::serve_udp(Udp::socket socket, bool is_resolver) {
@@ -238,6 +270,22 @@ std::optional<IpAddress> Gateway::resolve_inside(const std::string& name) {
       !name.empty() && ((vault_ && name == kVaultHost) || std::ranges::any_of(endpoints_, is_its_host));
   if (!is_agreed) count_blocked("dns " + name);
   return is_agreed || options_.resolves_all_names ? address_for(name) : std::nullopt;
+}
+
+/// They depend only on the policy, because a pod may use an address that another gateway, or an earlier one, gave it.
+void Gateway::assign_routable_addresses() {
+  std::set<std::string> hosts{kVaultHost};
+  for (const auto& each : endpoints_) hosts.insert(each.second->rule.host);
+  hosts.erase("");
+  address_of_host_.clear();
+  host_of_address_.clear();
+  for (const std::string& host : hosts) {
+    const Hash digest = sha256(host);
+    for (std::uint32_t offset = ByteReader(digest.view()).u32(); !address_of_host_.contains(host); ++offset) {
+      const IpAddress address = IpAddress::from_v4(kFirstRoutableAddress + offset % kRoutableAddresses);
+      if (host_of_address_.emplace(address, host).second) address_of_host_.emplace(host, address);
+    }
+  }
 }
 
 std::optional<IpAddress> Gateway::address_for(const std::string& host) {

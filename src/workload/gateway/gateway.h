@@ -13,6 +13,9 @@ namespace holdfast::workload {
 
 class VaultProxy;
 
+/// Connections wait this long for the server, so that a failover only delays them.
+inline constexpr std::chrono::seconds kPauseMax{30};
+
 /// The only path between a sandbox and anything else. It starts closed, and stays open only as long as `apply` renews
 /// its lease. Only the loop's thread may call it. Its owner must stop the loop, join `pools`, and destroy the loop's
 /// pending tasks before the gateway.
@@ -25,15 +28,17 @@ class Gateway {
   Gateway& operator=(const Gateway&) = delete;
   ~Gateway();
 
+  /// The inside addresses that a published port leads to.
+  using PortTargets = std::function<std::vector<IpAddress>(const std::string& port)>;
   /// Opens the listeners inside the sandbox. Errors: unavailable "workload.system"; those of ServerLink and VaultProxy.
-  Result<void> listen();
+  Result<void> listen(PortTargets targets);
   /// Closes the connections that `policy` no longer allows. Errors: unavailable "workload.publish"; the rest of the
   /// policy then applies.
   Result<void> apply(const Policy& policy, Moment lease_end);
   /// Closes every destination and port until the next `apply`.
   void close_all(const std::string& reason);
-  /// Like close_all(), with one notice for all destinations and ports.
-  void close_without_contact();
+  /// Relays nothing until the next `apply`, and closes everything if that takes longer than kPauseMax.
+  void pause_without_contact();
   /// Closes them for good, and stops listening outside. The vault stays reachable, so that containers can finish.
   void shut_down();
   bool is_shut_down() const { return is_shut_down_; }
@@ -52,6 +57,8 @@ class Gateway {
 
   // ---- gateway.cc: the policy and the listeners
   bool is_open(const Endpoint& endpoint) const { return endpoint.closed.empty() && steady_now() < lease_end_; }
+  /// Waits while the gateway is paused. False if the connection may not continue.
+  Async<bool> await_open(Connection& connection);
   bool has_room(bool is_inbound) const;
   void set_closed(Endpoint& endpoint, const std::string& reason) const;
   Result<void> publish(const std::shared_ptr<Endpoint>& endpoint);
@@ -60,13 +67,15 @@ class Gateway {
   Async<void> serve_udp(Udp::socket socket, bool is_resolver);
   std::optional<IpAddress> resolve_inside(const std::string& name);
   std::optional<IpAddress> address_for(const std::string& host);
+  void assign_routable_addresses();
 
   // ---- outbound.cc
   Async<void> serve_outbound(ConnectionPtr connection);
   Async<bool> check_server_name(Connection& connection, Bytes& first_bytes);
   bool refuses_for_limit(const Endpoint& endpoint);
   Async<bool> connect_outside(Connection& connection);
-  Async<bool> reserve(Endpoint& endpoint, bool connects);
+  Async<bool> reserve(Connection& connection, bool connects);
+  Async<Result<Grant>> request_grant(Connection& connection, ReserveCall call);
   /// The addresses that the guard lets through. If there are none, the attempt is counted.
   Async<std::vector<IpAddress>> resolve_outside(const EndpointRule& rule);
 
@@ -93,7 +102,9 @@ class Gateway {
 
   std::uint64_t agreement_ = 0;
   Moment lease_end_, hold_end_;
-  asio::steady_timer lease_timer_;
+  asio::steady_timer lease_timer_;  ///< ends the lease, and then the pause
+  asio::steady_timer resumed_;      ///< cancelled to wake the connections that a pause holds
+  PortTargets targets_;
   std::map<std::string, std::shared_ptr<Endpoint>> endpoints_;
   /// Inside the sandbox, each host has an address of its own. It keeps it, because clients cache addresses.
   std::map<std::string, IpAddress> address_of_host_;

@@ -1,11 +1,24 @@
 // A connection from outside to a published port. Client addresses stay in memory: they are in no attempt or total.
+#include <fmt/format.h>
+
+#include <boost/asio/write.hpp>
+
 #include "workload/gateway/gateway.h"
 
 namespace holdfast::workload {
 namespace {
 
-constexpr std::chrono::seconds kClientWaitMax{30};
+constexpr std::chrono::seconds kClientWaitMax{30}, kConnectInsideWithin{10};
 constexpr std::chrono::milliseconds kClientRetryEvery{50};
+
+/// Version 1 of HAProxy's PROXY protocol (proxy-protocol.txt, 2.1).
+std::string proxy_header(const Connection& connection) {
+  boost::system::error_code ignored;
+  const Tcp::endpoint local = connection.outside.local_endpoint(ignored);
+  return fmt::format("PROXY TCP{} {} {} {} {}\r\n", connection.client.is_v4() ? 4 : 6, connection.client.text(),
+                     IpAddress::from(*local.data()).value_or(IpAddress{}).text(),
+                     connection.outside.remote_endpoint(ignored).port(), local.port());
+}
 
 }  // namespace
 
@@ -21,7 +34,7 @@ Async<void> Gateway::accept_outside(std::shared_ptr<Endpoint> endpoint) {
     const IpAddress client = IpAddress::from(*peer.data()).value_or(IpAddress{});
     const auto has_client = [&client](const AddressRange& range) { return range.contains(client); };
     const std::string& name = endpoint->rule.name;
-    if (!is_open(*endpoint)) {
+    if (!endpoint->closed.empty()) {
       count_blocked("closed " + name);
     } else if (!endpoint->rule.from.empty() && std::ranges::none_of(endpoint->ranges, has_client)) {
       count_blocked("range " + name);
@@ -40,7 +53,9 @@ Async<void> Gateway::accept_outside(std::shared_ptr<Endpoint> endpoint) {
 
 Async<void> Gateway::serve_inbound(ConnectionPtr connection) {
   const Moment give_up = steady_now() + kClientWaitMax;
-  while (!connection->is_aborted) {
+  while (true) {
+    const bool may_pass = co_await await_open(*connection);
+    if (!may_pass) break;
     const bool is_connected = co_await connect_inside(*connection);
     if (is_connected) {
       ++unreported_.traffic[connection->endpoint->rule.name].connections;
@@ -54,16 +69,21 @@ Async<void> Gateway::serve_inbound(ConnectionPtr connection) {
 }
 
 Async<bool> Gateway::connect_inside(Connection& connection) {
-  const std::uint16_t port = connection.endpoint->rule.port;
-  const std::array<Tcp::endpoint, 2> targets{Tcp::endpoint(asio::ip::address_v4::loopback(), port),
-                                             Tcp::endpoint(asio::ip::address_v6::loopback(), port)};
-  for (const Tcp::endpoint& target : targets) {
+  const EndpointRule& rule = connection.endpoint->rule;
+  const std::vector<IpAddress> addresses = targets_(rule.name);
+  for (const IpAddress& address : addresses) {
+    const Tcp::endpoint target = to_endpoint(address, rule.port);
     // The socket belongs to the sandbox's namespace, so these addresses are the sandbox's and not the host's.
     Descriptor inside = network_.open_socket(target.protocol().family(), SOCK_STREAM);
     if (!inside || connection.is_aborted) break;
     connection.inside = Tcp::socket(loop_, target.protocol(), inside.release());
+    const Deadline deadline(connection.inside, kConnectInsideWithin);
     const auto [error] = co_await connection.inside.async_connect(target, kTuple);
-    if (!error) co_return !connection.is_aborted;
+    if (error) continue;
+    if (!rule.proxy_protocol) co_return !connection.is_aborted;
+    const std::string header = proxy_header(connection);
+    const auto [failed, sent] = co_await asio::async_write(connection.inside, asio::buffer(header), kTuple);
+    co_return !failed && !connection.is_aborted;
   }
   co_return false;
 }

@@ -34,10 +34,11 @@ struct BlockingPools {
   asio::thread_pool resolver{8};  ///< resolves the names of destinations
   asio::thread_pool watch{2};     ///< for the policy and the reports
   asio::thread_pool upgrade{1};   ///< unpacks a new release, and stops the containers that it replaces
+  asio::thread_pool output{3};    ///< reads the workload's output
 
   /// Waits for calls in progress, and drops the others.
   void finish() {
-    for (asio::thread_pool* pool : {&server, &resolver, &watch, &upgrade}) {
+    for (asio::thread_pool* pool : {&server, &resolver, &watch, &upgrade, &output}) {
       pool->stop();
       pool->join();
     }

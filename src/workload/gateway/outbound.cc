@@ -22,6 +22,12 @@ bool is_agreed_name(const EndpointRule& rule, const std::string& name) {
   return name == rule.host || (name.empty() && may_omit);
 }
 
+/// True during a failover, and while the gateway has not caught up with a new release or agreement.
+bool next_policy_decides(const Error& error) {
+  return error.code == Code::unavailable || error.slug == "workload.release" ||
+         error.slug.starts_with("workload.instance.") || error.slug == "agreement.version.stale";
+}
+
 }  // namespace
 
 Async<void> Gateway::serve_outbound(ConnectionPtr connection) {
@@ -30,6 +36,7 @@ Async<void> Gateway::serve_outbound(ConnectionPtr connection) {
   if (connection->endpoint->rule.protocol == agreement::Destination::Protocol::tls) {
     may_pass = co_await check_server_name(*connection, first_bytes);
   }
+  if (may_pass) may_pass = co_await await_open(*connection);
   if (may_pass) may_pass = co_await connect_outside(*connection);
   if (may_pass) {
     relay(connection, std::move(first_bytes));
@@ -97,10 +104,11 @@ Async<bool> Gateway::connect_outside(Connection& connection) {
   if (connection.is_aborted || refuses_for_limit(endpoint)) co_return false;
   const std::vector<IpAddress> addresses = co_await resolve_outside(endpoint.rule);
   if (addresses.empty() || connection.is_aborted) co_return false;
-  const bool is_logged = co_await reserve(endpoint, true);
+  const bool is_logged = co_await reserve(connection, true);
   if (!is_logged) co_return false;
   for (const IpAddress& address : addresses) {
-    if (connection.is_aborted || !is_open(endpoint)) co_return false;
+    const bool may_pass = co_await await_open(connection);
+    if (!may_pass) co_return false;
     connection.outside = Tcp::socket(loop_);
     const Deadline deadline(connection.outside, kConnectWithin);
     const Tcp::endpoint target = to_endpoint(address, endpoint.rule.port);
@@ -111,8 +119,22 @@ Async<bool> Gateway::connect_outside(Connection& connection) {
   co_return false;
 }
 
+/// A call whose response was lost may have been logged, so a retry can count a connection or a block twice.
+Async<Result<Grant>> Gateway::request_grant(Connection& connection, ReserveCall call) {
+  const Moment give_up = steady_now() + kPauseMax;
+  while (true) {
+    call.agreement = agreement_;
+    Result<Grant> grant = co_await control_->reserve(*server_, call);
+    if (grant || !next_policy_decides(grant.error()) || steady_now() >= give_up) co_return grant;
+    co_await pause_for(std::chrono::milliseconds(100));
+    const bool may_pass = co_await await_open(connection);
+    if (!may_pass) co_return grant;
+  }
+}
+
 /// One call at a time asks for bytes. Each connection is logged, whether it reserves any or not.
-Async<bool> Gateway::reserve(Endpoint& endpoint, bool connects) {
+Async<bool> Gateway::reserve(Connection& connection, bool connects) {
+  Endpoint& endpoint = *connection.endpoint;
   if (!connects && endpoint.is_reserving) {
     co_await endpoint.reserved.async_wait(kTuple);
     co_return true;
@@ -123,7 +145,7 @@ Async<bool> Gateway::reserve(Endpoint& endpoint, bool connects) {
     endpoint.is_reserving = true;
     call.bytes = endpoint.credit.next_block(steady_now());
   }
-  const Result<Grant> grant = co_await control_->reserve(*server_, call);
+  const Result<Grant> grant = co_await request_grant(connection, call);
   const bool is_exhausted = !grant && ledger::is_over_byte_limit(grant.error());
   if (call.bytes > 0) {
     endpoint.is_reserving = false;

@@ -111,14 +111,15 @@ void Gateway::charge(Connection& connection, std::size_t bytes) {
 Async<bool> Gateway::send_out(Connection& connection, Bytes bytes) {
   Endpoint& endpoint = *connection.endpoint;
   for (ByteView rest = bytes; !rest.empty();) {
-    if (connection.is_aborted || !is_open(endpoint)) co_return false;
+    const bool may_pass = co_await await_open(connection);
+    if (!may_pass) co_return false;
     const std::size_t size = std::min<std::uint64_t>(allowance(connection), rest.size());
     if (size == 0 && !endpoint.is_destination()) {
       count_blocked("limit " + endpoint.rule.name);
       co_return false;
     }
     if (size == 0) {
-      const bool is_reserved = co_await reserve(endpoint, false);
+      const bool is_reserved = co_await reserve(connection, false);
       if (!is_reserved) co_return false;
       continue;
     }
@@ -136,6 +137,8 @@ Async<void> Gateway::pass_out(ConnectionPtr connection, Bytes pending) {
   if (connection->endpoint->rule.protocol == agreement::Destination::Protocol::smtp) start_tls.emplace();
   bool is_good = co_await send_out(*connection, std::move(pending));
   for (int reads = 0; is_good && !connection->is_aborted; ++reads) {
+    if (!is_open(*connection->endpoint)) is_good = co_await await_open(*connection);
+    if (!is_good) break;
     const ssize_t size = recv(connection->inside.native_handle(), buffer_.data(), buffer_.size(), MSG_DONTWAIT);
     if (size == 0) co_return co_await end_direction(*connection, connection->outside);
     if (size < 0) {
@@ -170,6 +173,8 @@ Async<void> Gateway::pass_out(ConnectionPtr connection, Bytes pending) {
 Async<void> Gateway::pass_in(ConnectionPtr connection) {
   bool is_good = true;
   for (int reads = 0; is_good && !connection->is_aborted; ++reads) {
+    if (!is_open(*connection->endpoint)) is_good = co_await await_open(*connection);
+    if (!is_good) break;
     const ssize_t size = recv(connection->outside.native_handle(), buffer_.data(), buffer_.size(), MSG_DONTWAIT);
     if (size == 0) co_return co_await end_direction(*connection, connection->inside);
     if (size < 0) {

@@ -28,12 +28,12 @@ namespace {
 constexpr std::array<std::string_view, 6> kProgramFolders{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin",
                                                           "/usr/bin",        "/sbin",          "/bin"};
 constexpr int kSetupFailed = 126;
-constexpr off_t kOutputShownBytes = 400;
+constexpr off_t kOutputShownBytes = 1000;
 
 struct ChildSetup {
   const Command& command;
   char* const* words;
-  int input, output, parent;
+  int input, output, errors, parent;
 };
 
 /// The parent has other threads, so only async-signal-safe calls are made here. The program runs only if every step
@@ -44,7 +44,7 @@ struct ChildSetup {
   sigemptyset(&no_signals);
   bool is_ready = prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && poll(&parent_ended, 1, 0) == 0 && setsid() >= 0 &&
                   dup2(setup.input, STDIN_FILENO) >= 0 && dup2(setup.output, STDOUT_FILENO) >= 0 &&
-                  dup2(setup.output, STDERR_FILENO) >= 0 && signal(SIGPIPE, SIG_DFL) != SIG_ERR &&
+                  dup2(setup.errors, STDERR_FILENO) >= 0 && signal(SIGPIPE, SIG_DFL) != SIG_ERR &&
                   sigprocmask(SIG_SETMASK, &no_signals, nullptr) == 0;
   if (setup.command.network >= 0) is_ready = is_ready && setns(setup.command.network, CLONE_NEWNET) == 0;
   if (setup.command.is_isolated) {
@@ -88,7 +88,7 @@ Result<std::string> find_program(std::string_view name, std::string_view package
               fmt::format("this program is not installed; run 'apt install {}'", package));
 }
 
-Result<pid_t> spawn(const Command& command, int input, int output) {
+Result<pid_t> spawn(const Command& command, int input, int output, int errors) {
   std::vector<char*> words;
   words.reserve(command.words.size() + 1);
   for (const std::string& word : command.words) words.push_back(const_cast<char*>(word.c_str()));
@@ -99,7 +99,7 @@ Result<pid_t> spawn(const Command& command, int input, int output) {
   const long flags = SIGCHLD | (command.is_isolated ? CLONE_NEWPID | CLONE_NEWNS : 0);
   const auto child = static_cast<pid_t>(syscall(SYS_clone, flags, nullptr, nullptr, nullptr, nullptr));
   if (child < 0) return system_failure("start " + command.words.front());
-  if (child == 0) become_program({command, words.data(), input, output, parent.get()});
+  if (child == 0) become_program({command, words.data(), input, output, errors < 0 ? output : errors, parent.get()});
   return child;
 }
 
@@ -122,15 +122,17 @@ Result<void> write_all(int descriptor, ByteView bytes) {
 
 namespace {
 
-/// Returns the file in memory that has the program's output.
-Result<Descriptor> run_for_output(const Command& command, const std::function<Result<void>(const ByteSink&)>& feed) {
+/// Returns the file in memory that has the program's output, or with `standard_output` only its errors.
+Result<Descriptor> run_for_output(const Command& command, const std::function<Result<void>(const ByteSink&)>& feed,
+                                  int standard_output = -1) {
   // The input is a socket, because only send() can suppress SIGPIPE.
   std::array<int, 2> ends{};
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return system_failure("open a socket");
   Descriptor theirs(ends[0]), ours(ends[1]);
   Descriptor output(memfd_create("output", MFD_CLOEXEC));
   if (!output) return system_failure("open a file in memory");
-  HF_TRY(const pid_t child, spawn(command, theirs.get(), output.get()));
+  HF_TRY(const pid_t child,
+         spawn(command, theirs.get(), standard_output < 0 ? output.get() : standard_output, output.get()));
   close(theirs.release());
   // If the program stops reading, its exit code says whether that is a failure.
   const ByteSink sink = [&ours](ByteView bytes) -> Result<void> {
@@ -163,6 +165,16 @@ Result<void> for_each_output_line(const Command& command, const std::function<Re
   if (!lines) return system_failure("read the output of " + command.words.front());
   for (std::string line; std::getline(lines, line);) HF_CHECK(take(line));
   return {};
+}
+
+Result<std::string> read_output(const Command& command, ByteView input) {
+  const Descriptor output(memfd_create("output", MFD_CLOEXEC));
+  if (!output) return system_failure("open a file in memory");
+  const auto feed = [input](const ByteSink& sink) { return sink(input); };
+  HF_CHECK(run_for_output(command, feed, output.get()));
+  std::string out(static_cast<std::size_t>(std::max<off_t>(lseek(output.get(), 0, SEEK_END), 0)), '\0');
+  if (pread(output.get(), out.data(), out.size(), 0) == std::ssize(out)) return out;
+  return system_failure("read the output of " + command.words.front());
 }
 
 Result<TemporaryFolder> TemporaryFolder::create(const std::string& parent) {

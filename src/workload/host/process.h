@@ -34,8 +34,8 @@ struct Command {
   std::string exposed{};
 };
 
-/// Reads from `input` and writes both its outputs to `output`. Errors: unavailable "workload.system".
-Result<pid_t> spawn(const Command& command, int input, int output);
+/// Without `errors`, both its outputs go to `output`. Errors: unavailable "workload.system".
+Result<pid_t> spawn(const Command& command, int input, int output, int errors = -1);
 /// The exit code, or 128 plus the signal.
 int wait_for_exit(pid_t child);
 
@@ -48,6 +48,9 @@ Result<void> run_command(const Command& command, const std::function<Result<void
 
 /// Runs `command` to its end, and passes each line of its output to `take`. Errors: as run_command; those of `take`.
 Result<void> for_each_output_line(const Command& command, const std::function<Result<void>(const std::string&)>& take);
+
+/// Runs `command` to its end, and returns its standard output. Errors: as run_command, with its standard error only.
+Result<std::string> read_output(const Command& command, ByteView input);
 
 /// A new private folder that is deleted with this object.
 class TemporaryFolder {

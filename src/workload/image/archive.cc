@@ -284,7 +284,8 @@ Result<const Image*> ImageArchive::choose(const std::optional<Hash>& id) const {
                   fmt::join(ids, ", ")));
 }
 
-Result<void> ImageArchive::verify_layers(const Image& image, const std::string& folder) const {
+Result<std::vector<std::uint64_t>> ImageArchive::verify_layers(const Image& image, const std::string& folder) const {
+  std::vector<std::uint64_t> sizes(image.layer_files.size());
   SizeBudget budget{bytes_max_};
   for (std::size_t i = 0; i < image.layer_files.size(); ++i) {
     const Hash& expected = image.config.layer_digests[i];
@@ -294,13 +295,14 @@ Result<void> ImageArchive::verify_layers(const Image& image, const std::string& 
     Sha256 digest;
     Result<void> read = read_decompressed(image.layer_files[i], budget, [&](ByteView bytes) {
       digest.add(bytes);
+      sizes[i] += bytes.size();
       return write_all(copy.get(), bytes);
     });
     if (read && digest.finish() != expected)
       read = damaged_image(fmt::format("layer {} does not match its digest", i + 1));
     if (!read) return error_here(read.error());
   }
-  return {};
+  return sizes;
 }
 
 }  // namespace holdfast::workload

@@ -41,8 +41,8 @@ class ImageArchive {
   /// invalid "workload.image.digest", "workload.image.ambiguous".
   Result<const Image*> choose(const std::optional<Hash>& id) const;
   /// Checks each layer against its digest. If `folder` is given, writes it there uncompressed, named by the digest in
-  /// hex.
-  Result<void> verify_layers(const Image& image, const std::string& folder = {}) const;
+  /// hex. Returns their uncompressed sizes.
+  Result<std::vector<std::uint64_t>> verify_layers(const Image& image, const std::string& folder = {}) const;
   std::uint64_t bytes_max() const { return bytes_max_; }
   /// Gives `error` this archive's path.
   tl::unexpected<Error> error_here(Error error) const;

@@ -43,25 +43,29 @@ Result<void> count_file_sizes(const std::string& layer, SizeBudget& budget) {
   return counted;
 }
 
-/// Writes an OCI layout of verified, uncompressed layers. umoci then reads nothing that the archive could still change,
-/// and needs to know only one format.
-Result<void> write_layout(const ImageArchive& archive, const Image& image, const std::string& layout) {
+}  // namespace
+
+std::string canonical_manifest(const Image& image, const std::vector<std::uint64_t>& layer_sizes) {
+  boost::json::array layers;
+  for (std::size_t i = 0; i < layer_sizes.size(); ++i)
+    layers.push_back(oci_descriptor("layer.v1.tar", image.config.layer_digests[i], layer_sizes[i]));
+  return boost::json::serialize(
+      boost::json::object{{"schemaVersion", 2},
+                          {"mediaType", "application/vnd.oci.image.manifest.v1+json"},
+                          {"config", oci_descriptor("config.v1+json", image.id, image.config_json.size())},
+                          {"layers", std::move(layers)}});
+}
+
+Result<Hash> write_layout(const ImageArchive& archive, const Image& image, const std::string& layout) {
   const std::string blobs = layout + "/blobs/sha256";
   HF_CHECK(make_folder(blobs));
-  HF_CHECK(archive.verify_layers(image, blobs));
-  boost::json::array layers;
+  HF_TRY(const auto sizes, archive.verify_layers(image, blobs));
   SizeBudget budget{archive.bytes_max()};
   for (const Hash& digest : image.config.layer_digests) {
     const Result<void> fits = count_file_sizes(blobs + "/" + to_hex(digest.view()), budget);
     if (!fits) return archive.error_here(fits.error());
-    std::error_code unknown;
-    const std::uint64_t size = std::filesystem::file_size(blobs + "/" + to_hex(digest.view()), unknown);
-    layers.push_back(oci_descriptor("layer.v1.tar", digest, size));
   }
-  const std::string manifest = boost::json::serialize(
-      boost::json::object{{"schemaVersion", 2},
-                          {"config", oci_descriptor("config.v1+json", image.id, image.config_json.size())},
-                          {"layers", std::move(layers)}});
+  const std::string manifest = canonical_manifest(image, sizes);
   for (const std::string* blob : {&image.config_json, &manifest}) {
     HF_CHECK(write_file(blobs + "/" + to_hex(sha256(*blob).view()), *blob));
   }
@@ -70,10 +74,9 @@ Result<void> write_layout(const ImageArchive& archive, const Image& image, const
   boost::json::object index{{"schemaVersion", 2}};
   index["manifests"].emplace_array().push_back(std::move(named));
   HF_CHECK(write_file(layout + "/oci-layout", R"({"imageLayoutVersion":"1.0.0"})"));
-  return write_file(layout + "/index.json", boost::json::serialize(index));
+  HF_CHECK(write_file(layout + "/index.json", boost::json::serialize(index)));
+  return sha256(manifest);
 }
-
-}  // namespace
 
 std::string ImageStore::folder_of(const Hash& id) const { return folder_ + "/" + to_hex(id.view()); }
 

@@ -6,6 +6,13 @@
 
 namespace holdfast::workload {
 
+/// The image's OCI manifest with uncompressed layers, which is the same for every archive format. Releases for
+/// Kubernetes commit to its digest, so these bytes must never change.
+std::string canonical_manifest(const Image& image, const std::vector<std::uint64_t>& layer_sizes);
+/// Writes an OCI layout of verified layers with the tag "image", and returns its manifest's digest. Other tools then
+/// read nothing that the archive could still change, and need to know only one format.
+Result<Hash> write_layout(const ImageArchive& archive, const Image& image, const std::string& layout);
+
 struct UnpackedImage {
   std::string rootfs;
   ImageConfig config;

@@ -15,6 +15,10 @@ class SandboxNetwork {
  public:
   /// Errors: unavailable "workload.system", "workload.tool.missing", "workload.tool.failed".
   static Result<SandboxNetwork> create();
+  /// Guards a network instead, through the trustee's namespace `name`, whose one interface is on that network. Nothing
+  /// can be forwarded from there, whether or not a gateway runs. Errors: as create(); invalid "workload.network".
+  static Result<SandboxNetwork> attach(const std::string& name);
+  bool is_attached() const { return is_attached_; }
 
   int descriptor() const { return inside_.get(); }
   bool has_ipv6() const { return has_ipv6_; }
@@ -27,10 +31,11 @@ class SandboxNetwork {
  private:
   SandboxNetwork() = default;
   Result<void> configure();
+  Result<void> install_rules(std::string rules) const;
   void leave() const;
 
   Descriptor outside_, inside_;
-  bool has_ipv6_ = false;
+  bool has_ipv6_ = false, is_attached_ = false;
 };
 
 }  // namespace holdfast::workload

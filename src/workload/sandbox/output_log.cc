@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <sstream>
+
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/plain.h"
@@ -12,6 +14,12 @@ namespace holdfast::workload {
 namespace {
 
 constexpr off_t kOutputFileBytesMax = 8 << 20;
+
+std::string_view last_lines(std::string_view text, std::size_t lines) {
+  std::size_t start = text.size();
+  for (; lines > 0 && start > 0; --lines) start = start < 2 ? 0 : text.rfind('\n', start - 2) + 1;
+  return text.substr(start);
+}
 
 }  // namespace
 
@@ -27,7 +35,7 @@ void OutputLog::append(const std::string& container, std::string_view line) {
   if (!write_all(file_.get(), text)) file_ = Descriptor();
 }
 
-Result<std::string> OutputLog::read() const {
+Result<std::string> OutputLog::read(std::size_t lines, const std::string& container) const {
   const Result<std::string> newer = read_file(path_);
   if (!newer && newer.error().code == Code::not_found) {
     return fail(
@@ -35,7 +43,15 @@ Result<std::string> OutputLog::read() const {
         "this workload has written no output here; run this on the machine that runs it, with the same --state");
   }
   HF_CHECK(newer);
-  return read_file(path_ + ".1").value_or(std::string()) + *newer;
+  std::istringstream all(read_file(path_ + ".1").value_or(std::string()) + *newer);
+  std::string out;
+  for (std::string line; std::getline(all, line);) {
+    if (container.empty() || line.substr(line.find(' ') + 1).starts_with(container + ": ")) out += line + "\n";
+  }
+  if (out.empty() && !container.empty())
+    return fail(Code::not_found, "workload.logs.none", to_plain(container),
+                "no container of this name has written output");
+  return lines == 0 ? out : std::string(last_lines(out, lines));
 }
 
 }  // namespace holdfast::workload

@@ -17,8 +17,9 @@ class OutputLog {
 
   /// Drops the line if the disk is full.
   void append(const std::string& container, std::string_view line);
-  /// The older file, then the newer one. Errors: not_found "workload.logs.none"; those of read_file.
-  Result<std::string> read() const;
+  /// The last `lines` lines, or all for 0, of one container or of all. Errors: not_found "workload.logs.none"; those of
+  /// read_file.
+  Result<std::string> read(std::size_t lines, const std::string& container) const;
 
  private:
   std::string path_;

@@ -77,14 +77,14 @@ Result<void> open_tmpfs_mount_points(const Bundle& bundle) {
 
 }  // namespace
 
-Result<void> prepare_host() {
+Result<void> prepare_host(bool runs_containers) {
   if (geteuid() != 0 || unshare(CLONE_NEWNS) != 0 || mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0) {
     return fail(Code::refused, "workload.privileges", "",
                 "a sandbox needs root with CAP_SYS_ADMIN, to create its namespaces and control groups; run this with "
                 "sudo, and not inside an unprivileged container. Nothing was started");
   }
   for (const char* program : {"runc", "umoci", "nft", "ip"}) {
-    HF_CHECK(find_program(program, "runc umoci nftables iproute2"));
+    if (runs_containers) HF_CHECK(find_program(program, "runc umoci nftables iproute2"));
   }
   // A closed pipe on standard output must not end the gateway before it has stopped the containers and logged that.
   signal(SIGPIPE, SIG_IGN);

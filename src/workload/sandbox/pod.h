@@ -19,7 +19,7 @@ namespace holdfast::workload {
 /// Checks that this process may create sandboxes and that the tools are installed. It then gets its own mount
 /// namespace, so its mounts end with it. Call it before any thread starts. Errors: refused "workload.privileges";
 /// unavailable "workload.tool.missing".
-Result<void> prepare_host();
+Result<void> prepare_host(bool runs_containers = true);
 
 /// Creates the container and deletes it without running it, so that a machine without control groups or a wrong command
 /// is reported before anything starts. Errors: invalid "workload.container".

@@ -366,6 +366,7 @@ json::object changes_as_json(const Plan& plan) {
   };
   add("agreement", plan.change_agreement, {});
   add("module", plan.change_module, {{"seen_by", json::value_from(names_of(plan, plan.module_seen_by))}});
+  add("workload", plan.change_workload, {{"seen_by", json::value_from(names_of(plan, plan.workload_seen_by))}});
   add("emergency", plan.change_emergency, {{"at_most_s", plan.emergency_at_most.count()}});
   add("suspend", plan.change_suspend, {});
   add("lost_key", plan.change_lost_key, {});

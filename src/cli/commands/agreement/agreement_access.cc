@@ -61,15 +61,18 @@ json::object span_json(const report::AccessSpan& span) {
   if (!way.besides.empty()) out["besides"] = json::value_from(way.besides);
   if (!way.workload.empty()) {
     out["workload"] = way.workload;
-    out[way.is_port ? "port" : "destination"] = way.endpoint;
+    if (!way.is_logs()) out[way.is_port ? "port" : "destination"] = way.endpoint;
     out["releases"] = 0;
-    if (!way.is_port) out["connections"] = span.releases;
+    if (!way.is_port) out[way.is_logs() ? "reads" : "connections"] = span.releases;
   }
   if (!way.shut.empty()) out["shut"] = way.shut;
   return out;
 }
 
 std::string way_text(const report::AccessWay& way) {
+  if (way.is_logs()) {
+    return fmt::format("by the output of workload {}: everything that the workload holds", way.workload);
+  }
   if (!way.workload.empty()) {
     return fmt::format("by {} {} of workload {}: everything that the workload holds",
                        way.is_port ? "port" : "destination", way.endpoint, way.workload);
@@ -80,6 +83,7 @@ std::string way_text(const report::AccessWay& way) {
 
 std::string open_text(const report::AccessWay& way, std::uint64_t count) {
   if (way.is_port) return "OPEN";
+  if (way.is_logs()) return "OPEN, " + counted(count, "read", "reads");
   return "OPEN, " +
          (way.workload.empty() ? counted(count, "release", "releases") : counted(count, "connection", "connections"));
 }
@@ -113,6 +117,12 @@ void add_workload_notes(const report::Access& access, std::vector<std::string>& 
     }
     notes.push_back(fmt::format("the trustee, {}, hosts workload {} and can read its memory, volumes and output",
                                 access.trustee, name));
+    if (workload.is_kubernetes) {
+      notes.push_back(
+          fmt::format("workload {} is a Kubernetes cluster: the absence of a second route rests on the trustee, and "
+                      "the operator sees the status words of its rollouts",
+                      name));
+    }
     if (workload.auditors.empty()) continue;
     notes.push_back(
         fmt::format("auditors ({}) can read the byte counts and blocked attempts of workload {}, which can encode "

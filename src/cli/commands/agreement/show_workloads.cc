@@ -4,6 +4,7 @@
 
 #include <boost/json.hpp>
 
+#include "agreement/party_names.h"
 #include "analysis/assurances.h"
 #include "cli/frame/command.h"
 #include "page/workload_rows.h"
@@ -32,13 +33,22 @@ json::object agreed_workload_json(const agreement::Plan& plan, const agreement::
                      {"from", json::value_from(each.from)},
                      {"limit", each.limit.text}};
     if (!each.use.empty()) one["use"] = each.use;
+    if (each.proxy_protocol) one["proxy_protocol"] = true;
     ports.push_back(std::move(one));
   }
-  return {{"name", workload.name},
-          {"runs_as", plan.parties[workload.party].name},
-          {"collects", std::move(collects)},
-          {"destinations", std::move(destinations)},
-          {"ports", std::move(ports)}};
+  json::object out{{"name", workload.name},
+                   {"runs_as", plan.parties[workload.party].name},
+                   {"collects", std::move(collects)},
+                   {"destinations", std::move(destinations)},
+                   {"ports", std::move(ports)}};
+  if (workload.is_kubernetes) out["runs_on"] = "kubernetes";
+  if (const auto& logs = workload.logs) {
+    out["logs"] = json::object{{"to", json::value_from(names_of(plan, logs->readers))},
+                               {"use", logs->use},
+                               {"approved_by", plan.parties[logs->request.approver].name},
+                               {"at_most_s", logs->request.at_most.count()}};
+  }
+  return out;
 }
 
 }  // namespace

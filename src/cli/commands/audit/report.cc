@@ -78,7 +78,7 @@ void print_counted(const report::Report& report, const std::string& out) {
   if (report.has_workloads()) {
     std::uint64_t connections = 0;
     for (const report::Endpoint& each : report.workloads.endpoints) {
-      if (!each.traffic.is_port) connections += each.traffic.connections;
+      if (each.traffic.is_destination()) connections += each.traffic.connections;
     }
     fmt::print(stderr, "workloads made {} to destinations\n", counted(connections, "connection", "connections"));
   }

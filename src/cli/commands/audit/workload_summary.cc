@@ -14,6 +14,12 @@ namespace {
 
 void print_endpoint_traffic(const verify::EndpointTraffic& row) {
   const std::string to = row.is_to_subjects() ? "subjects" : row.to.empty() ? "an unknown party" : row.to;
+  if (row.is_logs) {
+    print_line(fmt::format("    {}, logs by ticket{} to {} under version {}", row.workload,
+                           row.is_declared ? "" : " (not agreed)", to, row.agreement));
+    return print_line(fmt::format("        {}; {}", counted(row.connections, "read", "reads"),
+                                  row.is_withheld ? "bytes are private" : size_text(row.sent)));
+  }
   print_line(fmt::format("    {}, {} {} ({}) to {} under version {}", row.workload, row.kind(), row.name,
                          row.is_declared ? row.address : "not agreed", to, row.agreement));
   if (!row.knows_connections()) return print_line("        connections and bytes are private");
@@ -30,6 +36,10 @@ void WorkloadSummary::on_entry(std::uint64_t /*index*/, const evidence::Entry& e
   if (!ledger::is_about_workload(entry.event)) return;
   has_workloads_ = true;
   if (verify::TrafficCounter::counts(entry) && !traffic_.add(entry, before)) ++not_listed_;
+  if (const auto* checked = std::get_if<evidence::WorkloadChecked>(&entry.event)) {
+    ++checks_;
+    if (checked->result != "passed") ++failed_checks_;
+  }
   const auto* blocked = std::get_if<evidence::WorkloadBlocked>(&entry.event);
   if (!blocked) return;
   ++blocked_entries_;
@@ -42,12 +52,15 @@ void WorkloadSummary::on_end(const ledger::Ledger& ledger) {
 }
 
 boost::json::object WorkloadSummary::to_json() const {
-  boost::json::array destinations, ports;
+  boost::json::array destinations, ports, logs;
   for (const verify::EndpointTraffic& row : traffic_.rows()) {
-    (row.is_port ? ports : destinations).push_back(verify::traffic_json(row));
+    (row.is_logs ? logs : row.is_port ? ports : destinations).push_back(verify::traffic_json(row));
   }
   return {{"destinations", std::move(destinations)},
           {"ports", std::move(ports)},
+          {"logs", std::move(logs)},
+          {"checks", checks_},
+          {"failed_checks", failed_checks_},
           {"blocked_attempts", are_attempts_withheld_ ? boost::json::value() : boost::json::value(blocked_attempts_)},
           {"blocked_entries", blocked_entries_},
           {"not_listed", not_listed_}};
@@ -62,6 +75,10 @@ void WorkloadSummary::print() const {
   print_line(are_attempts_withheld_ ? fmt::format("    blocked attempts in {}; their number is private",
                                                   counted(blocked_entries_, "entry", "entries"))
                                     : "    " + counted(blocked_attempts_, "blocked attempt", "blocked attempts"));
+  if (checks_ > 0) {
+    print_line(fmt::format("    {} of a cluster's border by the trustee; {}", counted(checks_, "check", "checks"),
+                           failed_checks_ > 0 ? with_commas(failed_checks_) + " FAILED" : "none failed"));
+  }
   print_line("    Blocked attempts include failed connections, refused clients and each name lookup.");
   print_line("    \"Sent\" is a lower bound. For a destination, \"reserved\" is the upper bound.");
   print_line("    The gateway logs totals once a minute, and an instance that crashes never reports its last minute.");

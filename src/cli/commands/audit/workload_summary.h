@@ -8,7 +8,7 @@
 
 namespace holdfast::cli {
 
-/// Counts the connections and blocked attempts of workloads. It sees only the entries that this run of `verify` checks.
+/// Counts what the log says about workloads. It sees only the entries that this run of `verify` checks.
 class WorkloadSummary final : public verify::Listener {
  public:
   void on_entry(std::uint64_t index, const evidence::Entry& entry, const ledger::Ledger& before) override;
@@ -22,7 +22,7 @@ class WorkloadSummary final : public verify::Listener {
 
  private:
   verify::TrafficCounter traffic_;
-  std::uint64_t blocked_attempts_ = 0, blocked_entries_ = 0, not_listed_ = 0;
+  std::uint64_t blocked_attempts_ = 0, blocked_entries_ = 0, not_listed_ = 0, checks_ = 0, failed_checks_ = 0;
   bool has_workloads_ = false, are_attempts_withheld_ = false;
 };
 

@@ -255,10 +255,15 @@ Result<Order> answer_to(const OrderOptions& options, Order::Does does, const jso
     out.what = Order::What::ticket;
     out.name = options.name;
     out.flow = json_string(*members, "flow");
+    out.is_for_workload = members->contains("workload");
     out.signed_at = now;
     out.reason = options.reason;
     if (does == Order::Does::refuse) return out;
     HF_TRY(out.lasts, span_of(options.lasts.empty() ? json_string(*members, "for") : options.lasts));
+    if (out.is_for_workload) {
+      if (options.subjects.empty()) return out;
+      return fail(Code::invalid, "cli.usage", "--subjects", "a workload's output cannot be limited to some subjects");
+    }
     const json::value* const most = members->if_contains("subjects");
     const auto subjects =
         agreement::parse_count(options.subjects.empty() && most ? json::serialize(*most) : options.subjects);

@@ -17,14 +17,17 @@ namespace {
 namespace json = boost::json;
 
 struct TicketOptions {
-  std::string flow, purpose, lasts;
-  std::uint64_t ticket = 0, subjects = 1;
+  std::string flow, purpose, lasts, engineer;
+  std::uint64_t ticket = 0;
+  std::optional<std::uint64_t> subjects;
   ClientOptions client;
 };
 
 Result<int> ask(const TicketOptions& options, bool as_json) {
   HF_TRY(Client client, Client::create(options.client));
-  json::object wanted{{"flow", options.flow}, {"purpose", options.purpose}, {"subjects", options.subjects}};
+  json::object wanted{{"flow", options.flow}, {"purpose", options.purpose}};
+  if (options.subjects) wanted["subjects"] = *options.subjects;
+  if (!options.engineer.empty()) wanted["engineer"] = options.engineer;
   if (!options.lasts.empty()) wanted["for"] = options.lasts;
   HF_TRY(const auto answer,
          client.call("POST", "/v1/tickets", json::serialize(wanted), {{"Content-Type", "application/json"}}));
@@ -36,11 +39,12 @@ Result<int> ask(const TicketOptions& options, bool as_json) {
   boost::system::error_code malformed;
   const json::value opened = json::parse(answer.body, malformed);
   const json::value* const ticket = opened.is_object() ? opened.get_object().if_contains("ticket") : nullptr;
-  const std::string number = ticket ? json::serialize(*ticket) : "?";
+  const std::string number = ticket ? json::serialize(*ticket) : "?", name = shell_word(options.flow);
   print_line(
       fmt::format("ticket {}: requested. 'holdfast ticket list' shows its state; once it is approved: "
-                  "holdfast get {} SUBJECT --ticket {}",
-                  to_plain(number), shell_word(options.flow), to_plain(number)));
+                  "holdfast {} --ticket {}",
+                  to_plain(number), options.engineer.empty() ? "get " + name + " SUBJECT" : "workload logs " + name,
+                  to_plain(number)));
   return exit_ok;
 }
 
@@ -60,7 +64,10 @@ std::string line_of(const json::object& ticket) {
   const auto shown = [&ticket](std::string_view name) { return to_plain(json_display(ticket, name)); };
   const std::string state = shown("state");
   std::string out = fmt::format("{} {}: {}", shown("ticket"), shown("flow"), state);
-  if (state == "waiting") {
+  if (ticket.contains("workload")) {
+    out += state == "waiting" ? fmt::format(" for {}, the workload's output for {}", shown("approver"), shown("for"))
+                              : fmt::format(" {} {}, the workload's output", state == "open" ? "until" : "at", shown("until"));
+  } else if (state == "waiting") {
     const std::string subjects = shown("subjects");
     out += fmt::format(" for {}, {} {} for {}", shown("approver"), subjects, subjects == "1" ? "subject" : "subjects",
                        shown("for"));
@@ -95,11 +102,14 @@ void add_ticket(CLI::App& program, Session& session) {
   const auto asking = std::make_shared<TicketOptions>(), ending = std::make_shared<TicketOptions>();
   const auto listing = std::make_shared<CounterOptions>();
   CLI::App* asks =
-      add_command(*group, session, "ask", "Request a ticket for temporary access to a flow",
+      add_command(*group, session, "ask", "Request a ticket for temporary access to a flow or a workload's output",
                   "  holdfast ticket ask support --purpose 'a lost login' --as bytedance\n"
                   "  holdfast ticket ask support --purpose 'a chain letter' --for 2h --subjects 5 --as bytedance",
                   [&session, asking] { return ask(*asking, session.json); });
-  asks->add_option("FLOW", asking->flow, "Flow marked 'by: request' in the agreement")->required();
+  asks->add_option("FLOW", asking->flow, "Flow marked 'by: request' in the agreement, or a workload with 'logs'")
+      ->required();
+  asks->add_option("--engineer", asking->engineer,
+                   "For a workload: who will read its output; only auditors and the trustee see this");
   asks->add_option("--purpose", asking->purpose, "Purpose, on one line; publicly visible in the evidence log")
       ->required();
   asks->add_option("--for", asking->lasts,

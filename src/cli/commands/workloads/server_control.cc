@@ -6,6 +6,7 @@
 
 #include "base/gateway_proof.h"
 #include "base/json_access.h"
+#include "base/plain.h"
 #include "workload/gateway/server_link.h"
 
 namespace holdfast::cli {
@@ -24,6 +25,7 @@ workload::Policy::Entry parse_endpoint(const boost::json::value& endpoint) {
   rule.party = json_text(endpoint, rule.host.empty() ? "to" : "party");
   rule.limit = json_text(endpoint, "limit");
   rule.limit_bytes = json_number(endpoint, "limit_bytes");
+  rule.proxy_protocol = json_member(endpoint, "proxy_protocol") == true;
   for (const boost::json::value& range : json_items(endpoint, "from")) {
     rule.from.emplace_back(range.is_string() ? std::string_view(range.get_string()) : "");
   }
@@ -32,6 +34,16 @@ workload::Policy::Entry parse_endpoint(const boost::json::value& endpoint) {
   if (!rule.host.empty() && protocol != to_string(rule.protocol))
     out.closed = "this gateway does not know its protocol";
   if (json_member(endpoint, "open") != true) out.closed = json_text(endpoint, "closed") + ".";
+  return out;
+}
+
+workload::OutputRequest parse_read(const boost::json::value& read) {
+  workload::OutputRequest out{json_text(read, "id"), json_text(read, "pod"), json_text(read, "container"),
+                              json_number(read, "lines"), json_member(read, "previous") == true};
+  if (const boost::json::value& canary = json_member(read, "canary"); canary.is_object()) {
+    out.canary = {json_text(canary, "address"), json_text(canary, "token"),
+                  static_cast<std::uint16_t>(json_number(canary, "port"))};
+  }
   return out;
 }
 
@@ -47,8 +59,8 @@ ServerControl::ServerControl(Settings settings) : settings_(std::move(settings))
   settings_.http.connect_timeout = kControlConnectTimeout;
 }
 
-Result<boost::json::value> ServerControl::send(const char* method, const std::string& path,
-                                               const boost::json::object& body) {
+Result<fetch::Response> ServerControl::exchange(const char* method, const std::string& path,
+                                                const boost::json::object& body) {
   std::unique_lock lock(mutex_);
   if (idle_.empty()) idle_.emplace_back(settings_.http);
   fetch::HttpClient client = std::move(idle_.back());
@@ -59,11 +71,39 @@ Result<boost::json::value> ServerControl::send(const char* method, const std::st
     request.headers.push_back(json_body_headers().front());
     request.body = boost::json::serialize(body);
   }
-  const Result<fetch::Response> response = client.send(request);
+  Result<fetch::Response> response = client.send(request);
   lock.lock();
   idle_.push_back(std::move(client));
-  lock.unlock();
-  return parse_body_or_problem(response);
+  return response;
+}
+
+Result<boost::json::value> ServerControl::send(const char* method, const std::string& path,
+                                               const boost::json::object& body) {
+  return parse_body_or_problem(exchange(method, path, body));
+}
+
+Result<void> ServerControl::check_runs_on(const boost::json::value& described) const {
+  if ((json_string(described, "runs_on") == "kubernetes") == settings_.is_cluster) return {};
+  return fail(Code::refused, "workload.runtime", settings_.workload,
+              settings_.is_cluster
+                  ? "the agreement lacks 'runs-on: kubernetes' for this workload, so run it without --kubeconfig"
+                  : "the agreement runs this workload on Kubernetes; pass --kubeconfig, --network and --registry");
+}
+
+Result<std::string> ServerControl::fetch_manifests(const std::string& hash) {
+  HF_TRY(fetch::Response response,
+         exchange("GET", fmt::format("/v1/workloads/{}/manifests/{}", settings_.workload, hash), {}));
+  if (!response.ok()) return tl::unexpected<Error>(error_of(response));
+  return std::move(response.body);
+}
+
+Result<void> ServerControl::deliver(const std::string& read, const Result<std::string>& output) {
+  std::string text = output ? *output : output.error().what;
+  if (text.size() > workload::kOutputBytesMax)
+    text.replace(0, text.size() - workload::kOutputBytesMax, "[only the last 1 MiB follows]\n");
+  HF_CHECK(send("PUT", fmt::format("/v1/workloads/{}/output/{}", settings_.workload, read),
+                {{"output", to_plain(text, "\n\t")}, {"failed", !output}}));
+  return {};
 }
 
 std::string ServerControl::instance_path() const {
@@ -73,6 +113,7 @@ std::string ServerControl::instance_path() const {
 Result<sealed::ModuleStatement> ServerControl::fetch_release() {
   HF_TRY(const auto listed, send("GET", "/v1/workloads"));
   HF_TRY(listed_, find_listed_workload(listed, settings_.workload));
+  HF_CHECK(check_runs_on(listed_));
   const boost::json::value& release = json_member(listed_, "release");
   if (!release.is_object()) {
     return fail(Code::refused, "workload.release", settings_.workload,
@@ -101,18 +142,21 @@ Result<void> ServerControl::start() {
   return {};
 }
 
-Result<workload::Policy> ServerControl::policy(const std::string& seen,
-                                               const std::vector<workload::ContainerState>& containers) {
+Result<workload::Policy> ServerControl::policy(const std::string& seen, const workload::InstanceState& state) {
   const std::string path = instance_path() + "?machine=" + settings_.machine + (seen.empty() ? "" : "&seen=" + seen);
   std::vector<std::string> states;
-  states.reserve(containers.size());
-  for (const auto& each : containers) states.push_back(fmt::format("{}:{}:{}", each.name, each.state, each.restarts));
-  auto sent = send("GET", fmt::format("{}&grace=true&containers={}", path, fmt::join(states, ",")));
+  states.reserve(state.containers.size());
+  for (const auto& each : state.containers)
+    states.push_back(fmt::format("{}:{}:{}", each.name, each.state, each.restarts));
+  auto sent = send("GET", fmt::format("{}&grace=true&containers={}{}{}", path, fmt::join(states, ","),
+                                      state.rollout.empty() ? "" : "&rollout=", state.rollout));
   // A server of an earlier build refuses these two parameters.
   if (!sent && sent.error().slug == "request.query") sent = send("GET", path);
   HF_TRY(const auto response, std::move(sent));
+  HF_CHECK(check_runs_on(response));
   workload::Policy out{json_text(response, "tag"), json_number(response, "agreement"), {}};
   out.is_superseded = json_member(response, "superseded") == true;
+  for (const boost::json::value& each : json_items(response, "reads")) out.reads.push_back(parse_read(each));
   for (const char* kind : {"destinations", "ports"}) {
     for (const boost::json::value& each : json_items(response, kind)) out.endpoints.push_back(parse_endpoint(each));
   }

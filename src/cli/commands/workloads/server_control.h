@@ -17,25 +17,30 @@ class ServerControl final : public workload::Control {
   struct Settings {
     fetch::HttpOptions http;
     std::string server, proof, workload, machine;
+    bool is_cluster = false;
   };
   explicit ServerControl(Settings settings);
 
   /// Fetches the release in force, which the next start() names. Errors: not_found "workload.undeclared"; refused
   /// "workload.release".
   Result<sealed::ModuleStatement> fetch_release();
+  Result<std::string> fetch_manifests(const std::string& hash);
 
   /// The workload's entry in GET /v1/workloads, as of the last fetch_release().
   const boost::json::value& listed() const { return listed_; }
 
   Result<void> start() override;
-  Result<workload::Policy> policy(const std::string& seen,
-                                  const std::vector<workload::ContainerState>& containers) override;
+  Result<workload::Policy> policy(const std::string& seen, const workload::InstanceState& state) override;
+  Result<void> deliver(const std::string& read, const Result<std::string>& output) override;
   workload::Async<Result<workload::Grant>> reserve(workload::ServerLink& server,
                                                    const workload::ReserveCall& call) override;
   Result<void> report(const workload::Report& report) override;
   Result<void> stop() override;
 
  private:
+  Result<fetch::Response> exchange(const char* method, const std::string& path, const boost::json::object& body);
+  /// `described` is a policy, or a workload's entry in GET /v1/workloads.
+  Result<void> check_runs_on(const boost::json::value& described) const;
   Result<boost::json::value> send(const char* method, const std::string& path, const boost::json::object& body = {});
   std::string instance_path() const;
 

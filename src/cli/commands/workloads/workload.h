@@ -14,9 +14,16 @@ inline constexpr const char* kWorkloadStateDefault = "/var/lib/holdfast-workload
 inline fetch::Headers json_body_headers() { return {{"Content-Type", "application/json"}}; }
 
 void add_workload_approval(CLI::App& group, Session& session);  ///< submit, show, sign, release, withdraw
-void add_workload_status(CLI::App& group, Session& session);    ///< list, logs, stop
+void add_workload_status(CLI::App& group, Session& session);    ///< list, stop
+void add_workload_logs(CLI::App& group, Session& session);
 void add_workload_run(CLI::App& group, Session& session);
 void add_workload_try(CLI::App& group, Session& session);
+
+/// Prints each status word to standard error, until the rollout is ready, has failed or `time` has passed.
+Result<int> await_rollout(Client& client, const std::string& name, std::uint32_t version, std::chrono::seconds time);
+/// The checks of `holdfast doctor --workload`, as its JSON lists them.
+Result<boost::json::array> examine_workload(const ClientOptions& options, const std::string& name,
+                                            const std::string& listener);
 
 /// Declares --image-limit.
 void add_image_limit(CLI::App& command, std::string& limit);

@@ -8,6 +8,7 @@
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/modules/module.h"
+#include "cli/commands/workloads/cluster_release.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/commands/workloads/workload_file.h"
 #include "cli/frame/passphrase.h"
@@ -21,11 +22,18 @@ namespace {
 struct ApprovalOptions {
   std::string file, name, key, out, image_limit;
   std::uint32_t version = 0;
+  bool prints_manifests = false;
+  unsigned wait_s = 0;
   ClientOptions client;
 };
 
 /// Everything that a signer agrees to.
 void print_containers(const sealed::WorkloadSpec& spec) {
+  if (spec.cluster) {
+    print_line("manifests     " + to_hex(spec.cluster->manifests.view()) +
+               " ('holdfast workload show' shows them to signers)");
+    for (const Hash& image : spec.cluster->images) print_line("image         " + sealed::image_digest_text(image));
+  }
   for (const sealed::ContainerSpec& container : spec.containers) {
     const auto row = [](std::string_view label, const std::string& value) {
       if (!value.empty()) print_line(fmt::format("  {:12}{}", label, value));
@@ -59,7 +67,24 @@ Result<StatementFile> read_workload_statement(const std::string& path) {
       "this is not a workload's statement; 'holdfast workload submit' and 'holdfast workload show -o' write one");
 }
 
-Result<sealed::ModuleStatement> make_statement(const ApprovalOptions& options) {
+struct WorkloadSubmission {
+  sealed::ModuleStatement statement;
+  std::string manifests;  ///< empty unless it is for a cluster
+};
+
+/// Checks `manifests` against the statement, so that a signer reads what the signature covers.
+Result<void> print_release(const sealed::ModuleStatement& statement, const std::string& manifests,
+                           const boost::json::value& shown) {
+  if (!statement.cluster() || manifests.empty()) {
+    print_containers(statement.workload.value_or(sealed::WorkloadSpec{}));
+    return {};
+  }
+  HF_TRY(const auto release, workload::ClusterRelease::parse(manifests, *statement.cluster()));
+  print_cluster_release(release, shown);
+  return {};
+}
+
+Result<WorkloadSubmission> make_submission(const ApprovalOptions& options) {
   HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
   HF_TRY(WorkloadFile file, read_workload_file(options.file));
   std::error_code ignored;
@@ -72,7 +97,14 @@ Result<sealed::ModuleStatement> make_statement(const ApprovalOptions& options) {
     HF_CHECK(archive.verify_layers(*image));
     file.spec.containers[i].image = image->id;
   }
-  return sealed::workload_statement(file.name, file.version, std::move(file.spec));
+  std::string manifests;
+  if (file.spec.cluster) {
+    HF_TRY(const auto release, build_cluster_release(file, scratch, bytes_max));
+    manifests = release.encode();
+    file.spec.cluster = release.spec(manifests);
+  }
+  return WorkloadSubmission{sealed::workload_statement(file.name, file.version, std::move(file.spec)),
+                            std::move(manifests)};
 }
 
 void print_release_json(const sealed::ModuleStatement& statement, boost::json::object more) {
@@ -85,24 +117,28 @@ void print_release_json(const sealed::ModuleStatement& statement, boost::json::o
 Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
   HF_TRY(Client client, Client::create(options.client));
   HF_TRY(const SigningKey key, load_key(options.key));
-  HF_TRY(const sealed::ModuleStatement statement, make_statement(options));
+  HF_TRY(const WorkloadSubmission submission, make_submission(options));
+  const auto& [statement, manifests] = submission;
   const std::string out =
       options.out.empty() ? fmt::format("{}-{}.statement", statement.name, statement.version) : options.out;
   HF_CHECK(require_output(out, {options.file}));
   sealed::Envelope envelope;
   HF_TRY(envelope.payload, sealed::to_json(statement));
   envelope.sign(key);
-  HF_TRY(const auto response,
-         parse_response(client.call("POST", "/v1/workloads", envelope.encode(), json_body_headers())));
+  std::string body = envelope.encode();
+  if (!manifests.empty())
+    body =
+        boost::json::serialize(boost::json::object{{"envelope", boost::json::parse(body)}, {"manifests", manifests}});
+  HF_TRY(const auto response, parse_response(client.call("POST", "/v1/workloads", body, json_body_headers())));
   HF_CHECK(write_output(out, envelope.encode() + "\n"));
   if (as_json) {
     print_release_json(statement, {{"file", out}, {"receipt", json_number(response, "receipt")}});
     return exit_ok;
   }
-  print_containers(statement.workload.value_or(sealed::WorkloadSpec{}));
-  print_line(
-      fmt::format("submitted: {} version {}, log entry {}. These settings are public; keep passwords in secrets.",
-                  statement.name, statement.version, json_number(response, "receipt")));
+  HF_CHECK(print_release(statement, manifests, {}));
+  print_line(fmt::format("submitted: {} version {}, log entry {}. {}; keep passwords in secrets.", statement.name,
+                         statement.version, json_number(response, "receipt"),
+                         manifests.empty() ? "These settings are public" : "All signers can read the manifests"));
   print_line(
       fmt::format("Next: give the image files to the trustee, and have the other parties sign:\n"
                   "  holdfast workload sign {} --key THEIR.key",
@@ -114,14 +150,17 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
 Result<std::string> find_submission(Client& client, const ApprovalOptions& options, bool prefers_in_force) {
   HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/modules")));
   std::string hash;
-  std::uint64_t best = 0;
+  std::tuple<std::uint64_t, bool, std::string> best;
   for (const boost::json::value& each : json_items(listed, "modules")) {
     const std::uint64_t version = json_number(each, "version");
     if (json_text(each, "module") != options.name || json_text(each, "kind") != "workload") continue;
     if (options.version != 0 && version != options.version) continue;
     if (prefers_in_force && json_member(each, "in_force").is_object()) return json_text(each, "hash");
-    if (version < best) continue;
-    best = version;
+    // A corrected submission can have the same version.
+    const std::tuple rank(version, json_text(each, "state") == "in force",
+                          json_text(json_member(each, "submitted"), "at"));
+    if (rank < best) continue;
+    best = rank;
     hash = json_text(each, "hash");
   }
   if (!hash.empty()) return hash;
@@ -149,8 +188,18 @@ Result<int> show_workload(const ApprovalOptions& options, bool as_json) {
     print_json(shown);
     return exit_ok;
   }
+  const std::string manifests = json_string(shown, "manifests");
+  if (options.prints_manifests) {
+    if (!statement.cluster() || manifests.empty()) {
+      return fail(Code::refused, "caller.role", "--manifests",
+                  "only a release for Kubernetes has manifests, and only its signers can read them");
+    }
+    HF_TRY(const auto release, workload::ClusterRelease::parse(manifests, *statement.cluster()));
+    print_manifests(release);
+    return exit_ok;
+  }
   print_line(fmt::format("{} version {}: {}", statement.name, statement.version, json_text(shown, "state")));
-  print_containers(statement.workload.value_or(sealed::WorkloadSpec{}));
+  HF_CHECK(print_release(statement, manifests, shown));
   print_line(fmt::format("signed by     {}\nneeds         {}\nshown to      {}", joined_names(shown, "signed_by"),
                          json_text(shown, "needs"), joined_names(shown, "shown_to")));
   return exit_ok;
@@ -176,11 +225,13 @@ Result<int> sign_workload(const ApprovalOptions& options, bool as_json) {
 
 Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
   HF_TRY(const StatementFile file, read_workload_statement(options.file));
+  if (options.wait_s > 0 && !file.statement.cluster())
+    return fail(Code::invalid, "cli.usage", "--wait", "only a release for Kubernetes has a rollout to wait for");
   HF_TRY(Client client, Client::create(options.client));
   const std::string path = "/v1/modules/" + to_hex(file.statement.module.view()) + "/release";
   Result<fetch::Response> released = client.call("POST", path, file.envelope.encode(), json_body_headers());
   if (!released && released.error().slug == "agreement.module.quorum") {
-    released.error().what += ". Workloads need the same signatures; add them with 'holdfast workload sign'";
+    released.error().what += ". Add signatures with 'holdfast workload sign'";
   }
   if (!released && released.error().slug == "module.unknown") {
     released.error().what =
@@ -193,7 +244,8 @@ Result<int> release_workload(const ApprovalOptions& options, bool as_json) {
     print_line(fmt::format("released: {} version {}, log entry {}. Running instances switch to it.",
                            file.statement.name, file.statement.version, json_number(response, "receipt")));
   }
-  return exit_ok;
+  if (options.wait_s == 0) return exit_ok;
+  return await_rollout(client, file.statement.name, file.statement.version, std::chrono::seconds(options.wait_s));
 }
 
 Result<int> withdraw_workload(const ApprovalOptions& options, bool as_json) {
@@ -233,6 +285,8 @@ void add_workload_approval(CLI::App& group, Session& session) {
   show->add_option("--output,-o", options->out,
                    "Write the statement to this file; keeps the signatures that the file has");
 
+  show->add_flag("--manifests", options->prints_manifests, "Print only the Kubernetes objects, as YAML");
+
   CLI::App* sign = add("sign", "Add a signature to a workload's statement; does not need a server",
                        "  holdfast workload sign site-1.statement --key treasury.key\n"
                        "  holdfast workload sign site-1.statement --key oracle.key -o site.signed",
@@ -243,6 +297,10 @@ void add_workload_approval(CLI::App& group, Session& session) {
                           "  holdfast workload release site-1.statement --as bytedance\n"
                           "  holdfast workload release site.signed --as oracle --json",
                           release_workload);
+  release
+      ->add_option("--wait", options->wait_s,
+                   "Wait this many seconds for a cluster's rollout; exit with 1 unless it is ready")
+      ->check(whole_number());
   CLI::App* withdraw = add("withdraw", "Withdraw a release, which stops its instances",
                            "  holdfast workload withdraw site --as treasury\n"
                            "  holdfast workload withdraw site --release 3 --as oracle",

@@ -22,7 +22,12 @@ class WorkloadFileReader {
       : folder_(std::filesystem::path(path).parent_path()), findings_(findings) {}
 
   WorkloadFile read(const Node& root) {
-    const agreement::Terms terms(root, "a workload file", {"workload", "version", "containers"}, findings_);
+    const bool has_manifests = root.find("manifests") != nullptr;
+    const agreement::Terms terms =
+        has_manifests
+            ? agreement::Terms(root, "a workload file with manifests",
+                               {"workload", "version", "manifests", "images", "services", "omit"}, findings_)
+            : agreement::Terms(root, "a workload file", {"workload", "version", "containers", "manifests"}, findings_);
     if (const Node* node = terms.required("workload", "the workload's name in the agreement")) {
       out_.name = text(*node, "a name");
       if (!sealed::is_release_name(out_.name)) expected(*node, "a name with a-z, 0-9 and '-'");
@@ -30,7 +35,9 @@ class WorkloadFileReader {
     if (const Node* node = terms.required("version", "a whole number, higher for each release")) {
       out_.version = static_cast<std::uint32_t>(number(*node));
     }
-    if (const Node* node = terms.required("containers", "the containers, by name")) {
+    if (has_manifests) {
+      read_cluster(terms);
+    } else if (const Node* node = terms.required("containers", "the containers, by name")) {
       agreement::each_named(*node, "container", sealed::kContainersMax, findings_,
                             [this](const Node::Member& member) { read_container(member); });
     }
@@ -74,14 +81,33 @@ class WorkloadFileReader {
     return out;
   }
 
-  void read_image(const agreement::Terms& terms) {
-    WorkloadFile::ImageSource& source = out_.images.emplace_back();
+  void read_image(const agreement::Terms& terms, WorkloadFile::ImageSource& source) {
     if (const Node* node = terms.required("image", "the file that 'docker save' wrote, or an OCI layout")) {
       source.path = folder_ / text(*node, "a path");
     }
     if (const Node* node = terms.optional("digest")) {
       source.digest = sealed::parse_image_digest(node->text);
       if (!source.digest) expected(*node, "an image ID: 'sha256:' and 64 hex digits");
+    }
+  }
+
+  void read_cluster(const agreement::Terms& terms) {
+    out_.spec.cluster.emplace();
+    if (const Node* node = terms.required("manifests", "files or folders with rendered manifests")) {
+      agreement::each_text(*node, "paths", true, findings_,
+                           [this](const Node& item) { out_.manifests.push_back(folder_ / item.text); });
+    }
+    out_.omitted = list(terms.optional("omit"), "a list such as [Secret, Ingress/web]");
+    out_.services = mapping(terms.optional("services"), "a mapping of published ports to the names of Services");
+    const Node* images = terms.optional("images");
+    if (!images) return;
+    if (images->kind != Node::Kind::map) expected(*images, "a mapping of the manifests' image names to files");
+    for (const Node::Member& member : images->members) {
+      if (member.value.kind == Node::Kind::map) {
+        read_image({member.value, "an image", {"image", "digest"}, findings_}, out_.named_images[member.key]);
+      } else {
+        out_.named_images[member.key].path = folder_ / text(member.value, "a path");
+      }
     }
   }
 
@@ -111,7 +137,7 @@ class WorkloadFileReader {
                                  {"image", "digest", "command", "environment", "user", "workdir", "volumes", "tmpfs",
                                   "secrets", "memory", "processes", "restart"},
                                  findings_);
-    read_image(terms);
+    read_image(terms, out_.images.emplace_back());
     explain_compose_terms(member.value);
     sealed::ContainerSpec& container = out_.spec.containers.emplace_back();
     container.name = member.key;

@@ -20,6 +20,12 @@ struct WorkloadFile {
   std::uint32_t version = 1;
   sealed::WorkloadSpec spec;        ///< The image IDs are not filled in.
   std::vector<ImageSource> images;  ///< one for each container
+
+  // ---- of a release for Kubernetes, which has no containers
+  std::vector<std::string> manifests{};  ///< files and folders
+  std::vector<std::string> omitted{};    ///< KIND or KIND/NAME
+  std::map<std::string, ImageSource> named_images{};
+  std::map<std::string, std::string> services{};
 };
 
 /// Paths in the file are relative to its folder. Errors: invalid "workload.file", with every finding;

@@ -18,18 +18,23 @@
 #include "cli/commands/workloads/server_control.h"
 #include "cli/commands/workloads/workload_settings.h"
 #include "cli/workdir/certificates.h"
+#include "config/config.h"
 #include "ledger/modules/workloads.h"
+#include "workload/cluster/deployer.h"
+#include "workload/cluster/secrets.h"
 #include "workload/runner.h"
 #include "workload/sandbox/output_log.h"
 
 namespace holdfast::cli {
 namespace {
 
-/// The authority inside a sandbox exists only in the gateway's memory, so its certificates need no renewal.
+/// The key of the authority inside a sandbox is discarded at once, so its certificates need no renewal.
 constexpr int kSandboxCertificateDays = 3650;
 
 struct WorkloadRunOptions {
   std::string name, machine, secrets, image_limit, state = kWorkloadStateDefault;
+  std::string kubeconfig, network, registry, kubectl;
+  bool is_gateway_only = false;
   std::vector<std::string> images;
   GatewayFlags gateway;
   unsigned stop_timeout_s = 10;
@@ -47,26 +52,32 @@ Result<void> add_vault_access(const ServerControl::Settings& settings, workload:
          authority.issue({workload::kVaultHost, "", {workload::kVaultHost}, kSandboxCertificateDays}));
   HF_TRY(const PemPair client,
          authority.issue(wish_of({trustee::Caller::Kind::party, settings.workload}, kDomain, kSandboxCertificateDays)));
-  launch.gateway.vault = {url->host_address(),
-                          url->has_port() ? url->port_number() : std::uint16_t{443},
-                          settings.http.ca_file,
-                          settings.http.cert_file,
-                          settings.http.key_file,
-                          server.certificate,
-                          server.key,
-                          root.certificate};
-  launch.pod.credentials = {
-      {"ca.crt", root.certificate}, {"client.crt", client.certificate}, {"client.key", client.key}};
+  workload::NamedTexts files{{"ca.crt", root.certificate},
+                             {"client.crt", client.certificate},
+                             {"client.key", client.key},
+                             {"server.crt", server.certificate},
+                             {"server.key", server.key}};
+  const workload::ClusterSetup* const cluster = launch.cluster;
+  if (cluster) {
+    HF_TRY(files, workload::share_credentials(cluster->kubectl, cluster->deploys ? files : workload::NamedTexts()));
+  }
+  launch.gateway.vault = {url->host_address(),    url->has_port() ? url->port_number() : std::uint16_t{443},
+                          settings.http.ca_file,  settings.http.cert_file,
+                          settings.http.key_file, files["server.crt"],
+                          files["server.key"],    files["ca.crt"]};
+  for (const char* name : {"ca.crt", "client.crt", "client.key"}) launch.pod.credentials[name] = files[name];
   launch.pod.environment = {{"HOLDFAST_SERVER", std::string("https://") + workload::kVaultHost},
                             {"HOLDFAST_CA", "/run/holdfast/ca.crt"},
                             {"HOLDFAST_CERT", "/run/holdfast/client.crt"},
                             {"HOLDFAST_KEY", "/run/holdfast/client.key"}};
-  return {};
+  if (!cluster || !cluster->deploys) return {};
+  return workload::publish_vault_access(cluster->kubectl, launch.pod.credentials, launch.pod.environment);
 }
 
 Result<ServerControl::Settings> control_settings(const WorkloadRunOptions& options) {
   ServerControl::Settings out;
   out.workload = options.name;
+  out.is_cluster = !options.kubeconfig.empty();
   out.machine = options.machine.empty() ? boost::asio::ip::host_name() : options.machine;
   if (!ledger::is_machine_name(out.machine)) {
     return fail(Code::invalid, "cli.usage", "--machine", "expected a name of letters, digits, '-', '_' and '.'");
@@ -111,9 +122,14 @@ Result<void> check_gateway_names(const workload::GatewayOptions& gateway, const 
 Result<Descriptor> lock_workload(const std::string& folder) {
   HF_CHECK(workload::make_folder(folder));
   Descriptor lock(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (lock && flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return lock;
-  return fail(Code::conflict, "workload.running", folder,
-              "another process runs this workload on this machine; stop it with 'holdfast workload stop'");
+  if (!lock || flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
+    return fail(Code::conflict, "workload.running", folder,
+                "another process runs this workload on this machine; stop it with 'holdfast workload stop'");
+  }
+  std::error_code ignored;
+  std::filesystem::remove_all(folder + "/scratch", ignored);  // A killed process may have left an import behind.
+  for (const char* each : {"/scratch", "/inbox"}) HF_CHECK(workload::make_folder(folder + each));
+  return lock;
 }
 
 /// The files given with --image, then those in the machine's inbox, newest first.
@@ -133,9 +149,6 @@ Result<void> import_missing_images(const WorkloadRunOptions& options, const work
   const workload::ImageStore store(launch.images_folder);
   const auto is_missing = [&store](const sealed::ContainerSpec& each) { return !store.has(each.image); };
   const std::string scratch = folder + "/scratch", inbox = folder + "/inbox";
-  std::error_code ignored;
-  std::filesystem::remove_all(scratch, ignored);  // A killed process may have left an import behind.
-  for (const std::string& each : {scratch, inbox}) HF_CHECK(workload::make_folder(each));
   std::string others;
   for (const std::string& path : image_candidates(options, inbox)) {
     if (std::ranges::none_of(spec.containers, is_missing)) break;
@@ -171,6 +184,7 @@ Result<workload::Launch> make_launch(const WorkloadRunOptions& options, const st
     std::fflush(stdout);
   };
   const std::string folder = state + "/workloads/" + options.name;
+  out.output_folder = folder;
   out.images_folder = state + "/images";
   out.pod.name = options.name;
   out.pod.runtime_folder = folder + "/run";
@@ -192,33 +206,87 @@ Result<workload::Launch> make_launch(const WorkloadRunOptions& options, const st
   return out;
 }
 
+Result<workload::ClusterSetup> open_cluster(const WorkloadRunOptions& options, const workload::Launch& launch,
+                                            const workload::SandboxNetwork& network, ServerControl& control) {
+  HF_CHECK(require_input(options.kubeconfig));
+  for (const std::string& path : options.images) {
+    if (access(path.c_str(), F_OK) != 0) HF_CHECK(require_input(path));
+  }
+  const std::string kubectl =
+      options.kubectl.empty() ? workload::find_program("kubectl", "").value_or("kubectl") : options.kubectl;
+  if (access(kubectl.c_str(), X_OK) != 0) {
+    return fail(Code::unavailable, "workload.tool.missing", kubectl,
+                "install the kubectl of the cluster's version, or give its path with --kubectl");
+  }
+  const std::string &folder = launch.output_folder, inbox = folder + "/inbox";
+  workload::ClusterSetup out{
+      {kubectl, options.kubeconfig, folder + "/kubectl-cache", options.name, network.descriptor()},
+      !options.is_gateway_only,
+      {},
+      launch.pod.secrets_folder,
+      launch.stop_grace,
+      [&control](const std::string& hash) { return control.fetch_manifests(hash); },
+      launch.gateway.notify};
+  if (options.is_gateway_only) return out;
+  if (const auto registry = server::Endpoint::parse(options.registry); !registry || !IpAddress::parse(registry->host)) {
+    return fail(Code::invalid, "cli.usage", "--registry",
+                "expected the IP-ADDRESS:PORT of the registry inside; a second gateway has --gateway-only instead");
+  }
+  HF_TRY(const std::string skopeo, workload::find_program("skopeo", "skopeo"));
+  HF_TRY(const std::uint64_t bytes_max, parse_image_limit(options.image_limit));
+  out.registry = {options.registry + "/" + options.name,
+                  skopeo,
+                  folder + "/scratch",
+                  inbox,
+                  network.descriptor(),
+                  bytes_max,
+                  [&options, inbox] { return image_candidates(options, inbox); }};
+  HF_CHECK(workload::install_admission(out.kubectl));
+  return out;
+}
+
 Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   HF_CHECK(check_workload_name(options.name));
   std::error_code ignored;
   const std::string state =
       std::filesystem::weakly_canonical(std::filesystem::absolute(options.state, ignored), ignored);
   HF_TRY(workload::Launch launch, make_launch(options, state, as_json));
-  HF_CHECK(workload::prepare_host());
+  HF_CHECK(workload::prepare_host(options.kubeconfig.empty()));
   prctl(PR_SET_DUMPABLE, 0);  // A core dump would hold keys and the workload's traffic.
   HF_TRY(const ServerControl::Settings settings, control_settings(options));
-  HF_CHECK(add_vault_access(settings, launch));
   ServerControl control(settings);
   const std::string folder = state + "/workloads/" + options.name;
-  HF_TRY(const sealed::ModuleStatement release, control.fetch_release());
+  // A cluster's pods outlive this process, so it must remove those of a withdrawn release before it exits.
+  const auto must_remove_pods = [&](const auto& result) {
+    return settings.is_cluster && !options.is_gateway_only && !result && result.error().slug == "workload.release" &&
+           json_member(control.listed(), "release").is_null();
+  };
+  const Result<sealed::ModuleStatement> release = control.fetch_release();
+  if (!must_remove_pods(release)) HF_CHECK(release);
   HF_CHECK(check_gateway_names(launch.gateway, control.listed()));
   HF_TRY(const Descriptor lock, lock_workload(folder));
-  const auto unpack = [&](const sealed::ModuleStatement& statement) -> Result<sealed::WorkloadSpec> {
+  HF_TRY(const auto network,
+         settings.is_cluster ? workload::SandboxNetwork::attach(options.network) : workload::SandboxNetwork::create());
+  workload::ClusterSetup cluster;
+  if (settings.is_cluster) {
+    HF_TRY(cluster, open_cluster(options, launch, network, control));
+    launch.cluster = &cluster;
+  }
+  HF_CHECK(add_vault_access(settings, launch));
+  const auto unpack = [&](const Result<sealed::ModuleStatement>& fetched) -> Result<sealed::WorkloadSpec> {
+    HF_TRY(const sealed::ModuleStatement statement, fetched);
     sealed::WorkloadSpec spec = statement.workload.value_or(sealed::WorkloadSpec{});
-    HF_CHECK(import_missing_images(options, launch, spec, folder));
+    if (!launch.cluster) HF_CHECK(import_missing_images(options, launch, spec, folder));
     launch.gateway.notify(
         fmt::format("starting {} version {} on {}", options.name, statement.version, settings.machine));
     return spec;
   };
-  HF_TRY(launch.spec, unpack(release));
-  HF_CHECK(workload::run_instance(launch, control, [&]() -> Result<sealed::WorkloadSpec> {
-    HF_TRY(const sealed::ModuleStatement next, control.fetch_release());
-    return unpack(next);
-  }));
+  const Result<void> ended = [&]() -> Result<void> {
+    HF_TRY(launch.spec, unpack(release));
+    return workload::run_instance(launch, network, control, [&] { return unpack(control.fetch_release()); });
+  }();
+  if (must_remove_pods(ended)) HF_CHECK(workload::Deployer(cluster).remove_all());
+  HF_CHECK(ended);
   launch.gateway.notify("stopped " + options.name);
   return exit_ok;
 }
@@ -251,6 +319,19 @@ void add_workload_run(CLI::App& group, Session& session) {
   run->add_option("--machine", options->machine, "Name of this machine in the public log (default: the host name)");
   run->add_option("--stop-timeout", options->stop_timeout_s, "Seconds that containers get to stop (default: 10)")
       ->check(whole_number());
+  CLI::Option* const kubeconfig = run->add_option("--kubeconfig", options->kubeconfig,
+                                                  "Administrator's credentials for the workload's Kubernetes cluster");
+  kubeconfig->needs(run->add_option("--network", options->network,
+                                    "Network namespace that has the interface on the cluster's network")
+                        ->needs(kubeconfig));
+  CLI::Option* const registry =
+      run->add_option("--registry", options->registry, "ADDRESS:PORT of the image registry on the cluster's network")
+          ->needs(kubeconfig);
+  run->add_flag("--gateway-only", options->is_gateway_only, "Relay for a cluster that another machine deploys to")
+      ->needs(kubeconfig)
+      ->excludes(registry);
+  run->add_option("--kubectl", options->kubectl, "Path of kubectl (default: from the system's folders)")
+      ->needs(kubeconfig);
   add_image_limit(*run, options->image_limit);
   add_client_options(*run, options->client);
 }

@@ -1,23 +1,20 @@
-// holdfast workload list|logs|stop
+// holdfast workload list|stop
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
 #include <memory>
+#include <thread>
 
-#include "base/hash.h"
 #include "base/json_access.h"
 #include "base/plain.h"
-#include "base/secret.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/frame/progress.h"
-#include "workload/sandbox/output_log.h"
 
 namespace holdfast::cli {
 namespace {
 
 struct WorkloadStatusOptions {
-  std::string name, machine, state = kWorkloadStateDefault;
-  std::size_t lines = 200;
+  std::string name, machine;
   ClientOptions client;
 };
 
@@ -39,6 +36,21 @@ std::string_view explain_attempt(std::string_view attempt) {
     if (attempt.substr(0, attempt.find(' ')) == word) return meaning;
   }
   return "";
+}
+
+std::string explain_rollout(const std::string& word) {
+  static constexpr std::pair<std::string_view, std::string_view> kMeanings[] = {
+      {"no-deployer", "the trustee's deployer is not in contact with the server"},
+      {"pending", "the deployer is importing images, or checking the release"},
+      {"missing-image", "the trustee needs an image's file; the cluster is unchanged"},
+      {"missing-secret", "the trustee must provide a Secret; the cluster is unchanged"},
+      {"refused", "an object is not valid, and the trustee's deployer prints which; the cluster is unchanged"},
+      {"ready", "the rollout succeeded; this says nothing about the pods' health since"},
+      {"failed", "earlier pods may still run; 'holdfast workload logs' shows why, under a ticket"}};
+  for (const auto& [known, meaning] : kMeanings) {
+    if (word == known) return fmt::format("{} ({})", word, meaning);
+  }
+  return word;
 }
 
 void print_endpoint(const boost::json::value& endpoint, const boost::json::array& usage, const std::string& heading) {
@@ -111,6 +123,12 @@ void print_workload(const boost::json::value& workload, const boost::json::value
     if (json_text(each, "module") != name || json_text(each, "state") != "submitted") continue;
     print_line(fmt::format("  submitted    version {} is waiting for signatures", json_number(each, "version")));
   }
+  if (const std::string word = json_text(workload, "rollout"); !word.empty())
+    print_line("  rollout      " + explain_rollout(word));
+  for (const boost::json::value& each : json_items(activity, "tickets")) {
+    print_line(fmt::format("  ticket       {}: {}, for {} of {}", json_number(each, "ticket"), json_text(each, "state"),
+                           json_text(each, "engineer"), json_text(each, "party")));
+  }
   for (const boost::json::value& each : json_items(workload, "instances")) print_instance(each);
   for (const boost::json::value& each : json_items(workload, "destinations")) {
     print_endpoint(
@@ -144,6 +162,11 @@ Result<int> list_workloads(const WorkloadStatusOptions& options, bool as_json) {
   HF_TRY(const auto listed, parse_response(client.call("GET", "/v1/workloads")));
   boost::json::array workloads = json_items(listed, "workloads");
   for (boost::json::value& each : workloads) {
+    if (json_text(each, "runs_on") == "kubernetes" && json_member(listed, "sees_rollout") == true) {
+      HF_TRY(const auto rollout,
+             parse_response(client.call("GET", "/v1/workloads/" + json_text(each, "workload") + "/rollout")));
+      each.get_object()["rollout"] = json_text(rollout, "status");
+    }
     if (!each.is_object() || json_member(listed, "sees_activity") != true) continue;
     const std::string path = "/v1/workloads/" + json_text(each, "workload") + "/activity";
     HF_TRY(each.get_object()["activity"], parse_response(client.call("GET", path)));
@@ -158,42 +181,6 @@ Result<int> list_workloads(const WorkloadStatusOptions& options, bool as_json) {
   HF_TRY(const auto modules, parse_response(client.call("GET", "/v1/modules")));
   if (workloads.empty()) print_line("The agreement in force declares no workloads.");
   for (const boost::json::value& each : workloads) print_workload(each, modules);
-  return exit_ok;
-}
-
-std::string_view last_lines(std::string_view text, std::size_t lines) {
-  std::size_t start = text.size();
-  for (; lines > 0 && start > 0; --lines) start = start < 2 ? 0 : text.rfind('\n', start - 2) + 1;
-  return text.substr(start);
-}
-
-/// If there is no output, asks the server whether the name is misspelt.
-Result<std::string> read_workload_output(Client& client, const WorkloadStatusOptions& options) {
-  Result<std::string> output = workload::OutputLog(options.state + "/workloads/" + options.name).read();
-  if (output || output.error().code != Code::not_found) return output;
-  if (const auto listed = parse_response(client.call("GET", "/v1/workloads"))) {
-    HF_CHECK(find_listed_workload(*listed, options.name));
-  }
-  return output;
-}
-
-Result<int> print_workload_logs(const WorkloadStatusOptions& options, bool as_json) {
-  HF_CHECK(check_workload_name(options.name));
-  HF_TRY(Client client, Client::create(options.client));
-  HF_TRY(const std::string all, read_workload_output(client, options));
-  const std::string_view shown = options.lines == 0 ? all : last_lines(all, options.lines);
-  Bytes salt(16, '\0');
-  random_bytes(salt.data(), salt.size());
-  const boost::json::object read{{"digest", to_hex(sha256({salt, shown}).view())}, {"size_bytes", shown.size()}};
-  HF_TRY(const auto response, parse_response(client.call("POST", "/v1/workloads/" + options.name + "/log-reads",
-                                                         boost::json::serialize(read), json_body_headers())));
-  const std::uint64_t receipt = json_number(response, "receipt");
-  if (as_json) {
-    print_json(boost::json::object{{"receipt", receipt}, {"salt", to_hex(salt)}, {"output", shown}});
-  } else {
-    print_text(shown);
-    fmt::print(stderr, "This read is log entry {}.\n", receipt);
-  }
   return exit_ok;
 }
 
@@ -226,6 +213,25 @@ Result<int> stop_workload(const WorkloadStatusOptions& options, bool as_json) {
 
 }  // namespace
 
+Result<int> await_rollout(Client& client, const std::string& name, std::uint32_t version, std::chrono::seconds time) {
+  std::fflush(stdout);
+  const auto until = std::chrono::steady_clock::now() + time;
+  for (std::string last; std::chrono::steady_clock::now() < until;
+       std::this_thread::sleep_for(std::chrono::milliseconds(500))) {
+    const auto rollout = parse_response(client.call("GET", "/v1/workloads/" + name + "/rollout"));
+    if (!rollout && rollout.error().code == Code::unavailable) continue;
+    HF_CHECK(rollout);
+    const bool is_in_force = json_number(*rollout, "version") == version;
+    const std::string word = is_in_force ? json_text(*rollout, "status") : "this release is no longer in force";
+    if (std::exchange(last, word) != word) fmt::print(stderr, "rollout: {}\n", explain_rollout(word));
+    if (word == "ready") return exit_ok;
+    if (word == "failed" || word == "refused" || !is_in_force) return exit_error;
+  }
+  fmt::print(stderr, "The rollout is not ready after {} s. It continues; 'holdfast workload list' shows its status.\n",
+             time.count());
+  return exit_error;
+}
+
 void add_workload_status(CLI::App& group, Session& session) {
   const auto options = std::make_shared<WorkloadStatusOptions>();
   CLI::App* list =
@@ -233,21 +239,13 @@ void add_workload_status(CLI::App& group, Session& session) {
                   "  holdfast workload list --as treasury\n"
                   "  holdfast workload list --as oracle --json",
                   [&session, options] { return list_workloads(*options, session.json); });
-  CLI::App* logs = add_command(group, session, "logs",
-                               "Print a workload's output on this machine (trustee only; recorded in the evidence log)",
-                               "  sudo holdfast workload logs site --as oracle\n"
-                               "  sudo holdfast workload logs site --as oracle --lines 0",
-                               [&session, options] { return print_workload_logs(*options, session.json); });
-  logs->add_option("--lines,-n", options->lines, "Print only the last lines (default: 200; 0 prints all)")
-      ->check(whole_number());
-  logs->add_option("--state", options->state, "State folder, as given to 'workload run'");
   CLI::App* stop = add_command(group, session, "stop", "Stop a workload's instances, from any machine (trustee only)",
                                "  holdfast workload stop site --as oracle\n"
                                "  holdfast workload stop site --machine web-2 --as oracle",
                                [&session, options] { return stop_workload(*options, session.json); });
   stop->add_option("--machine", options->machine, "Stop only the instance on this machine");
-  for (CLI::App* command : {logs, stop}) command->add_option("NAME", options->name, "Name of the workload")->required();
-  for (CLI::App* command : {list, logs, stop}) add_client_options(*command, options->client);
+  stop->add_option("NAME", options->name, "Name of the workload")->required();
+  for (CLI::App* command : {list, stop}) add_client_options(*command, options->client);
 }
 
 }  // namespace holdfast::cli

@@ -127,6 +127,11 @@ void print_trial_json(const workload::Report& report, const sealed::WorkloadSpec
 
 Result<int> try_workload(const WorkloadTryOptions& options, bool as_json) {
   HF_TRY(WorkloadFile file, describe_trial(options));
+  if (file.spec.cluster) {
+    return fail(Code::invalid, "workload.runtime", options.image,
+                "manifests need a cluster; try each image by itself, or check them with 'holdfast workload submit' "
+                "against 'holdfast dev'");
+  }
   GatewayFlags flags;
   HF_TRY(const auto ports, trial_ports(options, flags));
   workload::Launch launch;

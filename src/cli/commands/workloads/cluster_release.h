@@ -1,0 +1,18 @@
+// Builds and prints a release for a Kubernetes cluster.
+#pragma once
+
+#include "cli/commands/workloads/workload_file.h"
+#include "workload/manifests/release.h"
+
+namespace holdfast::cli {
+
+/// Reads and checks the manifests, and then the images. Errors: invalid "workload.manifest"; those of ImageArchive.
+Result<workload::ClusterRelease> build_cluster_release(const WorkloadFile& file, const std::string& scratch,
+                                                       std::uint64_t image_bytes_max);
+
+/// Prints the images, the Secrets and what has changed. `shown` is the response of GET /v1/modules/HASH.
+void print_cluster_release(const workload::ClusterRelease& release, const boost::json::value& shown);
+/// Prints the objects as YAML.
+void print_manifests(const workload::ClusterRelease& release);
+
+}  // namespace holdfast::cli

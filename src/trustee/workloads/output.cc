@@ -1,0 +1,161 @@
+// Reads of a workload's output. A gateway only calls out, so a read waits here until the gateway's next policy carries
+// it there and the gateway posts the result.
+#include <boost/asio/steady_timer.hpp>
+
+#include "base/address.h"
+#include "base/json_access.h"
+#include "sealed/provenance/json_members.h"
+#include "trustee/read/exit.h"
+#include "trustee/workloads/requests.h"
+#include "trustee/workloads/workloads.h"
+#include "workload/manifests/checks.h"
+
+namespace holdfast::trustee {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::size_t kPendingReadsMax = 16;
+constexpr std::chrono::seconds kOutputWithin{25}, kCanaryWithin{150};
+constexpr std::chrono::milliseconds kOutputCheckEvery{50};
+
+bool is_canary(const json::value& canary) {
+  sealed::Members members(&canary);
+  const std::uint64_t port = members.number("port");
+  return IpAddress::parse(members.text("address")) && port > 0 && port <= 65535 &&
+         workload::is_object_name(members.text("token")) && members.done();
+}
+
+Result<json::object> parse_output_request(const std::string& request) {
+  const auto is_valid = [](const json::key_value_pair& each) {
+    const std::string_view key = each.key();
+    if (key == "pod" || key == "container") return workload::is_object_name(json_string(each.value()));
+    if (key == "machine") return ledger::is_machine_name(json_string(each.value()));
+    if (key == "lines") return each.value().is_int64() && each.value().get_int64() >= 0;
+    return key == "previous" ? each.value().is_bool() : key == "canary" && is_canary(each.value());
+  };
+  const auto parsed = sealed::parse_json(request);
+  if (parsed && parsed->is_object() && std::ranges::all_of(parsed->get_object(), is_valid)) return parsed->get_object();
+  return malformed_workload_request(
+      "any of {pod, container, machine, lines, previous, canary}, with names of a-z, 0-9, '-' and '.'");
+}
+
+}  // namespace
+
+Result<void> Workloads::may_read_output(const Caller& caller, const std::string& workload,
+                                        std::optional<std::uint64_t> ticket) const {
+  HF_TRY(const auto active, impl_->active());
+  HF_CHECK(impl_->party(*active, caller));
+  HF_CHECK(impl_->clock.known());
+  const UnixMillis now = impl_->clock.now();
+  return impl_->state->ledger(
+      [&](const ledger::Ledger& ledger) { return ledger.may_read_output(workload, caller.name, ticket, now); });
+}
+
+Result<std::shared_ptr<Workloads::PendingRead>> Workloads::queue_read(const std::string& workload,
+                                                                      json::object request) {
+  const std::string wanted = json_string(request, "machine");
+  auto read = std::make_shared<PendingRead>();
+  impl_->state->ledger([&](const ledger::Ledger& ledger) {
+    for (const auto& [index, instance] : ledger.workloads().instances()) {
+      if (instance.workload != workload || !instance.stopped_by.empty() ||
+          (!wanted.empty() && instance.machine != wanted))
+        continue;
+      const auto contact = last_contact(index);
+      // The deployer is preferred, because only it knows the release that the cluster should match.
+      if (contact && (read->machine.empty() || !contact->rollout.empty())) read->machine = instance.machine;
+    }
+  });
+  if (read->machine.empty()) {
+    return fail(Code::not_found, "workload.instance.unknown", workload,
+                "no such instance is in contact with the server; 'holdfast workload list' shows the instances");
+  }
+  read->workload = workload;
+  read->request = std::move(request);
+  read->request["id"] = to_hex(random_bytes(16));
+  const std::lock_guard lock(contact_mutex_);
+  std::erase_if(reads_, [](const auto& each) { return each.expired(); });
+  // Readers with tickets must not keep the trustee's check out.
+  if (reads_.size() >= kPendingReadsMax * (read->request.contains("canary") ? 2 : 1))
+    return fail(Code::unavailable, "workload.logs.busy", workload, "too many reads are waiting for gateways; try again",
+                1);
+  reads_.push_back(read);
+  return read;
+}
+
+json::array Workloads::take_reads(const std::string& workload, const std::string& machine) {
+  json::array out;
+  const std::lock_guard lock(contact_mutex_);
+  for (const auto& each : reads_) {
+    const auto read = each.lock();
+    if (read && read->workload == workload && read->machine == machine && !std::exchange(read->is_sent, true))
+      out.push_back(read->request);
+  }
+  return out;
+}
+
+Result<void> Workloads::deliver_output(const Caller& caller, const std::string& workload, const std::string& id,
+                                       const std::string& request) {
+  HF_TRY(const auto active, impl_->active());
+  HF_CHECK(own_workload(*active->plan, caller, workload));
+  const json::value parsed = sealed::parse_json(request).value_or(nullptr);
+  if (!json_member(parsed, "output").is_string() || !json_member(parsed, "failed").is_bool())
+    return malformed_workload_request("{output, failed}");
+  const std::lock_guard lock(contact_mutex_);
+  for (const auto& each : reads_) {
+    const auto read = each.lock();
+    if (!read || read->workload != workload || json_string(read->request, "id") != id) continue;
+    read->result = json::serialize(
+        json::object{{"machine", read->machine}, {"output", parsed.at("output")}, {"failed", parsed.at("failed")}});
+  }
+  return {};
+}
+
+Task<Disclosure> Workloads::read_output(Caller caller, std::string workload, std::optional<std::uint64_t> ticket,
+                                        std::string request) {
+  const auto check = [&] {
+    Result<void> allowed = may_read_output(caller, workload, ticket);
+    if (!allowed) record_refusal(caller, allowed.error());
+    return allowed;
+  };
+  HF_CO_CHECK(check());
+  HF_CO_TRY(json::object wanted, parse_output_request(request));
+  const bool runs_canary = wanted.contains("canary");
+  if (runs_canary) HF_CO_CHECK(impl_->require_trustee(caller, "workload"));
+  HF_CO_TRY(const auto read, queue_read(workload, std::move(wanted)));
+  boost::asio::steady_timer pause(co_await boost::asio::this_coro::executor);
+  const auto until = std::chrono::steady_clock::now() + (runs_canary ? kCanaryWithin : kOutputWithin);
+  Prepared out;
+  while (out.formed.payload.empty()) {
+    if (std::chrono::steady_clock::now() >= until) {
+      co_return fail(Code::unavailable, "workload.logs.timeout", read->machine,
+                     "the gateway on this machine did not respond in time; try again, or ask the trustee to check it");
+    }
+    pause.expires_after(kOutputCheckEvery);
+    co_await pause.async_wait(kNoThrow);
+    HF_CO_CHECK(check());
+    const std::lock_guard lock(contact_mutex_);
+    out.formed.payload.swap(read->result);
+  }
+  HF_CO_TRY(const auto active, impl_->active());
+  out.entry =
+      impl_->entry(*active, caller.name,
+                   evidence::WorkloadLogRead{workload, salt_payload(out.formed), out.formed.payload.size(), ticket});
+  co_return co_await Exit::release(*impl_, out);
+}
+
+Task<std::uint64_t> Workloads::record_check(Caller caller, std::string workload, std::string request) {
+  HF_CO_CHECK(impl_->require_trustee(caller, "workload"));
+  const auto parsed = sealed::parse_json(request);
+  sealed::Members members(parsed ? &*parsed : nullptr);
+  const std::string listener = members.text("listener");
+  const json::array* const findings = members.list("findings");
+  if (!members.done() || !std::ranges::all_of(*findings, &json::value::is_string))
+    co_return malformed_workload_request("{listener, findings: […]}");
+  evidence::Event event = evidence::WorkloadChecked{std::move(workload), listener,
+                                                    json::value_to<std::vector<std::string>>(json::value(*findings)),
+                                                    findings->empty() ? "passed" : "failed"};
+  co_return co_await append_for_workload(*impl_, std::move(caller), std::move(event));
+}
+
+}  // namespace holdfast::trustee

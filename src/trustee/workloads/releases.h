@@ -1,0 +1,26 @@
+// The manifests of releases for Kubernetes clusters. They are stored encrypted, as the files of sealed modules are.
+#pragma once
+
+#include <boost/json/object.hpp>
+
+#include "sealed/provenance/statement.h"
+#include "trustee/impl.h"
+
+namespace holdfast::trustee {
+
+/// Errors: invalid "workload.manifest".
+Result<void> check_manifests(const agreement::Workload& workload, const sealed::ClusterSpec& spec,
+                             const std::string& document);
+
+/// Records which statement was in force before `release`, so that their differences can be shown later.
+storage::Blob predecessor_blob(const sealed::ModuleStatement& release, const std::optional<Hash>& statement);
+
+/// Adds `manifests`, `changes` and `compared_with` to `out`, if the release has manifests and `party` may
+/// read them.
+Result<void> describe_manifests(const Trustee::Impl& self, const agreement::Plan& plan, agreement::PartyIndex party,
+                                const sealed::ModuleStatement& statement, boost::json::object& out);
+
+/// The statement that was last released under this name, also if it was withdrawn since.
+std::optional<Hash> last_released_statement(const Trustee::Impl& self, const std::string& name);
+
+}  // namespace holdfast::trustee

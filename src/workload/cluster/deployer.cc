@@ -1,0 +1,187 @@
+#include "workload/cluster/deployer.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+
+#include "base/json_access.h"
+#include "workload/cluster/rollout.h"
+#include "workload/cluster/secrets.h"
+#include "workload/manifests/checks.h"
+#include "workload/manifests/fields.h"
+
+namespace holdfast::workload {
+namespace {
+
+namespace json = boost::json;
+using namespace std::chrono_literals;
+
+/// A StatefulSet has no deadline of its own. A rollout that completes later still becomes ready.
+constexpr auto kRolloutWithin = 15min;
+constexpr auto kSlowStep = 3s;
+
+std::map<std::string, std::string> service_addresses(const json::array& applied, const ClusterRelease& release) {
+  std::map<std::string, std::string> by_name;
+  for (const json::value& each : applied) {
+    if (json_string(each, "kind") == "Service") by_name[name_of(each)] = json_string(field_at(each, "spec.clusterIP"));
+  }
+  std::map<std::string, std::string> out = by_name;
+  for (const auto& [port, service] : release.services) out[port] = by_name[service];
+  return out;
+}
+
+}  // namespace
+
+void Deployer::set_status(std::string_view word) {
+  if (std::exchange(status_, word) == word) return;
+  setup_.notify(fmt::format("rollout: {}{}", word,
+                            word == "failed" ? "; the earlier pods stay, and 'holdfast workload logs' shows why" : ""));
+}
+
+Result<void> Deployer::save(AdmissionRecord next) {
+  HF_CHECK(kubectl_.apply(json::array(1, next.object(kubectl_.workload))));
+  record_ = std::move(next);
+  return {};
+}
+
+Result<void> Deployer::recover() {
+  HF_TRY(record_, AdmissionRecord::load(kubectl_));
+  return remove_withdrawn();
+}
+
+Result<void> Deployer::remove_withdrawn() {
+  AdmissionRecord next = record_;
+  for (const auto& each : record_.releases) {
+    if (each.first == to_hex(wanted_.view())) continue;  // The gateway's policy tells of this one's withdrawal.
+    const Result<std::string> known = setup_.fetch_manifests(each.first);
+    if (known) continue;
+    if (known.error().slug != "module.unknown") return tl::unexpected<Error>(known.error());
+    if (!setup_.deploys) {
+      return fail(Code::conflict, "workload.cluster", kubectl_.kubeconfig,
+                  "the cluster still runs a withdrawn release; start the deployer, which removes it");
+    }
+    next.releases.erase(each.first);
+  }
+  if (next.releases.size() < record_.releases.size()) {
+    HF_CHECK(save(std::move(next)));
+    setup_.notify("removing the pods of a withdrawn release");
+    may_have_strays_ = true;
+  }
+  return may_have_strays_ && setup_.deploys ? remove_strays() : Result<void>();
+}
+
+Result<void> Deployer::remove_strays() {
+  const auto grace = std::max<std::int64_t>(setup_.stop_grace.count(), 1);
+  const auto remove = [&](const std::string& wait) {
+    return kubectl_.run({"delete", "pods", record_.stray_selector(), fmt::format("--grace-period={}", grace), wait});
+  };
+  // A pod on a lost node never disappears, so waiting may fail. The second call also finds a pod that a controller
+  // created before admission had the new record.
+  static_cast<void>(remove(fmt::format("--timeout={}s", grace + 10)));
+  HF_CHECK(remove("--wait=false"));
+  may_have_strays_ = false;
+  return {};
+}
+
+Result<void> Deployer::prune(const std::string& kept_label) const {
+  HF_CHECK(kubectl_.run(
+      {"delete", pruned_kinds(), fmt::format("--selector={0},{0}!={1}", kReleaseLabel, kept_label), "--wait=false"}));
+  return {};
+}
+
+Result<void> Deployer::remove_all() {
+  HF_CHECK(save({}));
+  HF_CHECK(remove_strays());
+  return prune("NONE");
+}
+
+Result<void> Deployer::deploy(const sealed::WorkloadSpec& spec) {
+  const std::string hash = to_hex(wanted_.view());
+  HF_TRY(const std::string document, setup_.fetch_manifests(hash));
+  HF_TRY(const auto release,
+         or_status("refused", ClusterRelease::parse(document, spec.cluster.value_or(sealed::ClusterSpec{}))));
+  HF_CHECK(or_status("refused", check_release(release, kubectl_.workload)));
+  const Result<void> has_images = registry_.require(release.images);
+  if (!has_images && !registry_.next_archive().empty()) return {};
+  HF_CHECK(or_status("missing-image", has_images));
+  HF_TRY(json::array secrets,
+         or_status("missing-secret", load_secrets(release.objects, setup_.secrets_folder, kubectl_.workload)));
+  const auto confined = std::make_shared<const ConfinedRelease>(confine_release(release, kubectl_.workload, wanted_));
+  if (Result<void> tried = try_release(kubectl_, *confined); !tried) {
+    HF_CHECK(kubectl_.run({"get", "--raw=/readyz"}));  // An API server that is down has refused nothing.
+    return or_status("refused", std::move(tried));
+  }
+
+  // Nothing has changed up to here.
+  for (json::value& each : secrets) object_at(each, "metadata.labels")[kReleaseLabel] = label_value(wanted_);
+  HF_CHECK(or_status("missing-secret", apply_secrets(kubectl_, secrets)));
+  AdmissionRecord next = record_;
+  next.releases[hash] = {confined->images, confined->templates};
+  if (next.ready != hash) next.ready.clear();
+  HF_CHECK(save(next));
+  HF_TRY(const json::array applied, apply_release(kubectl_, *confined));
+  // A port that gets another Service keeps the old one until the rollout has succeeded.
+  services_ = service_addresses(applied, release);
+  next.services.insert(services_.begin(), services_.end());
+  if (next.services != record_.services) HF_CHECK(save(std::move(next)));
+  applied_ = confined;
+  applied_at_ = std::chrono::steady_clock::now();
+  set_status("rolling-out");
+  return {};
+}
+
+/// The status never returns to an earlier word, so that a workload cannot spell data with it.
+Result<void> Deployer::follow_rollout() {
+  const std::string hash = to_hex(wanted_.view());
+  if (record_.ready != hash) {
+    HF_TRY(const Progress progress, rollout_progress(kubectl_, *applied_));
+    if (progress != Progress::done) {
+      if (progress == Progress::failed || std::chrono::steady_clock::now() > applied_at_ + kRolloutWithin)
+        set_status("failed");
+      return {};
+    }
+  }
+  if (record_.ready != hash || record_.services != services_) {
+    // A second gateway must learn of new Services before the old ones are pruned.
+    if (record_.services != services_) prune_at_ = std::chrono::steady_clock::now() + 2 * kSlowStep;
+    return save({{{hash, record_.releases[hash]}}, hash, services_});
+  }
+  if (std::chrono::steady_clock::now() < prune_at_) return {};
+  HF_CHECK(prune(label_value(wanted_)));
+  HF_CHECK(kubectl_.run({"delete", "pods", record_.stray_selector(), "--wait=false"}));
+  set_status("ready");
+  return {};
+}
+
+std::chrono::seconds Deployer::step(const sealed::WorkloadSpec& spec) {
+  std::set<std::string> errors;
+  const auto report = [&](const Result<void>& result) {
+    if (result) return;
+    const std::string key = std::string(result.error().slug) + result.error().where;
+    if (errors.insert(key).second && !last_errors_.contains(key)) setup_.notify(result.error().text());
+  };
+  if (const Hash hash = spec.hash(kubectl_.workload); std::exchange(wanted_, hash) != hash) {
+    applied_ = nullptr;
+    status_ = "pending";
+    last_errors_.clear();
+  }
+  std::string archive;
+  if (setup_.deploys) {
+    report(remove_withdrawn());
+    const bool was_applied = applied_ != nullptr;
+    if (status_ != "ready") report(was_applied ? follow_rollout() : deploy(spec));
+    if (was_applied || !applied_) archive = registry_.next_archive();
+  } else {
+    report(recover());
+  }
+  if (!archive.empty()) {
+    const Result<void> imported = registry_.import(archive);
+    if (imported) setup_.notify("imported " + archive);
+    report(imported);
+  }
+  last_errors_ = std::move(errors);
+  if (!last_errors_.empty() || !setup_.deploys || status_ == "failed") return kSlowStep;
+  return archive.empty() ? 1s : 0s;
+}
+
+}  // namespace holdfast::workload

@@ -1,0 +1,72 @@
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+
+#include "workload/cluster/admission.h"
+#include "workload/cluster/registry.h"
+#include "workload/manifests/confine.h"
+
+namespace holdfast::workload {
+
+struct ClusterSetup {
+  Kubectl kubectl;
+  bool deploys = true;  ///< False for a second gateway, which changes nothing in the cluster.
+  Registry::Settings registry;
+  std::string secrets_folder;
+  std::chrono::seconds stop_grace{10};  ///< for the pods of a withdrawn release
+  /// Takes a release's hash in hex. Errors: "module.unknown" if the release was withdrawn.
+  std::function<Result<std::string>(const std::string&)> fetch_manifests;
+  /// Gets messages for the trustee. They contain nothing that a running pod chose.
+  std::function<void(const std::string&)> notify;
+};
+
+/// Brings a cluster to a release, one blocking step at a time. Every step can be repeated, so after a failure or a
+/// crash the next one continues. Only one thread may call it.
+class Deployer {
+ public:
+  explicit Deployer(const ClusterSetup& setup) : setup_(setup), kubectl_(setup.kubectl), registry_(setup.registry) {}
+
+  /// Removes the pods of releases that were withdrawn while no deployer ran. A second gateway fails instead.
+  Result<void> recover();
+  /// Returns how long to wait before the next step. `spec` is the release in force, whose start is logged.
+  std::chrono::seconds step(const sealed::WorkloadSpec& spec);
+  /// Removes everything except claims, for a workload without a release in force.
+  Result<void> remove_all();
+
+  /// One of the words that the server accepts.
+  std::string_view status() const { return status_; }
+  const AdmissionRecord& record() const { return record_; }
+  /// Null until the release in force has been applied.
+  std::shared_ptr<const ConfinedRelease> applied() const { return applied_; }
+
+ private:
+  Result<void> save(AdmissionRecord next);
+  Result<void> remove_withdrawn();
+  Result<void> remove_strays();
+  Result<void> deploy(const sealed::WorkloadSpec& spec);
+  Result<void> follow_rollout();
+  Result<void> prune(const std::string& kept_label) const;
+  void set_status(std::string_view word);
+  /// Sets the status if `result` is an error.
+  template <class T>
+  Result<T> or_status(std::string_view word, Result<T> result) {
+    if (!result) set_status(word);
+    return result;
+  }
+
+  const ClusterSetup& setup_;
+  const Kubectl& kubectl_;
+  Registry registry_;
+  AdmissionRecord record_;
+  bool may_have_strays_ = true;
+  Hash wanted_;
+  std::string_view status_ = "pending";
+  std::shared_ptr<const ConfinedRelease> applied_;
+  std::map<std::string, std::string> services_;  ///< of `applied_`, as in the record
+  std::chrono::steady_clock::time_point applied_at_, prune_at_;
+  std::set<std::string> last_errors_;
+};
+
+}  // namespace holdfast::workload

@@ -1,0 +1,75 @@
+#include "workload/cluster/registry.h"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include "base/plain.h"
+#include "sealed/provenance/workload_spec.h"
+#include "workload/image/store.h"
+
+namespace holdfast::workload {
+namespace {
+
+std::string size_and_time(const std::string& path) {
+  namespace fs = std::filesystem;
+  std::error_code ignored;
+  const auto of_file = [&ignored](const fs::path& file) {
+    return fmt::format("{} {},", fs::file_size(file, ignored),
+                       fs::last_write_time(file, ignored).time_since_epoch().count());
+  };
+  std::string out = of_file(path);
+  for (fs::recursive_directory_iterator each(path, ignored), end; each != end; each.increment(ignored))
+    out += of_file(each->path());
+  return out;
+}
+
+}  // namespace
+
+std::string Registry::next_archive() const {
+  for (const std::string& path : settings_.list_archives()) {
+    const auto known = imported_.find(path);
+    if (known == imported_.end() || known->second != size_and_time(path)) return path;
+  }
+  return {};
+}
+
+Result<void> Registry::import(const std::string& path) {
+  const std::string version = size_and_time(path);
+  Result<void> pushed = push(path);
+  if (pushed || pushed.error().code != Code::unavailable) imported_[path] = version;
+  return pushed;
+}
+
+// The nodes check every digest, so the registry needs no certificate.
+Result<void> Registry::push(const std::string& path) const {
+  HF_TRY(const auto archive, ImageArchive::open(path, settings_.scratch, settings_.image_bytes_max));
+  for (const Image& image : archive.images()) {
+    HF_TRY(const auto layout, TemporaryFolder::create(settings_.scratch));
+    HF_TRY(const Hash digest, write_layout(archive, image, layout.path()));
+    HF_CHECK(run_command({{settings_.skopeo, "--insecure-policy", "--command-timeout=30m", "copy", "--quiet",
+                           "--preserve-digests", "--dest-tls-verify=false", "oci:" + layout.path() + ":image",
+                           fmt::format("docker://{}:{}", settings_.repository, to_hex(digest.view()))},
+                          settings_.network}));
+  }
+  return {};
+}
+
+Result<void> Registry::require(const std::map<std::string, Hash>& images) const {
+  for (const auto& [name, digest] : images) {
+    const std::string text = sealed::image_digest_text(digest);
+    const Result<void> found =
+        run_command({{settings_.skopeo, "--command-timeout=20s", "inspect", "--raw", "--tls-verify=false",
+                      fmt::format("docker://{}@{}", settings_.repository, text)},
+                     settings_.network});
+    if (found) continue;
+    return fail(
+        Code::not_found, "workload.image.digest", to_plain(name),
+        fmt::format(
+            "the registry {} does not serve {}; copy this image's archive to {}, and check that the registry runs",
+            settings_.repository, text, settings_.inbox));
+  }
+  return {};
+}
+
+}  // namespace holdfast::workload

@@ -1,0 +1,87 @@
+#include "workload/cluster/rollout.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "base/json_access.h"
+#include "workload/manifests/fields.h"
+
+namespace holdfast::workload {
+namespace {
+
+namespace json = boost::json;
+
+bool has_condition(const json::value& object, std::string_view type, std::string_view status = "True") {
+  return std::ranges::any_of(json_items(json_member(object, "status"), "conditions"), [&](const json::value& each) {
+    return json_string(each, "type") == type && json_string(each, "status") == status;
+  });
+}
+
+Progress progress_of(const json::value& object) {
+  if (json_string(object, "kind") == "Job") {
+    return has_condition(object, "Failed")     ? Progress::failed
+           : has_condition(object, "Complete") ? Progress::done
+                                               : Progress::running;
+  }
+  const json::value& status = json_member(object, "status");
+  if (json_member(status, "observedGeneration") != field_at(object, "metadata.generation")) return Progress::running;
+  const std::uint64_t wanted = json_number(json_member(object, "spec"), "replicas");
+  const auto has_all = [&](const char* count) { return json_number(status, count) == wanted; };
+  if (has_all("replicas") && has_all("updatedReplicas") && has_all("availableReplicas")) return Progress::done;
+  return has_condition(object, "Progressing", "False") ? Progress::failed : Progress::running;
+}
+
+/// A StatefulSet does not replace a pod that never became ready ("Forced rollback" in its documentation).
+bool blocks_stateful_set(const json::value& pod, const ConfinedRelease& release) {
+  return !label_of(pod, "statefulset.kubernetes.io/pod-name").empty() && !has_condition(pod, "Ready") &&
+         !release.templates.contains(label_of(pod, kTemplateLabel));
+}
+
+}  // namespace
+
+Result<void> try_release(const Kubectl& kubectl, const ConfinedRelease& release) {
+  json::array objects = release.objects;
+  for (json::value& each : objects) {
+    if (json_string(each, "kind") != "Job") continue;
+    // An existing Job cannot be changed, so a new one is tried under another name of the same length.
+    std::string name = name_of(each);
+    name.front() = name.front() == '0' ? '1' : '0';
+    object_at(each, "metadata")["name"] = name;
+  }
+  HF_CHECK(kubectl.apply(objects, true));
+  return {};
+}
+
+Result<json::array> apply_release(const Kubectl& kubectl, const ConfinedRelease& release) {
+  HF_TRY(const json::array live, kubectl.objects({"get", "jobs,pods"}));
+  std::map<std::string, std::string> labels;
+  for (const json::value& each : release.objects) labels[kind_and_name(each)] = label_of(each, kReleaseLabel);
+  for (const json::value& job : live) {
+    const auto next = labels.find(kind_and_name(job));
+    if (next == labels.end() || next->second == label_of(job, kReleaseLabel)) continue;
+    if (release.templates.contains(label_of(pod_template_of(job), kTemplateLabel)) && !has_condition(job, "Failed"))
+      continue;
+    HF_CHECK(kubectl.run({"delete", next->first, "--ignore-not-found", "--timeout=20s"}));
+  }
+  HF_TRY(json::array applied, kubectl.apply(release.objects));
+  for (const json::value& pod : live) {
+    if (blocks_stateful_set(pod, release))
+      HF_CHECK(kubectl.run({"delete", kind_and_name(pod), "--ignore-not-found", "--wait=false"}));
+  }
+  return applied;
+}
+
+Result<Progress> rollout_progress(const Kubectl& kubectl, const ConfinedRelease& release) {
+  constexpr const char* kAwaitedKinds = "Deployment,StatefulSet,Job";
+  HF_TRY(const json::array live, kubectl.objects({"get", kAwaitedKinds}));
+  std::map<std::string, Progress> found;
+  for (const json::value& each : live) found[kind_and_name(each)] = progress_of(each);
+  Progress out = Progress::done;
+  for (const json::value& each : release.objects) {
+    if (!is_among(json_string(each, "kind"), kAwaitedKinds, ',')) continue;
+    out = std::max(out, found.try_emplace(kind_and_name(each), Progress::failed).first->second);
+  }
+  return out;
+}
+
+}  // namespace holdfast::workload

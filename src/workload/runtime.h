@@ -1,0 +1,32 @@
+#pragma once
+
+#include <memory>
+
+#include "workload/runner.h"
+
+namespace holdfast::workload {
+
+/// What runs a release's containers behind the gateway: runc on this machine, or a Kubernetes cluster.
+class Runtime {
+ public:
+  virtual ~Runtime() = default;
+  /// Prepares a release while the staged one runs. It blocks, and may run on another thread than the loop's.
+  virtual Result<void> stage(const sealed::WorkloadSpec& spec) = 0;
+  /// Stops the containers that must end before the staged release's start is logged. It blocks like stage().
+  virtual void stop_replaced() = 0;
+  virtual void start_staged() = 0;
+  /// Stops what runs on this machine, and blocks until it has ended.
+  virtual void stop() = 0;
+  virtual InstanceState state() const = 0;
+  /// Blocks. Any thread may call it.
+  virtual Result<std::string> read(const OutputRequest& request) const = 0;
+  /// Where a published port leads on the inside, in the order in which to try.
+  virtual std::vector<IpAddress> addresses_of(const std::string& port) const = 0;
+};
+
+/// Both borrow their arguments.
+Result<std::unique_ptr<Runtime>> open_runc_runtime(const Launch& launch, const SandboxNetwork& network,
+                                                   PodEvents events);
+Result<std::unique_ptr<Runtime>> open_cluster_runtime(const ClusterSetup& setup);
+
+}  // namespace holdfast::workload
