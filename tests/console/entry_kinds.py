@@ -27,10 +27,10 @@ export type Kind = (typeof KINDS)[number];
 export const MEMBERS: Record<Kind, string> = {{
 {members}}};
 
-/** The members that a split entry has in its private part. */
+/** The members that a split entry of each kind has in its private part. */
 // prettier-ignore
-export const PRIVATE_MEMBERS: readonly string[] = [
-{private_members}];
+export const PRIVATE_MEMBERS: ReadonlyMap<string, readonly string[]> = new Map([
+{private_members}]);
 
 /** The kinds that have private members although they name no subject. */
 // prettier-ignore
@@ -63,7 +63,7 @@ def members_of(struct: str, function: str, header: str) -> str:
     return " ".join(names + ["private?", "salt?"] * ("json.commitment()" in function))
 
 
-def lines(items: list[str]) -> str:
+def lines(items: list[object]) -> str:
     return "".join(f"  {json.dumps(item)},\n" for item in items)
 
 
@@ -72,10 +72,11 @@ def generate(header: str, source: str) -> str:
     structs = re.findall(r"\w+", find(r"using Event =\s*std::variant<(.*?)>;", header))
     kinds = dict(zip(structs, re.findall(r'"(.+?)"', find(r"kKinds = \{(.*?)\};", source)), strict=True))
     functions = {struct: body for constraint, body in MEMBERS_FUNCTION.findall(source) for struct in structs_of(constraint, source)}
+    secrets = {kind: re.findall(r'json\.secret\("(\w+)"', functions[struct]) for struct, kind in kinds.items()}
     return TEMPLATE.format(
         kinds=lines(list(kinds.values())),
         members="".join(f'  "{kind}": "{members_of(struct, functions[struct], header)}",\n' for struct, kind in kinds.items()),
-        private_members=lines(sorted({"salt", *re.findall(r'json\.secret\("(\w+)"', source)})),
+        private_members=lines([[kind, [*names, "salt"]] for kind, names in secrets.items() if names]),
         always_private=lines([kinds[struct] for struct in structs_of("AlwaysPrivate", source)]))
 
 

@@ -9,8 +9,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/e2e"), str(pathlib.Path(__file__).parent)]
 import packages  # noqa: E402
 from browser import CHROMIUM, needs_browser  # noqa: E402
-from holdfast import Holdfast  # noqa: E402
-from workload_api import Gateway, Release, approve, container, with_workload  # noqa: E402
+from holdfast import Holdfast, run  # noqa: E402
+from workload_api import JSON, KUBERNETES, LOGS, SERVICE, Gateway, Release, approve, container, with_workload  # noqa: E402
 
 MARKUP = "<img src=x onerror=alert(1)>"
 SECTION = """workloads:
@@ -45,6 +45,48 @@ def add_history(holdfast):
     return gateway
 
 
+def with_cluster(text):
+    """The trustee signs the cluster's releases, although it signs no module."""
+    text = with_destination_abroad(text).replace("    runs-as: site-us\n", "    runs-as: site-us\n" + KUBERNETES + LOGS)
+    text = text.replace("[user.content.private]", "[user.device.ip_address]").replace("{port: 8000,", "{port: 8000, proxy-protocol: true,")
+    return text + "  workload: {signed-by: [operator, trustee]}\n"
+
+
+class FailingDeployer(Gateway):
+    def policy(self, seen=""):
+        return self.call("GET", f"{self.path}?machine={self.machine}&rollout=failed" + (f"&seen={seen}" if seen else ""))
+
+
+def add_cluster_history(holdfast):
+    """Version 1 failed its rollout and its last check, and its logs were read. Version 2 waits for the trustee's signature."""
+    def settings(name, mode):
+        return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": {"MODE": mode}}
+
+    first = Release(holdfast, signers=("bytedance", "oracle"), objects=[SERVICE, settings("web", "quiet"), settings("old", "")])
+    second = Release(holdfast, 2, objects=[SERVICE, settings("web", MARKUP), settings("new", "")])
+    gateway = FailingDeployer(holdfast)
+    answers = [holdfast.deposit(holdfast.client("app-us"), "u-1"), first.submit(), first.release(), gateway.start(first), second.submit()]
+    gateway.serve_reads(lambda: "a line")
+    run("key", "certificate", "--party", "mailer", "--dir", holdfast.dir)
+    reader, wanted = holdfast.client("mailer"), {"flow": "site", "purpose": "bounces", "engineer": "employee 4711"}
+    ticket = str(reader.call("POST", "/v1/tickets", json.dumps(wanted), JSON).json()["ticket"])
+    run("ticket", "approve", ticket, "--key", holdfast.folder / "oracle.key", "--dir", holdfast.dir)
+    answers.append(reader.call("POST", "/v1/workloads/site/output", "{}", {**JSON, "Holdfast-Ticket": ticket}))
+    for findings in ([], ["a pod reached the listener"]):
+        check = json.dumps({"listener": "192.0.2.1:9", "findings": findings})
+        answers.append(holdfast.client("oracle").call("POST", "/v1/workloads/site/checks", check, JSON))
+    assert [answer.body for answer in answers if answer.status >= 300] == []
+    return gateway
+
+
+def browse(holdfast, script):
+    given = {"chromium": CHROMIUM, "url": holdfast.url, "console": holdfast.ready["console_url"], "dir": str(holdfast.dir),
+             "dist": str(ROOT / "console/dist"), "folder": str(holdfast.folder), "markup": MARKUP}
+    done = subprocess.run(["node", "--test", "--test-reporter=spec", ROOT / "tests/console" / script], cwd=packages.install(),
+                          env=dict(os.environ, CONSOLE_TEST=json.dumps(given)), capture_output=True, text=True, timeout=600)
+    assert done.returncode == 0, done.stdout[-6000:] + done.stderr[-2000:]
+
+
 @packages.needs_node
 @needs_browser
 def test_workloads_in_a_browser(tmp_path):
@@ -52,13 +94,25 @@ def test_workloads_in_a_browser(tmp_path):
     try:
         holdfast.adopt(edit=with_destination_abroad)
         gateway = add_history(holdfast)
-        given = {"chromium": CHROMIUM, "url": holdfast.url, "console": holdfast.ready["console_url"], "dir": str(holdfast.dir),
-                 "dist": str(ROOT / "console/dist"), "folder": str(tmp_path), "markup": MARKUP}
-        done = subprocess.run(["node", "--test", "--test-reporter=spec", ROOT / "tests/console/workloads.test.mjs"], cwd=packages.install(),
-                              env=dict(os.environ, CONSOLE_TEST=json.dumps(given)), capture_output=True, text=True, timeout=600)
-        assert done.returncode == 0, done.stdout[-6000:] + done.stderr[-2000:]
+        browse(holdfast, "workloads.test.mjs")
         gateway.reconnect()
         assert gateway.policy().code == "workload.instance.stopped"
         assert holdfast.client("oracle").call("GET", "/v1/workloads").json()["workloads"][0]["release"]["version"] == 2
+    finally:
+        holdfast.stop()
+
+
+@packages.needs_node
+@needs_browser
+def test_a_cluster_in_a_browser(tmp_path):
+    holdfast = Holdfast(tmp_path).start(adopt=False)
+    try:
+        holdfast.adopt(edit=with_cluster)
+        add_cluster_history(holdfast)
+        browse(holdfast, "cluster.test.mjs")
+        saved, expected = json.loads((tmp_path / "report.json").read_text()), json.loads(holdfast.report("--json"))
+        for ours, theirs in zip(saved["tickets"], expected["tickets"], strict=True):
+            assert ours == {**theirs, "releases": 0}  # The program read only the public log.
+        assert [(ticket["state"], ticket["reads"]) for ticket in saved["tickets"]] == [("open", 1), ("open", 0)]
     finally:
         holdfast.stop()

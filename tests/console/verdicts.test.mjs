@@ -32,6 +32,7 @@ const SLUGS_OF_FINDING = {
   "job-running": ["job.running"], "job-unknown": ["job.unknown", "job.ended"], "job-agreement": ["job.agreement"], "job-product": ["job.product"],
   workload: ["workload.undeclared"], "workload-destination": ["workload.destination"], "workload-release": ["workload.release"],
   "workload-instance": ["workload.instance.unknown"], "workload-stopped": ["workload.instance.stopped"], "workload-machine": ["workload.machine"],
+  "workload-check": ["workload.check"],
 };
 /** If the tree itself is damaged, the two name different entries. One of these faults or findings must then reject the whole log. */
 const REJECTIONS_OF_SLUG = {

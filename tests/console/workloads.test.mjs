@@ -1,22 +1,8 @@
 // Confined workloads, for the public, the parties and a person. Run by test_workloads.py; later tests change what earlier ones read.
 import assert from "node:assert/strict";
-import { join } from "node:path";
-import { test } from "node:test";
 
-import { given, looksGood, visit } from "./visitor.mjs";
-
-const go = (page, hash) => page.evaluate((to) => (location.hash = to), hash);
-const row = (page, address) => page.locator(".endpoints tr", { hasText: address });
-const figure = (page, address, column, text) => row(page, address).locator(`[data-label=${column}]`).getByText(text, { exact: true }).waitFor();
-const chooseKey = (scope, party) => scope.locator("form input[type=file]").setInputFiles(join(given.folder, `${party}.key`));
-/** Visits as `options` say, and expects no message in the browser's console. */
-const check = (name, options, run) =>
-  test(name, () =>
-    visit(async (page, _, said) => {
-      await run(page);
-      assert.deepEqual(said, []);
-    }, options),
-  );
+import { given, looksGood } from "./visitor.mjs";
+import { check, chooseKey, figure, go, row } from "./workload-pages.mjs";
 
 check("the public sees connections abroad and what the assurances rest on, but no byte counts", { path: "#/border" }, async (page) => {
   await figure(page, "pay.example.ie:443", "Connections", "2");

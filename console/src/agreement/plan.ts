@@ -3,7 +3,7 @@ import { findCountries } from "./control";
 import type { Party, Role } from "./party";
 import { countriesOf } from "./regions";
 import { hoursOf, linkSecondsOf } from "./span";
-import { readWorkloads, type Workload } from "./workloads";
+import { readWorkloads, type TicketTerms, type Workload } from "./workloads";
 import { at, listAt, membersAt, type Node, readYaml, textAt } from "./yaml";
 
 export type { Party, Role };
@@ -37,7 +37,7 @@ export interface Flow {
   /** What opens it: nothing has to, or the parties in an emergency, or one of them for each request. */
   by: By;
   /** Of one that gives by request: who approves a ticket, and for how much at most. */
-  request?: { approver: string; minutes: number; subjects: number };
+  request?: TicketTerms;
   /** Its recipient is told of an erasure, and has so many hours to erase its own copy; 0 where it is not told. */
   eraseHours: number;
   use: string;
@@ -121,6 +121,8 @@ export interface Plan {
   lostKey: Quorum;
   /** Who signs that a sealed module may run. */
   module: Quorum;
+  /** Who signs a workload's release. */
+  workload: Quorum;
   /** Who stops something by signature alone; nobody where it does not say. */
   suspend: Quorum;
   /** Who opens a flow that is shut otherwise. */
@@ -250,10 +252,11 @@ export function readPlan(document: string): Plan | undefined {
     servedBy: listAt(root, "subjects", "served-by").map((item) => ({ party: item.text ?? "", line: item.line })),
     logKey: textAt(root, "log"), witnesses: readWitnesses(at(root, "witnesses")), parties, collections,
     flows: membersAt(root, "flows").map(({ name, line, value }) => readFlow(name, line, value, trustee, parties, collections)),
-    workloads: readWorkloads(root), prohibitions: listAt(root, "prohibitions").map(readProhibition),
+    workloads: readWorkloads(root, (node) => readQuorum(node, parties).all[0] ?? ""), prohibitions: listAt(root, "prohibitions").map(readProhibition),
     packs: listAt(root, "under").map((pack) => textAt(pack, "rules")), packHashes: listAt(root, "under").map((pack) => textAt(pack, "sha256")),
     change: readQuorum(at(root, "changes", "agreement", "signed-by"), parties), module: readQuorum(at(root, "changes", "module", "signed-by"), parties),
     suspend: readQuorum(at(root, "changes", "suspend", "signed-by"), parties), emergency: readQuorum(at(root, "changes", "emergency", "signed-by"), parties),
+    workload: readQuorum(at(root, "changes", "workload", "signed-by") ?? at(root, "changes", "module", "signed-by"), parties),
     lostKey: readQuorum(at(root, "changes", "lost-key", "signed-by"), parties),
     emergencyHours: hoursOf(textAt(root, "changes", "emergency", "for-at-most")),
   };

@@ -39,7 +39,7 @@ export interface Cell {
   by: By;
   /** The flow's last day has passed, and the category arrives in no other way. */
   isExpired: boolean;
-  /** The destination or port through which a workload can send it. `flow` is then empty. */
+  /** The destination, port or log access through which a workload can send it. `flow` is then empty. */
   endpoint?: Endpoint;
 }
 
@@ -101,14 +101,14 @@ function sourcesOf(plan: Plan, at: number): Source[] {
   return [...out, ...sourcesOfWorkloads(plan, at)];
 }
 
-/** A workload can send all that it holds to each destination, and through each port to a party. Times make no cell, as in exports. */
+/** A workload can send all that it holds to each destination and log reader, and through each port to a party. Times make no cell, as in exports. */
 function sourcesOfWorkloads(plan: Plan, at: number): Source[] {
   return plan.workloads.flatMap((workload) => {
     const holdings = holdingsOf(plan, workload).filter(({ kind }) => kind !== "time");
     return workload.endpoints.filter(({ party }) => party).flatMap((endpoint) => holdings.map(({ category, form }): Source => {
       const mark = markOf(form) ?? "clear";
       return { isExpired: hasEnded(plan.until, at), to: endpoint.party, flow: "", use: endpoint.use, category, mark, form, line: endpoint.line, level: levelOf(mark),
-               passedOn: "", log: false, finds: false, by: "", endpoint };
+               passedOn: "", log: false, finds: false, by: endpoint.kind === "logs" ? "request" : "", endpoint };
     }));
   });
 }

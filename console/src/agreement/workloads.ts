@@ -1,14 +1,15 @@
+import { hoursOf } from "./span";
 import { at, listAt, membersAt, type Node, textAt } from "./yaml";
 
-/** A destination that a workload may connect to, or a port that it publishes. */
+/** A destination that a workload may connect to, a port that it publishes, or a party that may read its output under a ticket. */
 export interface Endpoint {
-  kind: "destination" | "port";
+  kind: "destination" | "port" | "logs";
   workload: string;
   name: string;
   line: number;
-  /** "mail.example:587" for a destination, "8000" for a port. */
+  /** "mail.example:587" for a destination, "8000" for a port, "" for logs. */
   address: string;
-  /** "" for a port. */
+  /** Only a destination has one. */
   protocol: string;
   /** "" for a port that is published to subjects. */
   party: string;
@@ -16,6 +17,15 @@ export interface Endpoint {
   /** The address ranges that may connect to a port. Empty if any address may. */
   from: string[];
   limit: string;
+  /** True if a port tells the workload each client's address. */
+  hasProxyProtocol: boolean;
+}
+
+/** Who approves a ticket, and for how much at most. `subjects` is 0 for a workload's output, which can be about anybody. */
+export interface TicketTerms {
+  approver: string;
+  minutes: number;
+  subjects: number;
 }
 
 /** Containers with the operator's code that run confined on the trustee's machines. */
@@ -27,7 +37,10 @@ export interface Workload {
   collects: string[];
   /** True if the agreement states `collects`, which then rests on the operator's word. */
   isCollectionDeclared: boolean;
-  /** Destinations first, then ports. */
+  isKubernetes: boolean;
+  /** Set if parties may read its output under a ticket. */
+  request?: TicketTerms;
+  /** Destinations first, then ports, then log readers. */
   endpoints: Endpoint[];
 }
 
@@ -38,6 +51,7 @@ function readEndpoints(workload: string, node: Node, hasPartyNamedSubjects: bool
     line,
     use: textAt(value, "use"),
     limit: textAt(value, "limit"),
+    hasProxyProtocol: textAt(value, "proxy-protocol") === "true",
     from: listAt(value, "from").map(({ text = "" }) => text),
   });
   const destinations = membersAt(node, "destinations").map((member): Endpoint => {
@@ -61,11 +75,21 @@ function readEndpoints(workload: string, node: Node, hasPartyNamedSubjects: bool
       party: to === "subjects" && !hasPartyNamedSubjects ? "" : to,
     };
   });
-  return [...destinations, ...ports];
+  const logs = at(node, "logs");
+  const readers = logs
+    ? listAt(logs, "to").map(({ text: party = "" }): Endpoint => ({
+        ...common({ name: "logs", line: logs.line, value: logs }),
+        kind: "logs",
+        address: "",
+        protocol: "",
+        party,
+      }))
+    : [];
+  return [...destinations, ...ports, ...readers];
 }
 
 /** Reads the section `workloads`, as src/agreement/sections/workloads.cc does. */
-export function readWorkloads(root: Node): Workload[] {
+export function readWorkloads(root: Node, partyOf: (roleOrName: Node | undefined) => string): Workload[] {
   return membersAt(root, "workloads").map(({ name, line, value }) => {
     const isCollectionDeclared = at(value, "collects") !== undefined;
     const declared = textAt(value, "collects") === "nothing" ? [] : listAt(value, "collects").map(({ text = "" }) => text);
@@ -75,10 +99,21 @@ export function readWorkloads(root: Node): Workload[] {
       party: textAt(value, "runs-as"),
       collects: isCollectionDeclared ? declared : ["user"],
       isCollectionDeclared,
+      isKubernetes: textAt(value, "runs-on") === "kubernetes",
+      ...(at(value, "logs") && {
+        request: { approver: partyOf(at(value, "logs", "approved-by")), minutes: hoursOf(textAt(value, "logs", "for-at-most")) * 60, subjects: 0 },
+      }),
       endpoints: readEndpoints(name, value, at(root, "parties", "subjects") !== undefined),
     };
   });
 }
 
 /** Names an endpoint across versions of the agreement. It includes the address, because a later version may give the name to another host. */
-export const labelOf = ({ workload, name, address }: Endpoint): string => `${workload} → ${name} (${address})`;
+export const labelOf = ({ workload, name, address }: Pick<Endpoint, "workload" | "name" | "address">): string =>
+  `${workload} → ${name}${address && ` (${address})`}`;
+
+/** The destination or port of this name. */
+export const findEndpoint = (workload: Workload | undefined, name: string | undefined): Endpoint | undefined =>
+  workload?.endpoints.find((one) => one.kind !== "logs" && one.name === name);
+
+export const logReadersOf = ({ endpoints }: Workload): string[] => endpoints.filter(({ kind }) => kind === "logs").map(({ party }) => party);

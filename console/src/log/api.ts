@@ -62,6 +62,7 @@ export interface Filter {
   flow: string;
   /** A pseudonym. */
   subject?: string;
+  workload?: string;
 }
 
 /** What went by one flow to one party, or was refused it, in a time. */
@@ -74,7 +75,7 @@ export interface Passage {
   /** Some private parts are not known, so `records`, `bytes` and `people` are too low. */
   isPartial?: boolean;
   releases: number;
-  /** Only of a workload's endpoint, which has no releases. */
+  /** Only of a workload's endpoint, which has no releases. For a log reader, it counts the reads. */
   connections?: number;
   records: number;
   bytes: number;

@@ -5,10 +5,10 @@ import type { Adoption, Checked, Finding, ReplacedKey, Restore } from "./api";
 import { type Entry, isKind, isRestore } from "./entry";
 import { Fault } from "./fault";
 import type { Log } from "./log";
-import { ALWAYS_PRIVATE, PRIVATE_MEMBERS } from "./kinds";
+import { ALWAYS_PRIVATE } from "./kinds";
 import { hasMembersOfKind } from "./members";
 import { parseKey, signersOf } from "./note";
-import { isAboutPerson, isWithheld } from "./private";
+import { isAboutPerson, isWithheld, showsPrivateMembers } from "./private";
 import { replacedKeys } from "./replaced-keys";
 import { Rules } from "./rules";
 import { judgeWitnesses } from "./witnesses";
@@ -98,10 +98,10 @@ export class Checker {
   private judgeSplit(index: number, entry: Entry, { auditors }: Plan): void {
     const fault = this.log.privateFaults.get(index);
     if (entry.private === undefined) {
-      if (auditors.length > 0 && (isAboutPerson(entry) || ALWAYS_PRIVATE.includes(entry.kind))) this.find(index, "private-exposed");
+      if (auditors.length > 0 && (isAboutPerson(entry) || entry.engineer !== undefined || ALWAYS_PRIVATE.includes(entry.kind))) this.find(index, "private-exposed");
     } else if (auditors.length === 0) this.find(index, "private-undeclared");
     else if (fault) this.find(index, fault);
-    else if (!this.log.isAudited && PRIVATE_MEMBERS.some((name) => name in entry)) this.find(index, "private-exposed");
+    else if (!this.log.isAudited && showsPrivateMembers(entry)) this.find(index, "private-exposed");
     if (isWithheld(entry)) this.withheld++;
   }
 

@@ -30,7 +30,7 @@ export interface Entry {
   file?: string;
   /** Set if a link to the file was released: its lifetime in seconds. */
   link?: number;
-  /** Of `query.answered`: "count", or "none" for a query without results. */
+  /** Of `query.answered`: "count", or "none" for a query without results. Of `workload.checked`: "passed" or "failed". */
   result?: string;
   until?: string;
   document?: string;
@@ -42,6 +42,8 @@ export interface Entry {
   purpose?: string;
   ticket?: number;
   minutes?: number;
+  /** Of a ticket for a workload's output. `flow` then names the workload, and `subjects` is 0. */
+  engineer?: string;
   notices?: number;
   hash?: string;
   product?: string;
@@ -63,6 +65,8 @@ export interface Entry {
   endpoint?: string;
   connections?: number;
   sent?: number;
+  listener?: string;
+  findings?: string[];
   /** Of a split entry: the commitment to its private part. */
   private?: string;
   /** Present once the private part is known. */

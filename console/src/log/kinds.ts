@@ -49,6 +49,7 @@ export const KINDS = [
   "query.answered",
   "hold.placed",
   "certificate.used",
+  "workload.checked",
 ] as const;
 export type Kind = (typeof KINDS)[number];
 
@@ -89,7 +90,7 @@ export const MEMBERS: Record<Kind, string> = {
   "session.opened": "how subject? until private? salt?",
   "order.given": "document order signed_by",
   "emergency.ended": "document flow",
-  "ticket.asked": "flow minutes purpose subjects ticket?",
+  "ticket.asked": "engineer? flow minutes purpose subjects ticket? private? salt?",
   "ticket.ended": "ticket",
   "notices.acknowledged": "notices through private? salt?",
   "workload.started": "hash images machine version workload",
@@ -98,32 +99,40 @@ export const MEMBERS: Record<Kind, string> = {
   "workload.reserved": "bytes destination instance to workload private? salt?",
   "workload.traffic": "connections endpoint instance received returned sent workload private? salt?",
   "workload.blocked": "attempts counts instance workload private? salt?",
-  "workload.log-read": "digest size workload private? salt?",
+  "workload.log-read": "digest size ticket? workload private? salt?",
   "query.answered": "digest flow query result ticket?",
   "hold.placed": "collection records subject until private? salt?",
   "certificate.used": "certificate issued serial",
+  "workload.checked": "findings listener result workload private? salt?",
 };
 
-/** The members that a split entry has in its private part. */
+/** The members that a split entry of each kind has in its private part. */
 // prettier-ignore
-export const PRIVATE_MEMBERS: readonly string[] = [
-  "attempts",
-  "bytes",
-  "connections",
-  "counts",
-  "devices",
-  "notices",
-  "received",
-  "records",
-  "returned",
-  "salt",
-  "sent",
-  "size",
-  "subject",
-  "through",
-  "ticket",
-  "use",
-];
+export const PRIVATE_MEMBERS: ReadonlyMap<string, readonly string[]> = new Map([
+  ["deposited", ["records", "subject", "salt"]],
+  ["released", ["devices", "records", "size", "subject", "ticket", "salt"]],
+  ["subject.exported", ["size", "subject", "salt"]],
+  ["subject.restricted", ["subject", "salt"]],
+  ["subject.unrestricted", ["subject", "salt"]],
+  ["erasure.asked", ["subject", "salt"]],
+  ["erasure.done", ["subject", "salt"]],
+  ["run.failed", ["records", "subject", "salt"]],
+  ["record.corrected", ["subject", "salt"]],
+  ["record.removed", ["subject", "salt"]],
+  ["subject.objected", ["subject", "use", "salt"]],
+  ["subject.consented", ["subject", "use", "salt"]],
+  ["choice.withdrawn", ["subject", "use", "salt"]],
+  ["session.opened", ["subject", "salt"]],
+  ["ticket.asked", ["engineer", "salt"]],
+  ["notices.acknowledged", ["notices", "through", "salt"]],
+  ["workload.connected", ["bytes", "salt"]],
+  ["workload.reserved", ["bytes", "salt"]],
+  ["workload.traffic", ["connections", "received", "returned", "sent", "salt"]],
+  ["workload.blocked", ["attempts", "counts", "salt"]],
+  ["workload.log-read", ["size", "salt"]],
+  ["hold.placed", ["records", "subject", "salt"]],
+  ["workload.checked", ["findings", "listener", "salt"]],
+]);
 
 /** The kinds that have private members although they name no subject. */
 // prettier-ignore
@@ -134,4 +143,5 @@ export const ALWAYS_PRIVATE: readonly string[] = [
   "workload.traffic",
   "workload.blocked",
   "workload.log-read",
+  "workload.checked",
 ];

@@ -1,6 +1,6 @@
 import type { Entry } from "./entry";
-import { MEMBERS, PRIVATE_MEMBERS } from "./kinds";
-import { isWithheld } from "./private";
+import { MEMBERS } from "./kinds";
+import { isWithheld, privateMembersOf } from "./private";
 
 const COMMON = "agreement at kind party";
 
@@ -17,6 +17,6 @@ export function hasMembersOfKind(entry: Entry): boolean {
   return (
     shape !== undefined &&
     Object.keys(entry).every((name) => shape.allowed.has(name)) &&
-    shape.required.every((name) => name in entry || (isWithheld(entry) && PRIVATE_MEMBERS.includes(name)))
+    shape.required.every((name) => name in entry || (isWithheld(entry) && privateMembersOf(entry).includes(name)))
   );
 }

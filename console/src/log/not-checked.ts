@@ -17,7 +17,7 @@ export const NOT_CHECKED = {
   emergencies: { slugs: ["flow.shut", "agreement.emergency.*", "agreement.review.*"] },
   tickets: { slugs: ["ticket.*"] },
   modules: { slugs: ["module.*", "agreement.module.*", "release.module", "product.stale"] },
-  workloads: { slugs: ["workload.images", "workload.limit", "workload.returned", "workload.attempts"] },
+  workloads: { slugs: ["workload.images", "workload.runtime", "workload.limit", "workload.returned", "workload.attempts"] },
   notices: { slugs: ["notice.*"] },
   uses: { slugs: ["choice.use.unknown"] },
   // The browser does not compile agreements. These slugs stand for every error of `holdfast agreement check` that the next row does not cover.

@@ -1,5 +1,5 @@
 import type { Plan } from "../agreement/plan";
-import { labelOf } from "../agreement/workloads";
+import { findEndpoint, labelOf } from "../agreement/workloads";
 import { ENDPOINT_MARK, HANDOVER_MARK, type Passage, TREND } from "./api";
 import type { Share } from "./countries";
 import { disclosedBy, handoverOf, keyOf, placeOf } from "./disclosed";
@@ -54,6 +54,9 @@ export class Passages {
       case "workload.reserved":
       case "workload.traffic":
         return this.addTraffic(entry);
+      case "workload.log-read":
+        if (entry.ticket !== undefined) this.addLogRead(entry);
+        return;
       case "refused":
         if (entry.operation === "disclose" || entry.flow) this.refuse(entry, entry.reason ?? "", entry.count ?? 1);
         return;
@@ -89,8 +92,7 @@ export class Passages {
 
   /** An outbound connection counts by its own entry. Bytes and inbound connections count by the gateway's totals. */
   private addTraffic(entry: Entry): void {
-    const endpoints = this.planOf(entry)?.workloads.find(({ name }) => name === entry.workload)?.endpoints;
-    const endpoint = endpoints?.find(({ name }) => name === (entry.destination ?? entry.endpoint));
+    const endpoint = findEndpoint(this.planOf(entry)?.workloads.find(({ name }) => name === entry.workload), entry.destination ?? entry.endpoint);
     // An entry that breaks the agreement is still shown, under the names that it states.
     const label = endpoint ? labelOf(endpoint) : `${entry.workload} → ${entry.destination ?? entry.endpoint}`;
     const passage = this.of(entry, ENDPOINT_MARK + label, entry.to ?? endpoint?.party);
@@ -98,6 +100,13 @@ export class Passages {
     const connections = entry.kind === "workload.connected" ? 1 : endpoint?.kind === "port" ? (entry.connections ?? 0) : 0;
     passage.connections = (passage.connections ?? 0) + connections;
     passage.bytes += entry.sent ?? 0;
+  }
+
+  private addLogRead(entry: Entry): void {
+    const passage = this.of(entry, ENDPOINT_MARK + labelOf({ workload: entry.workload ?? "", name: "logs", address: "" }), entry.party);
+    if (isWithheld(entry)) passage.isPartial = true;
+    passage.connections = (passage.connections ?? 0) + 1;
+    passage.bytes += entry.size ?? 0;
   }
 
   private refuse(entry: Entry, reason: string, count: number): void {

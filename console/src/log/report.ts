@@ -267,7 +267,7 @@ function categoriesOf(flows: FlowRow[], disclosures: DisclosureRow[]): Recipient
 }
 
 const UPKEEP = ["server.started", "root-key.rotated", "backup.taken", "job.started", "job.finished", "job.failed", "job.cancelled", "module.log-read",
-  "certificate.used", "workload.started", "workload.stopped", "workload.log-read"];
+  "certificate.used", "workload.started", "workload.stopped", "workload.log-read", "workload.checked"];
 
 export class Reporter {
   private entries = 0;

@@ -1,7 +1,9 @@
+import { isSignerOf, releaseQuorumOf, ticketTermsOf } from "../agreement/approvals";
 import { collectionNamed, isReferenceOf } from "../agreement/data-model";
 import { hasEnded, lastDayOf } from "../agreement/ends";
 import { findGivenFile } from "../agreement/files";
 import type { Flow, Plan } from "../agreement/plan";
+import { logReadersOf } from "../agreement/workloads";
 import { grantOf } from "./disclosed";
 import type { Entry, Kind } from "./entry";
 import { isAboutPerson, isWithheld } from "./private";
@@ -86,6 +88,13 @@ function judgeUseOfFlow(plan: Plan, entry: Entry): Code {
   return judgeForm(flow, entry) ?? judgeTerm(plan, flow, entry) ?? judgeQueryAndReference(plan, flow, entry) ?? judgeFile(plan, flow, entry);
 }
 
+function judgeTicketRequest(plan: Plan, entry: Entry): Code {
+  const flow = flowNamed(plan, entry.flow);
+  if (flow) return flow.to === entry.party ? judgeTerm(plan, flow, entry) : "recipient";
+  if (!plan.workloads.some((one) => one.name === entry.flow && logReadersOf(one).includes(entry.party))) return "recipient";
+  return hasEnded(plan.until, Date.parse(entry.at)) ? "ended" : undefined;
+}
+
 /** The rules of src/ledger/rules.cc for every entry except adoptions, without those that not-checked.ts lists. */
 export class Rules {
   private readonly subjects = new Subjects();
@@ -162,14 +171,18 @@ export class Rules {
       case "module.released":
         return party !== undefined;
       case "module.withdrawn":
-        return isTrustee || plan.module.all.includes(name) || (plan.module.any > 0 && party !== undefined && party.role !== "recipient");
+        return isTrustee || isSignerOf(plan, releaseQuorumOf(plan, entry.module), name);
       case "module.log-read":
         return isTrustee || party?.role === "overseer";
       case "order.given":
         return party !== undefined && party.key === entry.signed_by?.[0];
       case "ticket.ended": {
         const asked = this.tickets.get(entry.ticket ?? -1);
-        return !asked || isTrustee || asked.party === name || flowNamed(plan, asked.flow)?.request?.approver === name;
+        return !asked || isTrustee || asked.party === name || ticketTermsOf(plan, asked.flow)?.approver === name;
+      }
+      case "workload.log-read": {
+        const asked = this.tickets.get(entry.ticket ?? -1);
+        return !asked || asked.flow !== entry.workload || asked.party === name;
       }
       // The flow or the collection says who may make these.
       case "released":
@@ -190,7 +203,7 @@ export class Rules {
       case "workload.reserved":
       case "workload.traffic":
       case "workload.blocked":
-      case "workload.log-read":
+      case "workload.checked":
         return true;
       // A stranger can be refused, and a party that has left the agreement can still acknowledge its notices.
       case "refused":
@@ -207,9 +220,7 @@ export class Rules {
     if (kind === "module.log-read") return hasEnded(plan.until, Date.parse(entry.at)) ? "ended" : undefined;
     if (kind === "job.started") return this.judgeStartOfJob(entry, plan);
     if (kind.startsWith("job.")) return this.knowsJobs ? this.judgeEndOfJob(entry, plan) : undefined;
-    if (kind !== "ticket.asked") return undefined;
-    const flow = flowNamed(plan, entry.flow);
-    return flow?.to === entry.party ? judgeTerm(plan, flow, entry) : "recipient";
+    return kind === "ticket.asked" ? judgeTicketRequest(plan, entry) : undefined;
   }
 
   private judgeStartOfJob(entry: Entry, plan: Plan): Code {

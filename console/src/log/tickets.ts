@@ -19,6 +19,9 @@ export interface TicketTold {
   subjects: number | null;
   subjects_at_most: number;
   releases: number | null;
+  /** Only a ticket for a workload's output has these two. Its `subjects` is null. */
+  workload?: string;
+  reads?: number;
 }
 
 interface Followed {
@@ -59,11 +62,14 @@ export class Tickets {
       if (atMost > this.last) this.last = atMost;
       const number = ticket < 0 ? index : ticket; // a restored log states the number
       this.all.set(number, { people: new Set(), answer: "",
-                             told: { ticket: number, flow, party, purpose, state: "waiting", asked: at, until, signed_by: [], subjects_at_most: subjects, releases: 0 } });
+                             told: { ticket: number, flow, party, purpose, state: "waiting", asked: at, until, signed_by: [], subjects_at_most: subjects, releases: 0,
+                                     ...(subjects === 0 && { workload: flow, reads: 0 }) } });
     } else if (kind === "agreement.adopted") {
       this.all.forEach(end);
     } else if (kind === "ticket.ended" && named) {
       end(named);
+    } else if (kind === "workload.log-read" && named?.told.reads !== undefined) {
+      named.told.reads++;
     } else if (kind === "released" && isWithheld(entry)) {
       for (const one of this.all.values()) one.isPartial ||= one.told.flow === flow && one.told.state === "open" && one.told.until >= at;
     } else if (kind === "released" && named?.told.flow === flow) {
@@ -74,7 +80,7 @@ export class Tickets {
 
   /** Takes in an order that approves or refuses a ticket; others change nothing. */
   answer({ at, order = "" }: Entry, hash: string, signers: string[]): void {
-    const [, number, subjects, lasts] = /^(?:approve|refuse) ticket (\d+) of flow \S+(?: with (\d+) subjects for (\w+))?$/.exec(order) ?? [];
+    const [, number, subjects = 0, lasts] = /^(?:approve|refuse) ticket (\d+) of (?:flow|workload) \S+(?: with (\d+) subjects)?(?: for (\w+))?$/.exec(order) ?? [];
     const one = this.all.get(Number(number));
     if (!one) return;
     one.answer = hash;
@@ -89,7 +95,7 @@ export class Tickets {
     for (const { told, people, answer, isPartial } of this.all.values()) {
       if (Date.parse(told.until) <= since) continue;
       const state = told.state !== "refused" && told.until <= this.now ? "ended" : told.state;
-      out.push({ ...told, state, subjects: people.size, ...(isPartial && { subjects: null, releases: null }), reason: answer && (await reasonOf(answer)) });
+      out.push({ ...told, state, subjects: told.workload ? null : people.size, ...(isPartial && { subjects: null, releases: null }), reason: answer && (await reasonOf(answer)) });
     }
     return out;
   }

@@ -40,11 +40,12 @@ function opened(): Log {
   return log;
 }
 
-function fits(line: string, { kind, party, flow, subject = "" }: Filter): boolean {
+function fits(line: string, { kind, party, flow, subject = "", workload = "" }: Filter): boolean {
   // Most lines are passed over without being read: what is looked for must stand in them as a JSON string.
   if (![kind, party, flow, subject].every((value) => !value || line.includes(JSON.stringify(value)))) return false;
   const entry = JSON.parse(line) as Entry;
-  return (!kind || entry.kind === kind) && (!party || entry.party === party || entry.to === party) && (!flow || entry.flow === flow) && (!subject || entry.subject === subject);
+  return (!kind || entry.kind === kind) && (!party || entry.party === party || entry.to === party) && (!flow || entry.flow === flow) && (!subject || entry.subject === subject)
+    && (!workload || entry.workload === workload);
 }
 
 type Handlers = { [N in Name]: (ask: Requests[N]["ask"], tell: (progress: Progress<N>) => Promise<void>) => Promise<Requests[N]["answer"]> };

@@ -1,5 +1,6 @@
 import { hasEnded } from "../agreement/ends";
 import type { Plan } from "../agreement/plan";
+import { findEndpoint, logReadersOf, type Workload } from "../agreement/workloads";
 import type { Entry } from "./entry";
 
 /** The code of a finding, or nothing if the entry follows the rules. */
@@ -17,6 +18,12 @@ interface Instance extends Release {
 
 const MACHINE_NAME = /^[\w.-]{1,253}$/;
 const judgeTerm = (plan: Plan, { at }: Entry): Code => (hasEnded(plan.until, Date.parse(at)) ? "ended" : undefined);
+
+/** `findings` is private, so without it either result is accepted. */
+function judgeCheck({ isKubernetes }: Workload, { result = "", findings }: Entry): Code {
+  const expected = findings ? [findings.length === 0 ? "passed" : "failed"] : ["passed", "failed"];
+  return isKubernetes && expected.includes(result) ? undefined : "workload-check";
+}
 
 /** The rules of src/ledger/modules/workload_rules.cc, without those that not-checked.ts lists. */
 export class WorkloadRules {
@@ -37,9 +44,13 @@ export class WorkloadRules {
     // The trustee can stop an instance after its workload has left the agreement.
     if (kind === "workload.stopped" && isTrustee) return this.judgeRunning(entry);
     if (!workload) return "workload";
-    if (kind === "workload.log-read") return isTrustee ? undefined : "party";
+    if (kind === "workload.checked") return isTrustee ? judgeCheck(workload, entry) : "party";
+    if (kind === "workload.log-read") {
+      if (isTrustee && entry.ticket === undefined) return undefined;
+      return logReadersOf(workload).includes(party) ? judgeTerm(plan, entry) : "party";
+    }
     if (party !== workload.party) return "party";
-    const endpoint = workload.endpoints.find(({ name }) => name === (entry.destination ?? entry.endpoint));
+    const endpoint = findEndpoint(workload, entry.destination ?? entry.endpoint);
     switch (kind) {
       case "workload.started":
         return judgeTerm(plan, entry) ?? this.judgeRelease(entry, entry) ?? (MACHINE_NAME.test(entry.machine ?? "") ? undefined : "workload-machine");

@@ -49,7 +49,8 @@ function Reason({ chosen, plan, show, close }: { chosen: Chosen; plan: Plan; sho
         {cell.mark === "generalised" && <>{because.form} <code>{plain(cell.form)}</code>.</>}</p>
       {cell.mark === "asked" && <p>{because.asked}</p>}
       {cell.flow && <p>{because.flow(plain(cell.flow), term(use))}{cell.by && ` ${because.opened[cell.by]}`}</p>}
-      {cell.endpoint && <p>{t.workloads.because(plain(cell.endpoint.name), plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
+      {cell.endpoint?.kind === "logs" && <p>{t.workloads.logs.because(plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
+      {cell.endpoint && cell.endpoint.kind !== "logs" && <p>{t.workloads.because(plain(cell.endpoint.name), plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
       {lastDay && <p><LastDay until={lastDay} /></p>}
       {request && <p>{t.tickets.terms(plain(request.approver), t.tickets.extent(request.subjects, number(request.subjects), duration(request.minutes * 60)))}</p>}
       {eraseHours > 0 && <p>{t.notices.terms(duration(eraseHours * 3600))}</p>}
@@ -200,6 +201,7 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
       <p>{plan.auditors.length > 0 ? <>{list(plan.auditors.map(plain))}<small>{t.partial.split}</small></> : t.partial.linkable}</p>
       <h2>{t.agreement.change}</h2>
       <p>{signersOf(plan.change)}</p>
+      {plan.workloads.length > 0 && <><h2>{t.workloads.signers}</h2><p>{signersOf(plan.workload)}</p></>}
       {signersOf(plan.lostKey) && <><h2>{t.agreement.lostKey}</h2><p>{signersOf(plan.lostKey)}<small>{t.agreement.lostKeyText}</small></p></>}
       <h2>{t.orders.who}</h2>
       <p>{signersOf(plan.suspend) || t.orders.nobody}<small>{t.orders.whoText}</small></p>

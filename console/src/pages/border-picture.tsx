@@ -100,7 +100,7 @@ export function BorderPicture({ plan, recipients, link, isHeld }: { plan: Plan; 
   const says = (lane: Lane): string[] => {
     const { passage, refused } = lane;
     if (isOfWorkload(lane)) {
-      const traffic = passage.connections === 0 ? t.workloads.someTraffic : t.workloads.connections(number(passage.connections ?? 0));
+      const traffic = passage.connections === 0 ? t.workloads.someTraffic : (lane.endpoint?.kind === "logs" ? t.workloads.logs.reads : t.workloads.connections)(number(passage.connections ?? 0));
       return [traffic, ...(isHeld(lane) ? [t.orders.mark] : [])];
     }
     if (isHeld(lane) && !passage.releases) return [t.orders.mark];

@@ -3,8 +3,7 @@ import type { ComponentChildren, VNode } from "preact";
 import type { Plan } from "../agreement/plan";
 import { disclosedBy, indexedFieldsOf } from "../log/disclosed";
 import type { Entry } from "../log/entry";
-import { PRIVATE_MEMBERS } from "../log/kinds";
-import { isWithheld } from "../log/private";
+import { isWithheld, privateMembersOf } from "../log/private";
 import { Gives } from "../parts/gives";
 import { plain } from "../parts/plain";
 import { linkTo, useWords } from "../state";
@@ -15,7 +14,7 @@ export function EntryDetail({ index, raw, plans, close }: { index: number; raw: 
   const words = useWords();
   const { t, number, moment, party, reason, duration } = words;
   const entry = JSON.parse(raw) as Entry;
-  const members = Object.entries(entry), isPrivate = ([name]: [string, unknown]): boolean => entry.salt !== undefined && PRIVATE_MEMBERS.includes(name);
+  const members = Object.entries(entry), isPrivate = ([name]: [string, unknown]): boolean => entry.salt !== undefined && privateMembersOf(entry).includes(name);
   const asJson = (some: typeof members): string => JSON.stringify(Object.fromEntries(some), null, 1).split("\n").map(plain).join("\n");
   const facts = t.evidence.facts, own = t.dataModel.entries, isHold = entry.kind === "hold.placed";
   const revealed = indexedFieldsOf(plans.find(({ version }) => version === entry.agreement), entry);
@@ -23,7 +22,8 @@ export function EntryDetail({ index, raw, plans, close }: { index: number; raw: 
     [facts.time, moment(entry.at)],
     [facts.who, party(entry.party)],
     [facts.to, plain(entry.to ?? "")],
-    [facts.flow, entry.flow && plain(entry.flow)],
+    [entry.kind === "ticket.asked" && entry.subjects === 0 ? t.workloads.one : facts.flow, entry.flow && plain(entry.flow)],
+    [t.workloads.logs.engineer, entry.engineer && plain(entry.engineer)],
     [t.tickets.one, entry.ticket !== undefined && <a href={linkTo("evidence", { entry: entry.ticket })}>{entry.ticket}</a>],
     [t.dataModel.indexes.index, entry.query && plain(entry.query)],
     [t.files.entries.file, entry.file && plain(entry.file)],

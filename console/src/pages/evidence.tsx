@@ -91,7 +91,7 @@ function Row({ index, raw, plans }: { index: number; plans: Plan[]; raw: string 
   if (raw === undefined) return <><span class="what waiting" /><span class="when">{number(index)}</span></>;
   if (raw === null) return <><span class="what refused">✕ {t.check.findings["forged"]}</span><span class="when">{number(index)}</span></>;
   const entry = JSON.parse(raw) as Entry;
-  const isBad = entry.kind === "refused" || entry.kind === "run.failed" || entry.kind === "job.failed" || entry.kind === "workload.blocked";
+  const isBad = entry.kind === "refused" || entry.kind === "run.failed" || entry.kind === "job.failed" || entry.kind === "workload.blocked" || entry.result === "failed";
   return (
     <>
       <span class="what">{sentence(entry, words, plans)}</span>

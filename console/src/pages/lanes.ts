@@ -17,7 +17,7 @@ export interface Lane {
   isEarlier: boolean;
   /** By the newest agreement that has it; nothing where none has such a flow to this party. */
   declared?: Flow;
-  /** In place of `declared`, if the lane is a workload's destination or port. */
+  /** In place of `declared`, if the lane is a workload's destination, port or log access. */
   endpoint?: Endpoint;
   /** The agreement in force at the end of the period has it. */
   isInForce: boolean;

@@ -55,7 +55,9 @@ function ofWorkload(entry: Entry, { t }: Words): string | undefined {
     case "workload.blocked":
       return says.blocked(workload);
     case "workload.log-read":
-      return says.logRead(workload, plain(entry.party));
+      return says.logRead(workload, plain(entry.party), plain(String(entry.ticket ?? "")));
+    case "workload.checked":
+      return says[entry.result === "passed" ? "passed" : "failed"](workload, plain(entry.party));
     default:
       return undefined;
   }
@@ -106,6 +108,7 @@ export function sentence(entry: Entry, words: Words, plans: Plan[] = []): string
     case "emergency.ended":
       return t.says.emergency.ended(flow);
     case "ticket.asked":
+      if (entry.subjects === 0) return t.workloads.logs.asked(party, flow, plain(entry.purpose ?? ""));
       return t.says.asked(party, flow, entry.subjects ?? 0, number(entry.subjects ?? 0), plain(entry.purpose ?? ""));
     case "ticket.ended":
       return t.says.endedTicket(party, plain(String(entry.ticket)));

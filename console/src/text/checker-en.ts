@@ -10,9 +10,10 @@ export const notChecked = {
       "that a suspended party, flow or module is not used, also by a workload, and that a party whose certificates are revoked gets no data",
     orders: "that each order is authentic, valid and signed by the required parties",
     emergencies: "that an emergency flow is used only in an emergency that was properly declared and reviewed",
-    tickets: "that tickets are properly requested and approved, and that each release by request has one",
+    tickets: "that tickets are properly requested and approved, and that each release or log read that needs one has an open one",
     modules: "that sealed modules and workloads are properly signed and released, and that only the current module and product are used",
-    workloads: "that a workload starts the signed images and stays within its byte limits, and that its lists of blocked attempts are well formed",
+    workloads:
+      "that a workload starts the signed images on the agreed runtime and stays within its byte limits, and that its lists of blocked attempts and findings are well formed",
     notices: "that acknowledgements of erasure notices match the notices",
     uses: "that each objection and consent names a known use",
     language: "that an agreement is valid in the agreement language and complies with its rule packs",
@@ -52,5 +53,6 @@ export const ruleFindings = {
   "workload-release": "The workload ran a release that was not in force.",
   "workload-instance": "It names an instance that was not started, or that a later start replaced.",
   "workload-stopped": "It names an instance that was already stopped.",
+  "workload-check": "The checked workload is not a cluster, or the result contradicts the findings.",
   "workload-machine": "Its machine name is invalid.",
 };

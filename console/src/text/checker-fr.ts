@@ -9,11 +9,11 @@ export const notChecked: typeof english.notChecked = {
       "qu’aucune partie, aucun flux et aucun module suspendu n’est utilisé, y compris par un service confiné, et qu’une partie dont tous les certificats sont révoqués ne reçoit rien",
     orders: "que chaque ordre est authentique, valide et signé par les parties requises",
     emergencies: "qu’un flux d’urgence ne sert que pendant une urgence dûment déclarée et examinée",
-    tickets: "que les tickets sont dûment demandés et approuvés, et que chaque envoi sur demande en a un",
+    tickets: "que les tickets sont dûment demandés et approuvés, et que chaque envoi ou lecture de logs qui en exige un a un ticket ouvert",
     modules:
       "que les modules scellés et les services confinés sont dûment signés et autorisés, et que seuls le module et le produit en vigueur sont utilisés",
     workloads:
-      "qu’un service confiné démarre les images signées et respecte ses limites d’octets, et que ses listes de tentatives bloquées sont bien formées",
+      "qu’un service confiné démarre les images signées dans l’environnement convenu et respecte ses limites d’octets, et que ses listes de tentatives bloquées et de constats sont bien formées",
     notices: "que les accusés de réception des avis d’effacement correspondent aux avis",
     uses: "que chaque opposition et chaque consentement nomme un usage connu",
     language: "qu’un accord est valide dans le langage des accords et respecte ses règles de loi",
@@ -53,5 +53,6 @@ export const ruleFindings: typeof english.ruleFindings = {
   "workload-release": "Le service a exécuté une version qui n’était pas en vigueur.",
   "workload-instance": "Elle nomme une instance qui n’a pas été démarrée, ou qu’un démarrage ultérieur a remplacée.",
   "workload-stopped": "Elle nomme une instance déjà arrêtée.",
+  "workload-check": "Le service contrôlé n’est pas un cluster, ou le résultat contredit les constats.",
   "workload-machine": "Son nom de machine n’est pas valide.",
 };

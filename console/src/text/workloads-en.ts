@@ -3,21 +3,25 @@ const n = (written: string, one: string): string => `${written} ${written === "1
 
 export const workloads = {
   title: "Workloads",
-  lead: "A workload is the operator’s own backend, run in containers on the trustee’s machines. Its gateway lets it reach only the destinations and ports in the agreement.",
+  one: "Workload",
+  lead: "A workload is the operator’s own backend, run in containers or a Kubernetes cluster on the trustee’s machines. Its gateway lets it reach only the destinations and ports in the agreement.",
   none: "The current agreement declares no workloads.",
   confined: (workload: string) => `Runs confined, as the workload “${workload}”.`,
 
   runsAs: "Runs as",
+  runsOn: "Runs on",
+  runtimes: { runc: "Containers under runc", kubernetes: "A dedicated Kubernetes cluster" },
+  signers: "Who signs a workload’s releases",
   collects: "Collects from users",
   collectsDeclared: "Declared by the operator. Holdfast cannot check this.",
   collectsAssumed: "Assumed, because the agreement does not narrow it.",
   holds: "Can hold",
   holdsText: "All of this counts as given to each party below.",
 
-  endpoints: "Destinations and ports",
-  noEndpoints: "The agreement lists no destinations or published ports.",
+  endpoints: "Destinations, ports and log readers",
+  noEndpoints: "The agreement lists no destinations, published ports or log readers.",
   columns: {
-    endpoint: "Destination or port",
+    endpoint: "Channel",
     party: "Party",
     use: "Purpose",
     limit: "Limit",
@@ -30,6 +34,7 @@ export const workloads = {
   destination: (address: string, protocol: string) => `Outbound to ${address}, ${protocol}`,
   port: (port: string) => `Inbound on port ${port}`,
   onlyFrom: (ranges: string) => `Only from ${ranges}`,
+  proxyProtocol: "The workload learns each client’s address",
   subjects: "The app’s users",
   subjectsText: "in any country, on the operator’s word",
   closed: { suspended: "Closed: a party is suspended", expired: "Closed: the agreement has expired" },
@@ -38,17 +43,19 @@ export const workloads = {
   someTraffic: "traffic recorded",
   because: (endpoint: string, workload: string, use: string) =>
     `The workload “${workload}” can hold this data and send it through “${endpoint}”, for ${use}. Holdfast limits the bytes, and does not inspect their content.`,
-  matrixText: "Whatever a workload can hold counts as given to the party behind each of its destinations and ports.",
+  matrixText:
+    "Whatever a workload can hold counts as given to the party behind each of its destinations and ports, and to each party that may read its logs.",
   matrixOwn: (party: string, workload: string) =>
     `The column of ${party} shows only what it receives from Holdfast and other parties. Its workload “${workload}” also collects data from users directly, even where the column shows “–”.`,
   matrixAuditors: (auditors: string) =>
     `Auditors (${auditors}) read each workload’s byte counts and blocked attempts. A workload can spell out any data that it holds in them, which the table does not show.`,
-  borderLead: "A workload’s connections have a band of fixed width, in the forms that the workload can hold.",
+  borderLead: "A workload’s connections and log reads have a band of fixed width, in the forms that the workload can hold.",
   mirror: (party: string): string =>
     `This covers only the vault. ${party} also keeps the data in plaintext in the app’s database, which the vault mirrors. Reads there are not logged, restrictions and objections do not bind the app, and the database’s backups are outside Holdfast.`,
 
   trafficTitle: "Workload traffic",
-  trafficText: "Holdfast does not inspect this traffic. A connection can carry any data that the workload holds, about any number of people.",
+  trafficText:
+    "Holdfast does not inspect this traffic. A connection or a log read can carry any data that the workload holds, about any number of people.",
   trafficBelow: "Workloads had traffic, which is listed below.",
   trafficPrivate: "Byte counts and inbound connections are in the private parts of entries.",
   trafficTotals:
@@ -69,6 +76,12 @@ export const workloads = {
     partyPort: "Only the named party connects to its port. Holdfast checks only the address ranges, if any are listed.",
     subjectsPort: "The operator uses a port for users only to give people their own data. Holdfast does not check who connects.",
     collects: "The workload collects only the declared categories from users.",
+    cluster: "The trustee gives the cluster no exit except the gateway, and gives the operator no credentials for it.",
+    engineer: "Only the engineer that a ticket names reads the logs. Any certificate of that party can use the ticket.",
+    openInCluster: [
+      "The trustee’s administrators can read a cluster’s data without a log entry.",
+      "A cluster can signal to the operator through whether and when a rollout succeeds.",
+    ],
     open: "Not prevented",
     openItems: [
       "Data can leave in responses to users, through the operator’s code on their devices, through an account at a destination, or spelled into other fields.",
@@ -91,11 +104,16 @@ export const workloads = {
   containerStates: { running: "running", restarting: "restarting", finished: "finished" },
   container: (name: string, state: string, restarts: string) => `Container ${name}: ${state}. Restarts: ${restarts}`,
   started: (version: string, time: string) => `Started ${time}, ${version}`,
-  noContactText: "Its gateway has not called the server recently. A gateway without contact closes all connections.",
+  noContactText:
+    "Its gateway has not called the server recently. A gateway without contact stops relaying, and closes its connections after 30 seconds.",
   stop: {
     open: "Stop",
     sure: (workload: string, machine: string) => `Stop “${workload}” on ${machine}?`,
-    text: "Its gateway closes all connections and ends its containers. Volumes are kept. The workload can be started again; to prevent that, withdraw its release.",
+    text: {
+      kubernetes:
+        "This gateway closes its connections, and its deployer stops. The cluster’s pods keep running; to remove them, withdraw the release instead.",
+      runc: "Its gateway closes all connections and ends its containers. Volumes are kept. The workload can be started again; to prevent that, withdraw its release.",
+    },
     now: "Stop now",
     cancel: "Cancel",
     done: "The stop is recorded",
@@ -127,6 +145,60 @@ export const workloads = {
     too: "Too many connections were open",
   },
   otherAttempt: "Another refused attempt",
+
+  logs: {
+    access: "The workload’s output, under a ticket",
+    of: (workload: string) => `Logs of “${workload}”`,
+    reads: (written: string) => n(written, "read"),
+    because: (workload: string, use: string) =>
+      `The workload “${workload}” can hold this data and write it to its logs. They can be read under an approved ticket, for ${use}.`,
+    tickets: "Tickets for logs",
+    source: "Access to",
+    engineer: "Engineer",
+    engineerText: "Only auditors and the trustee see this name. Holdfast does not verify it.",
+    asked: (party: string, workload: string, purpose: string) => `${party} requested the logs of the workload “${workload}”: ${purpose}`,
+    extent: (workload: string, party: string, lasts: string) => `Logs of “${workload}” to ${party}, for ${lasts}`,
+    gives: (party: string) =>
+      `${party} can then read the workload’s output. It can contain any data that the workload holds, about any number of people.`,
+    anybody: "not counted",
+  },
+
+  cluster: {
+    rollout: "Rollout",
+    rolloutPrivate: "Only the operator, auditors and the trustee see its status.",
+    rollouts: {
+      "no-release": "No release is in force.",
+      "no-deployer": "No deployer is in contact with the server.",
+      pending: "Waiting: the deployer is importing images, or cannot reach the cluster yet.",
+      "missing-image": "The trustee must provide an image. The cluster is unchanged.",
+      "missing-secret": "The trustee must provide a secret. The cluster is unchanged.",
+      refused: "Kubernetes rejected an object, and the cluster is unchanged. The trustee can see the reason.",
+      "rolling-out": "In progress: the new version is starting.",
+      failed: "The rollout failed or took too long. Pods of an earlier version may still be serving.",
+      ready: "The rollout succeeded. Later failures of pods are not shown here.",
+    },
+    check: "Last border check",
+    passed: "Passed: the trustee found no other exit, and no difference from the release.",
+    failed: "Failed: the trustee’s check found a problem.",
+    checkText: "A check tests one outside address at one moment. Only auditors see its findings here.",
+    unchecked: "No check is recorded.",
+    uncheckedLately: "The newest entries record no check.",
+    allChecks: "All checks",
+    intact: "The manifests match the hash in the statement.",
+    altered: "The server sent manifests or a hash that do not match the statement. Do not sign this release.",
+    withheld: "The manifests are not public. The operator, the trustee, overseers and the release’s reviewers can read them.",
+    changes: (version: number) => `Changes since version ${version}`,
+    changesText: "The server computed this comparison. The signatures cover the complete manifests below.",
+    first: "There is no earlier release for this cluster, so every object is new.",
+    unchanged: "The manifests and images are the same.",
+    columns: { object: "Object and field", before: "Before", after: "After" },
+    added: "Added",
+    removed: "Removed",
+    manifests: "Manifests",
+    images: "Images",
+    imagesText: "Holdfast does not inspect the code in an image. The trustee provides the secrets, which are signed by name only.",
+    service: (port: string, service: string) => `The port “${port}” leads to the Service “${service}”.`,
+  },
 
   release: {
     containers: "Containers",
@@ -165,7 +237,7 @@ export const workloads = {
     signedNow: "You have signed. This tab keeps your signature until the workload is released.",
     otherFile: "This file is not a statement for this release.",
     release: "Release the workload",
-    releaseText: "The trustee can then run this version. Instances of an earlier version lose their connections.",
+    releaseText: "This version then replaces the one that runs. In a cluster, earlier pods can keep running until the rollout succeeds.",
     released: "This release is now in force.",
     withdrawText: "Instances of this version lose their connections, and it cannot be released again.",
     withdrawn: "The release was withdrawn.",
@@ -192,15 +264,19 @@ export const workloads = {
       `The workload “${workload}” reserved bytes to send to ${party} through “${destination}”`,
     traffic: (workload: string, endpoint: string) => `The gateway of “${workload}” reported its totals for “${endpoint}”`,
     blocked: (workload: string) => `The gateway of “${workload}” reported blocked attempts`,
-    logRead: (workload: string, party: string) => `${party} read the output of the workload “${workload}”`,
+    logRead: (workload: string, party: string, ticket: string) =>
+      `${party} read the output of the workload “${workload}”${ticket && ` under ticket ${ticket}`}`,
+    passed: (workload: string, party: string) => `The cluster of “${workload}” passed a border check by ${party}`,
+    failed: (workload: string, party: string) => `The cluster of “${workload}” failed a border check by ${party}`,
   },
-  suspension: "Workloads that run as this party, and destinations and ports that lead to it, are closed too.",
+  suspension: "Workloads that run as this party, and destinations and ports that lead to it, are closed too. It cannot read a workload’s logs.",
 
   /** Simple words, for My data. */
   mine: {
     title: "Who may have received your data from the app",
     text: "It is allowed to send data to these parties. Holdfast cannot see whose data it sends, and your choices below do not stop it.",
     none: "The agreement lists no other party that it may send data to.",
+    logs: "Its engineers can read the logs of the app’s server, with approval and for a limited time. Logs may contain your data.",
     database: "The app’s server may keep its own copy of your data, which this page does not show.",
     choices: "Choices and pauses apply to the data stored here. They do not control what the app’s server does with its own copy.",
     erasure: "This does not delete data in the app’s own database, or data that the app sent to others. Ask the operator to delete it too.",

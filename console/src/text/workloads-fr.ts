@@ -4,21 +4,25 @@ const n = (written: string, one: string): string => `${written} ${written === "0
 
 export const workloads: typeof english.workloads = {
   title: "Services confinés",
-  lead: "Un service confiné (workload) est le serveur applicatif de l’opérateur, exécuté dans des conteneurs chez le tiers de confiance. Sa passerelle ne lui ouvre que les destinations et les ports de l’accord.",
+  one: "Service confiné",
+  lead: "Un service confiné (workload) est le serveur applicatif de l’opérateur, exécuté dans des conteneurs ou un cluster Kubernetes chez le tiers de confiance. Sa passerelle ne lui ouvre que les destinations et les ports de l’accord.",
   none: "L’accord en vigueur ne déclare aucun service confiné.",
   confined: (workload) => `S’exécute comme service confiné « ${workload} ».`,
 
   runsAs: "Agit en tant que",
+  runsOn: "S’exécute sur",
+  runtimes: { runc: "Des conteneurs sous runc", kubernetes: "Un cluster Kubernetes dédié" },
+  signers: "Qui signe les versions d’un service confiné",
   collects: "Collecte auprès des utilisateurs",
   collectsDeclared: "Déclaré par l’opérateur. Holdfast ne peut pas le vérifier.",
   collectsAssumed: "Présumé, car l’accord ne le restreint pas.",
   holds: "Peut détenir",
   holdsText: "Tout cela compte comme remis à chaque partie ci-dessous.",
 
-  endpoints: "Destinations et ports",
-  noEndpoints: "L’accord ne prévoit ni destination ni port publié.",
+  endpoints: "Destinations, ports et lecteurs des logs",
+  noEndpoints: "L’accord ne prévoit ni destination, ni port publié, ni lecteur des logs.",
   columns: {
-    endpoint: "Destination ou port",
+    endpoint: "Canal",
     party: "Partie",
     use: "Finalité",
     limit: "Limite",
@@ -31,6 +35,7 @@ export const workloads: typeof english.workloads = {
   destination: (address, protocol) => `Sortant vers ${address}, ${protocol}`,
   port: (port) => `Entrant sur le port ${port}`,
   onlyFrom: (ranges) => `Seulement depuis ${ranges}`,
+  proxyProtocol: "Le service apprend l’adresse de chaque client",
   subjects: "Les utilisateurs de l’application",
   subjectsText: "dans tout pays, sur la parole de l’opérateur",
   closed: { suspended: "Fermé : une partie est suspendue", expired: "Fermé : l’accord a expiré" },
@@ -40,18 +45,19 @@ export const workloads: typeof english.workloads = {
   because: (endpoint, workload, use) =>
     `Le service confiné « ${workload} » peut détenir ces données et les envoyer par « ${endpoint} ». Finalité : ${use}. Holdfast limite les octets, sans en examiner le contenu.`,
   matrixText:
-    "Tout ce qu’un service confiné peut détenir compte comme remis à la partie derrière chacune de ses destinations et chacun de ses ports.",
+    "Tout ce qu’un service confiné peut détenir compte comme remis à la partie derrière chacune de ses destinations et chacun de ses ports, et à chaque partie qui peut lire ses logs.",
   matrixOwn: (party: string, workload: string) =>
     `La colonne de ${party} ne montre que ce que cette partie reçoit de Holdfast et des autres parties. Son service confiné « ${workload} » collecte aussi des données directement auprès des utilisateurs, même là où la colonne indique « – ».`,
   matrixAuditors: (auditors: string) =>
     `Les auditeurs (${auditors}) lisent les nombres d’octets et les tentatives bloquées de chaque service confiné. Un service peut y coder toute donnée qu’il détient, ce que le tableau ne montre pas.`,
-  borderLead: "Les connexions d’un service confiné ont une bande de largeur fixe, aux couleurs des formes qu’il peut détenir.",
+  borderLead:
+    "Les connexions et les lectures des logs d’un service confiné ont une bande de largeur fixe, aux couleurs des formes qu’il peut détenir.",
   mirror: (party: string): string =>
     `Ceci ne concerne que le coffre. ${party} garde aussi les données en clair dans la base de l’application, que le coffre réplique. Les lectures n’y sont pas journalisées, les limitations et les oppositions ne lient pas l’application, et les sauvegardes de la base sont hors de Holdfast.`,
 
   trafficTitle: "Trafic des services confinés",
   trafficText:
-    "Holdfast n’examine pas ce trafic. Une connexion peut transporter toute donnée que le service détient, sur un nombre quelconque de personnes.",
+    "Holdfast n’examine pas ce trafic. Une connexion ou une lecture des logs peut transporter toute donnée que le service détient, sur un nombre quelconque de personnes.",
   trafficBelow: "Des services confinés ont eu du trafic, indiqué ci-dessous.",
   trafficPrivate: "Les octets et les connexions entrantes figurent dans les parties privées des entrées.",
   trafficTotals:
@@ -73,6 +79,12 @@ export const workloads: typeof english.workloads = {
     subjectsPort:
       "L’opérateur n’utilise un port destiné aux utilisateurs que pour donner à chacun ses propres données. Holdfast ne vérifie pas qui se connecte.",
     collects: "Le service ne collecte auprès des utilisateurs que les catégories déclarées.",
+    cluster: "Le tiers de confiance ne laisse au cluster aucune autre sortie que la passerelle, et n’en donne aucun accès à l’opérateur.",
+    engineer: "Seul l’ingénieur nommé dans un ticket lit les logs. Tout certificat de cette partie peut utiliser le ticket.",
+    openInCluster: [
+      "Les administrateurs du tiers de confiance peuvent lire les données d’un cluster sans entrée au journal.",
+      "Un cluster peut transmettre un signal à l’opérateur par le résultat et la durée d’un déploiement.",
+    ],
     open: "Non empêché",
     openItems: [
       "Des données peuvent sortir dans les réponses aux utilisateurs, par le code de l’opérateur sur leurs appareils, par un compte chez une destination, ou encodées dans d’autres champs.",
@@ -95,11 +107,16 @@ export const workloads: typeof english.workloads = {
   containerStates: { running: "en marche", restarting: "en cours de redémarrage", finished: "terminé" },
   container: (name, state, restarts) => `Conteneur ${name} : ${state}. Redémarrages : ${restarts}`,
   started: (version, time) => `Démarrée le ${time}, ${version}`,
-  noContactText: "Sa passerelle n’a pas appelé le serveur récemment. Une passerelle sans contact ferme toutes les connexions.",
+  noContactText:
+    "Sa passerelle n’a pas appelé le serveur récemment. Une passerelle sans contact cesse de relayer, et ferme ses connexions après 30 secondes.",
   stop: {
     open: "Arrêter",
     sure: (workload, machine) => `Arrêter « ${workload} » sur ${machine} ?`,
-    text: "Sa passerelle ferme toutes les connexions et arrête ses conteneurs. Les volumes sont conservés. Le service peut être redémarré ; pour l’empêcher, retirez sa version.",
+    text: {
+      kubernetes:
+        "Cette passerelle ferme ses connexions, et son agent de déploiement s’arrête. Les pods du cluster continuent de tourner ; pour les supprimer, retirez plutôt la version.",
+      runc: "Sa passerelle ferme toutes les connexions et arrête ses conteneurs. Les volumes sont conservés. Le service peut être redémarré ; pour l’empêcher, retirez sa version.",
+    },
     now: "Arrêter maintenant",
     cancel: "Annuler",
     done: "L’arrêt est enregistré",
@@ -131,6 +148,60 @@ export const workloads: typeof english.workloads = {
     too: "Trop de connexions étaient ouvertes",
   },
   otherAttempt: "Autre tentative refusée",
+
+  logs: {
+    access: "La sortie du service, sur ticket",
+    of: (workload) => `Logs de « ${workload} »`,
+    reads: (written) => n(written, "lecture"),
+    because: (workload, use) =>
+      `Le service confiné « ${workload} » peut détenir ces données et les écrire dans ses logs, lisibles avec un ticket approuvé. Finalité : ${use}.`,
+    tickets: "Tickets pour les logs",
+    source: "Accès demandé",
+    engineer: "Ingénieur",
+    engineerText: "Seuls les auditeurs et le tiers de confiance voient ce nom. Holdfast ne le vérifie pas.",
+    asked: (party, workload, purpose) => `${party} a demandé les logs du service « ${workload} » : ${purpose}`,
+    extent: (workload, party, lasts) => `Logs de « ${workload} » pour ${party}, pendant ${lasts}`,
+    gives: (party) =>
+      `${party} pourra lire la sortie du service. Elle peut contenir toute donnée qu’il détient, sur un nombre quelconque de personnes.`,
+    anybody: "non comptées",
+  },
+
+  cluster: {
+    rollout: "Déploiement",
+    rolloutPrivate: "Seuls l’opérateur, les auditeurs et le tiers de confiance voient son état.",
+    rollouts: {
+      "no-release": "Aucune version n’est en vigueur.",
+      "no-deployer": "Aucun agent de déploiement n’est en contact avec le serveur.",
+      pending: "En attente : l’agent de déploiement importe des images, ou ne joint pas encore le cluster.",
+      "missing-image": "Le tiers de confiance doit fournir une image. Le cluster est inchangé.",
+      "missing-secret": "Le tiers de confiance doit fournir un secret. Le cluster est inchangé.",
+      refused: "Kubernetes a rejeté un objet, et le cluster est inchangé. Le tiers de confiance peut en voir la raison.",
+      "rolling-out": "En cours : la nouvelle version démarre.",
+      failed: "Le déploiement a échoué ou a trop duré. Des pods d’une version antérieure peuvent encore répondre.",
+      ready: "Le déploiement a réussi. Les pannes ultérieures des pods n’apparaissent pas ici.",
+    },
+    check: "Dernier contrôle de la frontière",
+    passed: "Réussi : le tiers de confiance n’a trouvé ni autre sortie, ni écart avec la version.",
+    failed: "Échec : le contrôle du tiers de confiance a trouvé un problème.",
+    checkText: "Un contrôle teste une seule adresse extérieure à un instant donné. Seuls les auditeurs en voient ici les constats.",
+    unchecked: "Aucun contrôle n’est enregistré.",
+    uncheckedLately: "Les entrées récentes ne contiennent aucun contrôle.",
+    allChecks: "Tous les contrôles",
+    intact: "Les manifestes correspondent à l’empreinte de la déclaration.",
+    altered: "Le serveur a envoyé des manifestes ou une empreinte qui ne correspondent pas à la déclaration. Ne signez pas cette version.",
+    withheld: "Les manifestes ne sont pas publics. Un destinataire ne peut les lire que s’il doit signer ou consulter la version.",
+    changes: (version) => `Modifications depuis la version ${version}`,
+    changesText: "Le serveur a calculé cette comparaison. Les signatures couvrent les manifestes complets ci-dessous.",
+    first: "Ce cluster n’a pas de version antérieure : tous les objets sont nouveaux.",
+    unchanged: "Les manifestes et les images sont identiques.",
+    columns: { object: "Objet et champ", before: "Avant", after: "Après" },
+    added: "Ajouté",
+    removed: "Supprimé",
+    manifests: "Manifestes",
+    images: "Images",
+    imagesText: "Holdfast n’examine pas le code d’une image. Le tiers de confiance fournit les secrets, dont seul le nom est signé.",
+    service: (port, service) => `Le port « ${port} » mène au Service « ${service} ».`,
+  },
 
   release: {
     containers: "Conteneurs",
@@ -168,7 +239,8 @@ export const workloads: typeof english.workloads = {
     signedNow: "Vous avez signé. Cet onglet garde votre signature jusqu’à l’approbation de la version.",
     otherFile: "Ce fichier n’est pas une déclaration sur cette version.",
     release: "Approuver cette version",
-    releaseText: "Le tiers de confiance pourra alors exécuter cette version. Les instances d’une version antérieure perdent leurs connexions.",
+    releaseText:
+      "Cette version remplace alors celle qui s’exécute. Dans un cluster, les anciens pods peuvent tourner jusqu’à la réussite du déploiement.",
     released: "Cette version est maintenant en vigueur.",
     withdrawText: "Les instances de cette version perdent leurs connexions, et elle ne peut plus être approuvée.",
     withdrawn: "La version a été retirée.",
@@ -193,14 +265,18 @@ export const workloads: typeof english.workloads = {
     reserved: (workload, destination, party) => `Le service « ${workload} » a réservé des octets à envoyer à ${party} par « ${destination} »`,
     traffic: (workload, endpoint) => `La passerelle de « ${workload} » a déclaré ses totaux pour « ${endpoint} »`,
     blocked: (workload) => `La passerelle de « ${workload} » a signalé des tentatives bloquées`,
-    logRead: (workload, party) => `${party} a lu la sortie du service « ${workload} »`,
+    logRead: (workload, party, ticket) => `${party} a lu la sortie du service « ${workload} »${ticket && ` avec le ticket ${ticket}`}`,
+    passed: (workload, party) => `Le cluster de « ${workload} » a réussi un contrôle de la frontière par ${party}`,
+    failed: (workload, party) => `Le cluster de « ${workload} » a échoué à un contrôle de la frontière par ${party}`,
   },
-  suspension: "Les services confinés qui agissent en son nom, ainsi que les destinations et les ports qui mènent à elle, sont aussi fermés.",
+  suspension:
+    "Les services confinés qui agissent en son nom, ainsi que les destinations et les ports qui mènent à elle, sont aussi fermés. Elle ne peut plus lire les logs d’un service.",
 
   mine: {
     title: "Qui a pu recevoir vos données de l’application",
     text: "Il a le droit d’envoyer des données à ces parties. Holdfast ne voit pas qui elles concernent, et vos choix ci-dessous ne l’en empêchent pas.",
     none: "L’accord ne prévoit aucune autre partie à qui il puisse en envoyer.",
+    logs: "Ses ingénieurs peuvent lire les logs du serveur de l’application, sur approbation et pour un temps limité. Vos données peuvent y figurer.",
     database: "Le serveur de l’application peut garder sa propre copie de vos données, que cette page ne montre pas.",
     choices:
       "Vos choix et la pause valent pour les données gardées ici. Ils ne règlent pas ce que le serveur de l’application fait de sa propre copie.",

@@ -1,5 +1,6 @@
+import { isSignerOf, releaseQuorumOf } from "../../agreement/approvals";
 import type { Plan } from "../../agreement/plan";
-import { keptSigners, signsModules } from "../modules/envelope";
+import { keptSigners } from "../modules/envelope";
 import type { Module } from "../modules/shown";
 import { LASTS_MS, progressOf, readHanded } from "../orders/handed";
 import { maySign } from "../orders/order";
@@ -7,7 +8,10 @@ import type { Stands } from "../orders/standing";
 
 /** The server stores no signatures between submission and release, so this knows only of the submitter's and of those in this tab. */
 export const moduleAwaits = (module: Module, plan: Plan, party: string): boolean =>
-  module.state === "submitted" && module.submitted.by !== party && signsModules(plan, party) && !keptSigners(module.hash, plan).includes(party);
+  module.state === "submitted" &&
+  module.submitted.by !== party &&
+  isSignerOf(plan, releaseQuorumOf(plan, module.module), party) &&
+  !keptSigners(module.hash, plan).includes(party);
 
 /** Emergencies that the party can review, and the order that this browser keeps (`note`) if the party's signature would help it. */
 export async function countOrders(stands: Omit<Stands, "again">, note: string, plan: Plan, party: string): Promise<number> {

@@ -1,11 +1,11 @@
 import type { VNode } from "preact";
 import { useEffect } from "preact/hooks";
 
+import { isSignerOf } from "../../agreement/approvals";
 import type { Plan } from "../../agreement/plan";
 import { Refusal, send } from "../../session/api";
 import { ownChanges, type Who } from "../../session/session";
 import { useLog, useWords } from "../../state";
-import { signsModules } from "../modules/envelope";
 import type { Module } from "../modules/shown";
 import { useWaiting } from "../orders/kept";
 import { type OrdersTold, standsOf } from "../orders/standing";
@@ -23,12 +23,12 @@ const get = async <T,>(path: string): Promise<T> => (await (await send(path)).js
 
 /** Asks only for what can concern this party. None of these requests is logged. */
 async function fetchAwaiting(plan: Plan, { party, roles }: Who, note: string): Promise<Awaiting> {
-  const approves = plan.flows.some(({ request }) => request?.approver === party);
+  const approves = [...plan.flows, ...plan.workloads].some(({ request }) => request?.approver === party);
   const hasOrders = note !== "" || plan.flows.some(({ by }) => by === "emergency");
   const [{ proposals }, { tickets }, { modules }, orders] = await Promise.all([
     roles.includes("recipient") ? { proposals: [] } : get<{ proposals: Proposal[] }>("v1/proposals"),
     approves ? get<{ tickets: Ticket[] }>("v1/tickets") : { tickets: [] },
-    signsModules(plan, party) ? get<{ modules: Module[] }>("v1/modules") : { modules: [] },
+    [plan.module, plan.workload].some((quorum) => isSignerOf(plan, quorum, party)) ? get<{ modules: Module[] }>("v1/modules") : { modules: [] },
     hasOrders ? get<OrdersTold>("v1/orders") : undefined,
   ]);
   const unsigned = modules.filter((module) => moduleAwaits(module, plan, party));

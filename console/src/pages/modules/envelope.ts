@@ -58,7 +58,3 @@ export function keptSigners(hash: string, plan: Plan): string[] {
     return [];
   }
 }
-
-/** True if the party's signature counts towards releasing a module or a workload's release. */
-export const signsModules = ({ module, parties }: Plan, party: string): boolean =>
-  module.all.includes(party) || (module.any > 0 && parties.some(({ name, role }) => name === party && role !== "recipient"));

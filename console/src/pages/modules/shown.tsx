@@ -1,6 +1,7 @@
 import type { ComponentChildren, VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 
+import { isSignerOf, releaseQuorumOf } from "../../agreement/approvals";
 import type { Plan } from "../../agreement/plan";
 import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
@@ -11,8 +12,9 @@ import { KeyForm } from "../../session/key-form";
 import { callJson, noteOwnChange, refusalOf, type Who } from "../../session/session";
 import { linkTo, useWords } from "../../state";
 import type { Texts } from "../../text/en";
+import { type Manifests, readCluster } from "../workloads/cluster-statement";
 import { Release } from "../workloads/release";
-import { type Envelope, join, keepSigned, payloadText, sign, signersIn, signsModules, withKept } from "./envelope";
+import { type Envelope, join, keepSigned, payloadText, sign, signersIn, withKept } from "./envelope";
 
 export interface Module {
   /** Absent for a sealed module. */
@@ -32,7 +34,7 @@ export type ReviewPage = "modules" | "workloads";
 export const pageOf = ({ kind }: Module): ReviewPage => (kind === "workload" ? "workloads" : "modules");
 export const reviewTexts = ({ modules, workloads }: Texts, page: ReviewPage): Texts["modules"] => (page === "workloads" ? { ...modules, ...workloads.review } : modules);
 
-export interface ShownModule extends Module {
+export interface ShownModule extends Module, Manifests {
   needs: string;
   to_be_shown_to: string[];
   envelope: Envelope;
@@ -127,9 +129,10 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
   const [done, setDone] = useState<{ text: string; receipt: number }>();
   const [refusal, setRefusal] = useState<Refusal>();
   const signed = signersIn(envelope, plan);
-  const missing = plan.module.all.filter((name) => !signed.includes(name));
-  const isWhole = missing.length === 0 && signed.length >= plan.module.any;
-  const isSigner = signsModules(plan, who.party);
+  const cluster = useMemo(() => readCluster(shown.envelope, shown), [shown]);
+  const quorum = releaseQuorumOf(plan, shown.module), missing = quorum.all.filter((name) => !signed.includes(name));
+  const isWhole = missing.length === 0 && signed.length >= quorum.any;
+  const isSigner = isSignerOf(plan, quorum, who.party);
   const act = (path: string, options: Parameters<typeof callJson>[1], then: (receipt: number) => void): void => {
     setRefusal(undefined);
     callJson<{ receipt: number }>(path, options).then(({ receipt }) => { keepSigned(shown.hash); then(receipt); }, (error: unknown) => setRefusal(refusalOf(error)));
@@ -155,9 +158,9 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
         <p>{isWhole ? <b class="good">✓ {t.whole}</b> : t.missing(list(missing.map(plain)))}</p>
         {shown.to_be_shown_to.some((name) => !shown.shown_to.includes(name)) && <p>{t.seen(list(shown.to_be_shown_to.filter((name) => !shown.shown_to.includes(name)).map(plain)))}</p>}
       </section>
-      {shown.kind === "workload" ? <Release key={shown.state} name={shown.module} envelope={envelope} hash={shown.hash} plan={plan} /> : <SealedModule shown={shown} plan={plan} />}
+      {shown.kind === "workload" ? <Release key={shown.state} name={shown.module} envelope={envelope} hash={shown.hash} cluster={cluster} plan={plan} /> : <SealedModule shown={shown} plan={plan} />}
 
-      {shown.state !== "superseded" && shown.state !== "in force" && (
+      {shown.state !== "superseded" && shown.state !== "in force" && cluster?.isIntact !== false && (
         <>
           {isSigner && !signed.includes(who.party) && (
             <>

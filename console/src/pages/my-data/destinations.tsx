@@ -36,6 +36,7 @@ export function Destinations({ workloads }: { workloads: HeldWorkload[] }): VNod
             <p>
               {myData.got.for} {term(one.use)}
             </p>
+            {one.channel === "workload-logs" && <p>{t.logs}</p>}
             {one.address && (
               <p>
                 <code>{plain(one.address)}</code>

@@ -76,7 +76,7 @@ export interface Standing {
 /** A workload of any version of the agreement, with the parties that it could send data to. */
 export interface HeldWorkload {
   name: string;
-  destinations: { to: string; "legal-name"?: string; address?: string; countries: string[]; abroad: boolean; use: string; "in-force": boolean }[];
+  destinations: { channel: string; to: string; "legal-name"?: string; address?: string; countries: string[]; abroad: boolean; use: string; "in-force": boolean }[];
 }
 
 /** A party that has a legal name or a contact, in any version of the agreement. */

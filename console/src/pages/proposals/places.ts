@@ -2,6 +2,7 @@
 const PLACES: [RegExp, string, string?][] = [
   [/^(nobody can bring about )?a change /, "changes", "agreement"],
   [/^(nobody can bring about )?a module /, "changes", "module"],
+  [/^(nobody can bring about )?a workload /, "changes", "workload"],
   [/^(nobody can bring about )?an emergency /, "changes", "emergency"],
   [/^(nobody can bring about )?a suspension /, "changes", "suspend"],
   [/^(the evidence log's key|no key of the log) /, "log"],

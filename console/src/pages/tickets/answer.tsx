@@ -8,11 +8,13 @@ import { Dialog } from "../../parts/dialog";
 import { Gives } from "../../parts/gives";
 import { plain } from "../../parts/plain";
 import { ReasonField } from "../../parts/reason-field";
+import { RefusalPanel } from "../../parts/refusal";
 import { signNote, type Signer } from "../../session/key-file";
 import { KeyForm } from "../../session/key-form";
-import { call } from "../../session/session";
+import { call, useCall } from "../../session/session";
 import { useWords } from "../../state";
 import { textAround, toReason } from "../orders/order";
+import { fetchActivity } from "../workloads/activity";
 import { ExtentFields, isWithin } from "./extent";
 import type { Ticket } from "./ticket";
 
@@ -25,17 +27,25 @@ interface Properties {
   done: (ticket: number) => void;
 }
 
+/** The public list of tickets has no engineers. An approver is the trustee or an auditor, and so can read the workload's activity. */
+function Engineer({ ticket }: { ticket: Ticket }): VNode {
+  const { workloads: { logs }, colon } = useWords().t;
+  const { value, refusal, again } = useCall(() => fetchActivity(ticket.flow), [ticket.ticket]);
+  if (refusal) return <RefusalPanel refusal={refusal} again={again} />;
+  return <p>{logs.engineer}{colon}<b>{plain(value?.tickets.find((one) => one.ticket === ticket.ticket)?.engineer ?? "…")}</b><small>{logs.engineerText}</small></p>;
+}
+
 /** The approver answers by a signed order, for what was asked or for less. The page shows what would leave, and the text that is signed. */
 export default function Answer({ plan, party, does, ticket, close, done }: Properties): VNode {
-  const { t: { tickets: t, orders, says, dataModel }, number } = useWords();
+  const { t: { tickets: t, orders, says, dataModel, workloads: { logs } }, number } = useWords();
   const most = { minutes: minutesOf(ticket.for), subjects: ticket.subjects }, approves = does === "approve";
   const [extent, setExtent] = useState({ minutes: most.minutes, subjects: String(most.subjects) });
   const [reason, setReason] = useState("");
   // The time of the signature is that of the last change: the text stays as it is while it is read.
   const text = useMemo(() => {
     if (approves ? !isWithin(extent, most) : !toReason(reason)) return "";
-    const granted = approves ? ` with ${Number(extent.subjects)} subjects for ${toLasts(extent.minutes)}` : "";
-    return textAround(plan.name, `${does} ticket ${ticket.ticket} of flow ${ticket.flow}${granted}`, Date.now(), toReason(reason));
+    const granted = approves ? `${ticket.workload ? "" : ` with ${Number(extent.subjects)} subjects`} for ${toLasts(extent.minutes)}` : "";
+    return textAround(plan.name, `${does} ticket ${ticket.ticket} of ${ticket.workload ? "workload" : "flow"} ${ticket.flow}${granted}`, Date.now(), toReason(reason));
   }, [extent, reason]);
   const flow = plan.flows.find(({ name }) => name === ticket.flow), finds = flow?.finds ?? [];
   const notFound = flow?.fields.filter((given) => !finds.some(({ collection, field }) => collection === given.collection && field === given.field)) ?? [];
@@ -49,11 +59,12 @@ export default function Answer({ plan, party, does, ticket, close, done }: Prope
   };
   return (
     <Dialog title={t.answer[does](ticket.ticket)} close={close} isWide>
-      <p><b>{says.asked(plain(ticket.party), plain(ticket.flow), ticket.subjects, number(ticket.subjects), plain(ticket.purpose))}</b></p>
+      <p><b>{ticket.workload ? logs.asked(plain(ticket.party), plain(ticket.workload), plain(ticket.purpose))
+        : says.asked(plain(ticket.party), plain(ticket.flow), ticket.subjects, number(ticket.subjects), plain(ticket.purpose))}</b></p>
+      {ticket.workload && <Engineer ticket={ticket} />}
       {approves && (
         <>
-          <p>{t.gives(plain(ticket.party))}</p>
-          <Gives fields={notFound} />
+          {ticket.workload ? <p>{logs.gives(plain(ticket.party))}</p> : <><p>{t.gives(plain(ticket.party))}</p><Gives fields={notFound} /></>}
           {finds.length > 0 && <><p>{t.finds(plain(ticket.party))}</p><Gives fields={finds} /></>}
           {indexed.length > 0 && <><p>{dataModel.entries.revealed}</p><Gives fields={indexed} /></>}
           <ExtentFields extent={extent} most={most} change={setExtent} />

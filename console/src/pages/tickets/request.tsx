@@ -13,25 +13,29 @@ import { useWords } from "../../state";
 import { toReason } from "../orders/order";
 import { type Extent, ExtentFields, isWithin } from "./extent";
 
-const firstExtent = ({ request }: Flow): Extent => ({ minutes: Math.min(60, request!.minutes), subjects: "1" });
+/** A flow that gives by request, or a workload with `logs`. */
+type Source = Pick<Flow, "name" | "request">;
 
-/** A recipient asks for a ticket of one of its `flows`, which all give by request. */
-export default function Request({ flows, close, done }: { flows: Flow[]; close: () => void; done: (ticket: number) => void }): VNode {
-  const { t: { tickets: t, report } } = useWords();
-  const [flow, setFlow] = useState(flows[0]!);
-  const [extent, setExtent] = useState(firstExtent(flow));
+const firstExtent = ({ request }: Source): Extent => ({ minutes: Math.min(60, request!.minutes), subjects: "1" });
+
+/** A recipient asks for a ticket for one of its `sources`. */
+export default function Request({ sources, close, done }: { sources: Source[]; close: () => void; done: (ticket: number) => void }): VNode {
+  const { t: { tickets: t, report, workloads: { logs } } } = useWords();
+  const [source, setSource] = useState(sources[0]!);
+  const [extent, setExtent] = useState(firstExtent(source));
   const [purpose, setPurpose] = useState("");
+  const [engineer, setEngineer] = useState("");
   const [isBusy, setBusy] = useState(false);
   const [refusal, setRefusal] = useState<Refusal>();
-  const request = flow.request!;
-  const choose = (next: Flow): void => {
-    setFlow(next);
+  const request = source.request!, isForLogs = request.subjects === 0;
+  const choose = (next: Source): void => {
+    setSource(next);
     setExtent(firstExtent(next));
   };
   const send = (event: Event): void => {
     event.preventDefault();
     setBusy(true);
-    const body = { flow: flow.name, purpose: toReason(purpose), for: toLasts(extent.minutes), subjects: Number(extent.subjects) };
+    const body = { flow: source.name, purpose: toReason(purpose), for: toLasts(extent.minutes), ...(isForLogs ? { engineer: toReason(engineer) } : { subjects: Number(extent.subjects) }) };
     callJson<{ ticket: number }>("v1/tickets", { method: "POST", body }).then(({ ticket }) => done(ticket), (error: unknown) => {
       setBusy(false);
       setRefusal(refusalOf(error));
@@ -40,12 +44,20 @@ export default function Request({ flows, close, done }: { flows: Flow[]; close: 
   return (
     <Dialog title={t.tasks.ask} close={close} isBusy={isBusy} isWide>
       <form onSubmit={send}>
-        <label class="field whole">{report.flow}
-          <select value={flow.name} onChange={(event) => choose(flows[event.currentTarget.selectedIndex]!)}>{flows.map(({ name }) => <option key={name} value={name}>{plain(name)}</option>)}</select>
+        <label class="field whole">{sources.some((one) => one.request?.subjects === 0) ? logs.source : report.flow}
+          <select value={source.name} onChange={(event) => choose(sources[event.currentTarget.selectedIndex]!)}>
+            {sources.map(({ name, request: terms }) => <option key={name} value={name}>{terms?.subjects === 0 ? logs.of(plain(name)) : plain(name)}</option>)}
+          </select>
         </label>
+        {isForLogs && (
+          <label class="field whole">{logs.engineer}
+            <input type="text" maxLength={200} autocomplete="off" required value={engineer} onInput={(event) => setEngineer(event.currentTarget.value)} />
+            <small>{logs.engineerText}</small>
+          </label>
+        )}
         <ReasonField label={report.use} isNeeded value={purpose} change={setPurpose} />
         <ExtentFields extent={extent} most={request} change={setExtent} />
-        <p><button type="submit" class="main" disabled={isBusy || !toReason(purpose) || !isWithin(extent, request)}>{t.send(plain(request.approver))}</button></p>
+        <p><button type="submit" class="main" disabled={isBusy || !toReason(purpose) || (isForLogs && !toReason(engineer)) || !isWithin(extent, request)}>{t.send(plain(request.approver))}</button></p>
         {refusal && <RefusalPanel refusal={refusal} />}
       </form>
     </Dialog>

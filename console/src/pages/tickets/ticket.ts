@@ -5,6 +5,8 @@ export interface Ticket {
   /** The index of the entry that asked for it. */
   ticket: number;
   flow: string;
+  /** Set if the ticket is for this workload's output. `flow` then has the same name, and `subjects` is 0. */
+  workload?: string;
   party: string;
   state: TicketState;
   purpose: string;

@@ -1,6 +1,8 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
 
+import { ticketTermsOf } from "../../agreement/approvals";
+import { logReadersOf } from "../../agreement/workloads";
 import { minutesOf } from "../../log/lasts";
 import { useCurrent } from "../../parts/current";
 import { lazily } from "../../parts/lazily";
@@ -23,8 +25,9 @@ const FIRST_STATED_NUMBER = 2 ** 40;
 const KINDS = ["ticket.asked", "ticket.ended", "order.given", "agreement.adopted"];
 
 function Row({ one, children }: { one: Ticket; children: ComponentChildren }): VNode {
-  const { t: { tickets: t, orders, flow, colon }, moment, list, number, duration } = useWords();
+  const { t: { tickets: t, orders, flow, colon, workloads: { logs } }, moment, list, number, duration } = useWords();
   const signers = list((one["signed-by"] ?? []).map(plain)), until = moment(one.until), { releases = 0, counted = 0 } = one;
+  const lasts = duration(minutesOf(one.for) * 60);
   const stands = {
     waiting: t.waits(plain(one.approver ?? ""), moment(one.asked)), open: t.approved(signers, until), refused: t.refused(signers, until),
     ended: t.ended(plain(one["ended-by"] ?? ""), until),
@@ -34,7 +37,7 @@ function Row({ one, children }: { one: Ticket; children: ComponentChildren }): V
       <div>
         <b>{one.ticket < FIRST_STATED_NUMBER ? <a href={linkTo("evidence", { entry: one.ticket })}>{t.name(one.ticket)}</a> : t.name(one.ticket)}{colon}{plain(one.purpose)}</b>
         <small>
-          {flow.title(plain(one.flow), plain(one.party))} · {t.extent(one.subjects, number(one.subjects), duration(minutesOf(one.for) * 60))}
+          {one.workload ? logs.extent(plain(one.workload), plain(one.party), lasts) : `${flow.title(plain(one.flow), plain(one.party))} · ${t.extent(one.subjects, number(one.subjects), lasts)}`}
           {releases > 0 && ` · ${t.given(orders.emergencies.releases(releases, number(releases)), counted, number(counted))}`}
         </small>
         <small class={one.state === "open" ? "good" : one.state === "refused" ? "refused" : ""}>{stands}</small>
@@ -56,10 +59,11 @@ function Rows({ tickets, actions }: { tickets: Ticket[]; actions?: (one: Ticket)
   );
 }
 
-/** What was asked for by flows that give by request, for everybody to see; the party `who` asks, answers and ends as far as it may. */
+/** The tickets for flows and for workloads' output, for everybody to see; the party `who` asks, answers and ends as far as it may. */
 export default function Tickets({ log, who }: { log: Open; who: Who | undefined }): VNode | null {
   const { t: { tickets: t }, number } = useWords();
-  const { plan } = log.adoptions[0]!, flows = plan.flows.filter(({ request }) => request), own = flows.filter(({ to }) => to === who?.party);
+  const { plan } = log.adoptions[0]!, flows = plan.flows.filter(({ request }) => request);
+  const own = [...flows.filter(({ to }) => to === who?.party), ...plan.workloads.filter((one) => logReadersOf(one).includes(who?.party ?? ""))];
   const changes = [...KINDS.map((kind) => ({ kind })), ...flows.map(({ name }) => ({ kind: "released", flow: name }))];
   const { value, refusal: unread, again } = useCurrent<{ tickets: Ticket[] }>("v1/tickets", log.opened.size, changes, ({ tickets }) => tickets.map(({ until }) => until));
   const [task, setTask] = useState<Task>();
@@ -87,7 +91,7 @@ export default function Tickets({ log, who }: { log: Open; who: Who | undefined 
   });
   const actions = (ticket: Ticket): ComponentChildren => {
     if (!who) return null;
-    const approves = flows.find(({ name }) => name === ticket.flow)?.request?.approver === who.party;
+    const approves = ticketTermsOf(plan, ticket.flow)?.approver === who.party;
     const mayEnd = approves || ticket.party === who.party || who.roles.includes("trustee");
     const offered = approves && ticket.state === "waiting" ? (["approve", "refuse"] as const) : mayEnd ? (["end"] as const) : [];
     const isSure = task?.does === "end" && task.ticket.ticket === ticket.ticket;
@@ -111,7 +115,7 @@ export default function Tickets({ log, who }: { log: Open; who: Who | undefined 
       {current.length > 0 ? <Rows tickets={current} actions={actions} /> : <p class="soft">{t.none}</p>}
       {over.length > 0 && <details><summary>{t.over(number(over.length))}</summary><Rows tickets={over} /></details>}
       {own.length > 0 && <p><button type="button" onClick={() => begin({ does: "ask" })}>{t.tasks.ask} …</button></p>}
-      {task?.does === "ask" && own.length > 0 && <Request flows={own} close={close} done={done} />}
+      {task?.does === "ask" && own.length > 0 && <Request sources={own} close={close} done={done} />}
       {who && (task?.does === "approve" || task?.does === "refuse") && <Answer plan={plan} party={who.party} does={task.does} ticket={task.ticket} close={close} done={done} />}
     </section>
   );

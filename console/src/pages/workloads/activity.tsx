@@ -1,7 +1,8 @@
 import type { VNode } from "preact";
 
 import { plain } from "../../parts/plain";
-import { useWords } from "../../state";
+import { callJson } from "../../session/session";
+import { linkTo, useWords } from "../../state";
 
 interface Usage {
   name: string;
@@ -27,7 +28,10 @@ export interface WorkloadActivity {
   destinations: Usage[];
   ports: Usage[];
   blocked: { attempt: string; count: number; first: string; last: string }[];
+  tickets: { ticket: number; party: string; engineer: string; state: "waiting" | "open" }[];
 }
+
+export const fetchActivity = (workload: string): Promise<WorkloadActivity> => callJson(`v1/workloads/${encodeURIComponent(workload)}/activity`);
 
 function Totals({ activity }: { activity: WorkloadActivity }): VNode {
   const {
@@ -122,11 +126,25 @@ function Blocked({ activity }: { activity: WorkloadActivity }): VNode {
   );
 }
 
-/** A workload's byte counts and blocked attempts. Only auditors and the trustee get them. */
+/** A workload's engineers, byte counts and blocked attempts. Only auditors and the trustee get them. */
 export function Activity({ activity }: { activity: WorkloadActivity }): VNode {
-  const t = useWords().t.workloads;
+  const { workloads: t, tickets, colon } = useWords().t;
   return (
     <>
+      {activity.tickets.length > 0 && (
+        <>
+          <h3>{t.logs.tickets}</h3>
+          <ul class="rules">
+            {activity.tickets.map(({ ticket, party, engineer, state }) => (
+              <li key={ticket}>
+                <a href={linkTo("border")}>{tickets.name(ticket)}</a>
+                {colon}
+                {plain(engineer)} ({plain(party)}) · {tickets.states[state]}
+              </li>
+            ))}
+          </ul>
+        </>
+      )}
       <h3>{t.blocked}</h3>
       <p class="soft">{activity.blocked.length > 0 ? t.blockedText : t.noneBlocked}</p>
       {activity.blocked.length > 0 && <Blocked activity={activity} />}

@@ -1,8 +1,9 @@
 import type { VNode } from "preact";
 
+import { ticketTermsOf } from "../../agreement/approvals";
 import { hasEnded } from "../../agreement/ends";
 import type { Plan } from "../../agreement/plan";
-import { type Endpoint, labelOf } from "../../agreement/workloads";
+import { type Endpoint, labelOf, type TicketTerms } from "../../agreement/workloads";
 import { ENDPOINT_MARK, type Passage } from "../../log/api";
 import { keyOf, type Place, placeOf } from "../../log/disclosed";
 import { countsTowards } from "../../parts/country-filter";
@@ -31,6 +32,8 @@ interface Row {
   place: Place | undefined;
   passage: Passage | undefined;
   isInForce: boolean;
+  /** Set for a log reader. */
+  request: TicketTerms | undefined;
 }
 
 /** The endpoints of `plan`, then those of earlier versions that had traffic. */
@@ -43,25 +46,32 @@ function rowsOf(plan: Plan, traffic: Traffic | undefined): Row[] {
         (one) => one.flow === ENDPOINT_MARK + labelOf(endpoint) && one.party === endpoint.party && keyOf(one.place) === keyOf(place),
       );
       if (version === plan || (passage && !rows.some((row) => row.passage === passage)))
-        rows.push({ endpoint, place, passage, isInForce: version === plan });
+        rows.push({
+          endpoint,
+          place,
+          passage,
+          isInForce: version === plan,
+          request: endpoint.kind === "logs" ? ticketTermsOf(version, endpoint.workload) : undefined,
+        });
     }
   }
   return rows;
 }
 
-function Usage({ row: { endpoint, passage }, traffic: { since, until } }: { row: Row; traffic: Traffic }): VNode {
+function Usage({ row: { endpoint, passage, request }, traffic: { since, until } }: { row: Row; traffic: Traffic }): VNode {
   const {
     t: {
-      workloads: { columns },
+      workloads: { columns, logs },
       partial,
     },
     number,
     binaryBytes,
   } = useWords();
   const isPort = endpoint.kind === "port",
-    connections = number(passage?.connections ?? 0);
+    count = number(passage?.connections ?? 0),
+    connections = request ? logs.reads(count) : count;
   // Each outbound connection has a public entry. A port has only totals, which are private.
-  const link = linkTo("evidence", { kind: "workload.connected", party: endpoint.party, since, until });
+  const link = linkTo("evidence", { kind: request ? "workload.log-read" : "workload.connected", party: endpoint.party, since, until });
   return (
     <>
       <td data-label={columns.connections} class="n">
@@ -85,9 +95,9 @@ interface Properties {
   country?: string;
 }
 
-/** The destinations and published ports of workloads. */
+/** The destinations, published ports and log readers of workloads. */
 export function Endpoints({ plan, only, standing, traffic, country = "" }: Properties): VNode {
-  const { t: common, term, countries, list, byteLimit } = useWords();
+  const { t: common, term, countries, list, byteLimit, duration } = useWords();
   const t = common.workloads,
     { columns } = t;
   const rows = rowsOf(plan, traffic).filter(
@@ -114,7 +124,7 @@ export function Endpoints({ plan, only, standing, traffic, country = "" }: Prope
         </thead>
         <tbody>
           {rows.map((row, i) => {
-            const { endpoint, place, isInForce } = row,
+            const { endpoint, place, isInForce, request } = row,
               closed = isInForce && standing && closedBy(standing, plan, endpoint);
             const address = plain(endpoint.address);
             return (
@@ -122,8 +132,15 @@ export function Endpoints({ plan, only, standing, traffic, country = "" }: Prope
                 <th scope="row">
                   {!only && `${plain(endpoint.workload)} → `}
                   {plain(endpoint.name)}
-                  <small>{endpoint.kind === "port" ? t.port(address) : t.destination(address, plain(endpoint.protocol.toUpperCase()))}</small>
+                  <small>
+                    {request
+                      ? t.logs.access
+                      : endpoint.kind === "port"
+                        ? t.port(address)
+                        : t.destination(address, plain(endpoint.protocol.toUpperCase()))}
+                  </small>
                   {endpoint.from.length > 0 && <small>{t.onlyFrom(list(endpoint.from.map(plain)))}</small>}
+                  {endpoint.hasProxyProtocol && <small>{t.proxyProtocol}</small>}
                   {closed && <small class="refused">{t.closed[closed]}</small>}
                   {!isInForce && <small>{common.border.earlier}</small>}
                 </th>
@@ -139,7 +156,9 @@ export function Endpoints({ plan, only, standing, traffic, country = "" }: Prope
                   )}
                 </td>
                 <td data-label={columns.use}>{endpoint.use ? term(endpoint.use) : "–"}</td>
-                <td data-label={columns.limit}>{byteLimit(endpoint.limit)}</td>
+                <td data-label={columns.limit}>
+                  {request ? common.tickets.terms(plain(request.approver), duration(request.minutes * 60)) : byteLimit(endpoint.limit)}
+                </td>
                 {traffic && <Usage row={row} traffic={traffic} />}
               </tr>
             );

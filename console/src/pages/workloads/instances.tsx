@@ -9,6 +9,8 @@ import { callJson, refusalOf } from "../../session/session";
 import { linkTo, useWords } from "../../state";
 import type { ContainerState, WorkloadActivity } from "./activity";
 
+export type Runtime = "runc" | "kubernetes";
+
 export interface Instance {
   /** The index of the entry that started it. */
   instance: number;
@@ -18,7 +20,19 @@ export interface Instance {
   state: "running" | "no contact" | "stopped";
 }
 
-function Stop({ workload, instance, close, done }: { workload: string; instance: Instance; close: () => void; done: () => void }): VNode {
+function Stop({
+  workload,
+  runtime,
+  instance,
+  close,
+  done,
+}: {
+  workload: string;
+  runtime: Runtime;
+  instance: Instance;
+  close: () => void;
+  done: () => void;
+}): VNode {
   const {
     t: {
       workloads: { stop: t },
@@ -41,7 +55,7 @@ function Stop({ workload, instance, close, done }: { workload: string; instance:
   const { isBusy = false, receipt, refusal } = state;
   return (
     <Dialog title={receipt === undefined ? t.sure(plain(workload), plain(instance.machine)) : t.done} close={close} isBusy={isBusy}>
-      <p>{receipt === undefined ? t.text : <a href={linkTo("evidence", { entry: receipt })}>{evidence.number(number(receipt))}</a>}</p>
+      <p>{receipt === undefined ? t.text[runtime] : <a href={linkTo("evidence", { entry: receipt })}>{evidence.number(number(receipt))}</a>}</p>
       <p class="buttons">
         {receipt === undefined && (
           <button type="button" class="danger" disabled={isBusy} onClick={stop}>
@@ -70,12 +84,14 @@ function stateOf({ state }: Instance, containers: ContainerState[]): keyof typeo
 /** The last instance of a workload on each machine. */
 export function Instances({
   workload,
+  runtime,
   instances,
   activity,
   mayStop,
   again,
 }: {
   workload: string;
+  runtime: Runtime;
   instances: Instance[];
   activity: WorkloadActivity | undefined;
   mayStop: boolean;
@@ -114,7 +130,7 @@ export function Instances({
           </li>
         ))}
       </ul>
-      {stopping && <Stop workload={workload} instance={stopping} close={() => setStopping(undefined)} done={again} />}
+      {stopping && <Stop workload={workload} runtime={runtime} instance={stopping} close={() => setStopping(undefined)} done={again} />}
     </>
   );
 }

@@ -6,6 +6,8 @@ import { plain } from "../../parts/plain";
 import { callJson, useCall } from "../../session/session";
 import { useWords } from "../../state";
 import { type Envelope, payloadText } from "../modules/envelope";
+import { ClusterRelease } from "./cluster-release";
+import type { Cluster } from "./cluster-statement";
 import { Assurances, Terms } from "./terms";
 
 /** One container of a statement with the predicate urn:holdfast:workload:1. */
@@ -27,7 +29,7 @@ interface Container {
 
 /** Reads the bytes that a party signs, not the server's description of them. */
 const containersOf = (envelope: Envelope): Container[] =>
-  (JSON.parse(payloadText(envelope)) as { predicate: { containers: Container[] } }).predicate.containers;
+  (JSON.parse(payloadText(envelope)) as { predicate: { containers?: Container[] } }).predicate.containers ?? [];
 
 /** The lines of each setting. A command has its words in quotes, so that their boundaries show. */
 const settingsOf = (container: Container) => ({
@@ -102,16 +104,19 @@ async function fetchInForce(name: string, hash: string): Promise<Container[] | u
   return containersOf(JSON.parse(await ask("statement", { hash: release.statement })) as Envelope);
 }
 
-/** What a party reviews before it signs a workload's release. */
-export function Release({ name, hash, envelope, plan }: { name: string; hash: string; envelope: Envelope; plan: Plan }): VNode {
+interface Reviewed {
+  name: string;
+  hash: string;
+  envelope: Envelope;
+}
+
+function Containers({ name, hash, envelope }: Reviewed): VNode {
   const {
     t: {
       workloads: { release: t },
-      modules,
     },
     list,
   } = useWords();
-  const workload = plan.workloads.find((one) => one.name === name);
   const containers = containersOf(envelope);
   const { value: before, refusal } = useCall(() => fetchInForce(name, hash), [hash]);
   const removed = (before ?? []).filter((one) => !containers.some((other) => other.name === one.name));
@@ -124,6 +129,20 @@ export function Release({ name, hash, envelope, plan }: { name: string; hash: st
         <ContainerCard key={container.name} container={container} before={before} />
       ))}
       {removed.length > 0 && <p class="changed">{t.removed(list(removed.map((one) => plain(one.name))))}</p>}
+    </>
+  );
+}
+
+/** What a party reviews before it signs a workload's release. */
+export function Release({ plan, cluster, ...reviewed }: Reviewed & { plan: Plan; cluster: Cluster | undefined }): VNode {
+  const {
+    workloads: { release: t },
+    modules,
+  } = useWords().t;
+  const workload = plan.workloads.find(({ name }) => name === reviewed.name);
+  return (
+    <>
+      {cluster ? <ClusterRelease cluster={cluster} /> : <Containers {...reviewed} />}
       <h2>{modules.does}</h2>
       <p class="soft">{workload ? t.termsText : t.undeclared}</p>
       {workload && (

@@ -31,6 +31,10 @@ export function Terms({ plan, workload, standing }: { plan: Plan; workload: Work
           <dd>{plain(workload.party)}</dd>
         </div>
         <div>
+          <dt>{t.runsOn}</dt>
+          <dd>{t.runtimes[workload.isKubernetes ? "kubernetes" : "runc"]}</dd>
+        </div>
+        <div>
           <dt>{t.collects}</dt>
           <dd>
             {terms(workload.collects) || none}
@@ -58,17 +62,20 @@ export function Terms({ plan, workload, standing }: { plan: Plan; workload: Work
 export function Assurances({ workloads }: { workloads: Workload[] }): VNode {
   const t = useWords().t.workloads.rests;
   const endpoints = workloads.flatMap((one) => one.endpoints);
+  const hasCluster = workloads.some(({ isKubernetes }) => isKubernetes);
   const words = [
     t.trustee,
+    hasCluster && t.cluster,
     endpoints.some(({ kind }) => kind === "destination") && t.host,
     endpoints.some(({ kind, party }) => kind === "port" && party) && t.partyPort,
     endpoints.some(({ party }) => !party) && t.subjectsPort,
     workloads.some(({ isCollectionDeclared }) => isCollectionDeclared) && t.collects,
+    workloads.some(({ request }) => request) && t.engineer,
   ].filter(Boolean);
   const groups = [
     [t.enforced, t.enforcedItems],
     [t.word, words],
-    [t.open, t.openItems],
+    [t.open, [...t.openItems, ...(hasCluster ? t.openInCluster : [])]],
   ] as const;
   return (
     <ul class="cards assurances" aria-label={t.title}>

@@ -11,9 +11,10 @@ import { type Open, useRoute, useWords } from "../../state";
 import { Cards, fetchModules, isHash, One } from "../modules/modules";
 import type { Module } from "../modules/shown";
 import { useStanding } from "../orders/standing";
-import { Activity, type WorkloadActivity } from "./activity";
+import { Activity, fetchActivity, type WorkloadActivity } from "./activity";
+import { ClusterStatus } from "./cluster-status";
 import { Endpoints } from "./endpoints";
-import { type Instance, Instances } from "./instances";
+import { type Instance, Instances, type Runtime } from "./instances";
 
 const REFRESH_MS = 5000;
 
@@ -21,13 +22,15 @@ interface Status {
   workload: string;
   release?: { version: number; released: string };
   instances: Instance[];
+  runs_on: Runtime;
+  rollout: { status: string } | undefined;
   releases: Module[];
   activity: WorkloadActivity | undefined;
 }
 
 async function fetchStatus(): Promise<Status[]> {
   const [listed, modules] = await Promise.all([
-    callJson<{ workloads: Omit<Status, "releases" | "activity">[]; sees_activity: boolean }>("v1/workloads"),
+    callJson<{ workloads: Omit<Status, "releases" | "activity" | "rollout">[]; sees_activity: boolean; sees_rollout: boolean }>("v1/workloads"),
     fetchModules(),
   ]);
   return Promise.all(
@@ -35,7 +38,11 @@ async function fetchStatus(): Promise<Status[]> {
       ...one,
       releases: modules.filter(({ module }) => module === one.workload),
       // The server would log a refusal for any other party.
-      activity: listed.sees_activity ? await callJson<WorkloadActivity>(`v1/workloads/${encodeURIComponent(one.workload)}/activity`) : undefined,
+      activity: listed.sees_activity ? await fetchActivity(one.workload) : undefined,
+      rollout:
+        listed.sees_rollout && one.runs_on === "kubernetes"
+          ? await callJson<Status["rollout"]>(`v1/workloads/${encodeURIComponent(one.workload)}/rollout`)
+          : undefined,
     })),
   );
 }
@@ -59,12 +66,20 @@ function List({ log, who }: { log: Open; who: Who }): VNode {
       {refusal && <RefusalPanel refusal={refusal} again={again} />}
       {!value && !refusal && <Busy text="…" />}
       {value?.length === 0 && <p class="panel">{t.none}</p>}
-      {value?.map(({ workload, release, instances, releases, activity }) => (
+      {value?.map(({ workload, release, instances, releases, activity, rollout, runs_on: runtime }) => (
         <section key={workload} class="workload" aria-label={plain(workload)}>
           <h2>{plain(workload)}</h2>
           {release ? <p class="good">✓ {t.review.running(release.version, moment(release.released))}</p> : <p>{t.unreleased}</p>}
+          {runtime === "kubernetes" && <ClusterStatus log={log} workload={workload} rollout={rollout?.status} />}
           <h3>{t.instances}</h3>
-          <Instances workload={workload} instances={instances} activity={activity} mayStop={who.roles.includes("trustee")} again={again} />
+          <Instances
+            workload={workload}
+            instances={instances}
+            runtime={runtime}
+            activity={activity}
+            mayStop={who.roles.includes("trustee")}
+            again={again}
+          />
           <h3>{t.releases}</h3>
           {releases.length > 0 ? (
             <Cards modules={releases} Heading="h4" />

@@ -1,0 +1,15 @@
+// Who approves releases and tickets, as in Plan::release_quorum and Plan::ticket_terms.
+import type { Plan, Quorum } from "./plan";
+import type { TicketTerms } from "./workloads";
+
+/** Who signs a release of the module or workload `name`. */
+export const releaseQuorumOf = (plan: Plan, name: string | undefined): Quorum =>
+  plan.workloads.some((one) => one.name === name) ? plan.workload : plan.module;
+
+/** True if the party's signature counts towards the quorum. */
+export const isSignerOf = ({ parties }: Plan, { all, any }: Quorum, party: string): boolean =>
+  all.includes(party) || (any > 0 && parties.some(({ name, role }) => name === party && role !== "recipient"));
+
+/** The terms for tickets of the flow or workload `name`. */
+export const ticketTermsOf = ({ workloads, flows }: Plan, name: string): TicketTerms | undefined =>
+  [...workloads, ...flows].find((one) => one.name === name && one.request)?.request;

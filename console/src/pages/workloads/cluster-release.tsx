@@ -1,0 +1,97 @@
+import type { VNode } from "preact";
+
+import { plain } from "../../parts/plain";
+import { useWords } from "../../state";
+import type { Change, Cluster } from "./cluster-statement";
+
+/** The document of src/workload/manifests/release.h. */
+interface Release {
+  images?: Record<string, string>;
+  services?: Record<string, string>;
+  objects?: { kind: string; metadata: { name: string } }[];
+}
+
+const asJson = (value: unknown): string => JSON.stringify(value, null, 2).split("\n").map(plain).join("\n");
+
+function Changes({ changes, since }: { changes: Change[]; since: number }): VNode {
+  const t = useWords().t.workloads.cluster;
+  const show = (value: unknown): VNode | string => (value === undefined || value === null ? "–" : <code>{asJson(value)}</code>);
+  return (
+    <>
+      <h2>{t.changes(since)}</h2>
+      <p class="soft">{t.changesText}</p>
+      {changes.length === 0 ? (
+        <p>{t.unchanged}</p>
+      ) : (
+        <div class="scroll" tabIndex={0} role="region" aria-label={t.changes(since)}>
+          <table class="stacked endpoints">
+            <thead>
+              <tr>
+                {Object.values(t.columns).map((head) => (
+                  <th key={head} scope="col">
+                    {head}
+                  </th>
+                ))}
+              </tr>
+            </thead>
+            <tbody>
+              {changes.map(({ object, change, field, before, after }, i) => (
+                <tr key={i}>
+                  <th scope="row">
+                    {plain(object)}
+                    {field && <small>{plain(field)}</small>}
+                  </th>
+                  <td data-label={t.columns.before}>{show(before)}</td>
+                  <td data-label={t.columns.after}>{change === "changed" ? show(after) : <span class="changed">{t[change]}</span>}</td>
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
+      )}
+    </>
+  );
+}
+
+/** The manifests and images of a cluster's release, and what changed since the one before. */
+export function ClusterRelease({ cluster }: { cluster: Cluster }): VNode {
+  const t = useWords().t.workloads.cluster;
+  const { isIntact, manifests, changes = [], compared_with: since } = cluster;
+  if (!isIntact)
+    return (
+      <p class="verdict bad" role="alert">
+        {t.altered}
+      </p>
+    );
+  if (manifests === undefined) return <p class="panel">{t.withheld}</p>;
+  const { images = {}, services = {}, objects = [] } = JSON.parse(manifests) as Release;
+  return (
+    <div class="manifests">
+      {since !== undefined && <Changes changes={changes} since={since} />}
+      <h2>{t.manifests}</h2>
+      <p class="good">✓ {t.intact}</p>
+      {since === undefined && <p>{t.first}</p>}
+      {Object.entries(services).map(([port, service]) => (
+        <p key={port}>{t.service(plain(port), plain(service))}</p>
+      ))}
+      {objects.map((object, i) => (
+        <details key={i}>
+          <summary>{plain(`${object.kind}/${object.metadata.name}`)}</summary>
+          <pre tabIndex={0}>{asJson(object)}</pre>
+        </details>
+      ))}
+      <h2>{t.images}</h2>
+      <p class="soft">{t.imagesText}</p>
+      <dl class="facts">
+        {Object.entries(images).map(([name, digest]) => (
+          <div key={name}>
+            <dt>{plain(name)}</dt>
+            <dd>
+              <code>{plain(digest)}</code>
+            </dd>
+          </div>
+        ))}
+      </dl>
+    </div>
+  );
+}
