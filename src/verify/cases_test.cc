@@ -71,7 +71,7 @@ TEST_P(EvidenceCaseHistory, IsJudgedInAnyOrder) {
     std::string moves = "history: " + history + "\nlog key\npasses\n";
     // With fewer moves, a short history would sometimes keep its order.
     for (std::size_t k = 1; k < names.size(); ++k) {
-      if (i % 2 == 0 || k % 3 == 0) moves += "move behind " + names[k - 1] + ": " + names[k] + "\n";
+      if (i % 2 == 0 || k % 3 == 0 || k < 9) moves += "move behind " + names[k - 1] + ": " + names[k] + "\n";
     }
     const TemporaryDirectory dir;
     const auto report = verify(Case(kCases, moves).write(dir / ""));

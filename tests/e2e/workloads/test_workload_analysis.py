@@ -24,6 +24,15 @@ def confined(text):
     return text.replace("collections:\n", "  mailer: {role: recipient, country: IE}\ncollections:\n") + WORKLOADS
 
 
+LOGS = "    logs: {to: [helper], use: essential.service.operations, approved-by: trustee, for-at-most: 4h}\n"
+KUBERNETES = "    runs-on: kubernetes\n"
+
+
+def cluster(text):
+    text = confined(text).replace("  mailer: {", "  helper: {role: recipient, country: CA}\n  mailer: {")
+    return text.replace("collects: [", "collects: [user.device, ") + KUBERNETES + LOGS
+
+
 def without_vault(text):
     return re.sub(r"(?s)collections:\n.*?(?=prohibitions:)", "", confined(text))
 
@@ -107,6 +116,65 @@ def test_an_agreement_without_collections_or_flows_works_in_the_other_commands(d
     assert agreement("diff", path, document(name="full.yaml"))[1]["opens"]
     compile(run("agreement", "types", path, "--python").stdout, "types.py", "exec")
     assert "export interface Flows {\n}" in run("agreement", "types", path, "--ts").stdout
+
+
+def test_ask_names_a_reader_of_logs_and_what_a_cluster_rests_on(document):
+    path = document(cluster)
+    code, told = agreement("ask", "can CA learn user.name", path)
+    assert code == 0 and "by the output of workload 'site' under a ticket" in told["sentence"]
+    assert [way["needs_ticket"] for way in told["ways"]] == [True]
+    code, told = agreement("ask", "can CN learn user.name", path)
+    assert code == 1 and "second route out of workload 'site' rests on the trustee" in told["sentence"]
+    assert "status words" in told["sentence"] and "status words" not in agreement("ask", "can FR learn user.name", path)[1]["sentence"]
+    notes = "\n".join(told["notes"])
+    assert "Pods of earlier releases run" in notes and "enforces that the gateway of workload 'site' connects only" in notes
+    assert "enforces that workload" not in notes
+    expired = document(lambda text: cluster(text) + "until: 2090-01-01\n")
+    assert agreement("ask", "can CA learn user.name on 2090-01-02", expired)[0] == 1
+
+
+@pytest.mark.parametrize("old, new, forward, backward", [
+    (KUBERNETES, "", "tightens", "loosens"),
+    (LOGS, "", "closes", "opens"),
+    (LOGS, LOGS.replace("4h", "8h"), "loosens", "tightens"),
+    (LOGS, LOGS.replace("trustee", "overseer"), "alters", "alters"),
+    ("port: 8000,", "port: 8000, proxy-protocol: true,", "widens", "narrows")])
+def test_diff_reports_the_terms_of_a_cluster(document, old, new, forward, backward):
+    before, after = document(cluster), document(lambda text: cluster(text).replace(old, new), "after.yaml")
+    for pair, kind in (((before, after), forward), ((after, before), backward)):
+        assert {change["kind"] for change in agreement("diff", *pair)[1]["changes"]} == {kind}
+
+
+def test_diff_compares_a_rule_for_workloads_with_the_rule_for_modules(document):
+    before = document()
+    same = document(lambda text: re.sub(r"(?m)^  module:(.*)", r"\g<0>\n  workload:\1", confined(text)), "same.yaml")
+    assert "workload" in agreement("show", same)[1]["changes"]
+    assert agreement("diff", before, same)[1]["changes"] == agreement("diff", same, before)[1]["changes"] == []
+    fewer = document(lambda text: confined(text).replace("changes:\n", "changes:\n  workload: {signed-by: operator}\n"), "fewer.yaml")
+    for pair in ((before, fewer), (fewer, before)):
+        [change] = agreement("diff", *pair)[1]["changes"]
+        assert change["text"].startswith("a workload must be signed by") and "possible" not in change["text"]
+
+
+def test_show_has_the_terms_of_a_cluster(document):
+    path = document(lambda text: cluster(text).replace("port: 8000,", "port: 8000, proxy-protocol: true,"))
+    for form in ([], ["--md"], ["--html"]):
+        shown = run("agreement", "show", path, *form).stdout
+        for text in ("on Kubernetes", "with the PROXY protocol", "approved by oracle", "4 hours per ticket"):
+            assert text in shown, (form, text)
+    assert "site: logs by ticket" in run("agreement", "show", path, "--svg").stdout
+    [site] = agreement("show", path)[1]["workloads"]
+    assert site["runs_on"] == "kubernetes" and site["ports"][0]["proxy_protocol"]
+    assert site["logs"] == {"to": ["helper"], "use": "essential.service.operations", "approved_by": "oracle", "at_most_s": 4 * 3600}
+
+
+def test_an_export_lists_the_readers_of_logs(holdfast):
+    holdfast.deposit(holdfast.client("app-us"), "u-1")
+    holdfast.adopt(2, edit=cluster)
+    [site] = json.loads(holdfast.cli("export", "u-1", "--json", profile="oracle").stdout)["workloads"]
+    assert site["destinations"][1:] == [{"channel": "workload-logs", "name": "logs", "to": "helper", "countries": ["CA"], "abroad": True,
+                                         "use": "essential.service.operations", "in-force": True}]
+    assert "can read the application's logs" in holdfast.cli("export", "u-1", "--html", profile="oracle").stdout
 
 
 def test_an_export_lists_the_destinations_of_all_versions(holdfast):

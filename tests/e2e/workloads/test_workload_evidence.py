@@ -1,4 +1,4 @@
-"""`verify`, `log`, `report` and `ask` on the log of tests/cases/evidence/workloads.history. No container runs."""
+"""`verify`, `log`, `report` and `ask` on workloads.history and kubernetes.history of tests/cases/evidence. No container runs."""
 import json
 import pathlib
 import shutil
@@ -20,6 +20,12 @@ def logs(tmp_path_factory):
     shutil.copytree(CASES, cases, ignore=shutil.ignore_patterns("*.case"), dirs_exist_ok=True)
     (cases / "audit.case").write_text("history: workloads\npasses\n")
     (cases / "public.case").write_text("history: workloads\nwithout private parts\npasses\n")
+    (cases / "cluster.case").write_text("history: kubernetes\npasses\n")
+    (cases / "public-cluster.case").write_text("history: kubernetes\nwithout private parts\npasses\n")
+    images = [f"image-{number}" for number in range(256)]
+    release = {"hash": "manifests of web " + " ".join(images)}
+    changes = {"submitted": release, "shown": release, "released": release, "east": {**release, "images": [f"hash of {each}" for each in images]}}
+    (cases / "large.case").write_text("history: kubernetes\npasses\n" + "".join(f"change: {name} {json.dumps(to)}\n" for name, to in changes.items()))
     subprocess.run([WRITER, cases, out], check=True, timeout=120)
     return out
 
@@ -67,3 +73,36 @@ def test_the_report_and_the_answer_on_access_name_the_destinations(logs):
     assert [(row["party"]["name"], row["abroad"]) for row in report["recipients"]] == [("bank", True), ("mailer", False)]
     answer = check(logs, ["agreement", "ask", "who could have had access on 2026-11-23?"], "audit/log")
     assert "could be released to bank, mailer" in answer and "by destination mail of workload web" in answer and "OPEN, 2 connections" in answer
+
+
+@pytest.mark.parametrize("log, size", [("cluster/log", 4500), ("public-cluster/log", None)])
+def test_a_reader_of_logs_is_a_recipient(logs, log, size):
+    report = json.loads(check(logs, ["report"], log, "--json"))
+    for told in (report, json.loads(check(logs, ["verify"], log, "--json"))):
+        assert [(row["to"], row["reads"], row["sent_bytes"]) for row in told["workloads"]["logs"]] == [("support", 2, size)]
+        assert told["workloads"]["destinations"] == []
+    assert [(row["party"]["name"], row["abroad"], row["subjects"]) for row in report["recipients"]] == [("support", True, None)]
+    assert [(row["reads"], row["by"]) for row in report["workloads"]["output_reads"]] == [(3, ["oak", "support"])]
+    assert [(row["workload"], row["reads"], row["subjects"]) for row in report["tickets"]] == [("web", 2, None)]
+    page = check(logs, ["report"], log)
+    assert "2 reads of the workload" in page and "of 0 subjects" not in page and "employee 4711" not in page + json.dumps(report)
+
+
+@pytest.mark.parametrize("log", ["cluster/log", "public-cluster/log"])
+def test_access_to_logs_lasts_as_long_as_the_ticket(logs, log):
+    answer = check(logs, ["agreement", "ask", "who could have had access on 2026-11-23?"], log)
+    support, vendor = (next(part for part in answer.split("\n\n") if part.startswith(party)) for party in ("support (IE)", "vendor (US)"))
+    assert "09:12:00 to 10:12:00  OPEN, 2 reads" in support and support.count("OPEN") == 1 and "errors since version 1" in support
+    assert "no ticket was open" in vendor and "OPEN" not in vendor
+
+
+def test_a_failed_check_of_a_cluster_is_shown(logs):
+    assert "2 checks of a cluster's border by the trustee; 1 FAILED" in check(logs, ["verify"], "public-cluster/log")
+    changes = json.loads(check(logs, ["report"], "cluster/log", "--json"))["changes"]
+    assert [row["what"] for row in changes if row["kind"] == "workload.checked"] == [
+        "web: failed; 1 finding in the entry's private part", "web: passed"]
+
+
+def test_the_report_lists_all_images_of_the_largest_release(logs):
+    [start] = json.loads(check(logs, ["report"], "large/log", "--json"))["workloads"]["starts"]
+    assert start["right"] and len(set(start["images"])) == 256
