@@ -54,13 +54,19 @@ check("the trustee approves the ticket, and can sign only the manifests of the s
   ]);
 });
 
-check("the auditor sees engineers and findings, and the log verifies", { as: "party:treasury", path: "#/workloads" }, async (page) => {
+check("the auditor sees engineers and findings, withdraws version 1, and verifies", { as: "party:treasury", path: "#/workloads" }, async (page) => {
   await page.getByText("employee 4711 (mailer)").waitFor();
   await page.getByText("a pod reached the listener").waitFor();
+  await page.getByRole("link", { name: /^Review.*site, version 1$/ }).click();
+  await page.getByRole("button", { name: "Withdraw …" }).click();
+  await page.locator("button.danger").click();
+  await page.getByText("The release was withdrawn").waitFor();
   await go(page, "#/evidence?check=1");
+  await page.reload();
   await page.locator(".verdict.good").waitFor();
   await go(page, "#/report");
   await figure(page, "site → logs", "Connections", "1 read");
+  await page.getByText("The cluster of “site” failed a border check").waitFor();
   const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name: /JSON/ }).click()]);
   await download.saveAs(join(given.folder, "report.json"));
 });

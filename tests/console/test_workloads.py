@@ -49,7 +49,7 @@ def with_cluster(text):
     """The trustee signs the cluster's releases, although it signs no module."""
     text = with_destination_abroad(text).replace("    runs-as: site-us\n", "    runs-as: site-us\n" + KUBERNETES + LOGS)
     text = text.replace("[user.content.private]", "[user.device.ip_address]").replace("{port: 8000,", "{port: 8000, proxy-protocol: true,")
-    return text + "  workload: {signed-by: [operator, trustee]}\n"
+    return text + "  workload: {signed-by: [operator, trustee], seen-by: [overseer]}\n"
 
 
 class FailingDeployer(Gateway):
@@ -65,7 +65,8 @@ def add_cluster_history(holdfast):
     first = Release(holdfast, signers=("bytedance", "oracle"), objects=[SERVICE, settings("web", "quiet"), settings("old", "")])
     second = Release(holdfast, 2, objects=[SERVICE, settings("web", MARKUP), settings("new", "")])
     gateway = FailingDeployer(holdfast)
-    answers = [holdfast.deposit(holdfast.client("app-us"), "u-1"), first.submit(), first.release(), gateway.start(first), second.submit()]
+    answers = [holdfast.deposit(holdfast.client("app-us"), "u-1"), first.submit(), first.show(), first.release(), gateway.start(first),
+               second.submit(), second.show()]
     gateway.serve_reads(lambda: "a line")
     run("key", "certificate", "--party", "mailer", "--dir", holdfast.dir)
     reader, wanted = holdfast.client("mailer"), {"flow": "site", "purpose": "bounces", "engineer": "employee 4711"}

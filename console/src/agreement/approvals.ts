@@ -10,6 +10,12 @@ export const releaseQuorumOf = (plan: Plan, name: string | undefined): Quorum =>
 export const isSignerOf = ({ parties }: Plan, { all, any }: Quorum, party: string): boolean =>
   all.includes(party) || (any > 0 && parties.some(({ name, role }) => name === party && role !== "recipient"));
 
+/** As `withdraws` in src/ledger/modules/modules.cc. */
+export const mayWithdraw = (plan: Plan, name: string | undefined, party: string): boolean =>
+  plan.parties.some((one) => one.name === party && one.role === "trustee") ||
+  (plan.workloads.some((one) => one.name === name) && plan.workloadSeenBy.includes(party)) ||
+  isSignerOf(plan, releaseQuorumOf(plan, name), party);
+
 /** The terms for tickets of the flow or workload `name`. */
 export const ticketTermsOf = ({ workloads, flows }: Plan, name: string): TicketTerms | undefined =>
   [...workloads, ...flows].find((one) => one.name === name && one.request)?.request;

@@ -123,6 +123,8 @@ export interface Plan {
   module: Quorum;
   /** Who signs a workload's release. */
   workload: Quorum;
+  /** The parties under `changes.workload.seen-by`. */
+  workloadSeenBy: string[];
   /** Who stops something by signature alone; nobody where it does not say. */
   suspend: Quorum;
   /** Who opens a flow that is shut otherwise. */
@@ -257,6 +259,7 @@ export function readPlan(document: string): Plan | undefined {
     change: readQuorum(at(root, "changes", "agreement", "signed-by"), parties), module: readQuorum(at(root, "changes", "module", "signed-by"), parties),
     suspend: readQuorum(at(root, "changes", "suspend", "signed-by"), parties), emergency: readQuorum(at(root, "changes", "emergency", "signed-by"), parties),
     workload: readQuorum(at(root, "changes", "workload", "signed-by") ?? at(root, "changes", "module", "signed-by"), parties),
+    workloadSeenBy: readQuorum(at(root, "changes", "workload", "seen-by"), parties).all,
     lostKey: readQuorum(at(root, "changes", "lost-key", "signed-by"), parties),
     emergencyHours: hoursOf(textAt(root, "changes", "emergency", "for-at-most")),
   };

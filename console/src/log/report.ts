@@ -123,6 +123,8 @@ export interface ChangeTold {
   order?: string;
   flow?: string;
   notices?: number;
+  workload?: string;
+  result?: string;
   sha256?: string;
   signed_by?: string[];
   in_period?: boolean;
@@ -267,7 +269,7 @@ function categoriesOf(flows: FlowRow[], disclosures: DisclosureRow[]): Recipient
 }
 
 const UPKEEP = ["server.started", "root-key.rotated", "backup.taken", "job.started", "job.finished", "job.failed", "job.cancelled", "module.log-read",
-  "certificate.used", "workload.started", "workload.stopped", "workload.log-read", "workload.checked"];
+  "certificate.used", "workload.started", "workload.stopped", "workload.log-read"];
 
 export class Reporter {
   private entries = 0;
@@ -376,6 +378,9 @@ export class Reporter {
       case "module.withdrawn":
         this.changes.push({ entry: index, kind, at, by: party, sha256: hex(entry.hash), ...(entry.module && { name: entry.module }),
                             ...(entry.version && { version: entry.version }), ...(entry.signed_by && { signed_by: entry.signed_by }) });
+        return;
+      case "workload.checked":
+        this.changes.push({ entry: index, kind, at, by: party, workload: entry.workload ?? "", result: entry.result ?? "" });
         return;
       case "notices.acknowledged":
         this.changes.push({ entry: index, kind, at, by: party, ...(entry.notices !== undefined && { notices: entry.notices }) });

@@ -1,4 +1,4 @@
-import { isSignerOf, releaseQuorumOf, ticketTermsOf } from "../agreement/approvals";
+import { mayWithdraw, ticketTermsOf } from "../agreement/approvals";
 import { collectionNamed, isReferenceOf } from "../agreement/data-model";
 import { hasEnded, lastDayOf } from "../agreement/ends";
 import { findGivenFile } from "../agreement/files";
@@ -171,7 +171,7 @@ export class Rules {
       case "module.released":
         return party !== undefined;
       case "module.withdrawn":
-        return isTrustee || isSignerOf(plan, releaseQuorumOf(plan, entry.module), name);
+        return mayWithdraw(plan, entry.module, name);
       case "module.log-read":
         return isTrustee || party?.role === "overseer";
       case "order.given":

@@ -12,7 +12,8 @@ function once<T>(make: () => T): () => T {
   return () => (made ??= make());
 }
 
-const lower = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
+/** An initialism, as in "IP address", keeps its capitals. */
+const lower = (text: string): string => text.replace(/^\p{Lu}(?!\p{Lu})/u, (first) => first.toLowerCase());
 
 /** Everything that depends on the language: words, and how numbers, times and countries are written. Its texts are loaded. */
 export class Words {

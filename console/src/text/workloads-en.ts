@@ -66,7 +66,7 @@ export const workloads = {
     enforced: "Enforced by Holdfast",
     enforcedItems: [
       "Only a release that the parties signed is started.",
-      "The workload reaches only the listed hosts and ports, within their byte limits.",
+      "The gateway connects only to the listed hosts and ports, within their byte limits.",
       "Each outbound connection is logged before its first byte.",
       "Suspending a party closes its connections.",
     ],
@@ -194,6 +194,8 @@ export const workloads = {
     columns: { object: "Object and field", before: "Before", after: "After" },
     added: "Added",
     removed: "Removed",
+    withdrawText:
+      "The deployer removes this version’s pods, and it cannot be released again. If it is in force, the gateway closes, and all objects except volume claims are deleted.",
     manifests: "Manifests",
     images: "Images",
     imagesText: "Holdfast does not inspect the code in an image. The trustee provides the secrets, which are signed by name only.",

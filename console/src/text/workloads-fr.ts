@@ -68,7 +68,7 @@ export const workloads: typeof english.workloads = {
     enforced: "Imposé par Holdfast",
     enforcedItems: [
       "Seule une version signée par les parties est démarrée.",
-      "Le service n’atteint que les hôtes et les ports prévus, dans leurs limites d’octets.",
+      "La passerelle ne joint que les hôtes et les ports prévus, dans leurs limites d’octets.",
       "Chaque connexion sortante est journalisée avant son premier octet.",
       "La suspension d’une partie ferme ses connexions.",
     ],
@@ -197,6 +197,8 @@ export const workloads: typeof english.workloads = {
     columns: { object: "Objet et champ", before: "Avant", after: "Après" },
     added: "Ajouté",
     removed: "Supprimé",
+    withdrawText:
+      "Les pods de cette version sont supprimés, et elle ne peut plus être approuvée. Si elle est en vigueur, la passerelle se ferme, et tous les objets sauf les volumes persistants sont supprimés.",
     manifests: "Manifestes",
     images: "Images",
     imagesText: "Holdfast n’examine pas le code d’une image. Le tiers de confiance fournit les secrets, dont seul le nom est signé.",

@@ -1,7 +1,7 @@
 import type { ComponentChildren, VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 
-import { isSignerOf, releaseQuorumOf } from "../../agreement/approvals";
+import { isSignerOf, mayWithdraw, releaseQuorumOf } from "../../agreement/approvals";
 import type { Plan } from "../../agreement/plan";
 import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
@@ -162,7 +162,7 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
 
       {shown.state !== "superseded" && shown.state !== "in force" && cluster?.isIntact !== false && (
         <>
-          {isSigner && !signed.includes(who.party) && (
+          {isSigner && (!cluster || cluster.manifests) && !signed.includes(who.party) && (
             <>
               <h2>{t.sign}</h2>
               <p>{t.signText}</p>
@@ -184,10 +184,11 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
           </section>
         </>
       )}
-      {(isSigner || who.roles.includes("trustee")) && shown.state !== "superseded" && (
+      {/* Pods of a cluster's superseded release can still be running. */}
+      {mayWithdraw(plan, shown.module, who.party) && (shown.state !== "superseded" || cluster) && (
         <section class="panel apart">
           <h2>{t.withdraw}</h2>
-          <p>{t.withdrawText}</p>
+          <p>{cluster ? common.workloads.cluster.withdrawText : t.withdrawText}</p>
           <button type="button" class="danger" onClick={() => (isSure ? act(`v1/modules/${shown.hash}`, { method: "DELETE" }, withdrawn) : setSure(true))}>{isSure ? t.withdrawSure : `${t.withdraw} …`}</button>
         </section>
       )}

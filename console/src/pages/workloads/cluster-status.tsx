@@ -50,9 +50,9 @@ function LastCheck({ workload, size }: { workload: string; size: number }): VNod
     <>
       {check.result === "passed" ? <span class="good">{t.passed}</span> : <span class="refused">{t.failed}</span>}
       {check.findings?.map((finding, i) => (
-        <small key={i} lang="en">
+        <p key={i} lang="en">
           <code>{plain(finding)}</code>
-        </small>
+        </p>
       ))}
       <small>
         {moment(check.at)} · {link}

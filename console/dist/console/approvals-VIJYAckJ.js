@@ -1,1 +1,0 @@
-const m=(e,s)=>e.workloads.some(o=>o.name===s)?e.workload:e.module,c=({parties:e},{all:s,any:o},r)=>s.includes(r)||o>0&&e.some(({name:t,role:i})=>t===r&&i!=="recipient"),n=({workloads:e,flows:s},o)=>[...e,...s].find(r=>r.name===o&&r.request)?.request;export{c as i,m as r,n as t};
