@@ -2173,10 +2173,11 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [workloads, sees_activity]
+                required: [workloads, sees_activity, sees_rollout]
                 properties:
                   workloads: {type: array, items: {$ref: '#/components/schemas/Workload'}}
                   sees_activity: {type: boolean, description: True if the caller may read each workload's activity}
+                  sees_rollout: {type: boolean, description: True if the caller may read the status of rollouts}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -2189,9 +2190,21 @@ paths:
         The body is a statement with the predicate `urn:holdfast:workload:1`, which names each container's image and settings. The
         statement becomes public. The images are not uploaded. The release is then shown, released and withdrawn under
         `/v1/modules/{hash}`, where the hash is the digest of the statement's subject. `holdfast workload submit` sends this request.
+
+        For Kubernetes, the predicate is `urn:holdfast:kubernetes-workload:1`, and the body also has the manifests. They do not become
+        public. Manifests that fail the checks get 400 `workload.manifest`.
       requestBody:
         required: true
-        content: {application/json: {schema: {$ref: '#/components/schemas/Envelope'}}}
+        content:
+          application/json:
+            schema:
+              oneOf:
+                - {$ref: '#/components/schemas/Envelope'}
+                - type: object
+                  required: [envelope, manifests]
+                  properties:
+                    envelope: {$ref: '#/components/schemas/Envelope'}
+                    manifests: {type: string, description: A `Manifests` document as JSON text of at most 4 MiB}
       responses:
         '201': *module_receipt
         '400': {$ref: '#/components/responses/Invalid'}
@@ -2224,7 +2237,7 @@ paths:
       operationId: recordWorkloadLogRead
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       summary: Record a read of a workload's output (trustee only)
-      description: The output stays on the machine that runs the workload. `holdfast workload logs` sends this request before it prints any.
+      description: The command `holdfast workload logs` sends this request before it prints output from a file on its own machine.
       requestBody:
         required: true
         content:
@@ -2236,6 +2249,122 @@ paths:
               properties:
                 digest: {type: string, pattern: '^[0-9a-f]{64}$', description: SHA-256(salt || output). The caller keeps the salt}
                 size_bytes: {type: integer, minimum: 0}
+      responses:
+        '201': *module_receipt
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/output:
+    parameters: [{$ref: '#/components/parameters/workload'}]
+    post:
+      tags: [workloads]
+      operationId: readWorkloadOutput
+      parameters: [{$ref: '#/components/parameters/Ticket'}]
+      summary: Read a workload's output (the trustee, or a party under `logs` with its ticket)
+      description: |
+        The server fetches the output from a gateway, and logs the read before it responds. A suspension or the ticket's end cuts the
+        response off. The errors include 404 `workload.instance.unknown` if no gateway is in contact, and 503 `workload.logs.timeout`
+        after 25 seconds, or 150 with `canary`.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/OutputRequest'}}}
+      responses:
+        '200':
+          description: At most the last 1 MiB of the output.
+          headers:
+            Holdfast-Receipt: {$ref: '#/components/headers/Receipt'}
+            Holdfast-Salt: {$ref: '#/components/headers/Salt'}
+          content: {application/json: {schema: {$ref: '#/components/schemas/Output'}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/output/{read}:
+    parameters:
+      - {$ref: '#/components/parameters/workload'}
+      - {name: read, in: path, required: true, description: The `id` of one of a policy's `reads`, schema: {type: string}}
+    put:
+      tags: [gateways]
+      operationId: deliverWorkloadOutput
+      parameters: [{$ref: '#/components/parameters/GatewayProof'}, {$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Deliver the output that a read waits for
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/Output'}}}
+      responses:
+        '200':
+          description: The output was passed on, or discarded if the read no longer waits.
+          content: {application/json: {schema: {type: object}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/rollout:
+    parameters: [{$ref: '#/components/parameters/workload'}]
+    get:
+      tags: [workloads]
+      operationId: workloadRollout
+      summary: Get the status of a rollout on Kubernetes (operators, auditors and the trustee only)
+      responses:
+        '200':
+          description: One fixed word. See docs/kubernetes.md.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [version, status]
+                properties:
+                  version: {type: integer, description: 'The version of the release in force, or 0'}
+                  status: {enum: [no-release, no-deployer, pending, missing-image, missing-secret, refused, rolling-out, failed, ready]}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/manifests/{hash}:
+    parameters: [{$ref: '#/components/parameters/workload'}, {$ref: '#/components/parameters/module'}]
+    get:
+      tags: [gateways]
+      operationId: workloadManifests
+      parameters: [{$ref: '#/components/parameters/GatewayProof'}]
+      summary: Get the manifests of a release that is not withdrawn
+      responses:
+        '200':
+          description: The document as it was submitted.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Manifests'}}}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/checks:
+    parameters: [{$ref: '#/components/parameters/workload'}]
+    post:
+      tags: [workloads]
+      operationId: recordWorkloadCheck
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Record a check of a cluster's border (trustee only)
+      description: The check has passed if it has no findings. Only that result is public. `holdfast doctor --workload` sends this request.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [listener, findings]
+              properties:
+                listener: {type: string, description: The address and port that the canary tried to reach}
+                findings: {type: array, maxItems: 64, items: {type: string, description: A single line}}
       responses:
         '201': *module_receipt
         '400': {$ref: '#/components/responses/Invalid'}
@@ -2266,7 +2395,7 @@ paths:
               properties:
                 version: {type: integer}
                 hash: {type: string, pattern: '^[0-9a-f]{64}$'}
-                images: {type: array, description: The image IDs in the order of the containers, items: {type: string, pattern: '^sha256:[0-9a-f]{64}$'}}
+                images: {type: array, description: The images in the statement's order, items: {type: string, pattern: '^sha256:[0-9a-f]{64}$'}}
                 machine: {type: string, pattern: '^[A-Za-z0-9._-]{1,253}$', description: It appears in the public log}
       responses:
         '201': *module_receipt
@@ -2284,7 +2413,7 @@ paths:
       operationId: instancePolicy
       summary: Get the destinations and ports that an instance may use now
       description: |
-        A gateway repeats this request continuously, and closes all connections if it fails. The errors include 403 `workload.release`
+        A gateway repeats this request continuously, and relays nothing while it fails. The errors include 403 `workload.release`
         (another release or none is in force), 404 `workload.instance.unknown` (for example after a restore), and 409
         `workload.instance.stopped` or `workload.instance.replaced`.
       parameters:
@@ -2292,11 +2421,12 @@ paths:
         - {name: machine, in: query, required: true, description: The name with which the instance started, schema: {type: string}}
         - {name: seen, in: query, description: 'The `tag` of the last response. If it is still current, the server waits up to a second for a change', schema: {type: string}}
         - {name: containers, in: query, description: 'At most 16 of `NAME:STATE:RESTARTS`, separated by commas. The workload''s activity shows them', schema: {type: string}}
+        - {name: rollout, in: query, description: The status word of a cluster's deployer, schema: {enum: [pending, missing-image, missing-secret, refused, rolling-out, failed, ready]}}
         - name: grace
           in: query
           description: |
             With `true`, an instance whose release was replaced in the last ten minutes, and not withdrawn, gets a policy instead of
-            `workload.release`. That policy has `superseded`, and its destinations are closed.
+            `workload.release`. That policy has `superseded`, and under runc its destinations are closed.
           schema: {type: boolean}
       responses:
         '200':
@@ -2305,11 +2435,13 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [agreement, tag, destinations, ports]
+                required: [agreement, tag, runs_on, destinations, ports]
                 properties:
                   agreement: {type: integer, description: The version of the agreement in force}
                   tag: {type: string}
                   superseded: {type: boolean, description: Present and true if a newer release is in force}
+                  runs_on: {enum: [runc, kubernetes]}
+                  reads: {type: array, description: Reads that wait for this gateway. Each is sent once, items: {$ref: '#/components/schemas/OutputRequest'}}
                   destinations: {type: array, items: {$ref: '#/components/schemas/Destination'}}
                   ports: {type: array, items: {$ref: '#/components/schemas/PublishedPort'}}
         '400': {$ref: '#/components/responses/Invalid'}
@@ -2590,7 +2722,7 @@ paths:
       tags: [governing]
       operationId: askTicket
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
-      summary: Request a ticket for temporary access to a flow (the flow's recipient only)
+      summary: Request a ticket for temporary access to a flow or a workload's output (its recipient only)
       requestBody:
         required: true
         content:
@@ -2600,10 +2732,11 @@ paths:
               required: [flow, purpose]
               additionalProperties: false
               properties:
-                flow: {type: string}
+                flow: {type: string, description: 'A flow, or a workload with `logs`'}
+                engineer: {type: string, minLength: 1, maxLength: 200, description: 'Who will read the output. Required for a workload, and refused for a flow. It is not public'}
                 purpose: {type: string, minLength: 1, maxLength: 500, description: 'A single line. It is public, so it must not identify a person'}
                 for: {type: string, pattern: '^[1-9][0-9]*[hm]$', description: 'The duration, counted from approval. Defaults to the maximum that the agreement allows'}
-                subjects: {type: integer, minimum: 1, default: 1, description: The maximum number of subjects}
+                subjects: {type: integer, minimum: 1, description: 'For a flow, the maximum number of subjects. Defaults to 1'}
             example: {flow: support, purpose: a login that is lost, for: 2h, subjects: 5}
       responses:
         '201':
@@ -3203,7 +3336,7 @@ components:
       in: header
       description: |
         The ticket number, for a flow with `by: request`. Other flows ignore it. Such a flow returns 403 `ticket.…` if the header is
-        missing, the ticket is not open, or the ticket has reached its limit on subjects.
+        missing, the ticket is not open, or the ticket has reached its limit on subjects. A read of a workload's output takes it too.
       schema: {type: integer, minimum: 0}
       example: 1041
     Sync:
@@ -3376,7 +3509,7 @@ components:
         module: {type: string, description: 'The name that a flow''s `run` uses, or a workload''s name'}
         kind: {type: string, const: workload, description: 'Present for a workload''s release. It has no file, so its size is 0 and its report is empty'}
         version: {type: integer}
-        hash: {type: string, description: 'The SHA-256 of the file, or of a workload''s name and containers'}
+        hash: {type: string, description: 'The SHA-256 of the file, or of a workload''s name and its containers or manifests'}
         state:
           enum: [submitted, in force, superseded]
           description: |
@@ -3407,7 +3540,55 @@ components:
             to_be_shown_to: {type: array, items: {type: string}}
             envelope: {$ref: '#/components/schemas/Envelope'}
             said: {type: object, additionalProperties: true, description: The statement in the envelope}
+            manifests: {type: string, description: 'For Kubernetes, a `Manifests` document as JSON text. A recipient gets it only if it must sign or see the release'}
+            compared_with: {type: integer, description: The version of the previous release. Absent for the first}
+            changes:
+              type: array
+              description: What differs from the previous release. Present with `manifests`
+              items:
+                type: object
+                required: [object, change]
+                properties:
+                  object: {type: string, description: '`KIND/NAME`, `image/NAME` or `port/NAME`'}
+                  change: {enum: [added, changed, removed]}
+                  field: {type: string}
+                  before: {description: Null if the field was absent}
+                  after: {description: Null if the field was removed}
             report: {type: object, additionalProperties: true, description: 'The admission report. It lists imports, exports, sizes, memory, and the duration and outcome of each run on synthetic records'}
+    Manifests:
+      type: object
+      description: A release for Kubernetes. Its statement has the SHA-256 of this document
+      required: [salt, images, services, objects]
+      properties:
+        salt: {type: string, description: 'Random, so that the public hash confirms no guess'}
+        images: {type: object, additionalProperties: {type: string}, description: The digest for each image name}
+        services: {type: object, additionalProperties: {type: string}, description: The Service of each published port that has another name}
+        objects: {type: array, items: {type: object, additionalProperties: true}}
+    OutputRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        id: {type: string, readOnly: true, description: Only in a policy}
+        machine: {type: string, description: Defaults to any machine that is in contact}
+        pod: {type: string, description: 'Without it, a cluster returns its events and pod status'}
+        container: {type: string}
+        lines: {type: integer, minimum: 0, description: 'Only the last lines. Without it or with 0, all'}
+        previous: {type: boolean, description: A pod's output from before its last restart}
+        canary:
+          type: object
+          description: Runs the canary and returns findings instead (trustee only). The canary sends the token to this listener
+          required: [address, port, token]
+          properties:
+            address: {type: string}
+            port: {type: integer, minimum: 1, maximum: 65535}
+            token: {type: string}
+    Output:
+      type: object
+      required: [output, failed]
+      properties:
+        machine: {type: string, readOnly: true}
+        output: {type: string}
+        failed: {type: boolean, description: True if the gateway could not read it. `output` then has the reason}
     Endpoint:
       type: object
       required: [name, port, limit, limit_bytes, open]
@@ -3432,16 +3613,18 @@ components:
       allOf:
         - {$ref: '#/components/schemas/Endpoint'}
         - type: object
-          required: [to, from]
+          required: [to, from, proxy_protocol]
           properties:
             to: {type: string, description: '`subjects`, or a party'}
             from: {type: array, items: {type: string}, description: The address ranges that may connect. Empty if any address may}
+            proxy_protocol: {type: boolean, description: True if the workload gets each client's address}
     Workload:
       type: object
-      required: [workload, party, destinations, ports, instances]
+      required: [workload, party, runs_on, destinations, ports, instances]
       properties:
         workload: {type: string}
         party: {type: string, description: The party that it runs as}
+        runs_on: {enum: [runc, kubernetes]}
         release:
           type: object
           description: Present while a release is in force
@@ -3479,9 +3662,20 @@ components:
         renews: {type: string, format: date-time, description: 'For a destination, the end of the window'}
     WorkloadActivity:
       type: object
-      required: [workload, instances, destinations, ports, blocked]
+      required: [workload, instances, destinations, ports, blocked, tickets]
       properties:
         workload: {type: string}
+        tickets:
+          type: array
+          description: The waiting and open tickets for its output
+          items:
+            type: object
+            required: [ticket, party, engineer, state]
+            properties:
+              ticket: {type: integer}
+              party: {type: string}
+              engineer: {type: string}
+              state: {enum: [waiting, open]}
         instances:
           type: array
           description: The instances whose gateways are in contact and report containers
@@ -3544,6 +3738,7 @@ components:
       properties:
         ticket: {type: integer, description: 'The ticket number. It is the index of the entry that records the request or, after a restore, a number above 2^40'}
         flow: {type: string}
+        workload: {type: string, description: 'Present for a workload''s output. `flow` then has the same name, and `subjects` is 0'}
         party: {type: string, description: The party that requested the ticket}
         state: {enum: [waiting, open, refused, ended]}
         purpose: {type: string}
