@@ -1,13 +1,17 @@
 """The server's side of confined workloads, without containers: an agreement with a workload, statements about made-up
 images, their approval, and a client that makes a gateway's calls."""
 import base64
+import contextlib
+import copy
 import hashlib
+import http.client
 import json
+import threading
 
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from holdfast import run
+from holdfast import Client, run
 
 JSON = {"Content-Type": "application/json"}
 WORKLOAD, PARTY = "site", "site-us"
@@ -23,6 +27,9 @@ SECTION = """workloads:
     ports:
       web: {port: 8000, to: subjects, limit: 100MiB per address and hour}
 """
+KUBERNETES = "    runs-on: kubernetes\n"
+LOGS = "    logs: {to: [mailer], use: essential.service.operations, approved-by: trustee, for-at-most: 4h}\n"
+SERVICE = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "spec": {"ports": [{"port": 8000}]}}
 
 
 def with_workload(text, section=SECTION):
@@ -64,14 +71,22 @@ def release_hash(workload, containers):
 
 
 class Release:
-    """A statement in `file`, signed by `signers`. Each method returns the server's answer."""
+    """A statement in `file`, signed by `signers`. With `objects` it is for Kubernetes. Each method returns the server's answer."""
 
-    def __init__(self, server, version=1, containers=None, workload=WORKLOAD, signers=("bytedance",)):
+    def __init__(self, server, version=1, containers=None, workload=WORKLOAD, signers=("bytedance",), objects=None):
         self.server, self.version, self.workload = server, version, workload
         self.containers = containers or [container(environment={"RELEASE": str(version)})]
-        self.hash = release_hash(workload, self.containers)
+        self.hash, self.manifests = release_hash(workload, self.containers), None
+        kind, predicate = "workload", {"containers": self.containers}
+        if objects is not None:
+            image = self.containers[0]["image"]
+            self.manifests = json.dumps({"salt": str(version), "images": {"web": image}, "services": {}, "objects": objects})
+            digest = hashlib.sha256(self.manifests.encode()).hexdigest()
+            head = b"holdfast kubernetes workload 1\n" + varint(len(workload)) + workload.encode()
+            self.hash = hashlib.sha256(head + bytes.fromhex(digest + image.removeprefix("sha256:"))).hexdigest()
+            kind, predicate = "kubernetes-workload", {"manifests": digest, "images": [image]}
         payload = {"_type": "https://in-toto.io/Statement/v1", "subject": [{"name": workload, "digest": {"sha256": self.hash}}],
-                   "predicateType": "urn:holdfast:workload:1", "predicate": {"version": version, "containers": self.containers}}
+                   "predicateType": f"urn:holdfast:{kind}:1", "predicate": {"version": version, **predicate}}
         self.file = server.folder / f"{workload}-{version}-{self.hash[:8]}.statement"
         self.file.write_text(json.dumps({"payloadType": "application/vnd.in-toto+json", "signatures": [],
                                          "payload": base64.b64encode(json.dumps(payload).encode()).decode()}))
@@ -81,8 +96,12 @@ class Release:
         for signer in signers:
             run("workload", "sign", self.file, "--key", self.server.folder / f"{signer}.key")
 
+    def submission(self):
+        envelope = self.file.read_text()
+        return json.dumps({"envelope": json.loads(envelope), "manifests": self.manifests}) if self.manifests else envelope
+
     def submit(self, party="bytedance"):
-        return self.server.client(party).call("POST", "/v1/workloads", self.file.read_bytes(), JSON)
+        return self.server.client(party).call("POST", "/v1/workloads", self.submission(), JSON)
 
     def show(self, party="treasury"):
         return self.server.client(party).call("GET", f"/v1/modules/{self.hash}")
@@ -146,6 +165,19 @@ class Gateway:
         if answer.status == 200:
             self.agreement = answer.json()["agreement"]
         return answer
+
+    def serve_reads(self, output):
+        """Delivers `output()` for each read, on a thread that ends with the instance or the server."""
+        def serve(gateway):
+            seen = ""
+            with contextlib.suppress(OSError, http.client.HTTPException), contextlib.closing(gateway.client):
+                while (policy := gateway.policy(seen)).status == 200:
+                    seen = policy.json()["tag"]
+                    for read in policy.json().get("reads", []):
+                        gateway.call("PUT", f"/v1/workloads/{self.workload}/output/{read['id']}", {"output": output(), "failed": False})
+        own = copy.copy(self)
+        own.client = Client(self.server.url, self.server.context(self.profile))
+        threading.Thread(target=serve, args=(own,), daemon=True).start()
 
     def connect(self, size=0, destination="mail"):
         return self.call("POST", f"{self.path}/connections", {"destination": destination, "agreement": self.agreement, "bytes": size})

@@ -156,8 +156,21 @@ def program_of(pid):
         return ""
 
 
+def socket_beside(pid, kind=socket.SOCK_STREAM, family=socket.AF_INET):
+    """A socket in that process's network namespace."""
+    def open_inside():
+        with open(f"/proc/{pid}/ns/net") as namespace:
+            assert ctypes.CDLL(None).setns(namespace.fileno(), 0) == 0
+        return socket.socket(family, kind)
+    with concurrent.futures.ThreadPoolExecutor(1) as thread:
+        opened = thread.submit(open_inside).result()
+    opened.settimeout(HANG_SECONDS / 5)
+    return opened
+
+
 class Instance:
     """One `holdfast workload run`. Its methods open sockets inside its sandbox, as its containers would."""
+    resolver = "127.0.0.53"
 
     def __init__(self, site, machine, options):
         self.state, self.output = site.folder / f"state-{machine}", site.folder / f"run-{machine}.log"
@@ -180,19 +193,12 @@ class Instance:
         return wait_until(find, self.printed)
 
     def socket(self, kind=socket.SOCK_STREAM, family=socket.AF_INET):
-        def open_inside():
-            with open(f"/proc/{self.container()}/ns/net") as namespace:
-                assert ctypes.CDLL(None).setns(namespace.fileno(), 0) == 0
-            return socket.socket(family, kind)
-        with concurrent.futures.ThreadPoolExecutor(1) as thread:
-            opened = thread.submit(open_inside).result()
-        opened.settimeout(HANG_SECONDS / 5)
-        return opened
+        return socket_beside(self.container(), kind, family)
 
     def resolve(self, name):
         question = b"".join(bytes([len(label)]) + label.encode() for label in name.split(".")) + b"\0\0\1\0\1"
         with self.socket(socket.SOCK_DGRAM) as resolver:
-            resolver.sendto(struct.pack(">6H", 7, 0x100, 1, 0, 0, 0) + question, ("127.0.0.53", 53))
+            resolver.sendto(struct.pack(">6H", 7, 0x100, 1, 0, 0, 0) + question, (self.resolver, 53))
             response = resolver.recv(512)
         return socket.inet_ntoa(response[-4:]) if response[7] else None
 
@@ -220,9 +226,9 @@ class Instance:
 class Site(Holdfast):
     """A server whose agreement confines app-us to the workload `site`."""
 
-    def __init__(self, folder, destinations, port="{port: 8000, to: subjects, limit: 10MiB per address and hour}"):
+    def __init__(self, folder, destinations, port="{port: 8000, to: subjects, limit: 10MiB per address and hour}", terms=""):
         super().__init__(folder)
-        self.destinations, self.port, self.instances = dict(destinations), port, []
+        self.destinations, self.port, self.terms, self.instances = dict(destinations), port, terms, []
         # A gateway has to find the server again after a restart.
         with socket.create_server(("127.0.0.1", 0)) as free:
             address = f"127.0.0.1:{free.getsockname()[1]}"
@@ -236,7 +242,7 @@ class Site(Holdfast):
                                                         "auditors: [treasury]\ncollections:")
         destinations = "".join(f"      {name}: {{party: mailer, use: essential.service, {terms}}}\n"
                                for name, terms in self.destinations.items())
-        return (f"{text}  suspend: {{signed-by: overseer}}\nworkloads:\n  site:\n    runs-as: app-us\n"
+        return (f"{text}  suspend: {{signed-by: overseer}}\nworkloads:\n  site:\n    runs-as: app-us\n{self.terms}"
                 f"    ports: {{web: {self.port}}}\n" + (f"    destinations:\n{destinations}" if destinations else ""))
 
     def submit(self, image_file, version=1, settings="", **options):

@@ -22,7 +22,7 @@ def index_request(operation, video):
     return "POST", f"/v1/flows/social/{operation}", json.dumps({"index": "comments.by-video", "where": {"video": video}}), JSON
 
 
-#: The requests of app-us. The gateway has a certificate of its own.
+#: The requests of app-us. The gateway has a certificate of its own, and the trustee reads a workload's output.
 KINDS = {
     "read": ("GET", "/v1/flows/account/subjects/ana"),
     "read with references": ("GET", "/v1/flows/social/subjects/ana"),
@@ -39,6 +39,7 @@ KINDS = {
     "export": ("GET", "/v1/subjects/ana/export"),
     "listing": ("GET", "/v1/collections/profile/subjects"),
     "gateway": None,
+    "output": ("POST", "/v1/workloads/site/output", "{}", JSON),
 }
 
 
@@ -68,9 +69,12 @@ def responds_without_disk(original, folder, binary, kind):
     folder.mkdir()
     server = campaign.Server(original, folder, binary).start()
     try:
-        if kind == "gateway":
+        if kind in ("gateway", "output"):
             gateway = Gateway(server)
             assert gateway.start(original.workload_release).status == 201
+            gateway.serve_reads(lambda: "a line")
+            client = server.client("oracle")
+            assert client.call(*KINDS["output"]).status == 200
         else:
             client = App(server).client
             server.wait_for(lambda: client.call(*KINDS["query"]).status == client.call(*KINDS["lookup"]).status == 200)

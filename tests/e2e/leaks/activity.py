@@ -1,14 +1,14 @@
-"""Markers that a confined workload spells in its blocked attempts and byte counts, and who may receive them."""
+"""Markers that a confined workload spells in its output, blocked attempts and byte counts, and who may receive them."""
 import json
 
-from workload_api import Gateway, Release, approve
+from workload_api import JSON, SERVICE, Gateway, Release, approve
 
-from .world import COLLECTED, OVERSEER, PARTIES, PREFIX, TRUSTEE, WORKLOAD, WORKLOAD_PARTY, spellings
+from .world import COLLECTED, LOG_READER, OVERSEER, PARTIES, PREFIX, TRUSTEE, WORKLOAD, WORKLOAD_PARTY, spellings
 
 #: The caller with the gateway's certificate and proof.
 GATEWAY = "gateway"
 #: No other operation may return these markers, to anybody.
-CARRIERS = {"workloadActivity", "privatePart", "privateBundle"}
+CARRIERS = {"workloadActivity", "privatePart", "privateBundle", "readWorkloadOutput"}
 
 
 class Activity:
@@ -16,19 +16,28 @@ class Activity:
         """Releases and starts the workload, and plants the markers."""
         self.search, self.sightings, chance = search, set(), search.world.chance
         self.markers = {name: chance.randrange(9 * 10**11, 10**12) for name in ("count", "reserved", "sent", "received", "output size")}
-        self.markers["attempt"] = f"{PREFIX}{chance.getrandbits(64):016x}"
+        self.markers.update({name: f"{PREFIX}{chance.getrandbits(64):016x}" for name in ("attempt", "output")})
         self.spellings = {name: spellings(str(value)) for name, value in self.markers.items()}
-        release, self.gateway = approve(search.server, workload=WORKLOAD), Gateway(search.server, workload=WORKLOAD, party=WORKLOAD_PARTY)
+        release = approve(search.server, workload=WORKLOAD, objects=[SERVICE])
+        # The search stops the first instance, so another one serves the reads.
+        self.gateway, serving = (Gateway(search.server, machine, WORKLOAD, WORKLOAD_PARTY) for machine in ("machine-1", "serving"))
+        serving.start(release)
+        serving.serve_reads(lambda: self.markers["output"])
+        wanted = json.dumps({"flow": WORKLOAD, "purpose": "errors", "engineer": "employee 1"})
+        ticket = str(search.must(LOG_READER, "POST", "/v1/tickets", wanted, JSON).json()["ticket"])
+        search.order("ticket", "approve", ticket, signer=TRUSTEE)
         first = self.gateway.start(release).json()["receipt"]
         assert self.gateway.connect(self.markers["reserved"]).status == 201
         totals = {"sent_bytes": self.markers["sent"], "received_bytes": self.markers["received"]}
         assert self.gateway.report({f"dns {self.markers['attempt']}.example": self.markers["count"]}, mail=totals).status == 201
         read = json.dumps({"digest": "0" * 64, "size_bytes": self.markers["output size"]})
-        last = search.must(TRUSTEE, "POST", f"/v1/workloads/{WORKLOAD}/log-reads", read, {"Content-Type": "application/json"}).json()["receipt"]
+        last = search.must(TRUSTEE, "POST", f"/v1/workloads/{WORKLOAD}/log-reads", read, JSON).json()["receipt"]
         self.entries = range(first, last + 1)
         search.known.update({
             "instance": first,
-            "spare release": Release(search.server, 2, workload=WORKLOAD).file.read_bytes(),
+            "spare release": Release(search.server, 2, workload=WORKLOAD, objects=[SERVICE]).submission(),
+            "release": release.hash,
+            "log ticket": ticket,
             "start": json.dumps({"version": 1, "hash": release.hash, "images": [release.containers[0]["image"]], "machine": self.gateway.machine})})
 
     def note(self, party, received):
@@ -47,7 +56,7 @@ class Activity:
                     yield f"report: does not show that {sighting}"
                 if state == "suspended":
                     yield f"suspension: {sighting}"
-        for name in self.markers.keys() - {name for party, name, _, _ in self.sightings if party == OVERSEER}:
-            yield f"coverage: the auditor did not see the workload's {name}"
+        for name in self.markers.keys() - {name for party, name, _, _ in self.sightings if party == (LOG_READER if name == "output" else OVERSEER)}:
+            yield f"coverage: the workload's {name} did not reach the party that may see it"
         if all(ask(f"can {party} learn {COLLECTED}")["answer"] for party in ("app-us", "bytedance")):
             yield "coverage: `ask` predicts the workload's data for every recipient, so no leak could be found"

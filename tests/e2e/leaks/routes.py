@@ -18,7 +18,8 @@ UNKNOWN = "never-deposited"
 ALWAYS_REFUSED = {"adopt", "releaseModule", "giveOrder", "enrol", "renewCertificate"}
 NEED_AUDITORS = {"privatePart", "privateBundle"}
 NEED_WORKLOAD = {"submitWorkload", "workloadActivity", "recordWorkloadLogRead", "startInstance", "instancePolicy", "recordConnection",
-                 "reserveBytes", "reportActivity", "stopInstance"}
+                 "reserveBytes", "reportActivity", "stopInstance", "workloadRollout", "workloadManifests", "readWorkloadOutput",
+                 "deliverWorkloadOutput", "recordWorkloadCheck"}
 
 
 class Request(NamedTuple):
@@ -405,9 +406,25 @@ def read_module_log(search, party):
 
 
 # ---- confined workloads; activity.py checks who receives their markers
-@route("listWorkloads", "workloadActivity")
+@route("listWorkloads", "workloadActivity", "workloadRollout", "workloadManifests")
 def name_workload(search, party):
-    yield Request({"workload": WORKLOAD})
+    yield Request({"workload": WORKLOAD, "hash": search.known.get("release", "0")})
+
+
+@route("readWorkloadOutput")
+def read_output(search, party):
+    for ticket in (search.ticket, search.known.get("log ticket", "0")):
+        yield Request({"workload": WORKLOAD}, '{"machine": "serving"}', {**JSON, "Holdfast-Ticket": ticket})
+
+
+@route("deliverWorkloadOutput")
+def deliver_output(search, party):
+    yield Request({"workload": WORKLOAD, "read": "0"}, '{"output": "", "failed": false}', JSON)
+
+
+@route("recordWorkloadCheck")
+def record_check(search, party):
+    yield Request({"workload": WORKLOAD}, '{"listener": "192.0.2.7:4444", "findings": []}', JSON)
 
 
 @route("submitWorkload")

@@ -24,7 +24,7 @@ STATES_AND_CALLERS = [(state, party) for state in (OPEN, SPENT, SUSPENDED) for p
 #: A suspended party may still deposit, so a refused deposit still confirms a guess. Nothing can close the trustee's custody.
 OPEN_WHILE_SUSPENDED = {"deposit-results", "custody"}
 #: They return no marker, but they would let a suspended party read or weaken a person's protections.
-REFUSED_WHILE_SUSPENDED = {"unrestrict", "withdrawChoice", "showChoices", "privatePart", "privateBundle", "workloadActivity"}
+REFUSED_WHILE_SUSPENDED = {"unrestrict", "withdrawChoice", "showChoices", "privatePart", "privateBundle", "workloadActivity", "workloadRollout"}
 CARRYING = {"flow", "query", "count", "exports", "shared-exports", "link", "listing", "change-feed", "deposit-results", "module-log"}
 
 
@@ -219,7 +219,7 @@ class Search:
 
     def call(self, party, channel, request: Request):
         method, template = self.operations[self.operation]
-        path, headers = template.format(**request.parameters) + request.query, {**request.headers, "Holdfast-Ticket": self.ticket}
+        path, headers = template.format(**request.parameters) + request.query, {"Holdfast-Ticket": self.ticket, **request.headers}
         if party == GATEWAY:
             headers.update(self.activity.gateway.proof)
         body = None if method == "DELETE" else request.body

@@ -28,7 +28,7 @@ SPARE = "spare"
 PEOPLE = ("counted", "plain", "restricted", "objector", "erased", "leaver")
 USE, MODULE = "functional.service.improve", "echo"
 #: The workload has no flows and collects a category that no field has, so its channels cannot hide a gap in another channel.
-WORKLOAD, WORKLOAD_PARTY, COLLECTED = "site", "site-us", "user.biometric"
+WORKLOAD, WORKLOAD_PARTY, COLLECTED, LOG_READER = "site", "site-us", "user.biometric", "app-us"
 GENERALISED, CLEAR = "generalised", "clear"
 PREFIX, HEAD_LENGTH = "leakmark", 16
 
@@ -100,7 +100,9 @@ class World:
     def add_workload(self, document):
         document["parties"].update({name: {"role": "recipient", "country": "US"} for name in (WORKLOAD_PARTY, "mailer")})
         mail = {"host": "mail.example.com", "port": 465, "party": "mailer", "use": USE, "limit": "1000GiB per day"}
-        document["workloads"] = {WORKLOAD: {"runs-as": WORKLOAD_PARTY, "collects": [COLLECTED], "destinations": {"mail": mail}}}
+        logs = {"to": [LOG_READER], "use": USE, "approved-by": "trustee", "for-at-most": "4h"}
+        document["workloads"] = {WORKLOAD: {"runs-as": WORKLOAD_PARTY, "runs-on": "kubernetes", "collects": [COLLECTED],
+                                            "destinations": {"mail": mail}, "logs": logs}}
 
     def add_linked_records(self):
         chance = self.chance

@@ -14,7 +14,7 @@ from media import start_media
 from mirroring import with_mirror
 from openapi_files import exercise_files, with_limited_watch
 from social import start_social
-from workload_api import Gateway, Release, with_workload
+from workload_api import KUBERNETES, SECTION, SERVICE, Gateway, Release, with_workload
 
 DOCUMENT = yaml.safe_load((ROOT / "docs/openapi.yaml").read_text())
 METHODS = {"get", "put", "post", "patch", "delete", "head", "options"}
@@ -38,7 +38,7 @@ def changing():
     for path, operations in DOCUMENT["paths"].items():
         for method in METHODS.intersection(operations) - {"get", "head", "options"}:
             is_unguarded = operations[method]["tags"] == ["files"] and method != "put"
-            if not path.startswith(("/v1/flows/", "/v1/drafts/")) and not is_unguarded:
+            if not path.startswith(("/v1/flows/", "/v1/drafts/")) and not path.endswith("/output") and not is_unguarded:
                 yield method.upper(), re.sub(r"\{[^}]+\}", "1", path), operations[method].get("parameters", [])
 
 
@@ -348,18 +348,18 @@ def exercise_workloads(call, one, nobody):
     oracle, operator, subject = one.client("oracle"), one.client("bytedance"), one.subject_client("p3")
     version = oracle.call("GET", "/v1/status").json()["version"]
     text = oracle.call("GET", "/v1/agreement").body.decode().split("\n\n\u2014")[0] + "\n"
-    one.adopt(version + 1, edit=lambda _: with_workload(text.replace(f"version: {version}\n", f"version: {version + 1}\n")))
-    release, gateway = Release(one, signers=("bytedance", "treasury")), Gateway(one)
+    one.adopt(version + 1, edit=lambda _: with_workload(text.replace(f"version: {version}\n", f"version: {version + 1}\n"), SECTION + KUBERNETES))
+    release, gateway = Release(one, signers=("bytedance", "treasury"), objects=[SERVICE]), Gateway(one)
 
-    def post(client, path, body, proof={}):
+    def post(client, path, body, proof={}, method="POST"):
         """Sends each kind of bad request, and returns the answer to the good one."""
         for caller, sent, headers in ((nobody, body, JSON), (subject, body, JSON), (client, "{", JSON), (client, body, NDJSON),
                                       (client, None, {**JSON, **LARGE})):
-            call(caller, "POST", path, sent, {**headers, **proof})
-        return call(client, "POST", path, body, {**JSON, **proof})
+            call(caller, method, path, sent, {**headers, **proof})
+        return call(client, method, path, body, {**JSON, **proof})
 
     for _ in range(2):
-        post(operator, "/v1/workloads", release.file.read_bytes())
+        post(operator, "/v1/workloads", release.submission())
     assert release.show().status == 200 and release.release().status == 201
     post(oracle, "/v1/workloads/site/log-reads", json.dumps({"digest": "ab" * 32, "size_bytes": 10}))
     start = {"version": 1, "hash": release.hash, "images": [release.containers[0]["image"]], "machine": "m"}
@@ -376,9 +376,17 @@ def exercise_workloads(call, one, nobody):
             call(client, "DELETE", f"/v1/workloads/site/instances/{name}", None, gateway.proof)
     for route in ("connections", "reservations"):
         post(gateway.client, f"{path}/{route}", wanted, gateway.proof)
-    for client in (nobody, subject, oracle):
-        for path in ("/v1/workloads", "/v1/workloads/site/activity", "/v1/workloads/none/activity"):
-            call(client, "GET", path)
+    for client in (nobody, subject, oracle, gateway.client):
+        for path in ("", "/site/activity", "/none/activity", "/site/rollout", "/none/rollout", "/site/manifests/0",
+                     f"/site/manifests/{release.hash}"):
+            call(client, "GET", "/v1/workloads" + path, None, gateway.proof)
+    post(oracle, "/v1/workloads/site/checks", json.dumps({"listener": "192.0.2.7:4444", "findings": []}))
+    post(gateway.client, "/v1/workloads/site/output/1", json.dumps({"output": "", "failed": False}), gateway.proof, "PUT")
+    post(oracle, "/v1/workloads/site/output", "{}")  # No instance runs.
+    gateway.start(release)
+    gateway.serve_reads(lambda: "a line")
+    call(oracle, "POST", "/v1/workloads/site/output", "{}", JSON)
+    gateway.stop()
 
 
 def exercise_private_parts(call, one, nobody):
@@ -613,6 +621,13 @@ def test_the_bodies_of_the_data_model_match_their_schemas(social_exchanges):
             jsonschema.validate(json.loads(body), operation["requestBody"]["content"]["application/json"]["schema"])
         members.update(re.findall(r'"([a-z_-]+)":', answer.body.decode()))
     assert members >= {"results", "etag", "next", "count", "counts", "kept", "erased_subject", "held_until", "referenced-in", "withheld"}
+
+
+@pytest.mark.parametrize("method, route", [("GET", "activity"), ("GET", "rollout"), ("GET", "manifests/{hash}"), ("POST", "output")])
+def test_the_responses_about_workloads_match_their_schemas(answers, method, route):
+    template = "/v1/workloads/{workload}/" + route
+    response = resolved(DOCUMENT["paths"][template][method.lower()])["responses"]["200"]
+    jsonschema.validate(answers[method, template]["200"].json(), response["content"]["application/json"]["schema"])
 
 
 def test_the_responses_about_files_match_their_description(file_exchanges):

@@ -4,6 +4,7 @@ import http.client
 import json
 import os
 import pathlib
+import select
 import shutil
 import signal
 import smtplib
@@ -262,7 +263,22 @@ def test_the_workloads_credentials_work_only_at_its_gateway(make_site):
     assert outside.returncode != 0 and "example.org" not in outside.stdout
 
 
-def test_nothing_passes_while_the_server_is_down_or_hangs_and_a_restore_is_survived(make_site):
+def hold_connections(instance, mock, fail):
+    """An open, a new and an inbound connection, each with a request that the gateway holds back after `fail()`."""
+    def pauses():
+        return instance.printed().count("no contact with the server; connections are paused")
+    held, earlier = [open_echo(instance, mock)], pauses()
+    before = mock.connections, len(mock.received)
+    fail()
+    wait_until(lambda: pauses() > earlier, instance.printed)
+    held += [instance.connect("api.example", mock.port), socket.create_connection(instance.published(), 60)]
+    for connection in held:
+        connection.sendall(b"GET / HTTP/1.0\r\n\r\n")
+    assert not select.select(held, [], [], 0.3)[0] and (mock.connections, len(mock.received)) == before
+    return held
+
+
+def test_connections_wait_while_the_server_is_down_or_hangs_and_a_restore_is_survived(make_site):
     mock = Mock()
     site = make_site({"api": terms(mock)})
     site.stop()
@@ -276,18 +292,56 @@ def test_nothing_passes_while_the_server_is_down_or_hangs_and_a_restore_is_survi
         site.start()
     for fail, recover in ((site.kill, site.start), (site.stop, restore),
                           (lambda: site.process.send_signal(signal.SIGSTOP), lambda: site.process.send_signal(signal.SIGCONT))):
-        connection, container = open_echo(instance, mock), instance.container()
-        fail()
-        assert is_cut(connection)
-        before = mock.connections
-        assert not instance.echoes("api.example", mock.port) and fetch(instance.published()) is None
-        assert mock.connections == before
+        container = instance.container()
+        held = hold_connections(instance, mock, fail)
         recover()
+        if recover is restore:
+            assert all(map(is_cut, held)), "the restored log has no record of this instance"
+        else:
+            assert [connection.recv(4) for connection in held] == [b"GET ", b"GET ", b"HTTP"]
         wait_until(lambda: instance.echoes("api.example", mock.port), instance.printed)
         assert instance.container() == container
-    assert instance.printed().count("no contact with the server; connections are closed") >= 3
     assert "/v1/workloads" not in instance.printed()
     site.assert_good()
+
+
+def test_a_suspension_during_a_pause_discards_what_was_held(make_site):
+    mock = Mock()
+    site = make_site({"api": terms(mock)})
+    instance = site.launch()
+    *outbound, inbound = hold_connections(instance, mock, site.kill)
+    instance.process.send_signal(signal.SIGSTOP)  # Its next policy must already have the suspension.
+    try:
+        site.start().order("suspend", "mailer")
+    finally:
+        instance.process.send_signal(signal.SIGCONT)
+    assert all(map(is_cut, outbound)) and inbound.recv(4) == b"HTTP"
+    assert (mock.connections, mock.received) == (1, b"a")
+
+
+@pytest.mark.full
+def test_a_pause_ends_with_a_reset_after_30_seconds(make_site):
+    mock = Mock()
+    site = make_site({"api": terms(mock)})
+    instance, begun = site.launch(), time.monotonic()
+    held = hold_connections(instance, mock, site.kill)
+    assert select.select(held, [], [], 45)[0] and time.monotonic() - begun >= 30
+    assert all(map(is_cut, held)) and fetch(instance.published()) is None and mock.received == b"a"
+    site.start()
+    wait_until(lambda: instance.echoes("api.example", mock.port), instance.printed)
+
+
+def test_the_proxy_protocol_passes_the_clients_address_before_its_bytes(make_site):
+    site = make_site({}, port="{port: 8001, to: subjects, limit: 1MiB per address and hour, proxy-protocol: true}")
+    instance, forged = site.launch(), b"PROXY TCP4 192.0.2.1 192.0.2.2 1 2\r\n"
+    with instance.socket() as listener:
+        listener.bind(("127.0.0.1", 8001))
+        listener.listen()
+        with socket.create_connection(instance.published(), source_address=("127.0.0.9", 0)) as client:
+            client.sendall(forged)
+            client.shutdown(socket.SHUT_WR)
+            header = f"PROXY TCP4 127.0.0.9 127.0.0.1 {client.getsockname()[1]} {instance.published()[1]}\r\n"
+            assert listener.accept()[0].makefile("rb").read() == header.encode() + forged
 
 
 def test_killing_the_runtime_or_the_gateway_leaves_nothing_behind(make_site):
