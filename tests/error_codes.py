@@ -20,13 +20,13 @@ CODE = re.compile(r'"([a-z]+(?:\.[a-z_-]+)+)"')
 NOT_ERRORS = re.compile(r"log_?\.event$|^bad_statement$|^tell$")
 # Literals of a code's shape that are none: Fideslang's terms, the engine's properties and files, fields of a statement and
 # of examples. The kinds of entries are read from the room that has them.
-OTHER_LITERALS = re.compile(r"(user|essential|rocksdb|predicate|holdfast|src|profile|views|org)\.|(subject\.name|root\.keys|cluster\.key|agreement\.yaml|people\.csv"
-                            r"|ca\.crt|client\.crt|client\.key|export\.json|index\.json|manifest\.json|sandbox\.internal)$")
+OTHER_LITERALS = re.compile(r"(user|essential|rocksdb|predicate|holdfast|src|profile|views|org|spec|metadata|images)\.|(subject\.name|root\.keys|cluster\.key|agreement\.yaml|people\.csv"
+                            r"|ca\.crt|client\.crt|client\.key|export\.json|index\.json|manifest\.json|sandbox\.internal|server\.crt|server\.key|status\.phase)$")
 ENTRY_KINDS = ROOT / "src/evidence/formats/entry.cc"
 # "source code" of failures that no request is answered with: commands' own, those of a start, and bounds that callers are held to
 # before.
 NOT_OVER_HTTP = re.compile(
-    r"src/(analysis|cli|fetch|importer|page|report|verify|workload)/|src/base/(clock|cosignature|file|gateway_proof|key|secret)\.cc|src/config/|src/server/(server|http/tls)\.cc"
+    r"src/(analysis|cli|fetch|importer|page|report|verify|workload(?!/manifests))/|src/base/(clock|cosignature|file|gateway_proof|key|secret)\.cc|src/config/|src/server/(server|http/tls)\.cc"
     r"|src/trustee/upkeep/whole\.cc|src/storage/(memory|rules)\.cc|src/storage/local/disk\.cc storage\.part"
     r"|src/evidence/recovery\.cc|src/vault/keys/root_keys\.cc|src/sealed/provenance/source|src/trustee/jobs/job_runner\.cc job\.empty"
     r"|src/ledger/rules\.cc (job\.(product|size)|evidence\.time\.backwards)|src/storage/local/open_file\.cc"

@@ -437,6 +437,7 @@ std::string name_of(const Plan& plan, const Datum& datum) {
   return "the times of a person's activity";
 }
 
+// NOLINTNEXTLINE(readability-function-size): one switch makes the compiler demand a case for each kind
 std::string_view to_string(Channel::Kind kind) {
   switch (kind) {
     case ChannelKind::fields:
@@ -511,6 +512,7 @@ std::string_view to_string(Channel::Kind kind) {
   return {};
 }
 
+// NOLINTNEXTLINE(readability-function-size): one switch makes the compiler demand a case for each kind
 std::string describe(const Plan& plan, const Channel& channel) {
   const std::string flow = channel.flow ? plan.flows[*channel.flow].name : "";
   const std::string collection = channel.collection ? plan.collections[*channel.collection].name : "";

@@ -185,7 +185,6 @@ void read_runs_as(const Node& node, Workload& workload, Draft& draft) {
 }
 
 void read_log_access(const Node& node, Workload& workload, Draft& draft) {
-  const auto refuse = [&](const char* why) { draft.findings.add("agreement.workload.logs", node.at, why); };
   const std::size_t findings_before = draft.findings.count();
   const Terms terms(node, "access to logs", {"to", "use", "approved-by", "for-at-most"}, draft.findings);
   LogAccess& out = workload.logs.emplace();
@@ -200,10 +199,13 @@ void read_log_access(const Node& node, Workload& workload, Draft& draft) {
   if (draft.findings.count() != findings_before || out.readers.empty()) return;
   const PartyIndex approver = out.request.approver;
   if (draft.plan.parties[approver].role != Role::trustee && !draft.plan.is_auditor(approver)) {
-    refuse("the approver must be the trustee or an auditor, because only they see which engineer a ticket names");
+    draft.findings.add(
+        "agreement.workload.logs", node.at,
+        "the approver must be the trustee or an auditor, because only they see which engineer a ticket names");
   }
   if (std::ranges::count(draft.plan.flows, workload.name, &Flow::name) > 0) {
-    refuse("a flow has this workload's name, so a ticket could mean either; rename the flow");
+    draft.findings.add("agreement.workload.logs", node.at,
+                       "a flow has this workload's name, so a ticket could mean either; rename the flow");
   }
 }
 
@@ -248,6 +250,12 @@ void read_workloads(const Node& root, Draft& draft) {
   if (!section) return;
   each_named(section->value, "workload", kWorkloadsMax, draft.findings,
              [&](const Node::Member& member) { read_workload(member, draft); });
+  for (const Workload& each : draft.plan.workloads) {
+    const auto is_confined = [&draft](PartyIndex party) { return draft.plan.workload_of(party) != nullptr; };
+    if (!each.logs || std::ranges::none_of(each.logs->readers, is_confined)) continue;
+    draft.findings.add("agreement.workload.logs", {each.logs->line, 1},
+                       "a workload's party cannot ask for tickets; add a party for the engineers who read the logs");
+  }
   if (draft.plan.auditors.empty()) {
     draft.findings.add("agreement.workload.auditors", section->at,
                        "an agreement with workloads must name 'auditors': a workload could encode data in host names "

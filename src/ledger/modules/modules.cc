@@ -64,6 +64,8 @@ Result<std::vector<agreement::PartyIndex>> signers(const agreement::Plan& plan, 
 /// May `party` withdraw a module: one of those whose signature a release needs, or the trustee.
 bool withdraws(const agreement::Plan& plan, agreement::PartyIndex party, std::string_view name) {
   if (party == plan.trustee()) return true;
+  // An overseer that no longer signs each deploy must still be able to stop one.
+  if (plan.find_workload(name) && std::ranges::count(plan.workload_seen_by, party) > 0) return true;
   if (!plan.release_quorum(name)) return false;
   const agreement::Quorum& quorum = *plan.release_quorum(name);
   if (std::find(quorum.all.begin(), quorum.all.end(), party) != quorum.all.end()) return true;

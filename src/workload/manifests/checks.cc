@@ -33,6 +33,17 @@ std::string advice_for_kind(const std::string& kind) {
   return out;
 }
 
+std::string list_service_ports(const ClusterRelease& release) {
+  std::vector<std::string> out;
+  for (const json::value& object : release.objects) {
+    for (const json::value& port : json_items(json_member(object, "spec"), "ports")) {
+      if (out.size() < kViolationsListedMax)
+        out.push_back(fmt::format("{}:{}", name_of(object), json_number(port, "port")));
+    }
+  }
+  return fmt::format("{}", fmt::join(out, ", "));
+}
+
 class ReleaseChecker {
  public:
   ReleaseChecker(const ClusterRelease& release, const std::string& workload) : release_(release), workload_(workload) {
@@ -45,6 +56,8 @@ class ReleaseChecker {
     label_ = origin + (origin.empty() ? "" : ": ") + (kind.empty() ? "document" : kind_and_name(object).substr(0, 300));
     const AllowedKind* const allowed = allowed_kind_of(object);
     if (kind.empty()) return refuse("kind", "missing; expected a rendered Kubernetes object");
+    if (kind == "Kustomization")
+      return refuse("kind", "render it first with 'kubectl kustomize', and list only the result");
     if (!allowed)
       return refuse("kind", "not allowed; " + advice_for_kind(kind) +
                                 ". Remove it, or list it under 'omit' in the workload file");
@@ -227,7 +240,7 @@ class ReleaseChecker {
         "schedulerName priorityClassName");
     require_type(spec + ".initContainers|volumes", json::kind::array);
     allow_values(spec + ".hostNetwork|hostPID|hostIPC", "false", kNoHostAccess);
-    allow_values(spec + ".automountServiceAccountToken", "false", kNoToken);
+    allow_values(spec + ".automountServiceAccountToken", "false", fmt::format("{}, so set it to false", kNoToken));
     allow_values(spec + ".schedulerName", "default-scheduler", "omit it");
     allow_values(spec + ".priorityClassName", "", "a pod must not displace the trustee's");
     allow_keys(spec + ".volumes.*", fmt::format("name {}", kAllowedVolumes),
@@ -284,10 +297,12 @@ Result<void> check_services(const ClusterRelease& release, const std::map<std::s
              std::ranges::any_of(json_items(json_member(object, "spec"), "ports"), is_agreed);
     };
     if (std::ranges::any_of(release.objects, serves)) continue;
-    return fail(Code::invalid, "workload.manifest", "services." + port.first,
-                fmt::format("this published port needs a {} with a cluster IP and TCP port {}; add it, or name another "
-                            "Service under 'services' in the workload file",
-                            to_plain(service.substr(0, 100)), port.second));
+    return fail(
+        Code::invalid, "workload.manifest", "services." + port.first,
+        fmt::format(
+            "this published port needs a {} with a cluster IP and TCP port {}, but the release has [{}]. Change "
+            "the Service, or name another under 'services' in the workload file",
+            to_plain(service.substr(0, 100)), port.second, list_service_ports(release)));
   }
   return {};
 }

@@ -4,6 +4,7 @@
 #include <yaml-cpp/exceptions.h>
 #include <yaml-cpp/parser.h>
 
+#include <bit>
 #include <boost/json.hpp>
 #include <charconv>
 #include <map>
@@ -45,6 +46,18 @@ json::value resolve_plain_scalar(const std::string& text) {
   return parse_yaml_number(text).value_or(json::value(json::string(text)));
 }
 
+/// yaml-cpp decodes the escapes \_ and \N to single bytes, which are not UTF-8.
+json::value repaired_text(const std::string& text) {
+  json::string out;
+  int continuations = 0;
+  for (const char byte : text) {
+    if (continuations == 0 && (byte == '\xa0' || byte == '\x85')) out.push_back('\xc2');
+    continuations = std::max({continuations - 1, std::countl_one(static_cast<unsigned char>(byte)) - 1, 0});
+    out.push_back(byte);
+  }
+  return out;
+}
+
 /// yaml-cpp stops only for an exception, so this class throws that library's own.
 class JsonBuilder final : public YAML::EventHandler {
  public:
@@ -67,7 +80,8 @@ class JsonBuilder final : public YAML::EventHandler {
                 const std::string& text) override {
     if (!is_among(tag, "? ! tag:yaml.org,2002:str"))
       throw YAML::ParserException(mark, "the only supported tag is !!str");
-    add(tag == "?" && !expects_key() ? resolve_plain_scalar(text) : json::value(json::string(text)), mark, anchor);
+    if (tag != "?") return add(repaired_text(text), mark, anchor);
+    add(expects_key() ? json::value(json::string(text)) : resolve_plain_scalar(text), mark, anchor);
   }
   void OnSequenceStart(const YAML::Mark& mark, const std::string& /*tag*/, YAML::anchor_t anchor,
                        YAML::EmitterStyle::value /*style*/) override {
@@ -146,9 +160,7 @@ class JsonBuilder final : public YAML::EventHandler {
     Parent& parent = parents_.back();
     if (parent.value.is_array()) return parent.value.get_array().push_back(std::move(value));
     if (!parent.key) {
-      if (!value.is_string())
-        throw YAML::ParserException(mark,
-                                    "a key must be text. If this is a template, render it first with 'helm template'");
+      if (!value.is_string()) throw YAML::ParserException(mark, "a key must be text");
       parent.key = json_string(value);
       return;
     }
@@ -171,14 +183,24 @@ class JsonBuilder final : public YAML::EventHandler {
 
 Result<std::vector<LocatedObject>> read_yaml_objects(const std::string& text) {
   try {
-    std::istringstream in(text);
+    // yaml-cpp refuses JSON's surrogate pairs, which serialising turns into UTF-8.
+    boost::system::error_code not_json;
+    const bool has_pairs = text.find("\\ud") != std::string::npos || text.find("\\uD") != std::string::npos;
+    const json::value parsed = has_pairs ? json::parse(text, not_json) : json::value();
+    // yaml-cpp accepts a file that ends inside quotes, unless another document follows. UTF-16 has zero bytes.
+    const char* const end = text.find('\0') != std::string::npos ? "" : text.ends_with('\n') ? "---\n" : "\n---\n";
+    std::istringstream in(parsed.is_object() ? json::serialize(parsed) : text + end);
     YAML::Parser parser(in);
     JsonBuilder builder;
     while (parser.HandleNextDocument(builder)) continue;
     return builder.take();
   } catch (const YAML::Exception& error) {
+    const std::string cause =
+        error.msg == YAML::ErrorMsg::DOC_IN_SCALAR ? "a closing quote is missing" : to_plain(error.msg);
+    const char* const hint =
+        text.find("{{") == std::string::npos ? "" : ". If this is a template, render it first with 'helm template'";
     return fail(Code::invalid, "workload.manifest", std::to_string(error.mark.line + 1),
-                "the YAML cannot be read: " + to_plain(error.msg));
+                "the YAML cannot be read: " + cause + hint);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <bit>
 #include <boost/json.hpp>
 #include <filesystem>
 
@@ -81,15 +82,37 @@ Result<workload::ClusterRelease> read_checked_manifests(const WorkloadFile& file
   return out;
 }
 
+/// JSON in which each character that a terminal would hide or obey is an escape.
+std::string visible_json(const boost::json::value& value) {
+  if (value.is_double()) return fmt::format("{}", value.get_double());
+  const std::string text = boost::json::serialize(value);
+  std::string out;
+  for (std::string_view rest = text; !rest.empty();) {
+    const auto lead = static_cast<unsigned char>(rest.front());
+    const std::string_view character = rest.substr(0, static_cast<std::size_t>(std::max(std::countl_one(lead), 1)));
+    unsigned code = lead & (0x7fU >> std::countl_one(lead));
+    for (const char byte : character.substr(1)) code = code << 6 | (static_cast<unsigned char>(byte) & 0x3fU);
+    out += is_plain_line(character) ? std::string(character) : fmt::format("\\u{:04x}", code);
+    rest.remove_prefix(character.size());
+  }
+  return out;
+}
+
+bool is_plain_key(std::string key) {
+  for (char& c : key) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return !key.empty() && key.find_first_not_of("abcdefghijklmnopqrstuvwxyz") == std::string::npos &&
+         !workload::is_among(key, "y n yes no on off true false null");
+}
+
 /// Values are written as JSON, which is YAML too, so that none can pass for another field.
 void print_yaml(const boost::json::value& value, const std::string& lead, const std::string& indent) {
   const bool is_empty = value == boost::json::object() || value == boost::json::array();
-  if (!value.is_structured() || is_empty) return print_line(to_plain(lead + " " + boost::json::serialize(value)));
+  if (!value.is_structured() || is_empty) return print_line(lead + " " + visible_json(value));
   std::string start = indent;
   if (lead.ends_with(" -")) {
     start = lead + " ";
   } else {
-    print_line(to_plain(lead));
+    print_line(lead);
   }
   if (value.is_array()) {
     for (const auto& item : value.get_array()) print_yaml(item, std::exchange(start, indent) + "-", indent + "  ");
@@ -97,8 +120,7 @@ void print_yaml(const boost::json::value& value, const std::string& lead, const 
   }
   for (const auto& each : value.get_object()) {
     const std::string key = each.key();
-    const bool is_word = !key.empty() && std::ranges::all_of(key, [](unsigned char c) { return std::isalpha(c) != 0; });
-    print_yaml(each.value(), std::exchange(start, indent) + (is_word ? key : boost::json::serialize(each.key())) + ":",
+    print_yaml(each.value(), std::exchange(start, indent) + (is_plain_key(key) ? key : visible_json(each.key())) + ":",
                indent + "  ");
   }
 }
@@ -142,8 +164,7 @@ void print_cluster_release(const workload::ClusterRelease& release, const boost:
     for (const char* side : {"before", "after"}) {
       const boost::json::value& value = json_member(each, side);
       if (!field.empty())
-        print_line(fmt::format("          {:7}{}", side,
-                               value.is_null() ? "(absent)" : to_plain(boost::json::serialize(value))));
+        print_line(fmt::format("          {:7}{}", side, value.is_null() ? "(absent)" : visible_json(value)));
     }
   }
   print_line("--manifests prints all objects.");

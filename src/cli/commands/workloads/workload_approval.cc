@@ -140,9 +140,9 @@ Result<int> submit_workload(const ApprovalOptions& options, bool as_json) {
                          statement.version, json_number(response, "receipt"),
                          manifests.empty() ? "These settings are public" : "All signers can read the manifests"));
   print_line(
-      fmt::format("Next: give the image files to the trustee, and have the other parties sign:\n"
-                  "  holdfast workload sign {} --key THEIR.key",
-                  shell_word(out)));
+      fmt::format("Next: give the image files to the trustee, and have the other parties review and sign:\n"
+                  "  holdfast workload show {}\n  holdfast workload sign {} --key THEIR.key",
+                  statement.name, shell_word(out)));
   return exit_ok;
 }
 
