@@ -73,14 +73,20 @@ Task<std::string> Workloads::manifests(Caller caller, std::string workload, std:
     HF_TRY(const auto active, impl_->active());
     HF_CHECK(own_workload(*active->plan, caller, workload));
     const Hash hash = Hash::from(from_hex(hash_hex).value_or("")).value_or(Hash{});
+    bool is_in_force = false;
     const auto submitted = impl_->state->ledger([&](const ledger::Ledger& ledger) -> std::optional<Hash> {
+      const auto* const release = ledger.released_module(workload);
+      is_in_force = release && release->hash == hash;
       const auto found = ledger.submitted_modules().find(hash);
       if (found == ledger.submitted_modules().end() || found->second.module != workload) return std::nullopt;
       return found->second.statement;
     });
     if (submitted) {
       HF_TRY(const auto statement, load_statement(*impl_, *submitted));
-      if (statement.cluster()) return impl_->module_files->get(statement.cluster()->manifests);
+      // Submitting withdrawn manifests again must not keep their pods admitted.
+      HF_TRY(const auto was_released, impl_->store.get_blob(predecessor_name(statement)));
+      if (statement.cluster() && (is_in_force || was_released))
+        return impl_->module_files->get(statement.cluster()->manifests);
     }
     return fail(Code::not_found, "module.unknown", workload,
                 "this workload has no such release with manifests, or it was withdrawn");

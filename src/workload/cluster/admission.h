@@ -17,6 +17,7 @@ struct AdmissionRecord {
   struct Release {
     std::set<std::string> images, templates;
   };
+  /// A replaced release stays here with empty sets until its pods have ended, because it can still be withdrawn.
   std::map<std::string, Release> releases;      ///< whose pods may run, by their hashes in hex
   std::string ready;                            ///< the release whose rollout has succeeded, while it is the only one
   std::map<std::string, std::string> services;  ///< cluster IPs, by the name of a published port

@@ -79,6 +79,7 @@ Result<void> Deployer::remove_strays() {
   // created before admission had the new record.
   static_cast<void>(remove(fmt::format("--timeout={}s", grace + 10)));
   HF_CHECK(remove("--wait=false"));
+  HF_CHECK(remove_stray_jobs());
   may_have_strays_ = false;
   return {};
 }
@@ -102,7 +103,7 @@ Result<void> Deployer::deploy(const sealed::WorkloadSpec& spec) {
          or_status("refused", ClusterRelease::parse(document, spec.cluster.value_or(sealed::ClusterSpec{}))));
   HF_CHECK(or_status("refused", check_release(release, kubectl_.workload)));
   const Result<void> has_images = registry_.require(release.images);
-  if (!has_images && !registry_.next_archive().empty()) return {};
+  if (!has_images && registry_.has_new_archives()) return {};
   HF_CHECK(or_status("missing-image", has_images));
   HF_TRY(json::array secrets,
          or_status("missing-secret", load_secrets(release.objects, setup_.secrets_folder, kubectl_.workload)));
@@ -119,14 +120,14 @@ Result<void> Deployer::deploy(const sealed::WorkloadSpec& spec) {
   next.releases[hash] = {confined->images, confined->templates};
   if (next.ready != hash) next.ready.clear();
   HF_CHECK(save(next));
-  HF_TRY(const json::array applied, apply_release(kubectl_, *confined));
+  HF_TRY(const json::array applied, or_status("failed", apply_release(kubectl_, *confined)));
   // A port that gets another Service keeps the old one until the rollout has succeeded.
   services_ = service_addresses(applied, release);
   next.services.insert(services_.begin(), services_.end());
   if (next.services != record_.services) HF_CHECK(save(std::move(next)));
   applied_ = confined;
   applied_at_ = std::chrono::steady_clock::now();
-  set_status("rolling-out");
+  if (status_ != "failed") set_status("rolling-out");
   return {};
 }
 
@@ -144,12 +145,28 @@ Result<void> Deployer::follow_rollout() {
   if (record_.ready != hash || record_.services != services_) {
     // A second gateway must learn of new Services before the old ones are pruned.
     if (record_.services != services_) prune_at_ = std::chrono::steady_clock::now() + 2 * kSlowStep;
-    return save({{{hash, record_.releases[hash]}}, hash, services_});
+    AdmissionRecord next{{{hash, record_.releases[hash]}}, hash, services_};
+    for (const auto& replaced : record_.releases) next.releases.try_emplace(replaced.first);
+    return save(std::move(next));
   }
   if (std::chrono::steady_clock::now() < prune_at_) return {};
   HF_CHECK(prune(label_value(wanted_)));
+  HF_CHECK(remove_stray_jobs());
   HF_CHECK(kubectl_.run({"delete", "pods", record_.stray_selector(), "--wait=false"}));
   set_status("ready");
+  return {};
+}
+
+Result<void> Deployer::forget_replaced() {
+  if (record_.releases.size() < 2) return {};
+  HF_TRY(const json::array ending, kubectl_.objects({"get", "pods", record_.stray_selector()}));
+  if (!ending.empty()) return {};
+  return save({{{record_.ready, record_.releases[record_.ready]}}, record_.ready, record_.services});
+}
+
+/// Such a Job could start no pod, and would keep its CronJob from running again.
+Result<void> Deployer::remove_stray_jobs() const {
+  HF_CHECK(kubectl_.run({"delete", "jobs", record_.stray_selector() + "," + kTemplateLabel, "--wait=false"}));
   return {};
 }
 
@@ -165,23 +182,16 @@ std::chrono::seconds Deployer::step(const sealed::WorkloadSpec& spec) {
     status_ = "pending";
     last_errors_.clear();
   }
-  std::string archive;
   if (setup_.deploys) {
+    const Result<std::string> imported = registry_.advance();
+    if (!imported || !imported->empty()) setup_.notify(imported ? "imported " + *imported : imported.error().text());
     report(remove_withdrawn());
-    const bool was_applied = applied_ != nullptr;
-    if (status_ != "ready") report(was_applied ? follow_rollout() : deploy(spec));
-    if (was_applied || !applied_) archive = registry_.next_archive();
+    report(status_ == "ready" ? forget_replaced() : applied_ ? follow_rollout() : deploy(spec));
   } else {
     report(recover());
   }
-  if (!archive.empty()) {
-    const Result<void> imported = registry_.import(archive);
-    if (imported) setup_.notify("imported " + archive);
-    report(imported);
-  }
   last_errors_ = std::move(errors);
-  if (!last_errors_.empty() || !setup_.deploys || status_ == "failed") return kSlowStep;
-  return archive.empty() ? 1s : 0s;
+  return !last_errors_.empty() || !setup_.deploys || status_ == "failed" ? kSlowStep : 1s;
 }
 
 }  // namespace holdfast::workload

@@ -47,6 +47,8 @@ class Deployer {
   Result<void> remove_strays();
   Result<void> deploy(const sealed::WorkloadSpec& spec);
   Result<void> follow_rollout();
+  Result<void> forget_replaced();
+  Result<void> remove_stray_jobs() const;
   Result<void> prune(const std::string& kept_label) const;
   void set_status(std::string_view word);
   /// Sets the status if `result` is an error.

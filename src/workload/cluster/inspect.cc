@@ -89,17 +89,31 @@ Result<std::string> find_changed(const Kubectl& kubectl, const json::array& expe
     const auto differs = [&](const char* path) { return field_at(*actual, path) != field_at(each, path); };
     if (!actual || has_foreign_fields(*actual) ||
         std::ranges::any_of(std::array{"spec", "data", "binaryData", "metadata.labels"}, differs)) {
-      out += fmt::format("drift: {} {}\n", kind_and_name(each), actual ? "was changed" : "is missing");
+      // Once no bound policy has a ConfigMap as its parameter, Kubernetes 1.34 stops watching them and never resumes.
+      const bool needs_restart = !actual && json_string(each, "kind").starts_with("ValidatingAdmissionPolicy");
+      out += fmt::format("drift: {} {}{}\n", kind_and_name(each), actual ? "was changed" : "is missing",
+                         needs_restart ? "; restart each API server too" : "");
     }
   }
   return out;
+}
+
+/// Keeps a table's header and its last `count` rows, or all of them for 0.
+std::string with_last_rows(std::string table, std::size_t count) {
+  const std::size_t first = table.find('\n') + 1;
+  std::size_t kept = first;
+  for (auto lines = static_cast<std::size_t>(std::ranges::count(table, '\n'));
+       count > 0 && lines > 1 && lines - 1 > count; --lines)
+    kept = table.find('\n', kept) + 1;
+  return table.erase(first, kept - first);
 }
 
 }  // namespace
 
 Result<std::string> read_cluster_output(const Kubectl& kubectl, const OutputRequest& request) {
   if (!request.pod.empty()) {
-    return kubectl.run({"logs", "pod/" + request.pod, "--timestamps",
+    return kubectl.run({"logs", "pod/" + request.pod, "--timestamps", "--prefix",
+                        fmt::format("--ignore-errors={}", request.container.empty() && !request.is_previous),
                         request.container.empty() ? "--all-containers" : "--container=" + request.container,
                         fmt::format("--previous={}", request.is_previous),
                         request.lines == 0 ? "--tail=-1" : fmt::format("--tail={}", request.lines)});
@@ -108,7 +122,7 @@ Result<std::string> read_cluster_output(const Kubectl& kubectl, const OutputRequ
     return fail(Code::invalid, "cli.usage", "--pod", "--container and --previous need a pod");
   HF_TRY(const std::string events, kubectl.run({"events"}));
   HF_TRY(const std::string pods, kubectl.run({"get", "pods", "--output=wide"}));
-  return events + "\n" + (pods.empty() ? "There are no pods.\n" : pods);
+  return with_last_rows(events, request.lines) + "\n" + (pods.empty() ? "There are no pods.\n" : pods);
 }
 
 Result<std::string> run_canaries(const Kubectl& kubectl, const Canary& canary) {

@@ -26,19 +26,28 @@ std::string size_and_time(const std::string& path) {
 
 }  // namespace
 
-std::string Registry::next_archive() const {
+std::string Registry::next_archive(bool includes_retries) const {
+  std::string retry;
   for (const std::string& path : settings_.list_archives()) {
-    const auto known = imported_.find(path);
-    if (known == imported_.end() || known->second != size_and_time(path)) return path;
+    const auto known = attempts_.find(path);
+    if (known == attempts_.end() || known->second.size_and_time != size_and_time(path)) return path;
+    if (includes_retries && known->second.retry_at < std::chrono::steady_clock::now()) retry = path;
   }
-  return {};
+  return retry;
 }
 
-Result<void> Registry::import(const std::string& path) {
-  const std::string version = size_and_time(path);
-  Result<void> pushed = push(path);
-  if (pushed || pushed.error().code != Code::unavailable) imported_[path] = version;
-  return pushed;
+Result<std::string> Registry::advance() {
+  if (import_.valid() && import_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return "";
+  const Result<void> pushed = import_.valid() ? import_.get() : Result<void>();
+  if (!pushed && pushed.error().code == Code::unavailable)
+    attempts_[importing_].retry_at = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  std::string ended = std::exchange(importing_, next_archive(true));
+  if (!importing_.empty()) {
+    attempts_[importing_] = {size_and_time(importing_)};
+    import_ = std::async(std::launch::async, [this, path = importing_] { return push(path); });
+  }
+  HF_CHECK(pushed);
+  return ended;
 }
 
 // The nodes check every digest, so the registry needs no certificate.

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <future>
 #include <map>
 #include <string>
 #include <vector>
@@ -24,18 +25,26 @@ class Registry {
   };
   explicit Registry(Settings settings) : settings_(std::move(settings)) {}
 
-  /// An archive that is new or has changed since its import; empty if there is none.
-  std::string next_archive() const;
-  /// A damaged archive is not offered again until it changes.
-  Result<void> import(const std::string& path);
+  /// Starts the next import on a thread of its own, so that it delays no withdrawal. Returns the archive whose import
+  /// has ended, or an empty path.
+  Result<std::string> advance();
+  bool has_new_archives() const { return import_.valid() || !next_archive(false).empty(); }
   /// Errors: not_found "workload.image.digest".
   Result<void> require(const std::map<std::string, Hash>& images) const;
 
  private:
+  struct Attempt {
+    std::string size_and_time;
+    /// A damaged archive is not tried again until it changes.
+    std::chrono::steady_clock::time_point retry_at = std::chrono::steady_clock::time_point::max();
+  };
+  std::string next_archive(bool includes_retries) const;
   Result<void> push(const std::string& path) const;
 
-  Settings settings_;
-  std::map<std::string, std::string> imported_;  ///< each archive's size and time, by its path
+  const Settings settings_;
+  std::map<std::string, Attempt> attempts_;  ///< by path
+  std::string importing_;
+  std::future<Result<void>> import_;
 };
 
 }  // namespace holdfast::workload

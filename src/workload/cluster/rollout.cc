@@ -31,6 +31,19 @@ Progress progress_of(const json::value& object) {
   return has_condition(object, "Progressing", "False") ? Progress::failed : Progress::running;
 }
 
+/// After a rollback, a Deployment keeps the failed release's condition until it makes progress. Only the condition's
+/// message says which ReplicaSet it is about.
+bool has_outdated_failure(const json::value& deployment, const json::array& replica_sets) {
+  std::string message;
+  for (const json::value& each : json_items(json_member(deployment, "status"), "conditions")) {
+    if (json_string(each, "type") == "Progressing") message = json_string(each, "message");
+  }
+  return std::ranges::any_of(replica_sets, [&](const json::value& each) {
+    return message.find('"' + name_of(each) + '"') != std::string::npos &&
+           label_of(each, kTemplateLabel) != label_of(pod_template_of(deployment), kTemplateLabel);
+  });
+}
+
 /// A StatefulSet does not replace a pod that never became ready ("Forced rollback" in its documentation).
 bool blocks_stateful_set(const json::value& pod, const ConfinedRelease& release) {
   return !label_of(pod, "statefulset.kubernetes.io/pod-name").empty() && !has_condition(pod, "Ready") &&
@@ -75,7 +88,15 @@ Result<Progress> rollout_progress(const Kubectl& kubectl, const ConfinedRelease&
   constexpr const char* kAwaitedKinds = "Deployment,StatefulSet,Job";
   HF_TRY(const json::array live, kubectl.objects({"get", kAwaitedKinds}));
   std::map<std::string, Progress> found;
-  for (const json::value& each : live) found[kind_and_name(each)] = progress_of(each);
+  json::array replica_sets;
+  for (const json::value& each : live) {
+    Progress& progress = found[kind_and_name(each)] = progress_of(each);
+    if (progress != Progress::failed || json_string(each, "kind") != "Deployment") continue;
+    if (replica_sets.empty()) {
+      HF_TRY(replica_sets, kubectl.objects({"get", "replicasets"}));
+    }
+    if (has_outdated_failure(each, replica_sets)) progress = Progress::running;
+  }
   Progress out = Progress::done;
   for (const json::value& each : release.objects) {
     if (!is_among(json_string(each, "kind"), kAwaitedKinds, ',')) continue;

@@ -124,7 +124,7 @@ Result<void> Gateway::apply(const Policy& policy, Moment lease_end) {
   for (const auto& [rule, closed] : policy.endpoints) {
     std::shared_ptr<Endpoint>& endpoint = endpoints_[rule.name];
     if (!endpoint) endpoint = std::make_shared<Endpoint>(loop_, rule);
-    set_closed(*endpoint, closed);
+    if (!closed.empty() || steady_now() < lease_end) set_closed(*endpoint, closed);
     if (endpoint->is_destination() || endpoint->listener.is_open()) continue;
     if (Result<void> published = publish(endpoint); !published) out = std::move(published);
   }

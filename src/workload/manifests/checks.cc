@@ -67,7 +67,7 @@ class ReleaseChecker {
     if (kind == "Service") check_service();
     if (kind == "PersistentVolumeClaim") check_claim("");
     if (kind == "StatefulSet") check_stateful_set();
-    if (kind == "CronJob") allow_keys("spec.jobTemplate.metadata", kMetadataFields);
+    if (kind == "CronJob") check_labels("spec.jobTemplate.metadata");
     if (!allowed->pod_template.empty()) check_pod(fmt::format("{}.", allowed->pod_template));
   }
 

@@ -74,6 +74,7 @@ ConfinedRelease confine_release(const ClusterRelease& release, const std::string
     for (const auto& used : config_maps_used(object)) identity += config_maps[used.first].view();
     const std::string digest = label_value(sha256(identity));
     object_at(object, fmt::format("{}.metadata.labels", kind.pod_template))[kTemplateLabel] = digest;
+    if (kind.kind == "CronJob") object_at(object, "spec.jobTemplate.metadata.labels")[kTemplateLabel] = digest;
     out.templates.insert(digest);
   }
   return out;

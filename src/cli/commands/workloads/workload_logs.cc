@@ -42,11 +42,18 @@ Result<boost::json::object> read_through_gateway(Client& client, const WorkloadL
   if (!options.container.empty()) wanted["container"] = options.container;
   const auto response = client.call("POST", "/v1/workloads/" + options.name + "/output", boost::json::serialize(wanted),
                                     with_ticket(json_body_headers(), options.ticket));
+  if (!response && response.error().slug == "workload.instance.unknown" && !options.ticket) {
+    return fail(
+        Code::not_found, "workload.logs.none", options.name,
+        response.error().what + ". Under runc, its machine keeps the output: run this there, with the same --state");
+  }
   HF_TRY(const auto read, parse_response(response));
   if (json_member(read, "failed") == true)
     return fail(Code::not_found, "workload.logs.none", json_text(read, "machine"), json_text(read, "output"));
   return boost::json::object{
       {"receipt", std::strtoull(std::string(response->header("holdfast-receipt")).c_str(), nullptr, 10)},
+      {"salt", response->header("holdfast-salt")},
+      {"payload", response->body},
       {"machine", json_text(read, "machine")},
       {"output", to_plain(json_string(read, "output"), "\n\t")}};
 }
