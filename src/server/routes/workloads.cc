@@ -5,6 +5,7 @@
 
 #include "server/http/fields.h"
 #include "server/http/query.h"
+#include "server/routes/receipt.h"
 #include "server/routes/routes.h"
 #include "trustee/jobs/modules.h"
 
