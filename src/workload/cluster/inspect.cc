@@ -65,35 +65,59 @@ Result<std::string> await_canaries(const Kubectl& kubectl, const json::array& po
   }
 }
 
-/// Applying again would not remove what somebody else has added, so that shows only in the fields' owners.
+/// Both are trees of field names, in which "." stands for the parent itself.
+bool has_fields_beyond(const json::value& fields, const json::value& own) {
+  if (!fields.is_object()) return false;
+  if (own.is_null()) return true;
+  for (const auto& each : fields.get_object()) {
+    if (each.key() != "." && has_fields_beyond(each.value(), json_member(own, each.key()))) return true;
+  }
+  return false;
+}
+
+/// Applying again would not remove what somebody else has added, so that shows only in the fields' owners. Whoever
+/// reverts a field by hand stays one of its owners, so a field that the deployer owns too is not foreign.
 bool has_foreign_fields(const json::value& object) {
-  return std::ranges::any_of(json_items(json_member(object, "metadata"), "managedFields"), [](const json::value& each) {
-    const std::string manager = json_string(each, "manager");
-    const json::object& fields = json_object(each, "fieldsV1");
-    return manager != kFieldManager && manager != "kube-controller-manager" &&
-           (fields.contains("f:spec") || fields.contains("f:data") || fields.contains("f:binaryData"));
-  });
+  const json::array& owners = json_items(json_member(object, "metadata"), "managedFields");
+  json::value own;
+  for (const json::value& each : owners) {
+    if (json_string(each, "manager") == kFieldManager) own = json_member(each, "fieldsV1");
+  }
+  for (const json::value& each : owners) {
+    if (json_string(each, "manager") == "kube-controller-manager") continue;
+    for (const char* part : {"f:spec", "f:data", "f:binaryData"}) {
+      if (has_fields_beyond(json_member(json_member(each, "fieldsV1"), part), json_member(own, part))) return true;
+    }
+  }
+  return false;
 }
 
 Result<std::string> find_changed(const Kubectl& kubectl, const json::array& expected) {
   HF_TRY(const json::array live, kubectl.objects({"get", "--ignore-not-found", "--show-managed-fields"}, expected));
-  HF_TRY(const json::array reapplied, kubectl.apply(expected, true));
   const auto key_of = [](const json::value& object) {
     return json_string(field_at(object, "metadata.namespace")) + " " + kind_and_name(object);
   };
-  std::map<std::string, const json::value*> found;
-  for (const json::value& each : live) found[key_of(each)] = &each;
+  std::map<std::string, json::value> found;
+  for (const json::value& each : live) found[key_of(each)] = each;
   std::string out;
-  for (const json::value& each : reapplied) {
-    const json::value* const actual = found[key_of(each)];
-    const auto differs = [&](const char* path) { return field_at(*actual, path) != field_at(each, path); };
-    if (!actual || has_foreign_fields(*actual) ||
-        std::ranges::any_of(std::array{"spec", "data", "binaryData", "metadata.labels"}, differs)) {
+  json::array undecided;  // Foreign fields can make the dry run invalid, which would hide every finding.
+  for (const json::value& each : expected) {
+    if (!found.contains(key_of(each))) {
       // Once no bound policy has a ConfigMap as its parameter, Kubernetes 1.34 stops watching them and never resumes.
-      const bool needs_restart = !actual && json_string(each, "kind").starts_with("ValidatingAdmissionPolicy");
-      out += fmt::format("drift: {} {}{}\n", kind_and_name(each), actual ? "was changed" : "is missing",
+      const bool needs_restart = json_string(each, "kind").starts_with("ValidatingAdmissionPolicy");
+      out += fmt::format("drift: {} is missing{}\n", kind_and_name(each),
                          needs_restart ? "; restart each API server too" : "");
+    } else if (has_foreign_fields(found[key_of(each)])) {
+      out += fmt::format("drift: {} was changed\n", kind_and_name(each));
+    } else {
+      undecided.push_back(each);
     }
+  }
+  HF_TRY(const json::array reapplied, kubectl.apply(undecided, true));
+  for (const json::value& each : reapplied) {
+    const auto differs = [&](const char* path) { return field_at(found[key_of(each)], path) != field_at(each, path); };
+    if (std::ranges::any_of(std::array{"spec", "data", "binaryData", "metadata.labels"}, differs))
+      out += fmt::format("drift: {} was changed\n", kind_and_name(each));
   }
   return out;
 }
