@@ -19,16 +19,18 @@ BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD
 export PYTHON := /usr/bin/python3
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 
-.PHONY: help deps deps-test deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-release test-sanitized sanitized-meanwhile test-debian13 test-postgres17 test-readme demo demo-app demo-workload demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
+.PHONY: help deps deps-test deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-release test-sanitized sanitized-meanwhile test-debian13 test-postgres17 test-readme demo demo-app demo-workload demo-kubernetes deps-kubernetes test-kubernetes demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
 
 help:
 	@echo 'make demo [KEEP=1]     install, build, and show the main job whole; KEEP=1 leaves the server running'
 	@echo 'make demo-app          an app to click through whose people live in Holdfast, and its support desk; CONFINED=1 confines its backend, as root'
 	@echo 'make demo-workload [KEEP=1]   a stock Django site and its PostgreSQL, confined by an agreement; as root'
+	@echo 'make demo-kubernetes [KEEP=1]   the same site in a Kubernetes cluster whose only exit is the gateway; as root, with micromamba'
 	@echo 'make demo-cluster      three servers on a Ceph cluster on this machine; one server and one OSD are killed under load'
 	@echo 'make check             the unit tests and one smoke test: run it after each change'
 	@echo 'make test              install, build, and test every capability once (what CI runs)'
 	@echo 'make test-full         the same with large sizes and long campaigns, all sanitizers, packages and fresh Debian systems; resumes after a failure; as root'
+	@echo 'make test-kubernetes   the Kubernetes demo, and the deployer under faults; as root, with micromamba'
 	@echo 'make test-packages     test-reproducible (compiles twice; CACHED=1 uses the compiler cache) and test-image (under runc); as root'
 	@echo 'make test SLOW_SYNC_MS=4   the same on a slow disk: every sync takes so much longer'
 	@echo 'make test-readme       make demo and make test in a minimal Debian 12 beneath build/; CACHED=1 uses the compiler cache; as root'
@@ -115,7 +117,7 @@ test:
 test-full: export HOLDFAST_FULL := 1
 test-full:
 	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full 'test FUZZ_SECONDS=60' 'lint ALL=1' 'soak RUNS=500 SEED=1' \
-	  tsan soak-cluster test-postgres17 test-image test-reproducible test-readme test-debian13
+	  tsan soak-cluster test-kubernetes test-postgres17 test-image test-reproducible test-readme test-debian13
 	@echo 'make test-full: no test failed'
 
 BUILD_SANITIZED := cmake --preset fuzz && cmake --build --preset fuzz --target all unit_tests
@@ -148,6 +150,9 @@ test-postgres17: build deps-test
 	@command -v micromamba >/dev/null || { echo 'This needs micromamba, to install PostgreSQL 17 from conda-forge.' >&2; exit 1; }
 	prefix=$$(mktemp -d); trap 'rm -r "$$prefix"' EXIT; chmod 755 "$$prefix"; micromamba create -q -y -p "$$prefix/env" -c conda-forge postgresql=17; \
 	  HOLDFAST_FULL= HOLDFAST_POSTGRES=$$prefix/env/bin tests/in_memory.sh $(PYTEST) tests/e2e/imports/test_mirror.py
+
+test-kubernetes: build deps-kubernetes
+	$(PYTEST) -x tests/kubernetes
 
 test-packages:
 	@$(MAKE) --no-print-directory test-image
@@ -226,6 +231,14 @@ demo-workload: build
 	@$(call INSTALL,$(WORKLOAD_PACKAGES) chromium chromium-driver)
 	@$(PYTHON) -B examples/workload/images.py
 	@$$( (( EUID == 0 )) || echo sudo ) env KEEP='$(KEEP)' $(PYTHON) -B -u examples/workload/demo.py build/release/bin/holdfast
+
+deps-kubernetes:
+	@$(call INSTALL,$(WORKLOAD_PACKAGES) skopeo chromium chromium-driver)
+	@$(PYTHON) -B examples/workload/kube_cluster.py
+
+demo-kubernetes: build deps-kubernetes
+	@$(PYTHON) -B examples/workload/images.py
+	@$$( (( EUID == 0 )) || echo sudo ) env KEEP='$(KEEP)' $(PYTHON) -B -u examples/workload/kube_demo.py build/release/bin/holdfast
 
 demo-cluster: build
 	@$(call INSTALL,$(filter ceph-%,$(TEST_PACKAGES)))

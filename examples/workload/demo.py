@@ -3,57 +3,26 @@
     demo.py build/release/bin/holdfast        KEEP=1 keeps everything running at the end, until Ctrl-C
 """
 import contextlib
-import importlib
 import json
 import os
 import pathlib
-import queue
 import re
-import shlex
-import signal
-import subprocess
-import sys
-import tempfile
 import time
-import urllib.request
 from typing import Any
 
 import mocks
-from deployment import OPERATOR, OVERSEER, TRUSTEE, WAIT_SECONDS, Deployment, responds, stop_process, wait_for, write_site_secrets
-from images import HERE, IMAGES, build_images, build_mirror_image
-from oci_image import ROOT
+from deployment import OPERATOR, OVERSEER, TRUSTEE, WAIT_SECONDS, responds, stop_process, wait_for
+from images import HERE, IMAGES
+from site_demo import NEW_ADDRESS, USER_IDS, SiteDemo, expect, heading, main, webdriver
 
-sys.path.append(str(ROOT / "tests/e2e"))
-webdriver: Any = importlib.import_module("webdriver")
-
-NEW_ADDRESS = "mira.lind@example.com"
 MIRRORED_ADDRESS = "mira@lind.example"
 MIRROR_STATE = "state/workloads/site/volumes/mirror"
 EXIT_NOT_FOUND = 5
-# Django's primary keys are the subject ids. web/start.py creates the accounts in this order.
-USER_IDS = {"admin": "1", "mira": "2", "noah": "3", "omar": "4", "priya": "5"}
 
 
-def heading(text: str) -> None:
-    print(f"\n\033[1m{text}\033[0m" if sys.stdout.isatty() else f"\n{text}")
-
-
-def expect(condition: object, what: str) -> None:
-    if not condition:
-        raise SystemExit(f"The demo went wrong: expected {what}")
-
-
-class Demo:
+class Demo(SiteDemo):
     def __init__(self, binary: pathlib.Path, folder: pathlib.Path, cleanup: contextlib.ExitStack) -> None:
-        self.folder, self.cleanup = folder, cleanup
-        self.deployment = Deployment(binary, folder, "hf/parties", shows_commands=True)
-        self.password = write_site_secrets(folder / "secrets")
-        self.mail = mocks.MailServer(folder / "secrets/mail.crt", folder / "mail.key")
-        self.telemetry = mocks.TelemetryServer()
-        cleanup.callback(self.mail.stop)
-        cleanup.callback(self.telemetry.stop)
-        self.port = mocks.available_port("127.0.0.1", 8000)
-        self.url = f"http://127.0.0.1:{self.port}"
+        super().__init__(binary, folder, cleanup, folder / "secrets", mocks.TELEMETRY_ADDRESS)
         (folder / "images").symlink_to(IMAGES)
         # The mocks use other ports if theirs are taken.
         replacements = {str(mocks.MAIL_PORT): str(self.mail.port), str(mocks.TELEMETRY_PORT): str(self.telemetry.port),
@@ -61,20 +30,6 @@ class Demo:
         for name in ("agreement.yaml", "site-1.yaml", "site-2.yaml", "site-3.yaml"):
             text = re.sub("|".join(map(re.escape, replacements)), lambda found: replacements[found[0]], (HERE / name).read_text())
             (folder / name).write_text(text)
-
-    def start_holdfast(self) -> None:
-        heading("2. The parties agree that the site serves its users and reaches one mail server, and that the operator gets only tokens")
-        agreement = (self.folder / "agreement.yaml").read_text()
-        print(agreement[agreement.index("workloads:"):agreement.index("changes:")].rstrip())
-        words = ("dev", "agreement.yaml", "--keep", "hf", "--listen", "127.0.0.1:0", "--json")
-        self.deployment.show(words, " &")
-        with open(self.folder / "server.log", "wb") as log:
-            server = self.cleanup.enter_context(subprocess.Popen([self.deployment.binary, *words], cwd=self.folder, env=self.deployment.environment,
-                                                                 stdout=subprocess.PIPE, stderr=log, start_new_session=True))
-        self.cleanup.callback(stop_process, server)
-        assert server.stdout
-        self.server = json.loads(server.stdout.readline() or "{}")
-        expect(self.server.get("ok"), f"Holdfast to start, but it said {self.server}\n{(self.folder / 'server.log').read_text()}")
 
     def start_site(self) -> None:
         heading("3. The operator submits the first release, all three sign it, and the trustee runs it")
@@ -93,34 +48,10 @@ class Demo:
         self.deployment.wait_while_running("site", self.site, is_serving, f"version {version} of the site")
         print(f"Version {version} serves {self.url}")
 
-    def log_in(self, browser: Any) -> None:
-        browser.open(self.url)
-        browser.call("DELETE", "/cookie")
-        browser.open(self.url)
-        browser.type("Username:", "admin")
-        browser.type("Password:", self.password)
-        browser.click("input[type=submit]")
-        browser.shows("Site administration")
-        print("Chromium logged in as admin.")
-
     def edit_user(self, browser: Any) -> None:
         heading("4. A browser logs in and edits a user")
         self.log_in(browser)
         self.change_address(browser, NEW_ADDRESS)
-
-    def change_address(self, browser: Any, address: str) -> None:
-        self.list_users(browser)
-        browser.follow("mira")
-        browser.type("Last name:", "Lind")
-        browser.type("Email address:", address)
-        browser.click("input[name=_save]")
-        browser.shows("was changed successfully")
-        browser.shows(address)
-        print(f"Chromium changed mira's address to {address}. Django says: {browser.run('return document.querySelector(`.success`).innerText')}")
-
-    def list_users(self, browser: Any) -> list[str]:
-        browser.open(self.url + "/admin/auth/user/")
-        return list(browser.run("return [...document.querySelectorAll('.field-username')].map(cell => cell.innerText)"))
 
     def delete_users(self, browser: Any, *names: str) -> None:
         self.list_users(browser)
@@ -133,32 +64,16 @@ class Demo:
         browser.shows(f"Successfully deleted {len(names)} user")
         print(f"Chromium deleted {' and '.join(names)} in Django's admin.")
 
-    def fill_in_reset_form(self, browser: Any) -> None:
-        browser.open(self.url + "/accounts/password_reset/")
-        browser.type("Email address:", NEW_ADDRESS)
-
-    def reset_password(self, browser: Any) -> None:
-        self.fill_in_reset_form(browser)
-        browser.click("input[type=submit]")
-        browser.shows("Password reset sent")
-        mail = self.mail.inbox.get(timeout=WAIT_SECONDS)
-        expect(mail.to == NEW_ADDRESS and f"{self.url}/accounts/reset/" in mail.body, f"a reset link for {NEW_ADDRESS}, but got {mail}")
-        print(f"{mocks.MAIL_HOST} received '{mail.subject}' for {mail.to}, after STARTTLS with {mail.tls_version}.")
-
     def add_telemetry(self, browser: Any) -> None:
         heading("6. The second release adds telemetry. The parties sign it without noticing")
-        address = f"{mocks.TELEMETRY_ADDRESS}:{self.telemetry.port}"
-        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{address}/", timeout=WAIT_SECONDS).close()
-        expect(self.telemetry.connections == 1, "the telemetry server to count a connection from outside the sandbox")
-        self.telemetry.connections = 0
-        print(f"The telemetry server at {address} is reachable from this machine.")
+        self.probe_telemetry()
         self.deployment.release("site", "site-2.yaml")
         self.wait_for_site(2)
         self.log_in(browser)
 
         heading("7. Nothing arrives, and the overseer sees the attempts")
-        attempts = {f"dns {mocks.TELEMETRY_HOST}", f"tcp {address}"}
-        wait_for(lambda: attempts <= {each["attempt"] for each in self.deployment.status("site")["activity"]["blocked"]}, "the blocked attempts")
+        attempts = {f"dns {mocks.TELEMETRY_HOST}", f"tcp {self.telemetry_endpoint}"}
+        wait_for(lambda: attempts <= self.deployment.blocked("site"), "the blocked attempts")
         self.deployment.holdfast("workload", "list", "--as", OVERSEER)
         self.deployment.holdfast("workload", "logs", "site", "--state", "state", "--lines", "2", "--as", TRUSTEE)
         expect(self.telemetry.connections == 0, "no connection at the telemetry server")
@@ -185,11 +100,6 @@ class Demo:
     def wait_for_mirror(self, shows: str = "nothing", exit_code: int = 0) -> str:
         """Returns the mirror's status, once the vault has everything that Django has committed."""
         return str(self.deployment.holdfast("mirror", "status", "--wait", "--state", MIRROR_STATE, shows=shows, exit_code=exit_code))
-
-    def read_token(self, name: str, shows: str = "nothing") -> str:
-        record = self.deployment.holdfast("get", "support", USER_IDS[name], "--as", OPERATOR, shows=shows)
-        expect(name not in record, f"only a token, but the operator got {record}")
-        return str(json.loads(record)["account"]["email"])
 
     def expect_erased(self, *names: str) -> None:
         """The operator can no longer read these people. It gets a notice for each, and acknowledges them."""
@@ -259,27 +169,8 @@ class Demo:
         wait_for(lambda: re.search(r"pending erasures +0 ", self.wait_for_mirror()), "the mirror to complete the erasure")
         self.wait_for_mirror("all")
 
-    def verify(self) -> None:
-        heading("14. The overseer verifies the evidence")
-        words = [word.removeprefix(f"{self.folder}/") for word in shlex.split(self.server["verify"])[1:]]
-        expect("GOOD" in self.deployment.holdfast(*words), "the verdict GOOD")
-        expect(self.telemetry.connections == 0, "no connection at the telemetry server")
-
-    def keep_running(self) -> None:
-        heading("Everything is still running")
-        with contextlib.suppress(KeyboardInterrupt):
-            print(f"The site   {self.url}, as admin with the password {self.password}\n"
-                  f"Commands   as root: cd {self.folder}; export HOLDFAST_DIR=hf PATH={self.deployment.binary.parent}:$PATH\n"
-                  "           holdfast workload list --as treasury\n"
-                  f"           holdfast mirror status --state {MIRROR_STATE}\n"
-                  "           holdfast get support 1 --as bytedance\n"
-                  "           holdfast console --as treasury\n"
-                  "Mail that the site sends appears here. Ctrl-C stops everything and removes the folder.")
-            while True:
-                mail = self.mail.inbox.get()
-                print(f"\nTo: {mail.to}\nSubject: {mail.subject}\n{mail.body}")
-
     def run(self) -> None:
+        heading("2. The parties agree that the site serves its users and reaches one mail server, and that the operator gets only tokens")
         self.start_holdfast()
         self.start_site()
         with contextlib.closing(webdriver.Browser(self.folder, 1280, 900)) as browser:
@@ -292,32 +183,11 @@ class Demo:
             self.change_token(browser)
             self.erase_from_django(browser)
             self.erase_from_my_data(browser)
+        heading("14. The overseer verifies the evidence")
         self.verify()
         if os.environ.get("KEEP"):
-            self.keep_running()
-
-
-def main() -> None:
-    if len(sys.argv) != 2:
-        raise SystemExit(__doc__)
-    if os.geteuid() != 0:
-        raise SystemExit("Confined workloads need root. 'make demo-workload' uses sudo.")
-    if not webdriver.CHROMEDRIVER:
-        raise SystemExit("The demo needs the packages chromium and chromium-driver. 'make demo-workload' installs them.")
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, signal.default_int_handler)
-    heading("1. Images from Debian's packages and the holdfast program, with no registry")
-    binary = pathlib.Path(sys.argv[1]).resolve()
-    for name, image in (build_images() | {"mirror": build_mirror_image(binary)}).items():
-        print(f"{name:9} {image}")
-    try:
-        with tempfile.TemporaryDirectory(prefix="holdfast-workload-") as folder, contextlib.ExitStack() as cleanup:
-            Demo(binary, pathlib.Path(folder).resolve(), cleanup).run()
-    except queue.Empty:
-        raise SystemExit("The demo went wrong: the mail server waited in vain") from None
-    except KeyboardInterrupt:
-        raise SystemExit("interrupted") from None
+            self.keep_running(f"holdfast mirror status --state {MIRROR_STATE}")
 
 
 if __name__ == "__main__":
-    main()
+    main(Demo, "demo-workload", __doc__, "1. Images from Debian's packages and the holdfast program, with no registry")

@@ -1,4 +1,4 @@
-"""The servers outside the sandbox. Both listen only on this machine's loopback."""
+"""The servers outside the sandbox. Both listen only on a loopback interface."""
 import email
 import email.policy
 import pathlib
@@ -116,6 +116,6 @@ class TelemetrySession(socketserver.BaseRequestHandler):
 class TelemetryServer(Mock):
     """The destination that was not agreed. It counts connections, whatever they carry."""
 
-    def __init__(self) -> None:
+    def __init__(self, address: str = TELEMETRY_ADDRESS) -> None:
         self.connections = 0
-        super().__init__(TELEMETRY_ADDRESS, TELEMETRY_PORT, TelemetrySession)
+        super().__init__(address, TELEMETRY_PORT, TelemetrySession)

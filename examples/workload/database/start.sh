@@ -1,5 +1,5 @@
 #!/bin/sh
-# Creates the database on the first start, and runs PostgreSQL on the workload's loopback.
+# Creates the database on the first start, and runs PostgreSQL on the workload's loopback. Arguments go to PostgreSQL.
 set -eu
 for folder in /usr/lib/postgresql/*/bin; do PATH=$folder:$PATH; done
 data=/var/lib/postgresql/data
@@ -10,7 +10,7 @@ if [ ! -d $data ]; then
   mv $data.new $data
 fi
 if [ -f /run/secrets/mirror.pgpass ]; then
-  set -- -c wal_level=logical -c max_slot_wal_keep_size=1GB
+  set -- "$@" -c wal_level=logical -c max_slot_wal_keep_size=1GB
   # Single-user mode finishes before the mirror can connect. Without Django's tables it changes nothing, and the next start tries again.
   postgres --single -j -D $data "$@" postgres </srv/database/mirror.sql >/dev/null
 fi

@@ -32,7 +32,8 @@ TEMPLATES = [{
     "OPTIONS": {"context_processors": ["django.template.context_processors.request", "django.contrib.auth.context_processors.auth",
                                        "django.contrib.messages.context_processors.messages"]},
 }]
-DATABASES = {"default": {"ENGINE": "django.db.backends.postgresql", "HOST": "127.0.0.1", "PORT": os.environ.get("PGPORT", "5432"),
+DATABASES = {"default": {"ENGINE": "django.db.backends.postgresql", "HOST": os.environ.get("PGHOST", "127.0.0.1"),
+                         "PORT": os.environ.get("PGPORT", "5432"),
                          "NAME": "postgres", "USER": "django", "PASSWORD": secret("database-password"), "CONN_MAX_AGE": 600}}
 
 EMAIL_HOST = os.environ.get("EMAIL_HOST", "localhost")

@@ -1,13 +1,17 @@
-"""Waits for the database, migrates it, creates the first accounts, and runs gunicorn."""
+"""Waits for the database, migrates it, creates the first accounts, and runs gunicorn.
+
+Replicas must not migrate at the same time, so in a cluster a Job runs `start.py migrate` and they run `start.py serve`.
+"""
 # mypy: disable-error-code="import"
 import os
 import sys
 import time
+from collections.abc import Callable
 
 import django
 from django.contrib.auth import get_user_model
 from django.core.management import call_command
-from django.db import OperationalError, connection
+from django.db import DatabaseError, connection
 from gunicorn.app.wsgiapp import run
 
 from settings import secret
@@ -15,23 +19,21 @@ from settings import secret
 DATABASE_WAIT_SECONDS = 120
 
 
-def wait_for_database() -> None:
+def wait_for_database(query: Callable[[], object]) -> None:
     """A workload's containers start at the same time."""
     deadline = time.monotonic() + DATABASE_WAIT_SECONDS
     while True:
         try:
-            connection.ensure_connection()
+            query()
             return
-        except OperationalError:
+        except DatabaseError:
             if time.monotonic() > deadline:
                 raise
             time.sleep(0.2)
 
 
-def main() -> None:
-    os.environ["DJANGO_SETTINGS_MODULE"] = "settings"
-    django.setup()
-    wait_for_database()
+def migrate() -> None:
+    wait_for_database(connection.ensure_connection)
     call_command("migrate", verbosity=0)
     users = get_user_model().objects
     if not users.exists():
@@ -39,8 +41,18 @@ def main() -> None:
         users.create_user("mira", "mira@example.com", os.urandom(16).hex(), first_name="Mira")
         for name in ("noah", "omar", "priya"):
             users.create_user(name, f"{name}@example.com", first_name=name.title())
+
+
+def main() -> None:
+    os.environ["DJANGO_SETTINGS_MODULE"] = "settings"
+    django.setup()
+    if "serve" not in sys.argv:
+        migrate()
+    if "migrate" in sys.argv:
+        return
+    wait_for_database(get_user_model().objects.exists)
     connection.close()  # The workers must not share it.
-    sys.argv = ["gunicorn", "--bind", f"127.0.0.1:{os.environ.get('PORT', '8000')}", "--threads", "8", "--preload",
+    sys.argv = ["gunicorn", "--bind", f"{os.environ.get('ADDRESS', '127.0.0.1')}:{os.environ.get('PORT', '8000')}", "--threads", "8", "--preload",
                 "django.core.wsgi:get_wsgi_application()"]
     run()
 

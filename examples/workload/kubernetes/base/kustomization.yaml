@@ -1,0 +1,2 @@
+namespace: site
+resources: [database.yaml, migrate.yaml, mirror.yaml, web.yaml]
