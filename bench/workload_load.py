@@ -1,7 +1,7 @@
 """Both ends of the load on a workload's gateway. Each reads one JSON command per line, and responds with one line.
 
-    workload_load.py sender CORE [PORT]     takes commands on 127.0.0.1:PORT, or on stdin
-    workload_load.py sink CORE              listens on SINK_ADDRESS; takes commands on stdin
+    workload_load.py sender CORE [PORT [ADDRESS]]     takes commands on PORT of ADDRESS (127.0.0.1), or on stdin
+    workload_load.py sink CORE                        listens on SINK_ADDRESS; takes commands on stdin
 """
 import json
 import os
@@ -155,7 +155,7 @@ def main() -> None:
     if role == "sink":
         Sink().serve()
     elif port:
-        with socket.create_server(("127.0.0.1", int(port[0]))) as listener, listener.accept()[0] as control:
+        with socket.create_server((port[1] if port[1:] else "127.0.0.1", int(port[0]))) as listener, listener.accept()[0] as control:
             Sender().serve(control.makefile("r"), control.makefile("w"))
     else:
         Sender().serve(sys.stdin, sys.stdout)

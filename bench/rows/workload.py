@@ -12,7 +12,7 @@ from typing import IO, Any
 
 import workload_load
 from confined import Confined
-from deployment import stop_process, wait_for
+from deployment import Deployment, stop_process, wait_for
 from images import IMAGES, python_layer
 from machine import LOAD_CORE, SERVER_CORE, cpu_seconds, memory_mb
 from oci_image import file_layer, write_layout
@@ -66,6 +66,23 @@ def start_outside(role: str, cleanup: contextlib.ExitStack) -> Remote:
     cleanup.callback(stop_process, process)
     assert process.stdin and process.stdout
     return Remote(process.stdin, process.stdout)
+
+
+def last_byte_seconds(deployment: Deployment, workload: str, sender: Remote, sink: Remote, target: tuple[str, int]) -> float:
+    """From before the order is signed until the sink has read the last byte."""
+    sender("hold", *target, SENDING_CONNECTIONS)
+    flowing = int(sink()["bytes"]) + SENDING_CONNECTIONS * 16384
+    sender.send("send_until_cut")
+    wait_for(lambda: int(sink()["bytes"]) > flowing, "traffic at the sink")
+    signed = time.monotonic()
+    deployment.order("suspend", "sink")
+    assert sender.result() == 0, "the suspension left connections open"
+    wait_for(lambda: int(sink()["open"]) == 0, "the connections to close at the sink")
+    log = deployment.folder / f"{workload}.log"
+    reopened = log.read_text().count("is open again")
+    deployment.order("resume", "sink")
+    wait_for(lambda: log.read_text().count("is open again") > reopened, "the gateway to reopen the destination")
+    return float(sink()["last_byte_at"] - signed)
 
 
 class Gateway:
@@ -130,24 +147,9 @@ class Gateway:
         self.bench.table.row("workload_connect", "new outbound connection and one round trip, p50", "µs", connections,
                              "one governed read by a lone client, p50", reads, reach=2, less=True)
 
-    def last_byte_seconds(self) -> float:
-        """From before the order is signed until the sink has read the last byte."""
-        self.hold(SENDING_CONNECTIONS)
-        flowing = self.at_sink("bytes") + SENDING_CONNECTIONS * 16384
-        self.sender.send("send_until_cut")
-        wait_for(lambda: self.at_sink("bytes") > flowing, "traffic at the sink")
-        signed = time.monotonic()
-        self.confined.deployment.order("suspend", "sink")
-        assert self.sender.result() == 0, "the suspension left connections open"
-        wait_for(lambda: self.at_sink("open") == 0, "the connections to close at the sink")
-        log = self.confined.folder / "load.log"
-        reopened = log.read_text().count("is open again")
-        self.confined.deployment.order("resume", "sink")
-        wait_for(lambda: log.read_text().count("is open again") > reopened, "the gateway to reopen the destination")
-        return float(self.sink()["last_byte_at"] - signed)
-
     def suspension(self) -> None:
-        seconds = [self.last_byte_seconds() for _ in self.bench.rounds("a destination suspended")]
+        seconds = [last_byte_seconds(self.confined.deployment, "load", self.sender, self.sink, self.target)
+                   for _ in self.bench.rounds("a destination suspended")]
         self.bench.table.row("workload_suspension", f"from the signature to the last byte at a destination, {SENDING_CONNECTIONS:,} connections",
                              "s", seconds, reach=1, of="value", less=True)
 

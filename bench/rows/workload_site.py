@@ -22,13 +22,13 @@ PAGES_PER_LOGIN = 3
 class Visit:
     """One browser session on a new connection."""
 
-    def __init__(self, port: int) -> None:
-        self.connection = http.client.HTTPConnection("127.0.0.1", port, timeout=300)
+    def __init__(self, port: int, address: str) -> None:
+        self.connection = http.client.HTTPConnection(address, port, timeout=300)
         self.cookies: Any = http.cookies.SimpleCookie()
 
     def request(self, path: str, status: int, form: dict[str, str] | None = None) -> bytes:
         headers = {"Cookie": "; ".join(f"{name}={cookie.value}" for name, cookie in self.cookies.items()),
-                   "Content-Type": "application/x-www-form-urlencoded"}
+                   "Host": "localhost", "Content-Type": "application/x-www-form-urlencoded"}
         self.connection.request("POST" if form else "GET", path, urllib.parse.urlencode(form).encode() if form else None, headers)
         response = self.connection.getresponse()
         for cookie in response.headers.get_all("Set-Cookie", []):
@@ -42,9 +42,9 @@ class Visit:
         return (time.perf_counter() - started) * 1e3
 
 
-def visit(port: int, password: str) -> tuple[float, float]:
+def visit(port: int, password: str, address: str = "127.0.0.1") -> tuple[float, float]:
     """The time of a login with the profile page, and the median time of that page afterwards, in ms."""
-    started, session = time.perf_counter(), Visit(port)
+    started, session = time.perf_counter(), Visit(port, address)
     with contextlib.closing(session.connection):
         session.request(LOGIN, 200)
         session.request(LOGIN, 302, {"username": "admin", "password": password, "csrfmiddlewaretoken": session.cookies["csrftoken"].value})
