@@ -4,6 +4,7 @@
 
 #include "base/address.h"
 #include "base/json_access.h"
+#include "ledger/modules/workloads.h"
 #include "sealed/provenance/json_members.h"
 #include "trustee/read/exit.h"
 #include "trustee/workloads/requests.h"
