@@ -22,11 +22,12 @@ def test_the_keys_move_and_leave_nothing_behind(archive, request):
     stored.issue_certificates(one)
     log = one.folder / "server.log"
     one.start().wait_for(lambda: "keys.migrated" in log.read_text())
+    # The store is old. A restart before its clock is confirmed can count as a step back, which ends open tickets.
+    one.cli("clock", "confirm", "--yes", profile="oracle")
     one.stop()
     assert not is_local or len(bare_wrapped_keys(one)) == 1, "only the vault's own key is left"
     log.unlink()
     one.start()
-    one.cli("clock", "confirm", "--yes", profile="oracle")
     now, then = stored.answers(one, one.told), one.told["answers"]
     assert less(now, then) == then
     assert "keys.migrat" not in log.read_text()
