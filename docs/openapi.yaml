@@ -2301,7 +2301,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/Output'}}}
       responses:
         '200':
-          description: The output was passed on, or discarded if the read no longer waits.
+          description: The output was passed on, or discarded if no read is waiting for it.
           content: {application/json: {schema: {type: object}}}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
