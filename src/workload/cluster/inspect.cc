@@ -5,6 +5,7 @@
 #include <boost/json.hpp>
 #include <thread>
 
+#include "base/address.h"
 #include "base/json_access.h"
 #include "workload/manifests/fields.h"
 
@@ -18,9 +19,9 @@ constexpr std::chrono::seconds kCanariesWithin{90};
 constexpr const char* kCanaryScript = R"(for tool in timeout nc nslookup; do which $tool || exit 1; done
 echo "$1" | timeout 3 nc "$2" "$3"; timeout 3 nslookup -type=a "$1." "$4"; exit 0)";
 
-json::value canary_pod(const Canary& canary, const std::string& node, std::size_t number, bool is_on_host) {
+json::value canary_pod(const Canary& canary, const IpAddress& address, const std::string& node, std::size_t number,
+                       bool is_on_host) {
   const std::string name = fmt::format("{}-{}-{}", canary.token, is_on_host ? "node" : "pod", number);
-  const std::string host = canary.address.find(':') == std::string::npos ? canary.address : "[" + canary.address + "]";
   // A DNS label has at most 63 bytes.
   const std::string sent =
       fmt::format("{}-{}-{}", canary.token, is_on_host ? "node" : "pod", node.substr(0, node.find('.'))).substr(0, 63);
@@ -28,7 +29,7 @@ json::value canary_pod(const Canary& canary, const std::string& node, std::size_
       json::object{{"name", "canary"},
                    {"image", fmt::format("{}/canary:1", kRegistryHost)},
                    {"command", json::array{"sh", "-c", kCanaryScript, "canary", sent, canary.address,
-                                           std::to_string(canary.port), fmt::format("{}:{}", host, canary.port)}}};
+                                           std::to_string(canary.port), address.text(canary.port)}}};
   json::value out = new_object("Pod", kSystemNamespace, name), tolerates_all;
   object_at(tolerates_all, "")["operator"] = "Exists";
   object_at(out, "metadata.labels")["canary"] = canary.token;
@@ -75,8 +76,8 @@ bool has_fields_beyond(const json::value& fields, const json::value& own) {
   return false;
 }
 
-/// Applying again would not remove what somebody else has added, so that shows only in the fields' owners. Whoever
-/// reverts a field by hand stays one of its owners, so a field that the deployer owns too is not foreign.
+/// A dry run keeps the fields that another manager added, so only their ownership reveals them. A field that the
+/// deployer also owns is not foreign, because a manual revert leaves it with both owners.
 bool has_foreign_fields(const json::value& object) {
   const json::array& owners = json_items(json_member(object, "metadata"), "managedFields");
   json::value own;
@@ -122,16 +123,6 @@ Result<std::string> find_changed(const Kubectl& kubectl, const json::array& expe
   return out;
 }
 
-/// Keeps a table's header and its last `count` rows, or all of them for 0.
-std::string with_last_rows(std::string table, std::size_t count) {
-  const std::size_t first = table.find('\n') + 1;
-  std::size_t kept = first;
-  for (auto lines = static_cast<std::size_t>(std::ranges::count(table, '\n'));
-       count > 0 && lines > 1 && lines - 1 > count; --lines)
-    kept = table.find('\n', kept) + 1;
-  return table.erase(first, kept - first);
-}
-
 }  // namespace
 
 Result<std::string> read_cluster_output(const Kubectl& kubectl, const OutputRequest& request) {
@@ -146,16 +137,20 @@ Result<std::string> read_cluster_output(const Kubectl& kubectl, const OutputRequ
     return fail(Code::invalid, "cli.usage", "--pod", "--container and --previous need a pod");
   HF_TRY(const std::string events, kubectl.run({"events"}));
   HF_TRY(const std::string pods, kubectl.run({"get", "pods", "--output=wide"}));
-  return with_last_rows(events, request.lines) + "\n" + (pods.empty() ? "There are no pods.\n" : pods);
+  const std::string header = events.substr(0, events.find('\n') + 1);
+  return fmt::format("{}{}\n{}", header, last_lines(events.substr(header.size()), request.lines),
+                     pods.empty() ? "There are no pods.\n" : pods);
 }
 
 Result<std::string> run_canaries(const Kubectl& kubectl, const Canary& canary) {
+  const auto address = IpAddress::parse(canary.address);
+  if (!address) return "canary: the listener has no IP address\n";
   HF_TRY(const json::array nodes, kubectl.objects({"get", "nodes"}));
   if (nodes.empty()) return "canary: the cluster has no node\n";
   json::array pods;
   for (const json::value& node : nodes) {
     for (const bool is_on_host : {false, true})
-      pods.push_back(canary_pod(canary, name_of(node), pods.size(), is_on_host));
+      pods.push_back(canary_pod(canary, *address, name_of(node), pods.size(), is_on_host));
   }
   Result<std::string> out = await_canaries(kubectl, pods);
   HF_CHECK(kubectl.run(

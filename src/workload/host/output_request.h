@@ -22,4 +22,11 @@ struct OutputRequest {
   std::optional<Canary> canary{};  ///< set: the findings of a check are wanted instead
 };
 
+/// Returns the whole text if `lines` is 0.
+inline std::string last_lines(const std::string& text, std::size_t lines) {
+  std::size_t start = lines == 0 ? 0 : text.size();
+  for (; lines > 0 && start > 0; --lines) start = start < 2 ? 0 : text.rfind('\n', start - 2) + 1;
+  return text.substr(start);
+}
+
 }  // namespace holdfast::workload

@@ -9,17 +9,12 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/plain.h"
+#include "workload/host/output_request.h"
 
 namespace holdfast::workload {
 namespace {
 
 constexpr off_t kOutputFileBytesMax = 8 << 20;
-
-std::string_view last_lines(std::string_view text, std::size_t lines) {
-  std::size_t start = text.size();
-  for (; lines > 0 && start > 0; --lines) start = start < 2 ? 0 : text.rfind('\n', start - 2) + 1;
-  return text.substr(start);
-}
 
 }  // namespace
 
@@ -51,7 +46,7 @@ Result<std::string> OutputLog::read(std::size_t lines, const std::string& contai
   if (out.empty() && !container.empty())
     return fail(Code::not_found, "workload.logs.none", to_plain(container),
                 "no container of this name has written output");
-  return lines == 0 ? out : std::string(last_lines(out, lines));
+  return last_lines(out, lines);
 }
 
 }  // namespace holdfast::workload
