@@ -10,6 +10,9 @@
 
 namespace holdfast::workload {
 
+/// Connections wait this long for the server, so that a failover only delays them.
+inline constexpr std::chrono::seconds kPauseMax{30};
+
 struct Endpoint;
 
 /// The two sockets of one connection through the gateway. The tasks that serve it share its ownership.

@@ -13,9 +13,6 @@ namespace holdfast::workload {
 
 class VaultProxy;
 
-/// Connections wait this long for the server, so that a failover only delays them.
-inline constexpr std::chrono::seconds kPauseMax{30};
-
 /// The only path between a sandbox and anything else. It starts closed, and stays open only as long as `apply` renews
 /// its lease. Only the loop's thread may call it. Its owner must stop the loop, join `pools`, and destroy the loop's
 /// pending tasks before the gateway.

@@ -1,5 +1,7 @@
 #include "workload/gateway/vault_proxy.h"
 
+#include <poll.h>
+
 #include <boost/asio/write.hpp>
 
 #include "workload/gateway/endpoint.h"
@@ -9,6 +11,7 @@ namespace {
 
 constexpr long kVaultConnectionsMax = 512;
 constexpr std::chrono::seconds kVaultSetupWithin{10};
+constexpr std::chrono::milliseconds kVaultRetryEvery{250};
 
 struct TlsPair {
   TlsStream workload, server;
@@ -35,6 +38,17 @@ Async<void> copy_tls(std::shared_ptr<TlsPair> pair, bool to_server) {
   }
 }
 
+Async<bool> accept_tls(TlsStream& stream) {
+  const Deadline deadline(stream.next_layer(), kVaultSetupWithin);
+  const auto [refused] = co_await stream.async_handshake(TlsStream::server, kTuple);
+  co_return !refused;
+}
+
+bool has_peer_closed(Tcp::socket& socket) {
+  pollfd watched{socket.native_handle(), POLLRDHUP, 0};
+  return poll(&watched, 1, 0) > 0;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<VaultProxy>> VaultProxy::create(const VaultAccess& access, ServerLink& server) {
@@ -56,15 +70,23 @@ bool VaultProxy::has_room() const { return open_connections_.use_count() <= kVau
 
 Async<void> VaultProxy::serve(Tcp::socket socket) {
   const asio::any_io_executor loop = socket.get_executor();
-  const auto pair =
-      std::make_shared<TlsPair>(TlsPair{{std::move(socket), inside_}, server_.new_stream(), open_connections_});
-  const Deadline for_workload(pair->workload.next_layer(), kVaultSetupWithin);
+  auto pair = std::make_shared<TlsPair>(TlsPair{{std::move(socket), inside_}, server_.new_stream(), open_connections_});
   const int enabled = 1;
   setsockopt(pair->workload.next_layer().native_handle(), IPPROTO_TCP, TCP_NODELAY, &enabled, sizeof enabled);
-  const auto [refused] = co_await pair->workload.async_handshake(TlsStream::server, kTuple);
-  if (refused) co_return;
-  const bool is_connected = co_await server_.connect(pair->server);
-  if (!is_connected) co_return;
+  const bool is_accepted = co_await accept_tls(pair->workload);
+  if (!is_accepted) co_return;
+  // Only connecting is retried. No byte of a request has been sent yet, so none can be executed twice.
+  const Moment give_up = steady_now() + kPauseMax;
+  while (true) {
+    const bool is_connected = co_await server_.connect(pair->server);
+    // A request that its caller has abandoned could overwrite a later one.
+    if (has_peer_closed(pair->workload.next_layer())) co_return;
+    if (is_connected) break;
+    if (steady_now() >= give_up) co_return;
+    co_await pause_for(kVaultRetryEvery);
+    // A failed handshake leaves the stream unusable.
+    pair = std::make_shared<TlsPair>(TlsPair{std::move(pair->workload), server_.new_stream(), open_connections_});
+  }
   reset_on_close(pair->workload.next_layer(), false);
   start_task(loop, copy_tls(pair, true));
   start_task(loop, copy_tls(pair, false));

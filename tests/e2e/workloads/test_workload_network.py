@@ -3,6 +3,7 @@ import base64
 import contextlib
 import http.client
 import json
+import select
 import socket
 import ssl
 import subprocess
@@ -142,6 +143,20 @@ def test_a_new_release_cuts_no_connection_and_a_suspension_cuts_all(site):
     site.order("suspend", "app-us")
     assert all(map(is_cut, (outbound, client, served)))
     assert gateway.stop() == 0
+    site.assert_good()
+
+
+def test_a_call_to_the_vault_waits_for_the_server_unless_its_caller_leaves(site):
+    gateway, path = Border(site, 1), "/v1/flows/account/subjects/ana"
+    assert site.deposit(site.through(gateway), "ana").status == 201
+    site.kill()
+    abandoned, waiting = site.through(gateway).connection, site.through(gateway).connection
+    for connection in (abandoned, waiting):
+        connection.request("GET", path)
+    abandoned.sock.shutdown(socket.SHUT_WR)
+    assert select.select([abandoned.sock, waiting.sock], [], [], 20)[0] == [abandoned.sock]
+    site.start()
+    assert waiting.getresponse().status == 200
     site.assert_good()
 
 
