@@ -42,6 +42,11 @@ class ClusterRuntime final : public Runtime {
     return {{}, setup_.deploys ? status_ : ""};
   }
 
+  bool awaits_removal() const override {
+    const std::lock_guard lock(mutex_);
+    return awaits_removal_;
+  }
+
   Result<std::string> read(const OutputRequest& request) const override {
     if (!request.canary) return read_cluster_output(setup_.kubectl, request);
     HF_TRY(const std::string unfinished, run_canaries(setup_.kubectl, *request.canary));
@@ -70,6 +75,7 @@ class ClusterRuntime final : public Runtime {
       const std::chrono::seconds pause = deployer_.step(spec);
       lock.lock();
       record_ = deployer_.record();
+      awaits_removal_ = deployer_.awaits_removal();
       applied_ = deployer_.applied();
       if (spec == staged_) status_ = deployer_.status();
       changed_.wait_for(lock, stop, pause, [&] { return started_ != spec; });
@@ -83,6 +89,7 @@ class ClusterRuntime final : public Runtime {
   sealed::WorkloadSpec staged_, started_;
   std::string_view status_ = "pending";
   AdmissionRecord record_;
+  bool awaits_removal_ = false;
   std::shared_ptr<const ConfinedRelease> applied_;
   std::jthread thread_;
 };

@@ -34,6 +34,8 @@ class RuncRuntime final : public Runtime {
   void stop() override { pod_->stop_except({}); }
   InstanceState state() const override { return {pod_->states()}; }
 
+  bool awaits_removal() const override { return false; }
+
   Result<std::string> read(const OutputRequest& request) const override {
     if (request.canary || request.is_previous || !request.pod.empty()) {
       return fail(Code::invalid, "workload.runtime", launch_.pod.name,

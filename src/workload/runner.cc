@@ -115,9 +115,12 @@ class Instance {
     const auto fetch = [this, &seen] { return control_.policy(seen, sandbox_.runtime().state()); };
     const auto register_again = [this] { return log_start(); };
     const Moment asked = steady_now();
-    const Result<Policy> policy = co_await run_blocking(sandbox_.pools().watch, fetch);
+    Result<Policy> policy = co_await run_blocking(sandbox_.pools().watch, fetch);
     if (gateway_.is_shut_down()) co_return Result<void>();
     if (policy) {
+      if (sandbox_.runtime().awaits_removal()) {  // The gateway cannot tell that release's pods from the others.
+        for (Policy::Entry& each : policy->endpoints) each.closed = "the cluster still runs a withdrawn release";
+      }
       const Result<void> applied = gateway_.apply(*policy, asked + kLease);
       if (!applied && policy->tag != seen_) launch_.gateway.notify(applied.error().text());
       seen_ = policy->tag;

@@ -18,6 +18,8 @@ class Runtime {
   /// Stops what runs on this machine, and blocks until it has ended.
   virtual void stop() = 0;
   virtual InstanceState state() const = 0;
+  /// True if containers of a withdrawn release may run, and this process cannot stop them.
+  virtual bool awaits_removal() const = 0;
   /// Blocks. Any thread may call it.
   virtual Result<std::string> read(const OutputRequest& request) const = 0;
   /// Where a published port leads on the inside, in the order in which to try.

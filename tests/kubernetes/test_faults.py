@@ -155,12 +155,34 @@ def test_killing_the_gateway_or_the_server_opens_no_path(site):
     assert site.objects("pods") == pods
 
 
-def test_a_second_gateway_follows_releases_and_takes_over(site):
-    border, lookup = Network(site.cluster.folder / "border-2", site.cleanup), "nslookup -type=a mail.example."
+@contextlib.contextmanager
+def second_gateway(site, name):
+    border = Network(site.cluster.folder / name, site.cleanup)
     site.cluster.connect(border, "192.0.2.2")
     second = site.start_gateway("--publish", "web=127.0.0.1:8001", second_border=border)
     try:
         site.wait(lambda: page(8001) == "hello")
+        yield
+    finally:
+        stop_process(second)
+        site.cluster.node.ip(f"route replace default via {GATEWAY_ADDRESS}", f"link delete dev {name}")
+
+
+def test_a_second_gateway_closes_while_a_withdrawn_release_remains(site):
+    earlier, (old_pod,) = site.version, site.objects("pods")
+    site.deploy(broken_server(), ends="rolling-out")
+    with second_gateway(site, "border-3"):
+        site.kill_deployer()
+        site.run(f"workload withdraw site --release {earlier}")
+        site.wait(lambda: page(8001) is None)
+        assert old_pod in site.objects("pods")
+        site.reset()
+        site.wait(lambda: page(8001) == "hello")
+
+
+def test_a_second_gateway_follows_releases_and_takes_over(site):
+    lookup = "nslookup -type=a mail.example."
+    with second_gateway(site, "border-2"):
         resolved = site.in_pod(lookup)
         with steady_requests(8001, "/") as outcomes:
             site.deploy(server(), manifest("ConfigMap", "added"), published="renamed")
@@ -174,9 +196,6 @@ def test_a_second_gateway_follows_releases_and_takes_over(site):
         site.wait(lambda: page(8001) is None)
         assert not site.reaches_mock()
         site.order("resume", "site-us")
-    finally:
-        stop_process(second)
-        site.cluster.node.ip(f"route replace default via {GATEWAY_ADDRESS}", "link delete dev border-2")
 
 
 def test_doctor_finds_a_second_route(site):

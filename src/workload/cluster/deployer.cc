@@ -57,11 +57,13 @@ Result<void> Deployer::remove_withdrawn() {
     if (known) continue;
     if (known.error().slug != "module.unknown") return tl::unexpected<Error>(known.error());
     if (!setup_.deploys) {
+      awaits_removal_ = true;
       return fail(Code::conflict, "workload.cluster", kubectl_.kubeconfig,
                   "the cluster still runs a withdrawn release; start the deployer, which removes it");
     }
     next.releases.erase(each.first);
   }
+  awaits_removal_ = false;
   if (next.releases.size() < record_.releases.size()) {
     HF_CHECK(save(std::move(next)));
     setup_.notify("removing the pods of a withdrawn release");

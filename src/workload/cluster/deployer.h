@@ -37,6 +37,8 @@ class Deployer {
 
   /// One of the words that the server accepts.
   std::string_view status() const { return status_; }
+  /// True while a second gateway finds a withdrawn release admitted, which it cannot remove itself.
+  bool awaits_removal() const { return awaits_removal_; }
   const AdmissionRecord& record() const { return record_; }
   /// Null until the release in force has been applied.
   std::shared_ptr<const ConfinedRelease> applied() const { return applied_; }
@@ -63,6 +65,7 @@ class Deployer {
   Registry registry_;
   AdmissionRecord record_;
   bool may_have_strays_ = true;
+  bool awaits_removal_ = false;
   Hash wanted_;
   std::string_view status_ = "pending";
   std::shared_ptr<const ConfinedRelease> applied_;
