@@ -228,6 +228,20 @@ def test_doctor_finds_drift_and_its_advice_removes_it(site):
     site.wait(lambda: page() == "hello")
 
 
+def test_a_restored_admission_policy_follows_later_releases(site):
+    template, pods = json.loads(site.kubectl("get", "deployment/web", "--output=json"))["spec"]["template"], site.objects("pods")
+    old_pod = manifest("Pod", "old", metadata=template["metadata"] | {"name": "old"}, spec=template["spec"])
+    site.kubectl("delete", "validatingadmissionpolicybinding/holdfast", "validatingadmissionpolicy/holdfast")
+    assert "Binding/holdfast is missing" in site.doctor(1)
+    stop_process(site.gateway)
+    site.start_deployer()
+    site.wait_for_word("ready")
+    assert site.objects("pods") == pods
+    site.deploy(server("restored"))
+    assert "template is not in" in site.kubectl("create", "--dry-run=server", "--filename=-", text=json.dumps(old_pod), check=False)
+    assert "does not enforce" not in site.printed()
+
+
 def test_a_new_agreement_applies_to_running_pods(site):
     file, pods = site.folder / "agreement.yaml", site.objects("pods")
     agreed = file.read_text()

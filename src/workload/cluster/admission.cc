@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
+#include <thread>
 
+#include "base/hash.h"
 #include "base/json_access.h"
 #include "workload/manifests/checks.h"
 #include "workload/manifests/confine.h"
@@ -16,9 +18,11 @@ namespace {
 namespace json = boost::json;
 
 constexpr const char* kRecordName = "admission";
+constexpr std::chrono::milliseconds kEnforcedWithin{5000}, kProbeEvery{50};
 
 // An update that leaves the spec alone is not checked. Otherwise the finalizers of an earlier release's pods could not
 // be removed, and its Jobs would never end.
+// The lists are not a parameter, because Kubernetes 1.34 keeps a stale parameter after the binding is recreated.
 constexpr std::string_view kAdmissionYaml = R"yaml(
 apiVersion: v1
 kind: Namespace
@@ -40,9 +44,6 @@ metadata:
   name: holdfast
 spec:
   failurePolicy: Fail
-  paramKind:
-    apiVersion: v1
-    kind: ConfigMap
   matchConstraints:
     namespaceSelector:
       matchLabels:
@@ -55,14 +56,14 @@ spec:
   matchConditions:
   - name: changed
     expression: oldObject == null || object.spec != oldObject.spec
-  variables:
+  variables:{lists}
   - name: containers
     expression: object.spec.containers + object.spec.?initContainers.orValue([])
   validations:
-  - message: an image is not in an admitted release
-    expression: variables.containers.all(c, c.image in params.data.images.split(','))
+  - message: an image is not in an admitted release (revision {revision})
+    expression: variables.containers.all(c, c.image in ['NONE']{images})
   - message: the pod's template is not in an admitted release
-    expression: object.metadata.?labels[?'{label}'].orValue('absent') in params.data.templates.split(',')
+    expression: object.metadata.?labels[?'{label}'].orValue('absent') in ['NONE']{templates}
   - message: debug containers are not allowed
     expression: size(object.spec.?ephemeralContainers.orValue([])) == 0
   - message: each container must drop NET_RAW
@@ -80,10 +81,6 @@ metadata:
 spec:
   policyName: holdfast
   validationActions: [Deny]
-  paramRef:
-    name: {record}
-    namespace: {system}
-    parameterNotFoundAction: Deny
 )yaml";
 
 std::set<std::string> string_set(const json::array& list) {
@@ -101,15 +98,29 @@ std::string admitted_list(const AdmissionRecord& record, std::set<std::string> A
 
 }  // namespace
 
-json::array admission_objects(const std::string& workload) {
+json::array admission_objects(const std::string& workload, const AdmissionRecord& record) {
+  // Each release has its own variables, because the length of one expression is limited.
+  std::string lists, images, templates;
+  const auto add_list = [&lists](const std::string& name, const std::set<std::string>& list, std::string& sum) {
+    if (list.empty()) return;
+    const json::value expression(json::serialize(json::value_from(list)));
+    lists += fmt::format("\n  - name: {}\n    expression: {}", name, json::serialize(expression));
+    sum += " + variables." + name;
+  };
+  for (std::size_t number = 0; const auto& each : record.releases) {
+    add_list(fmt::format("images{}", ++number), each.second.images, images);
+    add_list(fmt::format("templates{}", number), each.second.templates, templates);
+  }
   std::string volumes = "has(v.";
   for (const char c : kAllowedVolumes) volumes += c == ' ' ? ") || has(v." : std::string(1, c);
   const auto objects = read_yaml_objects(fmt::format(
       kAdmissionYaml, fmt::arg("system", kSystemNamespace), fmt::arg("workload", workload),
-      fmt::arg("label", kTemplateLabel), fmt::arg("volumes", volumes + ")"), fmt::arg("record", kRecordName)));
+      fmt::arg("label", kTemplateLabel), fmt::arg("volumes", volumes + ")"), fmt::arg("lists", lists),
+      fmt::arg("images", images), fmt::arg("templates", templates), fmt::arg("revision", record.revision())));
   HF_ASSERT(objects.has_value());
   json::array out;
   for (const LocatedObject& each : *objects) out.push_back(each.object);
+  out.push_back(record.object(workload));
   return out;
 }
 
@@ -142,15 +153,36 @@ json::value AdmissionRecord::object(const std::string& workload) const {
         json::object{{"images", json::value_from(each.images)}, {"templates", json::value_from(each.templates)}};
   const json::object state{{"ready", ready}, {"services", json::value_from(services)}, {"releases", std::move(listed)}};
   json::value out = new_object("ConfigMap", kSystemNamespace, kRecordName);
-  object_at(out, "data") = {{"workload", workload},
-                            {"images", admitted_list(*this, &Release::images)},
-                            {"templates", admitted_list(*this, &Release::templates)},
-                            {"state", json::serialize(state)}};
+  object_at(out, "data") = {{"workload", workload}, {"state", json::serialize(state)}};
   return out;
 }
 
 std::string AdmissionRecord::stray_selector() const {
   return fmt::format("--selector={} notin ({})", kTemplateLabel, admitted_list(*this, &Release::templates));
+}
+
+std::string AdmissionRecord::revision() const {
+  return label_value(sha256(admitted_list(*this, &Release::images) + admitted_list(*this, &Release::templates)))
+      .substr(0, 12);
+}
+
+Result<void> AdmissionRecord::save(const Kubectl& kubectl) const {
+  json::array changed;  // A binding that was edited by hand can fail to apply, which must not hold up a withdrawal.
+  for (const json::value& each : admission_objects(kubectl.workload, *this)) {
+    if (is_among(json_string(each, "kind"), "ValidatingAdmissionPolicy ConfigMap")) changed.push_back(each);
+  }
+  HF_CHECK(kubectl.apply(changed));
+  return {};
+}
+
+bool AdmissionRecord::await_enforced(const Kubectl& kubectl) const {
+  const auto until = std::chrono::steady_clock::now() + kEnforcedWithin;
+  while (std::chrono::steady_clock::now() < until) {
+    const Result<std::string> probe = kubectl.run({"run", "probe", "--image=probe", "--dry-run=server"});
+    if (!probe && probe.error().what.find(revision()) != std::string::npos) return true;
+    std::this_thread::sleep_for(kProbeEvery);
+  }
+  return false;
 }
 
 Result<void> install_admission(const Kubectl& kubectl) {
@@ -160,9 +192,7 @@ Result<void> install_admission(const Kubectl& kubectl) {
                 "a workload's name is its namespace, and this one is reserved; rename the workload");
   }
   HF_TRY(const AdmissionRecord record, AdmissionRecord::load(kubectl));
-  json::array objects = admission_objects(name);
-  objects.push_back(record.object(name));
-  HF_CHECK(kubectl.apply(objects));
+  HF_CHECK(kubectl.apply(admission_objects(name, record)));
   return {};
 }
 

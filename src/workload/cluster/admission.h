@@ -10,9 +10,6 @@
 
 namespace holdfast::workload {
 
-/// The namespaces with their Pod Security levels, and the ValidatingAdmissionPolicy with its binding.
-boost::json::array admission_objects(const std::string& workload);
-
 struct AdmissionRecord {
   struct Release {
     std::set<std::string> images, templates;
@@ -24,11 +21,20 @@ struct AdmissionRecord {
 
   /// Empty in a new cluster. Errors: conflict "workload.cluster" if the cluster is another workload's.
   static Result<AdmissionRecord> load(const Kubectl& kubectl);
-  /// The ConfigMap, which is also the policy's parameter.
+  /// Writes the record and the policy that follows from it.
+  Result<void> save(const Kubectl& kubectl) const;
+  /// An API server loads a changed policy only once a second. False if it has not done so after five.
+  bool await_enforced(const Kubectl& kubectl) const;
+  /// A digest of what is admitted. The policy names it when it refuses an image.
+  std::string revision() const;
+  /// The ConfigMap.
   boost::json::value object(const std::string& workload) const;
   /// Selects the pods of no admitted release.
   std::string stray_selector() const;
 };
+
+/// The namespaces with their Pod Security levels, the ValidatingAdmissionPolicy with its binding, and the record.
+boost::json::array admission_objects(const std::string& workload, const AdmissionRecord& record);
 
 /// Installs the admission objects, unless the cluster is another workload's.
 Result<void> install_admission(const Kubectl& kubectl);

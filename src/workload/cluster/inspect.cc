@@ -104,10 +104,7 @@ Result<std::string> find_changed(const Kubectl& kubectl, const json::array& expe
   json::array undecided;  // Foreign fields can make the dry run invalid, which would hide every finding.
   for (const json::value& each : expected) {
     if (!found.contains(key_of(each))) {
-      // Once no bound policy has a ConfigMap as its parameter, Kubernetes 1.34 stops watching them and never resumes.
-      const bool needs_restart = json_string(each, "kind").starts_with("ValidatingAdmissionPolicy");
-      out += fmt::format("drift: {} is missing{}\n", kind_and_name(each),
-                         needs_restart ? "; restart each API server too" : "");
+      out += fmt::format("drift: {} is missing\n", kind_and_name(each));
     } else if (has_foreign_fields(found[key_of(each)])) {
       out += fmt::format("drift: {} was changed\n", kind_and_name(each));
     } else {
@@ -160,8 +157,7 @@ Result<std::string> run_canaries(const Kubectl& kubectl, const Canary& canary) {
 
 Result<std::string> find_drift(const Kubectl& kubectl, const AdmissionRecord& record, const ConfinedRelease* release) {
   if (!release) return "drift: the release in force is not applied, or no deployer runs\n";
-  json::array expected = admission_objects(kubectl.workload);
-  expected.push_back(record.object(kubectl.workload));
+  json::array expected = admission_objects(kubectl.workload, record);
   expected.insert(expected.end(), release->objects.begin(), release->objects.end());
   HF_TRY(std::string out, find_changed(kubectl, expected));
   if (record.ready.empty()) out += "drift: the rollout has not succeeded, so pods of an earlier release may run\n";
