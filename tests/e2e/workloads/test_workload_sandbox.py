@@ -210,7 +210,7 @@ version: 1
 containers:
   db:
     image: a.tar
-    command: [sh, -c, "ls /run/secrets | wc -l; echo stored | nc -l -p 80"]
+    command: [sh, -c, "ls /run/secrets | wc -l; nc -l -p 80 -e echo stored"]
   web:
     image: a.tar
     user: app
