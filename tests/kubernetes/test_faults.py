@@ -162,7 +162,7 @@ def second_gateway(site, name):
     second = site.start_gateway("--publish", "web=127.0.0.1:8001", second_border=border)
     try:
         site.wait(lambda: page(8001) == "hello")
-        yield
+        yield second, border
     finally:
         stop_process(second)
         site.cluster.node.ip(f"route replace default via {GATEWAY_ADDRESS}", f"link delete dev {name}")
@@ -178,6 +178,19 @@ def test_a_second_gateway_closes_while_a_withdrawn_release_remains(site):
         assert old_pod in site.objects("pods")
         site.reset()
         site.wait(lambda: page(8001) == "hello")
+
+
+def test_a_second_gateway_does_not_open_while_a_withdrawn_release_remains(site):
+    earlier = site.version
+    site.deploy(broken_server(), ends="rolling-out")
+    with second_gateway(site, "border-4") as (second, border):
+        stop_process(second)
+        site.kill_deployer()
+        site.run(f"workload withdraw site --release {earlier}")
+        restarted = site.start_gateway("--publish", "web=127.0.0.1:8001", second_border=border)
+        site.wait(lambda: "still runs a withdrawn release" in (site.folder / "site-2.log").read_text())
+        assert page(8001) is None
+        stop_process(restarted)
 
 
 def test_a_second_gateway_follows_releases_and_takes_over(site):

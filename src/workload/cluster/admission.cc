@@ -177,9 +177,10 @@ Result<void> AdmissionRecord::save(const Kubectl& kubectl) const {
 
 bool AdmissionRecord::await_enforced(const Kubectl& kubectl) const {
   const auto until = std::chrono::steady_clock::now() + kEnforcedWithin;
+  const std::string wanted = revision();
   while (std::chrono::steady_clock::now() < until) {
     const Result<std::string> probe = kubectl.run({"run", "probe", "--image=probe", "--dry-run=server"});
-    if (!probe && probe.error().what.find(revision()) != std::string::npos) return true;
+    if (!probe && probe.error().what.find(wanted) != std::string::npos) return true;
     std::this_thread::sleep_for(kProbeEvery);
   }
   return false;

@@ -41,9 +41,7 @@ void Deployer::set_status(std::string_view word) {
 Result<void> Deployer::save(AdmissionRecord next) {
   HF_CHECK(next.save(kubectl_));
   // Under the old policy, controllers would recreate withdrawn pods and fail to create new ones.
-  // `record_` is not loaded before remove_all().
-  const bool may_differ = next.releases.empty() || next.revision() != record_.revision();
-  if (may_differ && !next.await_enforced(kubectl_))
+  if (next.revision() != record_.revision() && !next.await_enforced(kubectl_))
     setup_.notify("the cluster does not enforce the new admission policy yet; check it with 'holdfast doctor'");
   record_ = std::move(next);
   return {};
@@ -98,6 +96,7 @@ Result<void> Deployer::prune(const std::string& kept_label) const {
 }
 
 Result<void> Deployer::remove_all() {
+  HF_TRY(record_, AdmissionRecord::load(kubectl_));
   HF_CHECK(save({}));
   HF_CHECK(remove_strays());
   return prune("NONE");
