@@ -45,6 +45,7 @@ tags:
   - {name: workloads, description: 'Submit and oversee confined workloads (the operator''s containers)'}
   - {name: gateways, description: 'The calls that `holdfast workload run` makes, with a gateway certificate and its proof'}
   - {name: governing, description: 'Manage the agreement, orders, tickets, keys and server state'}
+  - {name: custody, description: The calls that `holdfast escrow fetch` and `holdfast takeover` make}
   - {name: jobs, description: Run sealed modules over all subjects to make products}
   - {name: evidence, description: 'The verifiable audit log, a public C2SP tiled transparency log'}
   - {name: server, description: 'Health checks, metrics and the web console'}
@@ -2580,7 +2581,8 @@ paths:
           description: |
             The agreement, expiry dates, log size, remaining limits, unfinished erasures and storage. It also shows when the server
             certificate and the client CA certificate expire, with `warnings` if one expires within 30 days. `indexes` has the `state`
-            of each declared index, which is `ready` once it can be queried.
+            of each declared index, which is `ready` once it can be queried. `trustee`, `trustee-since`, `rollback-check`, `escrow-threshold`,
+            `keyholders`, `handover`, `successions` and `gaps` describe who holds the data and the shares.
           content: {application/json: {schema: {type: object, additionalProperties: true}}}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
@@ -3044,6 +3046,141 @@ paths:
         '415': {$ref: '#/components/responses/Media'}
         '500': {$ref: '#/components/responses/Failed'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/escrow/backups:
+    post:
+      tags: [custody]
+      operationId: fetchEscrowBackup
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Fetch an encrypted backup (keyholders only)
+      description: Each request is logged, and gets new shares. While another transfer runs, the response is 503 `escrow.busy`.
+      requestBody:
+        description: The 16-byte ids of the units that the caller already has.
+        content: {application/octet-stream: {schema: {type: string, format: binary}}}
+      responses:
+        '200':
+          description: Encrypted frames, as described in `src/escrow/README.md`. A complete transfer ends with the signed manifest.
+          content: {application/octet-stream: {schema: {type: string, format: binary}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/escrow/backups/{backup}/stored:
+    parameters: [{name: backup, in: path, required: true, description: The `entry` in the manifest of the caller's last backup, schema: {type: integer}}]
+    post:
+      tags: [custody]
+      operationId: confirmEscrowBackup
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Report that a backup has replaced the previous one (keyholders only)
+      responses:
+        '204': {description: The report was logged.}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/escrow/private/{path}:
+    parameters: [{name: path, in: path, required: true, description: As for `/log/private`, schema: {type: string}, example: entries/000.p/3}]
+    get:
+      tags: [custody]
+      operationId: encryptedPrivateBundle
+      summary: Get the encrypted private parts of an entry bundle (keyholders and the successor only)
+      responses:
+        '200':
+          description: One encrypted frame.
+          content: {application/octet-stream: {schema: {type: string, format: binary}}}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/handover:
+    post:
+      tags: [custody]
+      operationId: startHandover
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Start or resume a planned handover (successor only)
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [agreement, url]
+              properties:
+                agreement: {type: string, description: The signed version that names the caller as the trustee}
+                url: {type: string, description: The HTTPS address of the successor's server}
+      responses:
+        '200':
+          description: The handover is logged. This server continues to serve.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [key]
+                properties: {key: {type: string, description: "The transfer key, encrypted to the successor's signing key, in base64"}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/handover/copy:
+    post:
+      tags: [custody]
+      operationId: copyForHandover
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Fetch the encrypted store (successor only)
+      requestBody:
+        description: The 16-byte ids of the units that the caller already has.
+        content: {application/octet-stream: {schema: {type: string, format: binary}}}
+      responses:
+        '200':
+          description: Encrypted frames, as described in `src/escrow/README.md`. A complete transfer ends with the signed manifest.
+          content: {application/octet-stream: {schema: {type: string, format: binary}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/handover/stop:
+    post:
+      tags: [custody]
+      operationId: stopForHandover
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Stop the service for a handover (successor only)
+      description: From now on, callers get 503 `handover.moved`, with the successor's address in `where`.
+      responses:
+        '200':
+          description: The stop is logged. Repeat the request until `frozen` is true. The server is unreachable for a moment in between.
+          content:
+            application/json:
+              schema: {type: object, required: [frozen], properties: {frozen: {type: boolean, description: The store no longer changes}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/handover/confirmation:
+    post:
+      tags: [custody]
+      operationId: confirmHandover
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Have this server destroy its keys (successor only)
+      requestBody:
+        required: true
+        description: A checkpoint that the successor's log key has signed, with more entries than this server has.
+        content: {text/plain: {schema: {type: string}}}
+      responses:
+        '204': {description: 'The server destroys its keys. When it has finished, this route also responds with 503 `handover.moved`.'}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/receipts/{index}:
     parameters: [{$ref: '#/components/parameters/index'}]
     get:
@@ -3191,6 +3328,17 @@ paths:
       responses:
         '200':
           description: A signed note. It is immutable.
+          content: {text/plain: {schema: {type: string}}}
+        '404': {$ref: '#/components/responses/NotFound'}
+  /log/lineage:
+    get:
+      tags: [evidence]
+      operationId: lineage
+      security: []
+      summary: List the signed documents that lead from the first log key to the present one
+      responses:
+        '200':
+          description: The path below `/log/` of each agreement version and each order that declares a gap, one per line, oldest first.
           content: {text/plain: {schema: {type: string}}}
         '404': {$ref: '#/components/responses/NotFound'}
   /log/log.vkey:
@@ -3447,6 +3595,7 @@ components:
         by: {type: string, description: The party that proposed it}
         signed-by: {type: array, items: {type: string}}
         to-sign: {type: array, items: {type: string}, description: The parties whose signatures can still bring it into force}
+        adopted-by: {enum: [takeover, offline], description: 'The command that adopts a version with a new log key, which a running server cannot do'}
         may-decline: {type: array, items: {type: string}, description: The parties that can decline it or change their reason}
         declined:
           type: array

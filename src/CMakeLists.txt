@@ -42,6 +42,8 @@ holdfast_headers(sealed_ring DIR sealed/ring)
 # What sealed modules are made of and speak, without the engine that runs them.
 holdfast_room(sealed_formats DIR sealed/formats USES sealed_ring evidence_formats disclosure agreement base LIBS Boost::json fmt::fmt)
 holdfast_room(evidence FOLDERS subjects USES evidence_formats storage base LIBS PkgConfig::zstd TESTS_USE storage_rocksdb)
+# Encrypted, incremental copies of a store, for keyholders and for a successor.
+holdfast_room(escrow USES agreement evidence vault storage base LIBS PkgConfig::sodium PkgConfig::gfshare Boost::json fmt::fmt TESTS_USE storage_rocksdb)
 # Its workers live under limits that no sanitizer fits in.
 holdfast_room(sealed PLAIN USES sealed_ring base)
 # What the trustee does with modules before and between their runs, and with what they make.
@@ -80,7 +82,7 @@ else()
   add_compile_options(-O0 -fno-sanitize=fuzzer-no-link)
 endif()
 holdfast_room(trustee_loops DIR trustee/loops USES sealed sealed_ring evidence evidence_formats vault storage base LIBS Boost::headers Threads::Threads)
-holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads USES workload_manifests trustee_loops trustee_modules sealed sealed_ring sealed_formats provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base LIBS Boost::headers Boost::json csv fmt::fmt Threads::Threads)
+holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads custody USES escrow workload_manifests trustee_loops trustee_modules sealed sealed_ring sealed_formats provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base LIBS Boost::headers Boost::json csv fmt::fmt Threads::Threads)
 # Follows an app's PostgreSQL. It uses the trustee's row parser to compare values.
 holdfast_room(mirror USES importer_postgres importer_table written trustee fetch agreement base LIBS PkgConfig::sqlite PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
 # The certificate authority and invitations, for the server and the command line.
@@ -97,14 +99,14 @@ endif()
 # Has a server's checkpoints cosigned by them.
 holdfast_room(witness_rounds DIR witness/rounds USES evidence evidence_formats fetch base LIBS Threads::Threads TESTS_USE witness storage)
 # What strangers run, who see to it that a log shows one history: small, so that an overseer can read it.
-holdfast_room(witness USES evidence_formats base LIBS Boost::headers Threads::Threads)
+holdfast_room(witness USES ledger agreement evidence_formats base LIBS Boost::headers Threads::Threads)
 holdfast_room(workload_sandbox DIR workload/sandbox USES workload_image workload_host provenance base LIBS Boost::json fmt::fmt Threads::Threads)
 holdfast_room(workload_cluster DIR workload/cluster USES workload_manifests workload_image workload_host provenance base LIBS Boost::json fmt::fmt Threads::Threads)
 holdfast_room(workload FOLDERS gateway USES workload_cluster workload_sandbox workload_image workload_host workload_filter ledger agreement provenance base LIBS Boost::headers OpenSSL::SSL OpenSSL::Crypto fmt::fmt Threads::Threads)
 holdfast_room(cli_workdir DIR cli/workdir USES pki config trustee vault agreement base LIBS Boost::json fmt::fmt)
 holdfast_room(cli_frame DIR cli/frame USES pki cli_workdir config fetch base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 holdfast_room(cli_evidence DIR cli/evidence USES cli_frame cli_workdir verify ledger agreement evidence_formats base LIBS CLI11::CLI11 fmt::fmt)
-holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin USES mirror pki keys pkcs11 typegen workload workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_draft importer_postgres importer_table cli_workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
+holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody USES escrow mirror pki keys pkcs11 typegen workload workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_draft importer_postgres importer_table cli_workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
 holdfast_room(cli USES cli_commands cli_frame importer_postgres base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
   add_executable(holdfast cli/main.cc)

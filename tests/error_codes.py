@@ -21,7 +21,8 @@ NOT_ERRORS = re.compile(r"log_?\.event$|^bad_statement$|^tell$")
 # Literals of a code's shape that are none: Fideslang's terms, the engine's properties and files, fields of a statement and
 # of examples. The kinds of entries are read from the room that has them.
 OTHER_LITERALS = re.compile(r"(user|essential|rocksdb|predicate|holdfast|src|profile|views|org|spec|metadata|images)\.|(subject\.name|root\.keys|cluster\.key|agreement\.yaml|people\.csv"
-                            r"|ca\.crt|client\.crt|client\.key|export\.json|index\.json|manifest\.json|sandbox\.internal|server\.crt|server\.key|status\.phase)$")
+                            r"|ca\.crt|client\.crt|client\.key|export\.json|index\.json|manifest\.json|sandbox\.internal|server\.crt|server\.key|status\.phase"
+                            r"|changes\.trustee|escrow\.lock|next\.signed|succession\.md)$")
 ENTRY_KINDS = ROOT / "src/evidence/formats/entry.cc"
 # "source code" of failures that no request is answered with: commands' own, those of a start, and bounds that callers are held to
 # before.
@@ -30,7 +31,7 @@ NOT_OVER_HTTP = re.compile(
     r"|src/trustee/upkeep/whole\.cc|src/storage/(memory|rules)\.cc|src/storage/local/disk\.cc storage\.part"
     r"|src/evidence/recovery\.cc|src/vault/keys/root_keys\.cc|src/sealed/provenance/source|src/trustee/jobs/job_runner\.cc job\.empty"
     r"|src/ledger/rules\.cc (job\.(product|size)|evidence\.time\.backwards)|src/storage/local/open_file\.cc"
-    r"|src/witness/(service|witness)\.cc|src/pki/succession\.cc|src/evidence/formats/add_checkpoint"
+    r"|src/witness/(followed|service|witness)\.cc|src/escrow/(copy|frames|manifest|receiver|shares)|src/trustee/custody/(offline_log|rollback)|src/pki/succession\.cc|src/evidence/formats/add_checkpoint"
     r"|src/storage/rocksdb/(format|history|instance|look|parts|restore)\.cc")
 # What these say is put together elsewhere in the sources than where the code stands.
 SAYS = {

@@ -82,13 +82,15 @@ amend() { # file, then pairs of a text and what takes its place: prints the new 
   done
   printf '%s\n' "$text"
 }
-adopt() { # version: all three sign it, and it comes into force
+adopt() { # version, then any options of the command: all three sign it, and it comes into force
   local source=$demo/input/agreement-$1.yaml signed=$demo/agreement-$1.signed party
   for party in bytedance oracle treasury; do
     holdfast agreement sign "$source" --key $demo/parties/$party.key --rules rules -o "$signed" >/dev/null
     source=$signed
   done
-  try holdfast agreement adopt "$signed" --as oracle
+  shift
+  (($#)) || set -- --as oracle
+  try holdfast agreement adopt "$signed" "$@"
 }
 # The newest entry of that kind, as the evidence has it.
 newest() { holdfast log tail --as treasury --count 20 2>/dev/null | grep "\"kind\":\"$1\"" | tail -n 1; }
@@ -337,6 +339,9 @@ try holdfast restore $demo/copy/records --keys $demo/copy/keys --to $demo/copy/h
 cp -r $hf/keys $hf/tls $hf/clients $demo/copy/hf/
 # The copy's log is a second history under the same key. Witnesses that had seen it would never cosign the first again.
 grep -v '^witnesses:' $hf/holdfast.yaml >$demo/copy/hf/holdfast.yaml
+note "A server must show its log to the agreement's witnesses before it starts, so the copy gets a version without them."
+sed -e 's/^version: 3/version: 4/' -e '/^witnesses:/,/^$/d' -e '/witnessed: true/d' $demo/input/agreement-3.yaml >$demo/input/agreement-copy.yaml
+adopt copy --offline --dir $demo/copy/hf
 serve $demo/copy/hf $demo/copy/server.log
 copy_server=$server_pid
 copy_url=$(jq -r .url $demo/copy/hf/ready.json)
@@ -346,7 +351,7 @@ call app-us "$copy_url/v1/flows/account/subjects/$subject"
 expect '.status == 404 or .status == 403' "$answer"
 stop "$copy_server"
 copy_server=
-rm -rf $demo/copy
+rm -rf $demo/copy $demo/agreement-copy.signed
 if grep -rqF "$email" $hf/data; then fail "the erased e-mail stands in a file"; fi
 
 say "7. The overseer checks it all, with the log's URL, the parties' public keys and an auditor's certificate"

@@ -151,6 +151,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} notices of erasures were not acknowledged in time"
           action: "holdfast status names the recipient; remind it, and tell the overseer"
+      - alert: HoldfastEscrowOverdue
+        expr: holdfast_statistic{name="escrow_copies_overdue"} > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $value }} keyholders have no recent escrow copy"
+          action: "holdfast status names them; each runs holdfast escrow fetch"
       - alert: HoldfastTicketWaiting
         expr: holdfast_statistic{name="tickets_waiting"} > 0
         for: 1h

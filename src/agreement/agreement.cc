@@ -5,7 +5,9 @@
 #include "agreement/checks/channels.h"
 #include "agreement/checks/workload_channels.h"
 #include "agreement/rules/other_packs.h"
+#include "agreement/sections/escrow.h"
 #include "agreement/sections/files.h"
+#include "agreement/signing/succession.h"
 #include "agreement/syntax/spelling.h"
 #include "agreement/syntax/terms.h"
 #include "base/hash.h"
@@ -56,18 +58,8 @@ void read_log(const Node& node, Draft& draft) {
     draft.findings.add("agreement.key.malformed", node.at, "not a verifier key: " + key.error().what);
 }
 
-void read_document(const Node& root, Draft& draft) {
-  const Terms terms(root, "an agreement",
-                    {"holdfast", "agreement", "version", "until", "subjects", "log", "auditors", "witnesses", "parties",
-                     "collections", "flows", "workloads", "under", "prohibitions", "categories", "uses", "changes"},
-                    draft.findings);
-  if (!terms.is_map()) return;
-  read_head(terms, draft);
-  read_taxonomies(root, draft);
-  if (const Node* node = terms.required("parties", "the parties to the agreement")) read_parties(*node, draft);
-  if (const Node* node = terms.required("subjects", "the subjects' country, such as {country: US}"))
-    read_subjects(*node, draft);
-  if (const Node* node = terms.optional("log")) read_log(*node, draft);
+void read_data_terms(const Node& root, const Terms& terms, Draft& draft) {
+  if (const Node* node = terms.optional("escrow")) read_escrow(*node, draft);
   if (const Node* node = terms.optional("auditors")) read_auditors(*node, draft);
   if (const Node* node = terms.optional("witnesses")) {
     draft.has_witnesses = true;
@@ -85,9 +77,29 @@ void read_document(const Node& root, Draft& draft) {
   read_workloads(root, draft);
   if (const Node* node = terms.optional("under")) read_under(*node, draft);
   if (const Node* node = terms.optional("prohibitions")) read_prohibitions(*node, draft);
+}
+
+void read_document(const Node& root, Draft& draft) {
+  const Terms terms(root, "an agreement",
+                    {"holdfast", "agreement", "version", "until", "subjects", "log", "auditors", "witnesses", "parties",
+                     "collections", "flows", "workloads", "under", "prohibitions", "categories", "uses", "changes",
+                     "escrow", "gap"},
+                    draft.findings);
+  if (!terms.is_map()) return;
+  read_head(terms, draft);
+  read_taxonomies(root, draft);
+  if (const Node* node = terms.required("parties", "the parties to the agreement")) read_parties(*node, draft);
+  if (const Node* node = terms.required("subjects", "the subjects' country, such as {country: US}"))
+    read_subjects(*node, draft);
+  if (const Node* node = terms.optional("log")) read_log(*node, draft);
+  if (const Node* node = terms.optional("gap")) read_gap(*node, draft);
+  if (!draft.reads_only_signing_terms) read_data_terms(root, terms, draft);
   if (const Node* node = terms.required("changes", "the required signers, such as {agreement: {signed-by: …}}")) {
     read_changes(*node, draft);
   }
+  if (draft.findings.empty())
+    draft.plan.section_digests = digest_sections(root, draft.plan.parties[draft.plan.trustee()].name);
+  if (draft.reads_only_signing_terms) return;
   // A document with findings may have gaps where its names did not resolve.
   if (draft.findings.empty()) check_links(draft);
   if (draft.findings.empty()) {
@@ -149,6 +161,12 @@ Checked check_adopted(std::string_view document, const PackReader& packs) {
 }
 
 Result<PlanPtr> compile(std::string_view document, const PackReader& packs) { return plan_of(check(document, packs)); }
+
+Result<PlanPtr> compile_signing_terms(std::string_view document) {
+  Draft draft;
+  draft.is_adopted = draft.reads_only_signing_terms = true;
+  return plan_of(check_draft(document, draft));
+}
 
 Result<PlanPtr> compile_adopted(std::string_view document, const PackReader& packs) {
   return plan_of(check_adopted(document, packs));

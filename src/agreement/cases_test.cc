@@ -126,7 +126,8 @@ TEST(AgreementCases, CoverEverySlug) {
       "agreement.findings.many",      "agreement.term.many",      "agreement.text.encoding",
       "agreement.text.unended",       "agreement.text.control",   "agreement.suspend.quorum",
       "agreement.suspend.undeclared", "agreement.resume.quorum",  "agreement.review.quorum",
-      "agreement.emergency.quorum"};
+      "agreement.emergency.quorum",   "agreement.log.origin",     "agreement.succession.none",
+      "agreement.offline.collections"};
   std::set<std::string> missing;
   for (const auto& entry :
        std::filesystem::recursive_directory_iterator(std::filesystem::path(HOLDFAST_SOURCE_DIR) / "src/agreement")) {

@@ -88,6 +88,11 @@ bool Plan::is_abroad(PartyIndex party) const {
   return !std::ranges::all_of(parties[party].countries, [this](const std::string& each) { return is_home(each); });
 }
 
+bool Plan::is_keyholder(std::string_view party) const {
+  const auto index = find_party(party);
+  return escrow && index && std::ranges::count(escrow->keyholders, *index) > 0;
+}
+
 bool Plan::is_auditor(PartyIndex party) const { return std::ranges::count(auditors, party) > 0; }
 
 }  // namespace holdfast::agreement

@@ -9,6 +9,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "agreement/gap.h"
 #include "agreement/syntax/findings.h"
 #include "base/bytes.h"
 #include "base/clock.h"
@@ -520,6 +521,7 @@ struct Channel {
     mirror,           ///< the app's own database holds the data too, and its mirror compares the two
     workload_logs,    ///< a party reads a workload's output under a ticket
     workload_status,  ///< the operator learns a fixed word about a cluster's rollout, which the workload influences
+    escrow,           ///< a keyholder has an encrypted backup, which enough keyholders can open together
   };
   Kind kind = Kind::fields;
   std::optional<PartyIndex> to;  ///< nothing: anybody
@@ -568,6 +570,14 @@ struct MirroredBy {
   std::uint32_t line = 0;
 };
 
+/// The parties that hold encrypted backups and one share each of their key.
+struct Escrow {
+  std::vector<PartyIndex> keyholders;  ///< sorted; each has a key
+  std::uint32_t threshold = 2;
+  std::chrono::seconds max_age = std::chrono::days(2);  ///< An older copy is overdue.
+  std::uint32_t line = 0;
+};
+
 struct Plan {
   std::string agreement;  ///< name
   std::uint32_t version = 0;
@@ -583,6 +593,11 @@ struct Plan {
   std::vector<PartyIndex> served_by;  ///< who may pass on a subject's requests (export, erase, restrict)
   std::optional<VerifierKey> log;     ///< the evidence log's key, if the document pins one
   std::optional<MirroredBy> mirrored_by;
+  std::optional<Escrow> escrow;
+  std::optional<Gap> gap;
+  std::optional<Quorum> change_trustee;  ///< none: the trustee is replaced like anything else
+  /// A digest of each section that a succession must keep, by its name (signing/succession.h).
+  std::vector<std::pair<std::string, Hash>> section_digests;
   std::vector<Party> parties;
   std::vector<Collection> collections;
   std::vector<Flow> flows;
@@ -633,6 +648,7 @@ struct Plan {
   /// True if any country that `party` counts as lies outside the home region.
   bool is_abroad(PartyIndex party) const;
   bool is_auditor(PartyIndex party) const;
+  bool is_keyholder(std::string_view party) const;
   bool is_mirror(std::string_view party) const { return mirrored_by && parties[mirrored_by->party].name == party; }
   /// The one trustee.
   PartyIndex trustee() const;

@@ -79,6 +79,17 @@ std::vector<Node::Member> witnesses_in(const Node& root) {
   return keys ? keys->value.members : std::vector<Node::Member>();
 }
 
+bool lists_keyholder(const Node& root, std::string_view name) {
+  const Node::Member* escrow = root.find("escrow");
+  const Node::Member* holders = escrow ? escrow->value.find("keyholders") : nullptr;
+  return holders && (holders->value.text == name || std::ranges::count(holders->value.items, name, &Node::text) > 0);
+}
+
+bool needs_log_key(const Node& root) {
+  const Node::Member* changes = root.find("changes");
+  return root.find("escrow") || (changes && changes->value.find("trustee"));
+}
+
 }  // namespace
 
 std::vector<std::string> parties_named(std::string_view document) {
@@ -110,7 +121,12 @@ std::string trial_copy(std::string_view document, const TrialKeys& keys, std::ui
   if (!root) return std::string(document);
   Rewriting copy(document);
   if (const auto* member = root->find("version")) copy.set(*member, std::to_string(version));
-  if (const auto* member = root->find("log")) copy.set(*member, fmt::format("\"{}\"", keys.log.text()));
+  const std::string log = fmt::format("\"{}\"", keys.log.text());
+  if (const auto* member = root->find("log")) {
+    copy.set(*member, log);
+  } else if (needs_log_key(*root) && !keys.log.name().empty()) {
+    copy.add(*root, "log", log);
+  }
   const Node::Member* parties = root->find("parties");
   for (const Node::Member& party : parties ? parties->value.members : std::vector<Node::Member>()) {
     const auto key = keys.parties.find(party.key);
@@ -119,7 +135,8 @@ std::string trial_copy(std::string_view document, const TrialKeys& keys, std::ui
     const Node::Member* role = party.value.find("role");
     if (const Node::Member* member = party.value.find("key")) {
       copy.set(*member, text);
-    } else if (role && role->value.text != to_string(Role::recipient)) {
+    } else if ((role && role->value.text != to_string(Role::recipient)) || lists_keyholder(*root, party.key) ||
+               lists_keyholder(*root, to_string(Role::recipient))) {
       copy.add(party.value, "key", text);
     }
   }

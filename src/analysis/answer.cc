@@ -6,6 +6,7 @@
 #include <boost/json.hpp>
 #include <map>
 
+#include "agreement/checks/shares.h"
 #include "agreement/form.h"
 #include "agreement/taxonomy.h"
 #include "analysis/answers.h"
@@ -62,6 +63,7 @@ std::string way_name(const Reach& reach, const Source& source) {
   if (source.channel->workload) return workload_way_name(*reach.plan, *source.channel);
   if (source.kind == Source::Kind::exports) return "the exports that it passes on";
   if (source.channel->kind == Channel::Kind::custody) return "custody of the vault";
+  if (source.channel->kind == Channel::Kind::escrow) return "opening an escrowed backup";
   if (source.channel->kind == Channel::Kind::mirror) return "the app's own database";
   if (source.channel->kind == Channel::Kind::audit) return "auditing the log";
   if (source.channel->kind == Channel::Kind::link) return "links to subjects' My data pages";
@@ -79,6 +81,7 @@ void add_path(const Asked& asked, const Reach& reach, const Arrival& arrival, st
   const Plan& plan = *reach.plan;
   const Source& source = reach.sources[arrival.source];
   out.push_back({source.line, describe_source(plan, source)});
+  if (source.channel->kind == Channel::Kind::escrow) out.push_back({source.line, describe_shares(plan, asked.shares)});
   for (const Step& step : reach.spread.path(source.to, arrival.party))
     out.push_back({plan.parties[step.from].line, describe(plan.parties, step)});
   if (asked.concern.countries.empty()) return;
@@ -128,10 +131,14 @@ Answer answer_can(const Asked& asked, const Reach& reach) {
 /// The best arrival at each party, of what was asked.
 std::map<PartyIndex, Arrival> arrivals_by_party(const Asked& asked, const Reach& reach) {
   std::map<PartyIndex, Arrival> out;
+  std::vector<bool> can_open(reach.plan->parties.size());
+  for (std::size_t i = 0; i < can_open.size(); ++i)
+    can_open[i] = shares_reaching(*reach.plan, reach.spread, [i](PartyIndex party) { return party == i; }).can_open;
   for (std::size_t i = 0; i < reach.sources.size(); ++i) {
     const Source& source = reach.sources[i];
     if (!concerns(asked, reach, source) || !reveals(asked, source)) continue;
     for (const PartyIndex party : reach.spread.from(source.to)) {
+      if (source.channel->kind == Channel::Kind::escrow && !can_open[party]) continue;
       const Arrival arrival{static_cast<SourceIndex>(i), party, *reach.spread.distance(source.to, party)};
       const auto [at, fresh] = out.try_emplace(party, arrival);
       if (!fresh && reveals_more(reach, arrival, at->second)) at->second = arrival;
@@ -161,6 +168,11 @@ Answer answer_who(const Asked& asked, const Reach& reach) {
   if (out.yes) {
     out.sentence = fmt::format("{} can learn {}: {}.",
                                found.size() == 1 ? "One party" : fmt::format("{} parties", found.size()), what, list);
+    const auto is_escrowed = [&](const Source& source) {
+      return source.channel->kind == Channel::Kind::escrow && concerns(asked, reach, source);
+    };
+    if (std::ranges::any_of(reach.sources, is_escrowed))
+      out.sentence += fmt::format(" Together, {} can read it in an escrowed backup.", describe_keyholders(plan));
     out.sentence += log_caveat(asked, plan);
   } else {
     const std::string caveats = caveats_of(asked, reach);
@@ -243,6 +255,7 @@ Result<Answer> answer_with_notes(const Question& question, const Reach& reach) {
     for (std::string& note : operation_notes(asked, reach)) out.notes.push_back(std::move(note));
   }
   for (Assurance& each : workload_assurances(*reach.plan)) out.notes.push_back(std::move(each.text));
+  if (auto note = share_note(asked, *reach.plan)) out.notes.push_back(*std::move(note));
   if (auto note = log_note(*reach.plan)) out.notes.push_back(*std::move(note));
   if (auto note = dropped_reference_note(*reach.plan)) out.notes.push_back(*std::move(note));
   for (std::string& note : objection_notes(*reach.plan)) out.notes.push_back(std::move(note));

@@ -94,7 +94,10 @@ Result<Asked> look_up(const Question& question, const Reach& reach) {
   const Plan& plan = *reach.plan;
   Asked out;
   out.question = &question;
-  if (!question.who.empty()) HF_CHECK(look_up_who(plan, out));
+  if (!question.who.empty()) {
+    HF_CHECK(look_up_who(plan, out));
+    out.shares = shares_reaching(plan, reach.spread, [&](PartyIndex party) { return out.counts[party].counts(); });
+  }
   if (!question.category.empty()) HF_CHECK(look_up_category(plan, question.category));
   if (!question.form.empty()) HF_CHECK(look_up_form(question.form, out));
   if (!question.flow.empty()) {
@@ -107,6 +110,7 @@ Result<Asked> look_up(const Question& question, const Reach& reach) {
 }
 
 bool concerns(const Asked& asked, const Reach& reach, const Source& source) {
+  if (asked.cannot_open(*source.channel)) return false;
   // For a question about one flow, `ask` has reduced what workloads hold to what that flow gives them.
   if (asked.flow && source.channel->flow != asked.flow && !source.channel->workload) return false;
   const std::string& wanted = asked.question->category;

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "agreement/checks/shares.h"
 #include "analysis/question.h"
 #include "analysis/reach.h"
 #include "base/result.h"
@@ -18,6 +19,12 @@ struct Asked {
   std::optional<agreement::Form> form;
   std::optional<agreement::Level> level;  ///< of `form`, or asked for by its own name ("generalised")
   std::optional<agreement::FlowIndex> flow;
+  agreement::Shares shares;  ///< that reach those asked about
+
+  /// True for an escrow channel if too few shares reach those asked about.
+  bool cannot_open(const agreement::Channel& channel) const {
+    return channel.kind == agreement::Channel::Kind::escrow && !counts.empty() && !shares.can_open;
+  }
 };
 
 /// Errors: invalid analysis.party.unknown, analysis.category.unknown, analysis.form.unknown, analysis.flow.unknown.

@@ -16,6 +16,7 @@
 #include "analysis/compare_flows.h"
 #include "analysis/compare_terms.h"
 #include "analysis/compare_workloads.h"
+#include "analysis/custody_terms.h"
 #include "analysis/danger.h"
 
 namespace holdfast::analysis {
@@ -144,6 +145,7 @@ std::vector<Change> compare(const Reach& before, const Reach& after) {
   compare_cells(before, after, out);
   compare_countries(before, after, out);
   compare_flows(before, after, out);
+  compare_custody(before, after, out);
   compare_channels(*before.plan, *after.plan, out);
   compare_workloads(*before.plan, *after.plan, out);
   compare_terms(*before.plan, *after.plan, out);

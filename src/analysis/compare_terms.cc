@@ -233,7 +233,9 @@ void compare_signers(const Plan& before, const Plan& after, std::vector<Change>&
   const bool log = before.log.has_value() != after.log.has_value() || (after.log && !(*after.log == *before.log));
   if (log) {
     out.push_back(term(Kind::signs,
-                       after.log ? "the evidence log's key has changed" : "no key of the log is pinned any more", 0, 0));
+                       after.log ? "the evidence log's key has changed to " + after.log->text()
+                                 : "no key of the log is pinned any more",
+                       0, 0));
   }
   if (!(before.witnesses == after.witnesses)) {
     const std::string now = after.witnesses.text(), was = before.witnesses.text();

@@ -12,6 +12,7 @@
 #include "agreement/taxonomy.h"
 #include "analysis/assurances.h"
 #include "analysis/budgets.h"
+#include "analysis/custody_terms.h"
 #include "analysis/joint.h"
 #include "analysis/notes.h"
 #include "base/address.h"
@@ -67,6 +68,7 @@ std::vector<Finding> find_doubtful_destinations(const Plan& plan) {
 std::vector<Finding> find_check_warnings(const Plan& plan) {
   std::vector<Finding> out = find_uncategorised_keys(plan);
   for (Finding& each : find_doubtful_destinations(plan)) out.push_back(std::move(each));
+  for (Finding& each : find_escrow_warnings(plan)) out.push_back(std::move(each));
   return out;
 }
 
@@ -306,7 +308,7 @@ class Lint {
     for (std::size_t i = 0; i < plan_.parties.size(); ++i) {
       const auto index = static_cast<PartyIndex>(i);
       const Party& party = plan_.parties[i];
-      if (party.role == Role::recipient && !active.contains(index)) {
+      if (party.role == Role::recipient && !active.contains(index) && !plan_.is_keyholder(party.name)) {
         add("analysis.party.idle", party.line,
             fmt::format("'{}' is unused: no flow, deposit or share reaches it", party.name));
       }
@@ -336,6 +338,7 @@ std::vector<std::string> check_notes(const Plan& plan) {
   for (const Finding& finding : find_check_warnings(plan)) {
     out.push_back(fmt::format("line {}: {}", finding.line, finding.message));
   }
+  for (std::string& each : custody_terms(plan)) out.push_back(std::move(each));
   if (auto note = log_note(plan)) out.push_back(*std::move(note));
   for (Assurance& each : workload_assurances(plan)) out.push_back(std::move(each.text));
   return out;

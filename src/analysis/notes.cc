@@ -6,6 +6,7 @@
 #include <set>
 
 #include "agreement/checks/channels.h"
+#include "agreement/checks/shares.h"
 #include "analysis/assurances.h"
 
 namespace holdfast::analysis {
@@ -49,6 +50,19 @@ std::optional<std::string> dropped_reference_note(const Plan& plan) {
          "have it, which shows that they do";
 }
 
+std::optional<std::string> share_note(const Asked& asked, const Plan& plan) {
+  const std::vector<PartyIndex>& held = asked.shares.holders;
+  if (!plan.escrow || asked.flow || held.empty() || asked.shares.can_open) return std::nullopt;
+  const Escrow& escrow = *plan.escrow;
+  std::vector<PartyIndex> others = escrow.keyholders;
+  std::erase_if(others, [&](PartyIndex party) { return std::ranges::binary_search(held, party); });
+  return fmt::format(
+      "{} can get the escrow share{} of {}, which is below the threshold of {}. Together with any {} of {}, it could open "
+      "a backup and read everything. Alone, it sees the sizes of a backup's encrypted units, and which of them changed",
+      asked.who, held.size() == 1 ? "" : "s", quoted_parties(plan, held), escrow.threshold,
+      escrow.threshold - held.size(), quoted_parties(plan, others));
+}
+
 std::vector<std::string> objection_notes(const Plan& plan) {
   std::vector<std::string> out;
   for (const Objection& objection : plan.objections) {
@@ -62,13 +76,15 @@ std::vector<std::string> objection_notes(const Plan& plan) {
 
 bool reaches_asked(const Asked& asked, const Reach& reach, const Channel& channel) {
   if (!channel.to || (asked.flow && channel.flow != asked.flow && !channel.workload)) return false;
+  if (asked.cannot_open(channel)) return false;
   if (asked.counts.empty()) return true;  // The question is about everybody.
   return std::ranges::any_of(reach.spread.from(*channel.to),
                              [&](PartyIndex party) { return asked.counts[party].counts(); });
 }
 
 bool carries_earlier_fields(const Plan& plan, const Channel& channel) {
-  return plan.version > 1 && (channel.kind == Channel::Kind::exports || channel.kind == Channel::Kind::custody);
+  return plan.version > 1 && (channel.kind == Channel::Kind::exports || channel.kind == Channel::Kind::custody ||
+                              channel.kind == Channel::Kind::escrow);
 }
 
 std::string log_caveat(const Asked& asked, const Plan& plan) {

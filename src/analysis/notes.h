@@ -16,6 +16,9 @@ std::optional<std::string> log_note(const agreement::Plan& plan);
 /// What flows show of references that a later version dropped. Nothing for a first version.
 std::optional<std::string> dropped_reference_note(const agreement::Plan& plan);
 
+/// Set if some shares of the escrow reach those asked about, but too few to open a backup.
+std::optional<std::string> share_note(const Asked& asked, const agreement::Plan& plan);
+
 /// What corrected checks object to in an adopted agreement: a sentence each.
 std::vector<std::string> objection_notes(const agreement::Plan& plan);
 

@@ -55,6 +55,7 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::request_results:
     case Channel::Kind::notices:
     case Channel::Kind::custody:
+    case Channel::Kind::escrow:
     case Channel::Kind::receipts:
     case Channel::Kind::audit:
     case Channel::Kind::log:
@@ -260,6 +261,9 @@ std::string describe_source(const Plan& plan, const Source& source) {
   const std::string to = fmt::format("'{}' (line {})", plan.parties[source.to].name, plan.parties[source.to].line);
   if (source.kind == Source::Kind::exports) {
     return fmt::format("{} passes on subjects' own exports (line {}), with {} in the clear", to, source.line, field);
+  }
+  if (source.channel->kind == Channel::Kind::escrow) {
+    return fmt::format("{} is a keyholder (line {}), and a backup has {} in the clear", to, source.line, field);
   }
   if (!source.has_flow()) {
     return fmt::format("{} {} (line {}), and so can learn {}", to, describe(plan, *source.channel), source.line, field);

@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "agreement/checks/shares.h"
 #include "agreement/form.h"
 #include "agreement/sections/emergency.h"
 #include "analysis/answers.h"
@@ -38,6 +39,7 @@ std::string title_of(const agreement::Plan& plan, const Channel& channel) {
   }
   if (channel.collection) return "its deposits";
   if (channel.kind == Channel::Kind::custody) return "custody of the vault";
+  if (channel.kind == Channel::Kind::escrow) return "an escrowed backup, which needs " + describe_keyholders(plan);
   if (channel.kind == Channel::Kind::mirror) return "the app's own database";
   return channel.kind == Channel::Kind::audit ? "auditing the log" : "passing on subjects' requests";
 }
@@ -92,7 +94,8 @@ class WayLister {
       first_channels_.push_back(&channel);
     }
     item.channel = channel.kind;
-    item.while_suspended = !closes_on_suspension(channel.kind);
+    // A suspension stops fetches, but does not take back a copy.
+    item.while_suspended = !closes_on_suspension(channel.kind) || channel.kind == Channel::Kind::escrow;
     item.while_restricted = !closes_on_restriction(plan_, channel);
     ways_[place->second].items.push_back(std::move(item));
   }

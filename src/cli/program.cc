@@ -156,7 +156,8 @@ std::unique_ptr<CLI::App> make_program(Session& session) {
        {add_dev,   add_init,    add_serve,   add_import, add_mirror, add_get,       add_find,       add_index_calls,
         add_file,  add_subject, add_verify,  add_report, add_log,    add_agreement, add_module,     add_workload,
         add_key,   add_backup,  add_store,   add_status, add_order,  add_ticket,    add_notices,    add_console,
-        add_clock, add_job,     add_witness, add_doctor, add_invite, add_enrol,     add_completion, add_manual}) {
+        add_clock, add_job,     add_witness, add_doctor, add_invite, add_enrol,     add_escrow,     add_takeover,
+        add_completion, add_manual}) {
     add(*program, session);
   }
   refuse_empty_values(*program);

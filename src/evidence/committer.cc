@@ -154,11 +154,13 @@ void Committer::stage(Queue& taken, Batch& batch) {
 }
 
 Result<Appended> Committer::stage(Entry& entry, UnixMillis now, Batch& batch) {
-  entry.at = std::max(now, last_at_);
-  entry.salt.reset();
-  entry.commitment.reset();
-  if (follower_.splits_entries() && entry.has_private_members()) {
-    random_bytes_buffered(entry.salt.emplace().bytes.data(), PrivateSalt::kSize);
+  if (!options_.is_import) {
+    entry.at = std::max(now, last_at_);
+    entry.salt.reset();
+    entry.commitment.reset();
+    if (follower_.splits_entries() && entry.has_private_members()) {
+      random_bytes_buffered(entry.salt.emplace().bytes.data(), PrivateSalt::kSize);
+    }
   }
   HF_CHECK(follower_.admit(entry));
   Bytes& packed = batch.packed;

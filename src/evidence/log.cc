@@ -47,7 +47,7 @@ class TiledLog final : public Log {
 
   Result<void> start(storage::Store& store, const Clock& clock, const LogOptions& options,
                      std::optional<HeadStart> head_start) {
-    HF_CHECK(checkpoints_.recover());
+    if (!options.is_import) HF_CHECK(checkpoints_.recover());
     HF_TRY(const Replayed replayed, replay(store, tiles_, tail_->size(), follower_, std::move(head_start)));
     sealer_ = std::make_unique<Sealer>(store, *tail_);
     snapshotter_ = std::make_unique<Snapshotter>(store, tiles_, options, replayed.snapshot);
@@ -122,6 +122,11 @@ class TiledLog final : public Log {
   Result<std::vector<Hash>> inclusion(std::uint64_t index, std::uint64_t size) const override {
     if (size > this->size()) return beyond("size " + std::to_string(size));
     return inclusion_proof(index, size, tiles_.hashes(size));
+  }
+
+  Result<Hash> root(std::uint64_t size) const override {
+    if (size > this->size()) return beyond("size " + std::to_string(size));
+    return root_of(size, tiles_.hashes(size));
   }
 
   Result<std::vector<Hash>> consistency(std::uint64_t old_size, std::uint64_t new_size) const override {

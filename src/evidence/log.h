@@ -87,6 +87,8 @@ struct LogOptions {
   std::string owner;
   /// Called on the snapshot's thread. The log continues, but the next start replays more of it.
   std::function<void(const Error&)> on_snapshot_failure = {};
+  /// For copying another log: entries keep their times and salts, and the stored checkpoints are not checked.
+  bool is_import = false;
 };
 
 /// The evidence log over a Store: one writer (a lease), group commit, tiles, checkpoints. Thread-safe.
@@ -145,6 +147,8 @@ class Log {
   virtual Result<TlogProof> proof(std::uint64_t index) = 0;
   /// The hashes from an entry to the root of the tree of that size.
   virtual Result<std::vector<Hash>> inclusion(std::uint64_t index, std::uint64_t size) const = 0;
+  /// The root hash of the first `size` entries.
+  virtual Result<Hash> root(std::uint64_t size) const = 0;
   /// Consistency proof between two sizes.
   virtual Result<std::vector<Hash>> consistency(std::uint64_t old_size, std::uint64_t size) const = 0;
 };

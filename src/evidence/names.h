@@ -13,6 +13,7 @@ inline constexpr std::string_view kJournal = "log";  ///< the journal, and the l
 inline constexpr std::string_view kCheckpointPrefix = "checkpoint/";
 inline constexpr std::string_view kSnapshotPrefix = "snapshot/";
 inline constexpr std::string_view kSnapshotChunkPrefix = "snapshot-chunk/";
+inline constexpr std::string_view kSubjectIndexPrefix = "subject-index/";
 
 /// `prefix` and the size in twenty digits, so that names sort as their numbers do.
 inline std::string name_by_size(std::string_view prefix, std::uint64_t size) {

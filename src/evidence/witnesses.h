@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -32,6 +33,15 @@ struct WitnessStanding {
   std::uint64_t size = 0;              ///< of the newest checkpoint that it cosigned
   std::optional<UnixMillis> behind{};  ///< since when there has been a newer one
   std::string problem{};               ///< why, when it is away; and what to do
+  std::optional<std::uint64_t> other_size{};  ///< set if the log does not extend the entries that it has seen
+  WitnessKey key{};
+};
+
+/// What a log tells the witnesses that follow its agreement (formats/add_lineage.h). Both may be empty.
+struct LineageSource {
+  std::function<std::size_t()> length;
+  /// The signed request for a witness that is at this version.
+  std::function<Result<std::string>(std::uint32_t version)> request;
 };
 
 /// Those who cosign a log's checkpoints, as a server sees them. Thread-safe.

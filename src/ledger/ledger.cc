@@ -49,6 +49,7 @@ class Effects {
     // Time is not looked at: an adoption with its quorum is one, even in a log whose times are wrong.
     if (auto next = state_.judge(adopted); next && entry_.agreement == adopted.version) {
       state_.adoptions.push_back({adopted.name, adopted.version, adopted.document, entry_.at, adopted.signed_by});
+      state_.custody.adopt(state_.plan.get(), **next, state_.revision, index_, at_);
       state_.put_in_force(*std::move(next), entry_.at);
       // What it was declared for was a flow of the one before, which may give more now.
       state_.emergencies.end_all(at_);
@@ -147,6 +148,19 @@ class Effects {
     if (state_.judge(entry_)) state_.notices.acknowledge(entry_.party, acknowledged.through);
   }
 
+  void operator()(const EscrowFetched&) const {
+    if (state_.judge(entry_)) state_.custody.keyholders[entry_.party].fetched = {index_, at_};
+  }
+  void operator()(const EscrowStored&) const {
+    if (!state_.judge(entry_)) return;
+    Custody::Keyholder& holder = state_.custody.keyholders[entry_.party];
+    holder.stored = holder.fetched;
+  }
+  void operator()(const KindAmong<HandoverStarted, HandoverStopped> auto& event) const {
+    if (!state_.judge(entry_)) return;
+    state_.custody.successor = event.successor;
+    state_.custody.is_stopped = std::holds_alternative<HandoverStopped>(entry_.event);
+  }
   /// These kinds change nothing.
   void operator()(
       const KindAmong<Deposited, Refused, SubjectExported, RetentionSwept, RootKeyRotated, BackupTaken, ModuleLogRead,
@@ -184,7 +198,8 @@ class WithheldEffects {
                       ModuleReleased, ModuleWithdrawn, ModuleLogRead, JobStarted, JobFinished, JobFailed, JobCancelled,
                       AggregateReleased, RecordCorrected, RecordRemoved, SubjectsListed, LookupMissed, SubjectObjected,
                       SubjectConsented, ChoiceWithdrawn, SessionOpened, OrderGiven, EmergencyEnded,
-                      TicketEnded, NoticesAcknowledged, QueryAnswered, HoldPlaced, CertificateUsed> auto&) const {}
+                      TicketEnded, NoticesAcknowledged, QueryAnswered, HoldPlaced, CertificateUsed, EscrowFetched,
+                      EscrowStored, HandoverStarted, HandoverStopped> auto&) const {}
 
  private:
   Ledger::State& state_;

@@ -43,6 +43,7 @@ inline bool is_against_choice(const Error& error) {
 enum class Choice : std::uint8_t { none, objected, consented };
 std::string_view to_string(Choice);  ///< "objected", "consented"; empty for none
 
+struct Custody;
 class Interruptions;
 class Workloads;
 
@@ -100,6 +101,7 @@ class Ledger {
   std::vector<Pseudonym> erasures_unfinished() const;  ///< sorted
   const Notices& notices() const;                      ///< of erasures, for recipients
   const Interruptions& interruptions() const;          ///< ledger/governance/interruptions.h
+  const Custody& custody() const;                      ///< ledger/governance/custody.h
 
   /// Something that an order stopped: a suspension, or certificates that are revoked.
   struct Suspension {

@@ -286,6 +286,25 @@ class Rules {
   Result<void> operator()(const WorkloadLogRead&) const { return of_workload(); }
   Result<void> operator()(const WorkloadChecked&) const { return of_workload(); }
 
+  Result<void> operator()(const EscrowFetched&) const {
+    HF_CHECK(version_in_force());
+    HF_CHECK(state_.in_term(entry_.at));
+    return state_.plan->is_keyholder(entry_.party) ? may_receive() : wrong_party(entry_.party, entry_.kind());
+  }
+  Result<void> operator()(const EscrowStored& stored) const {
+    HF_CHECK(version_not_ahead());
+    const auto holder = state_.custody.keyholders.find(entry_.party);
+    if (holder == state_.custody.keyholders.end()) return wrong_party(entry_.party, entry_.kind());
+    if (stored.backup != 0 && stored.backup == holder->second.fetched.entry) return {};
+    return fail(Code::conflict, "escrow.backup.stale", std::to_string(stored.backup),
+                "this is not the newest backup that this keyholder fetched; fetch again");
+  }
+  Result<void> operator()(const HandoverStarted& started) const {
+    HF_CHECK(by_trustee());
+    return state_.may_hand_over(started.successor);
+  }
+  Result<void> operator()(const HandoverStopped& stopped) const { return (*this)(HandoverStarted{stopped.successor}); }
+
   /// An entry about a person is split exactly if the agreement in force names auditors.
   Result<void> split_as_agreed() const {
     const bool is_split = entry_.salt || entry_.commitment;
@@ -471,6 +490,8 @@ Result<void> Ledger::State::judge(const Entry& entry) {
   if (!plan && !std::holds_alternative<AgreementAdopted>(entry.event)) {
     return fail(Code::refused, "agreement.none", "", "no agreement is in force yet, so nothing can be recorded");
   }
+  if (custody.is_stopped && !std::holds_alternative<AgreementAdopted>(entry.event))
+    return service_moved(custody.successor->address);
   return std::visit(Rules(*this, entry), entry.event);
 }
 

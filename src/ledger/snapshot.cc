@@ -7,7 +7,7 @@
 //   u8 6 + parts, modulo 256 | u64 newest time | adoptions | restricted | erasing | erased | tallies | modules
 //   submitted | modules released | jobs | products | aggregates | numbers of subjects, of devices | choices | orders |
 //   emergencies | tickets | notices | workloads | interruptions | revision and whether it is partial |
-//   certificates, from revision 3 on | spending of every limit
+//   certificates, from revision 3 on | spending of every limit | custody, unless it is empty
 // The eight from choices to the revision are there only if they hold something. `parts` has a bit for each.
 // The last adoption is the agreement in force; its limits say how each spending is read.
 
@@ -259,6 +259,7 @@ evidence::FrozenState Ledger::freeze() const {
   if ((parts & kRevisionPart) != 0) put_varint(out, std::uint64_t{state_->revision} * 2 + (state_->partial ? 1 : 0));
   if (state_->logs_certificates()) state_->certificates.encode(out);
   for (const Spending& spending : state_->spendings) spending.encode(writer);
+  if (!state_->custody.empty()) state_->custody.encode(out);
   return std::move(writer).finish();
 }
 
@@ -309,6 +310,7 @@ Result<Ledger> Ledger::decode(SnapshotReader& in, DocumentReader documents, std:
       state.spendings[i].decode(in, (by_device ? state.devices : state.subjects).numbers.size());
     }
   }
+  if (!in.is_finished()) state.custody.decode(in);
   if (!in.is_finished()) return corrupt();
   return out;
 }

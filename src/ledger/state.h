@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "ledger/governance/certificates.h"
+#include "ledger/governance/custody.h"
 #include "ledger/governance/document.h"
 #include "ledger/governance/emergencies.h"
 #include "ledger/governance/interruptions.h"
@@ -57,6 +58,7 @@ struct Ledger::State {
   Notices notices;
   Workloads workloads;
   Interruptions interruptions;
+  Custody custody;
 
   std::map<Hash, SubmittedModule> submitted;
   std::map<std::string, ReleasedModule, std::less<>> module_releases;  // by name
@@ -171,6 +173,9 @@ struct Ledger::State {
   // workload_rules.cc: entries of the kinds "workload.…".
   Result<void> judge_workload(const evidence::Entry& entry) const;
   void take_workload(std::uint64_t index, const evidence::Entry& entry);
+
+  // custody.cc
+  Result<void> may_hand_over(const evidence::Successor& successor) const;
 
   // ends.cc: the last days of the agreement and its flows.
   /// May anything leave for a party at all? Refused "agreement.ended".

@@ -124,7 +124,8 @@ std::vector<Stop> stops_of(const Sheet& sheet) {
                                     [&](const agreement::Flow& flow) { return flow.to == party && !flow.makes; });
     if (serves) continue;  // drawn as the subjects' way
     stops.push_back({plan.parties[i].name,
-                     std::string(to_string(plan.parties[i].role)),
+                     std::string(to_string(plan.parties[i].role)) +
+                         (plan.is_keyholder(plan.parties[i].name) ? ", keyholder" : ""),
                      sheet.place(party),
                      sheet.abroad(party),
                      overseer,

@@ -4,6 +4,7 @@
 #include "agreement/sections/basis.h"
 #include "analysis/assurances.h"
 #include "analysis/budgets.h"
+#include "analysis/custody_terms.h"
 #include "page/agreement_sheet.h"
 #include "page/channel_rows.h"
 #include "page/workload_rows.h"
@@ -89,6 +90,8 @@ std::string agreement_markdown(const Sheet& sheet) {
                   plain(plan.agreement), plan.version, plan.subjects_country, joined(plan, sheet.signed_by),
                   plain(agreement::describe(plan, plan.change_agreement)),
                   plan.until ? " Its last day is " + plan.until->text() + "." : "", to_hex(plan.hash.view()));
+  if (plan.log) out += fmt::format("The log's key is {}.\n\n", plain(plan.log->text()));
+  for (const std::string& each : analysis::custody_terms(plan)) out += plain(each) + "\n\n";
   out += "## What reaches whom\n\n| category |";
   for (const Column& column : sheet.columns) {
     out += fmt::format(" {} ({}{}) |", plain(column.name), column.abroad ? "abroad: " : "", column.place);

@@ -13,6 +13,7 @@
 #include "agreement/span.h"
 #include "analysis/assurances.h"
 #include "analysis/budgets.h"
+#include "analysis/custody_terms.h"
 #include "page/agreement_sheet.h"
 #include "page/channel_rows.h"
 #include "page/template.h"
@@ -320,6 +321,8 @@ std::string agreement_page(const Sheet& sheet, std::string_view document) {
                     {"home", plan.home_name},
                     {"channels", channel_rows(channels)},
                     {"custody_abroad", custody_abroad(channels)},
+                    {"custody_terms", json::value_from(analysis::custody_terms(plan))},
+                    {"log_key", plan.log ? plan.log->text() : ""},
                     {"trustee", plan.parties[plan.trustee()].name},
                     {"state", state_text(sheet)},
                     {"hash", hash},

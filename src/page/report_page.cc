@@ -7,6 +7,7 @@
 #include <chrono>
 #include <set>
 
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "page/channel_rows.h"
 #include "page/chart.h"
@@ -14,6 +15,7 @@
 #include "page/report_workloads.h"
 #include "page/template.h"
 #include "report/countries.h"
+#include "report/custody_text.h"
 #include "verify/replaced_json.h"
 #include "verify/skipped_checks.h"
 
@@ -195,6 +197,7 @@ class Page {
     put_rights(out);
     put_erasures(out);
     put_custody(out);
+    put_custodians(out);
     json::array sources = sources_.take();
     out["has_sources"] = !sources.empty();
     out["sources"] = std::move(sources);
@@ -220,6 +223,18 @@ class Page {
     out["warnings"] = json::value_from(report_.evidence.warnings);
     out["custody_abroad"] = custody_abroad(report_.channels);
     out["channels"] = channel_rows(report_.channels);
+  }
+
+  void put_custodians(json::object& out) const {
+    const auto put = [&](std::string_view name, std::string (*text)(const json::value&)) {
+      json::array& lines = out[name].emplace_array();
+      for (const json::value& each : json_items(report_.custody, name)) lines.emplace_back(text(each));
+    };
+    put("gaps", report::gap_text);
+    put("successions", report::succession_text);
+    put("keyholders", report::keyholder_text);
+    const auto since = from_rfc3339(json_string(report_.custody, "trustee-since"));
+    out["trustee_since"] = since ? minute_text(*since) : "";
   }
 
   void put_head(json::object& out) const {
@@ -611,12 +626,15 @@ class Page {
                                     : doing.kind == "order.given"      ? "Order issued"
                                     : doing.kind == "emergency.ended"  ? "Emergency ended"
                                     : doing.kind == "workload.checked" ? "Cluster checked"
+                                    : doing.kind == "escrow.fetched"   ? "Backup sent to escrow"
+                                    : doing.kind == "handover.started" ? "Handover started"
+                                    : doing.kind == "handover.stopped" ? "Stopped for the handover"
                                                                        : std::string_view(doing.kind);
       rows.push_back({doing.entry,
                       {{"at", minute_text(doing.at)},
                        {"what", what},
                        {"detail", doing.text},
-                       {"by", doing.kind == "order.given" ? std::string("its signers") : report_.trustee},
+                       {"by", doing.kind == "order.given" ? std::string("its signers") : doing.trustee},
                        {"signers", json::array()},
                        {"entry", doing.entry}}});
     }

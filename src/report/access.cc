@@ -7,7 +7,11 @@
 #include <tuple>
 
 #include "agreement/checks/channels.h"
+#include "agreement/checks/shares.h"
 #include "agreement/party_names.h"
+#include "base/json_access.h"
+#include "ledger/governance/custody_json.h"
+#include "report/custody_text.h"
 
 namespace holdfast::report {
 namespace {
@@ -70,6 +74,7 @@ class AccessTracker final : public verify::Listener {
     using namespace evidence;
     const UnixMillis at = before.time(entry.at);
     catch_up(before, at);
+    if (at < period_.until) note_copies(entry, before);
     if (is_one_of<AgreementAdopted, OrderGiven, EmergencyEnded, TicketEnded, ModuleReleased, ModuleWithdrawn>(
             entry.event)) {
       next_look_ = std::max(at, period_.from);
@@ -91,7 +96,15 @@ class AccessTracker final : public verify::Listener {
     }
   }
 
-  void on_end(const Ledger& ledger) override { catch_up(ledger, period_.until); }
+  void on_end(const Ledger& ledger) override {
+    catch_up(ledger, period_.until);
+    if (!ledger.plan()) return;
+    const boost::json::object custody = ledger::custody_json(ledger, period_.until);
+    const auto& gaps = ledger.custody().gaps;
+    for (std::size_t i = 0; i < gaps.size(); ++i) {
+      if (gaps[i].at >= period_.from) out_.gaps.push_back(gap_text(json_items(custody, "gaps")[i]));
+    }
+  }
 
  private:
   using Key = std::tuple<std::string, std::string, std::optional<std::uint64_t>>;  // party, flow, ticket
@@ -99,6 +112,16 @@ class AccessTracker final : public verify::Listener {
   /// Stands in the place of a flow's name, which cannot contain a space.
   static std::string endpoint_key(const std::string& workload, const std::string& endpoint) {
     return workload + " " + endpoint;
+  }
+
+  void note_copies(const evidence::Entry& entry, const Ledger& before) {
+    const agreement::PlanPtr& plan = before.plan();
+    if (!plan) return;
+    if (is_one_of<evidence::EscrowFetched>(entry.event)) out_.escrows.insert(describe_keyholders(*plan));
+    if (is_one_of<evidence::AgreementAdopted>(entry.event))
+      out_.other_custodians.insert(plan->parties[plan->trustee()].name);
+    if (const auto* started = std::get_if<evidence::HandoverStarted>(&entry.event))
+      out_.other_custodians.insert(started->successor.to);
   }
 
   void note_signatures(std::uint64_t index, const evidence::Entry& entry, const Ledger& before) {
@@ -268,6 +291,7 @@ Result<Access> find_access(verify::Options options, Period period) {
   AccessTracker tracker(period, out);
   options.listener = &tracker;
   HF_TRY(out.evidence, verify::verify(options));
+  out.other_custodians.erase(out.trustee);
   std::erase_if(out.spans, [&](const AccessSpan& span) {
     // A read of logs names its ticket in public.
     return out.evidence.partial && !span.way.is_logs() ? span.way.ticket.has_value() : span.way.all_tickets;

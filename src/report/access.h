@@ -57,6 +57,10 @@ struct Access {
   std::string trustee;                              ///< who held the data at the end of the period
   std::vector<AccessSpan> spans;                    ///< by party, flow and time
   std::map<std::string, WorkloadAccess> workloads;  ///< by name; those that were declared in the period
+  /// Up to the end of the period, because nothing proves that they deleted their copies.
+  std::set<std::string> other_custodians;
+  std::set<std::string> escrows;  ///< likewise; each as agreement::describe_keyholders
+  std::vector<std::string> gaps;  ///< those declared since the start of the period, as gap_text
 };
 
 /// Verifies the log, and says who could have had access in `period`, and by whose signatures. A limit that is spent

@@ -225,6 +225,7 @@ void Counter::on_entry(std::uint64_t index, const Entry& entry, const ledger::Le
   if (before.plan() && before.plan() != plan_ && newest_at_ < options_.period.until) enter(before.plan());
   if (std::exchange(emergencies_changed_, false)) follow_emergencies(before);
   if (ticket_changed_) follow_ticket(before);
+  if (const UnixMillis end = options_.period.until; newest_at_ < end && entry.at >= end) add_custody(before, end);
   if (newest_at_ == kNever) report_.evidence_from = entry.at;
   newest_at_ = std::max(newest_at_, entry.at);
   if (entry.is_withheld() && entry.at < options_.period.until) {
@@ -500,7 +501,8 @@ void Counter::upkeep(const Heard& heard, std::string text) {
     ++report_.not_listed;
     return;
   }
-  report_.upkeep.push_back({heard.index, heard.entry.at, std::string(heard.entry.kind()), std::move(text)});
+  report_.upkeep.push_back(
+      {heard.index, heard.entry.at, std::string(heard.entry.kind()), std::move(text), report_.trustee});
 }
 void Counter::count(const Heard& heard, const ServerStarted& started) {
   if (started.is_restored() && report_.restores.size() < kRowsMax) {
@@ -645,6 +647,7 @@ void Counter::on_end(const ledger::Ledger& ledger) {
   add_traffic();
   add_recipients();
   add_ends();
+  end_custody(ledger);
   follow_emergencies(ledger);
   if (ticket_changed_) follow_ticket(ledger);
   // Another agreement ends tickets without an entry about them.

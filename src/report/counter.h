@@ -87,6 +87,12 @@ class Counter final : public verify::Listener {
   void count(const Heard& heard, const evidence::WorkloadBlocked& blocked);
   void count(const Heard& heard, const evidence::WorkloadLogRead& read);
   void count(const Heard& heard, const evidence::WorkloadChecked& checked);
+  void count(const Heard& heard, const evidence::EscrowFetched&);
+  void count(const Heard&, const evidence::EscrowStored&) {}  // The ledger has each copy's age.
+  void count(const Heard& heard, const evidence::HandoverStarted& started);
+  void count(const Heard& heard, const evidence::HandoverStopped& stopped);
+  void add_custody(const ledger::Ledger& ledger, UnixMillis at);
+  void end_custody(const ledger::Ledger& ledger);
   void count_traffic(const Heard& heard);
   /// Removes the instance if it ended before the period.
   void end_instance(const Heard& heard, std::vector<WorkloadStart>::iterator instance);
@@ -123,6 +129,7 @@ class Counter final : public verify::Listener {
   std::unordered_map<std::string, std::vector<std::size_t>> party_rows_;  // by figure
   std::unordered_map<std::string, Party> parties_;                // as the last agreement that names them has them
   std::unordered_map<Pseudonym, std::size_t, FixedHasher> open_;  // erasures asked for in the period and not done
+  std::unordered_map<std::string, std::uint64_t> backups_fetched_;  // in the period, by keyholder
   SubjectNumbers subjects_;
   verify::TrafficCounter traffic_;                                 // has the same rows as Workloads::endpoints
   bool emergencies_changed_ = false;                               ///< by the newest entry

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <boost/json/object.hpp>
 #include <cstdint>
 #include <functional>
 #include <limits>
@@ -290,6 +291,7 @@ struct Upkeep {
   std::uint64_t entry = 0;
   UnixMillis at = 0;
   std::string kind, text;
+  std::string trustee{};  ///< at that time
 };
 
 /// What a party did to a collection: deposited, corrected or removed records, or had their subjects listed.
@@ -358,6 +360,8 @@ struct Report {
   std::string agreement, subjects_country;
   std::string home;  ///< Plan::home_name
   std::string trustee;
+  /// ledger::custody_json at the end of the period, with the gaps of the whole log and each keyholder's "fetched".
+  boost::json::object custody;
   std::uint64_t entries = 0;  ///< in the period
   std::optional<std::uint64_t> first_entry, last_entry;
   std::vector<Recipient> recipients;      ///< abroad first, then by name

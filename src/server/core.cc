@@ -24,7 +24,7 @@ std::vector<Operation> all_operations() {
        {evidence_routes, console_routes,   sign_in_routes,  flow_routes,   collection_routes, following_routes,
         subject_routes,  governing_routes, proposal_routes, module_routes, module_log_routes, workload_routes,
         job_routes,      order_routes,     ticket_routes,   notice_routes, download_routes,   upload_routes,
-        archive_routes,  health_routes,    enrolment_routes}) {
+        archive_routes,  health_routes,    enrolment_routes, custody_routes}) {
     for (const Operation& operation : group()) all.push_back(operation);
   }
   return all;

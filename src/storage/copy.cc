@@ -213,7 +213,7 @@ Result<void> require_whole(const Store& store) {
   HF_TRY(const std::optional<Bytes> mark, store.get_blob(kCopyMark));
   if (!mark) return {};
   return fail(Code::unavailable, "storage.copy.unfinished", "",
-              "this store is an unfinished copy; run 'holdfast store copy' again to resume it",
+              "this store is an unfinished copy; run 'holdfast store copy' or 'holdfast takeover' again to resume it",
               kRetryNever);
 }
 

@@ -14,6 +14,9 @@
 /// removed or shredded does not come along, nor do leases. Nobody else writes to either meanwhile.
 namespace holdfast::storage {
 
+/// Says that the store is a copy which is not whole.
+inline constexpr std::string_view kCopyMark = "copy-unfinished";
+
 struct CopyOptions {
   std::string name;                   ///< of the store; only a copy of the same name goes on where one was stopped
   std::vector<std::string> journals;  ///< their names, which the port does not list

@@ -14,9 +14,6 @@
 // The inside of copy_store.
 namespace holdfast::storage {
 
-/// Says that the store is a copy which is not whole.
-inline constexpr std::string_view kCopyMark = "copy-unfinished";
-
 /// A part of a store on its way into another: the lockers of a shelf, the files or the blobs. What it is made of are
 /// things with a name and a version, listed in the order of their names.
 class CopyPart {

@@ -10,6 +10,8 @@
 
 namespace holdfast::storage {
 
+class Snapshot;
+
 struct ListedLocker {
   LockerId id;
   Version version = 0;
@@ -38,6 +40,8 @@ class MovableStore : public Store {
   virtual Result<void> begin_at(std::string_view journal, std::uint64_t position, std::uint64_t lease) = 0;
   /// How many bytes there is room for, as far as the medium says; nothing: it does not.
   virtual std::optional<std::uint64_t> room() const = 0;
+  /// Calls `read` with a snapshot (snapshot.h). A backup waits for it. The default is not isolated from writers.
+  virtual Result<void> read_snapshot(const std::function<Result<void>(Snapshot&)>& read);
 };
 
 /// Every engine's store is one.

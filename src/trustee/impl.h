@@ -39,6 +39,8 @@ struct Trustee::Impl {
   std::atomic<std::size_t> import_bytes = 0;              ///< of streams, that imports have memory for
   std::atomic<std::uint32_t> schema_version = 0;  ///< of the agreement whose references and indexes the vault knows
   std::atomic<bool> is_maintenance_queued = false;
+  bool is_frozen = false;  ///< It was opened after the stop of a handover, so nothing writes to the vault.
+  std::unique_ptr<const Signer> log_key;  ///< null at a follower
   std::unique_ptr<vault::Vault> vault;
   std::unique_ptr<StoredResponses> responses;
   std::unique_ptr<State> state;

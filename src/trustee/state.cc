@@ -1,3 +1,4 @@
+#include "ledger/governance/custody.h"
 #include "trustee/state.h"
 
 #include <algorithm>
@@ -62,6 +63,7 @@ Result<void> State::follow(std::uint64_t index, const evidence::Entry& entry) {
     ledger_.apply(index, entry);
     if (const auto& unread = ledger_.unread()) return tl::unexpected<Error>(*unread);
     if (std::holds_alternative<evidence::AgreementAdopted>(entry.event)) activate();
+    if (std::holds_alternative<evidence::HandoverStopped>(entry.event)) is_stopped_ = ledger_.custody().is_stopped;
   }
   // A new agreement can confine a party, and a release or a stop ends a workload's connections, as an order does.
   if (std::holds_alternative<evidence::OrderGiven>(entry.event) || changes_modules(entry) ||
@@ -98,6 +100,7 @@ ledger::Ledger State::release() {
 
 void State::activate() {
   if (!ledger_.plan()) return;
+  is_stopped_ = ledger_.custody().is_stopped;
   has_auditors_ = !ledger_.plan()->auditors.empty();
   has_witnessed_flows_ = std::ranges::any_of(ledger_.plan()->flows, &agreement::Flow::witnessed);
   auto made = Active::create(ledger_.plan(), tokens_);

@@ -56,6 +56,8 @@ class State final : public evidence::Follower {
   std::shared_ptr<const Active> active() const { return active_.load(std::memory_order_acquire); }
   /// Of the agreement in force, or of one that is just replacing it.
   bool has_witnessed_flows() const { return has_witnessed_flows_; }
+  /// True from the stop of a handover on.
+  bool is_stopped() const { return is_stopped_; }
   /// Looks into the ledger; `look` is called under the lock and must be quick.
   template <class Look>
   auto ledger(Look look) const {
@@ -72,7 +74,7 @@ class State final : public evidence::Follower {
   mutable std::mutex mutex_;
   ledger::Ledger ledger_;
   std::atomic<std::shared_ptr<const Active>> active_;
-  std::atomic<bool> has_auditors_ = false, has_witnessed_flows_ = false;
+  std::atomic<bool> has_auditors_ = false, has_witnessed_flows_ = false, is_stopped_ = false;
   std::atomic<std::uint64_t> orders_taken_ = 0;
 };
 

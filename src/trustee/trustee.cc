@@ -6,6 +6,8 @@
 #include "base/hash.h"
 #include "base/random_buffer.h"
 #include "storage/shared.h"
+#include "trustee/custody/rollback.h"
+#include "trustee/custody/succession.h"
 #include "trustee/files/downloads.h"
 #include "trustee/files/uploads.h"
 #include "trustee/governance/governance.h"
@@ -69,6 +71,7 @@ struct Trustee::Facades {
   Workloads workloads{impl};
   Evidence evidence{impl};
   Replication replication{impl};
+  Succession succession{impl};
 };
 
 Trustee::Trustee(std::unique_ptr<Impl> impl) : impl_(std::move(impl)), facades_(new Facades{*this, *impl_}) {}
@@ -84,6 +87,7 @@ Upkeep& Trustee::upkeep() { return facades_->upkeep; }
 Modules& Trustee::modules() { return facades_->modules; }
 Workloads& Trustee::workloads() { return facades_->workloads; }
 Evidence& Trustee::evidence() { return facades_->evidence; }
+Succession& Trustee::succession() { return facades_->succession; }
 Replication& Trustee::replication() { return facades_->replication; }
 
 // Each step ends only after all that could still give it work.
@@ -98,6 +102,7 @@ Trustee::~Trustee() {
   }
   impl_->jobs.join();
   impl_->readers.join();
+  facades_->succession.join();
   if (leader) {
     leader->batch_threads.join();
     leader->giving_orders.join();
@@ -109,6 +114,7 @@ Trustee::~Trustee() {
   if (leader) {
     leader->refusals->finish();  // puts what it counted on record, so before the log closes
     leader->commits.reset();
+    show_last_entries(*impl_);
     leader->witnesses.reset();
     leader->subject_index.reset();
     leader->log.reset();
@@ -131,11 +137,15 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
             "a snapshot could not be written, so startup takes longer until a later one succeeds: " + error.text(),
             false});
   };
+  impl->log_key = std::make_unique<const Signer>(log_key);
   HF_TRY(leader.log, evidence::Log::open(store, std::move(log_key), impl->clock, *impl->state, std::move(log_options),
                                          handover ? handover->offer_to(*impl->state) : std::nullopt));
   HF_CHECK(bind_history(store, *impl->vault, *leader.log));
   leader.subject_index = std::make_unique<evidence::subjects::Index>(store, *leader.log);
-  if (impl->options.witnesses) leader.witnesses = impl->options.witnesses(*leader.log);
+  if (const auto active = impl->state->active()) HF_CHECK(check_log_key(*active->plan, leader.log->key()));
+  if (impl->options.witnesses) leader.witnesses = impl->options.witnesses(*leader.log, lineage_source(*impl));
+  impl->is_frozen = impl->state->is_stopped();
+  if (!impl->is_frozen) HF_CHECK(check_rollback(*impl));
   leader.commits = std::make_unique<CommitQueue>(*impl->vault);
   leader.refusals = std::make_unique<Refusals>([raw = impl.get()](const Refusal& refusal, std::uint64_t count) {
     const auto active = raw->state->active();
@@ -153,6 +163,7 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
                       });
   });
   leader.aggregate_tables = std::make_unique<AggregateTables>(store, impl->vault->derive_secret("aggregates"));
+  if (impl->is_frozen) return std::unique_ptr<Trustee>(new Trustee(std::move(impl)));
   impl->open_modules();
   HF_CHECK(impl->start());
   leader.job_runner = std::make_unique<JobRunner>(*impl);
@@ -184,7 +195,6 @@ Result<void> Trustee::Impl::start() {
   if (!state->active()) return recover_from_restore(*this);
   HF_CHECK(start_clock());
   const bool went_back = log_ahead(clock.now()) > 0;
-  HF_CHECK(check_log_key(*state->active()->plan, log().key()));
   HF_TRY(const bool restored, is_restored(store));
   const std::string software = options.software + std::string(restored ? evidence::ServerStarted::kRestored : "");
   HF_CHECK(append_now(own_name(), evidence::ServerStarted{options.binary, software, agreement::kRulesRevision}));
@@ -195,6 +205,8 @@ Result<void> Trustee::Impl::start() {
   HF_CHECK(record_begun_erasures());
   // The recovery compares keys with records, so it needs the erasures finished. Otherwise KeyUpkeep finishes them.
   if (restored) HF_CHECK(finish_erasures());
+  // Entries that were appended from a copy of the log can erase people whom other records still reference.
+  if (restored) HF_CHECK(erase_again());
   return recover_from_restore(*this);
 }
 
@@ -393,6 +405,7 @@ evidence::Log& Trustee::log() { return impl_->log(); }
 bool Trustee::has_agreement() const { return impl_->state->active() != nullptr; }
 
 Result<void> Trustee::ready() const {
+  HF_CHECK(facades_->succession.may_serve());
   HF_CHECK(impl_->active());
   HF_CHECK(impl_->clock.known());
   if (const auto failure = impl_->log_failure.load()) return tl::unexpected<Error>(*failure);

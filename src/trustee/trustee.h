@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,7 @@ class Reads;
 class Replication;
 class Rights;
 class StoreReaders;
+class Succession;
 class Upkeep;
 class Uploads;
 class Workloads;
@@ -58,7 +60,12 @@ struct TrusteeOptions {
   /// Hears of the clock when something changes; from a thread of the trustee's. `name`: "clock.right" when all is well.
   std::function<void(const ClockNotice&)> notice;
   /// Makes what has the log's checkpoints cosigned. None: flows that are `witnessed` give nothing.
-  std::function<std::unique_ptr<evidence::Witnesses>(evidence::Log&)> witnesses;
+  std::function<std::unique_ptr<evidence::Witnesses>(evidence::Log&, evidence::LineageSource)> witnesses;
+  bool is_failover = false;  ///< The cluster's log was confirmed before, so the start does not ask the witnesses.
+  std::stop_token stop;      ///< ends the wait for them
+  /// Asks the owner to finish all requests, close this trustee and open the store again. A handover needs that.
+  std::function<void()> reopen;
+  std::string moved_to;  ///< If set, every request is refused with this address of a successor.
   std::shared_ptr<LedgerHandover> handover;  ///< handover.h; null outside a cluster
   const KeyMonitor* keys = nullptr;  ///< upkeep/key_monitor.h; must outlive the trustee. Null: nothing to report
 };
@@ -95,6 +102,7 @@ class Trustee {
   Workloads& workloads();               ///< workloads/workloads.h
   Evidence& evidence();                 ///< read/evidence.h
   Replication& replication();           ///< replication.h
+  Succession& succession();             ///< custody/succession.h
   StoreReaders& readers();              ///< read/store_readers.h
 
   // ---- checks of connections

@@ -49,6 +49,7 @@ class TestRoots final : public vault::RootKeys {
   std::vector<vault::RootKeyId> ids() const override { return file_->ids(); }
   Result<Bytes> wrap(ByteView secret, ByteView context) const override { return file_->wrap(secret, context); }
   Result<Bytes> unwrap(ByteView wrapped, ByteView context) const override { return file_->unwrap(wrapped, context); }
+  std::vector<vault::RootKey> copy_keys() const override { return file_->copy_keys(); }
   Result<void> add_new() override { return file_->add_new(); }
   Result<void> drop_old() override { return file_->drop_old(); }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agreement/errors.h"
+#include "ledger/governance/custody.h"
 
 namespace holdfast::verify {
 
@@ -27,10 +28,10 @@ ledger::DocumentReader documents_of(Source& source) {
   };
 }
 
-Auditor::Auditor(const Options& options, Source& source, const VerifierKey& log_key, Report& report)
+Auditor::Auditor(const Options& options, Source& source, std::span<const VerifierKey> log_keys, Report& report)
     : options_(options),
       source_(source),
-      log_key_(log_key),
+      log_keys_(log_keys),
       report_(report),
       served_(evidence::read_hashes(report.checkpoint.size,
                                     [&source](const TileId& id) -> Result<Bytes> {
@@ -194,7 +195,8 @@ Result<void> Auditor::judge(std::uint64_t index, const evidence::Entry& entry) {
   if (options_.listener) options_.listener->on_entry(index, entry, ledger_);
   if (auto right = ledger_.admit(entry); !right) {
     const Error& error = right.error();
-    if (error.code == Code::unavailable || error.code == Code::unauthenticated) return right;
+    const bool is_unread = error.code == Code::unavailable || error.code == Code::unauthenticated;
+    if (is_unread && error.slug != "handover.moved") return right;
     if (agreement::is_without_agreement(error) && report_.findings_total > 0) {
       if (unjudged_++ == 0) first_unjudged_ = index;  // follows from what was found; told once, at the end
     } else {
@@ -204,7 +206,10 @@ Result<void> Auditor::judge(std::uint64_t index, const evidence::Entry& entry) {
   }
   const auto* const adopted = std::get_if<evidence::AgreementAdopted>(&entry.event);
   const agreement::PlanPtr before = adopted ? ledger_.plan() : nullptr;
+  const auto& gaps = ledger_.custody().gaps;
+  const std::size_t gaps_before = gaps.size();
   ledger_.apply(index, entry);
+  if (gaps.size() > gaps_before) HF_CHECK(check_gap(index, gaps.back().gap));
   if (before) {
     for (const agreement::Party& party : ledger_.plan()->parties) {
       const auto was = before->find_party(party.name);
@@ -213,10 +218,34 @@ Result<void> Auditor::judge(std::uint64_t index, const evidence::Entry& entry) {
       report_.replaced_keys.push_back({index, party.name, party.key->text()});
     }
   }
-  if (adopted && ledger_.plan() && ledger_.plan()->log && *ledger_.plan()->log != log_key_) {
+  if (adopted && ledger_.plan() && ledger_.plan()->log && std::ranges::count(log_keys_, *ledger_.plan()->log) == 0) {
     find("agreement.log.other", index, "the log key that the agreement names is not the key that signs this log");
   }
   return {};
+}
+
+Result<void> Auditor::check_gap(std::uint64_t index, const agreement::Gap& gap) {
+  const auto root = evidence::root_of(index, served_);
+  if (!root && is_outage(root.error())) return tl::unexpected(root.error());
+  if (index != gap.from || root != gap.root)
+    find("evidence.gap.wrong", index, "the gap was declared for other entries than those before this one");
+  return {};
+}
+
+void Auditor::check_lineage(std::span<const agreement::Gap> gaps) {
+  const ledger::Custody& custody = ledger_.custody();
+  std::vector<std::string> adopted;
+  for (const ledger::Custody::Change& change : custody.changes) {
+    if (!change.log_key.empty()) adopted.push_back(change.log_key);
+  }
+  if (log_keys_.size() > 1 && !std::ranges::equal(adopted, log_keys_.subspan(1), {}, {}, &VerifierKey::text)) {
+    find("evidence.checkpoint.signature", {}, "the key that signed the checkpoint is not the one that the entries put in force",
+         Verdict::inconsistent);
+  }
+  for (const agreement::Gap& gap : gaps) {
+    if (std::ranges::count(custody.gaps, gap, &ledger::Custody::DeclaredGap::gap) == 0)
+      find("evidence.rollback", {}, "the log claims a gap that none of its entries declares", Verdict::inconsistent);
+  }
 }
 
 Result<void> Auditor::fold(const Bundle& bundle, Truth truth) {
@@ -296,7 +325,9 @@ void Auditor::hold_to_witnesses(const Note& checkpoint) {
 }
 
 Memory Auditor::memory(std::string checkpoint_note) const {
-  return {log_key_,
+  std::vector<agreement::Gap> gaps;
+  for (const ledger::Custody::DeclaredGap& each : ledger_.custody().gaps) gaps.push_back(each.gap);
+  return {log_keys_.back(),
           parties_digest(options_.parties),
           std::move(checkpoint_note),
           tree_,
@@ -304,7 +335,8 @@ Memory Auditor::memory(std::string checkpoint_note) const {
           report_.kinds,
           report_.newest_at,
           {},
-          {}};
+          {},
+          std::move(gaps)};
 }
 
 }  // namespace holdfast::verify

@@ -17,7 +17,7 @@ namespace holdfast::verify {
 class Auditor {
  public:
   /// Borrows all; `report.checkpoint` and `report.log_key` are set.
-  Auditor(const Options& options, Source& source, const VerifierKey& log_key, Report& report);
+  Auditor(const Options& options, Source& source, std::span<const VerifierKey> log_keys, Report& report);
 
   /// Goes on from an earlier run. Errors: the agreement in force cannot be had.
   Result<void> resume(const Memory& memory);
@@ -28,6 +28,8 @@ class Auditor {
   void give_up(std::uint64_t index);
   /// Holds the rest of the tiles and the root against the checkpoint, and completes the report.
   Result<void> finish();
+  /// Checks that the entries have the changes of the key and the gaps on which this run has relied.
+  void check_lineage(std::span<const agreement::Gap> gaps);
   /// Has the quorum of witnesses that the agreement in force names cosigned the checkpoint?
   void hold_to_witnesses(const Note& checkpoint);
   Memory memory(std::string checkpoint_note) const;
@@ -45,12 +47,13 @@ class Auditor {
   void name_slots(const Bundle& bundle, Truth truth);
   Result<void> fold(const Bundle& bundle, Truth truth);
   Result<void> judge(std::uint64_t index, const evidence::Entry& entry);
+  Result<void> check_gap(std::uint64_t index, const agreement::Gap& gap);
   void compare_tile(const evidence::TileId& id, std::span<const Hash> hashes);
   TileTree::Finished comparing();
 
   const Options& options_;
   Source& source_;
-  const VerifierKey& log_key_;
+  std::span<const VerifierKey> log_keys_;  // oldest first; the last has signed the checkpoint
   Report& report_;
   evidence::HashReader served_;  // the hash tiles as the log serves them
   TileTree tree_;

@@ -39,7 +39,7 @@ class Case {
       out.state_file = (to / "state").string();
       const auto first = verify(out);
       if (!first || first->findings_total > 0) throw std::runtime_error("what was verified before is not right");
-      std::filesystem::remove_all(to / "log");
+      std::filesystem::rename(to / "log", to / "seen");
     }
     if (!shown_.empty()) {
       spit(to / "shown", forge(honest_until(shown_)).checkpoint());
@@ -47,6 +47,7 @@ class Case {
     }
     const Forger forger = forge(tree());
     forger.write(to / "log", forger.checkpoint(checkpoint_));
+    if (has_lineage_) spit(to / "log/lineage", forger.lineage);
     if (has_private_parts_) forger.log.write_private_parts(to / "log");
     if (hashed_) forger.log.write_entries(to / "log", Forger(folder_, keys_, entries_, *hashed_).log.entries);
     for (const auto& spoil : spoiled_) spoil(to / "log", forger);
@@ -100,6 +101,8 @@ class Case {
       start_from(name);
     } else if (verb == "without private parts") {
       has_private_parts_ = false;
+    } else if (verb == "with lineage") {
+      has_lineage_ = true;
     } else if (verb == "add") {
       insert(entries_.size(), {name, json::parse(more).as_object()});
     } else if (verb == "add behind " + behind) {
@@ -216,7 +219,7 @@ class Case {
   json::object checkpoint_;
   std::string seen_, shown_;  // up to which entry
   std::vector<std::string> parties_ = {"acme", "oak", "treasury"};
-  bool log_key_given_ = false, has_private_parts_ = true, passes_ = false;
+  bool log_key_given_ = false, has_private_parts_ = true, has_lineage_ = false, passes_ = false;
   std::vector<std::string> expected_;
 };
 

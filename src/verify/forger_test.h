@@ -112,6 +112,7 @@ class Forger {
   }
 
   LogBuilder log;
+  std::string lineage;  ///< the paths of the versions and of the orders that declare gaps
 
  private:
   /// Moves the entry's private members into a private part.
@@ -147,13 +148,13 @@ class Forger {
       says.erase("document");
     }
     const std::string kind = text_of(says.at("kind"));
-    if (kind == "agreement.adopted") {
+    if (kind == "agreement.adopted" || kind.starts_with("handover.")) {
       const json::value* with = document.if_contains("with");
       const json::value* file = document.if_contains("file");
       const std::string text = agreement(file ? text_of(*file) : "agreement.yaml", document.at("version"),
                                          with ? with->as_object() : json::object());
       says["document"] = put_note(entry, ledger::DocumentKind::agreement, text, document.at("signed_by"));
-      says["name"] = "test";
+      if (kind == "agreement.adopted") says["name"] = "test";
     } else if (kind == "order.given") {
       says["order"] = order(says);
       json::object written{{"name", "test"}, {"signed", says.at("at")}, {"reason", "somebody had one"}};
@@ -176,6 +177,8 @@ class Forger {
       documents_[entry] = ledger::document_path(ledger::DocumentKind::statement, hash);
       says["statement"] = to_base64url(hash.view());
     }
+    if (kind == "agreement.adopted" || (kind == "order.given" && text_of(says.at("order")).starts_with("declare ")))
+      lineage += documents_[entry] + "\n";
     if (!says.contains("signed_by")) return;
     json::array signed_by;
     for (const SigningKey* key : keys_.all_of(says.at("signed_by"))) signed_by.emplace_back(key->verifier().text());
@@ -195,7 +198,7 @@ class Forger {
   /// "resume stop" names the order of the entry `stop` by its hash, and "approve ticket asked …" a ticket by its
   /// number.
   std::string order(const json::object& says) const {
-    std::string text = text_of(says.at("order"));
+    std::string text = with_root(text_of(says.at("order")));
     constexpr std::string_view kTicket = " ticket ";
     if (const std::size_t at = text.find(kTicket); at != std::string::npos) {
       const std::size_t from = at + kTicket.size(), end = text.find(' ', from);
@@ -233,7 +236,17 @@ class Forger {
         text.replace(at, end - at, head == "witness " ? WitnessKey::of(key).text() : key.text());
       }
     }
-    return text;
+    return with_root(std::move(text));
+  }
+
+  /// Replaces "root of N" with the root hash of the first N entries.
+  std::string with_root(std::string text) const {
+    constexpr std::string_view kHead = "root of ";
+    const std::size_t at = text.find(kHead);
+    if (at == std::string::npos) return text;
+    std::size_t digits = 0;
+    const std::size_t size = std::stoul(text.substr(at + kHead.size()), &digits);
+    return text.replace(at, kHead.size() + digits, to_base64(log.root(std::min(size, log.entries.size())).view()));
   }
 
   /// "hash of …", "id of …", "release of …" and "entry …" become what they name.

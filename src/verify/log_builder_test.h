@@ -164,10 +164,13 @@ class LogBuilder {
     append("app", evidence::Deposited{"profile", subject(number), 1, 1, sha256("records")});
   }
 
-  std::string checkpoint(std::size_t size, const SigningKey& key) const {
+  Hash root(std::size_t size) const {
     TileTree tree;
     for (std::size_t i = 0; i < size; ++i) tree.append(evidence::leaf_hash(entries[i]), [](auto&, auto) {});
-    Note note = *Note::create(evidence::Checkpoint{key.verifier().name(), size, tree.root()}.text());
+    return tree.root();
+  }
+  std::string checkpoint(std::size_t size, const SigningKey& key) const {
+    Note note = *Note::create(evidence::Checkpoint{key.verifier().name(), size, root(size)}.text());
     note.sign(key);
     return note.encode();
   }

@@ -9,7 +9,7 @@
 #include "ledger/limits/window.h"
 
 // The file: magic | log key | parties' digest | checkpoint | tree | ledger | kinds | time of the last entry, in
-// older files not there | place | elsewhere, both in older files not there | SHA-256 of all before.
+// older files not there | place | elsewhere, both in older files not there | declared gaps | SHA-256 of all before.
 
 namespace holdfast::verify {
 namespace {
@@ -65,6 +65,8 @@ Result<std::optional<Memory>> Memory::load(const std::string& path) {
       out.elsewhere.emplace_back(std::move(place), in.sized());
     }
   }
+  while (in.ok() && !in.done())
+    out.gaps.push_back({in.varint(), in.varint(), Hash::from(in.take(Hash::kSize)).value_or(Hash{})});
   if (!in.done() || !key || !parties || !tree) return corrupt();
   out.log_key = *std::move(key);
   out.parties = *parties;
@@ -92,6 +94,11 @@ Result<void> Memory::save(const std::string& path) const {
       put_sized(out, where);
       put_sized(out, note);
     }
+  }
+  for (const agreement::Gap& gap : gaps) {
+    put_varint(out, gap.from);
+    put_varint(out, gap.to);
+    out += gap.root.view();
   }
   out += sha256(out).view();
   return write_file(path, out, 0600);

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "agreement/gap.h"
 #include "base/clock.h"
 #include "base/note.h"
 #include "base/result.h"
@@ -25,6 +26,7 @@ struct Memory {
   std::string place;                    ///< where the log was seen so; empty as newest_at is
   /// Other places where it was seen before, and the newest checkpoint of each, the latest last.
   std::vector<std::pair<std::string, std::string>> elsewhere;
+  std::vector<agreement::Gap> gaps{};  ///< These explain no later rollback.
 
   /// invalid ("verify.state.corrupt") if the file is none of ours or damaged; nothing when there is no file.
   static Result<std::optional<Memory>> load(const std::string& path);

@@ -8,6 +8,7 @@
 #include "agreement/errors.h"
 #include "base/file.h"
 #include "verify/auditor.h"
+#include "verify/lineage.h"
 #include "verify/pipeline.h"
 
 namespace holdfast::verify {
@@ -123,6 +124,9 @@ struct Run {
   std::string note;
   VerifierKey key;
   bool forgotten = false;  // what the state file saw last
+  std::vector<VerifierKey> keys{};     // that the log has had, ending with `key`
+  std::vector<agreement::Gap> gaps{};  // that the log claims, and the state file does not know
+  bool crosses_gap = false;            // the state file saw entries that one of these has lost
 
   /// Answers false when the run ends here, with its verdict in the report.
   Result<bool> open();
@@ -130,6 +134,7 @@ struct Run {
 
  private:
   Result<void> forget(const std::string& place);
+  void follow_lineage();
   Result<void> hold_to_state(Auditor& auditor);
   Memory next_memory(const Auditor& auditor) const;
   bool give_up(const Error& error, Verdict verdict, std::optional<std::uint64_t> index = {}) {
@@ -177,7 +182,8 @@ Result<bool> Run::open() {
     }
     key = *std::move(pinned);
   }
-  if (memory && memory->log_key != key) {
+  follow_lineage();
+  if (memory && std::ranges::count(keys, memory->log_key) == 0) {
     return fail(Code::invalid, "verify.state.other", options.state_file,
                 "this state file belongs to a log with a different key; use a separate state file for this log");
   }
@@ -190,6 +196,15 @@ Result<bool> Run::open() {
   report.checkpoint = *std::move(checkpoint);
   report.log_key = key.text();
   return true;
+}
+
+/// The audit checks afterwards that the entries have these changes of the key, and these gaps.
+void Run::follow_lineage() {
+  const ledger::Lineage lineage = read_lineage(source);
+  keys = std::ranges::count(lineage.log_keys(), key) > 0 ? lineage.log_keys() : std::vector{key};
+  key = keys.back();
+  gaps = lineage.gaps();
+  std::erase_if(gaps, [&](const agreement::Gap& gap) { return !memory || std::ranges::count(memory->gaps, gap) > 0; });
 }
 
 /// Nothing else that the state file knows stops to count.
@@ -220,7 +235,11 @@ Result<void> Run::forget(const std::string& place) {
 Result<void> Run::hold_to_state(Auditor& auditor) {
   const std::string here = place_of(options.log);
   for (const auto& [place, seen] : remembered) {
-    HF_TRY(const Checkpoint old, evidence::open_checkpoint(seen, key));
+    HF_TRY(const Checkpoint old, open_with_any(seen, keys));
+    if (std::ranges::any_of(gaps, [&](const auto& gap) { return gap.from < old.size && gap.covers(old.size); })) {
+      crosses_gap = true;
+      continue;
+    }
     const std::size_t before = report.findings.size();
     HF_CHECK(auditor.extends(old, "the state file"));
     if (report.findings.size() == before || place.empty() || place == here) continue;
@@ -228,7 +247,7 @@ Result<void> Run::hold_to_state(Auditor& auditor) {
     const auto own = std::ranges::find(memory->elsewhere, here, &std::pair<std::string, std::string>::first);
     bool is_steady = own != memory->elsewhere.end();
     if (is_steady) {
-      HF_TRY(const Checkpoint shown, evidence::open_checkpoint(own->second, key));
+      HF_TRY(const Checkpoint shown, open_with_any(own->second, keys));
       HF_CHECK(auditor.extends(shown, "the state file, for this same location,"));
       is_steady = report.findings.size() == told + 1;
     }
@@ -248,7 +267,7 @@ Result<void> Run::hold_to_state(Auditor& auditor) {
 Memory Run::next_memory(const Auditor& auditor) const {
   Memory out = auditor.memory(note);
   out.place = place_of(options.log);
-  if (!memory) return out;
+  if (!memory || crosses_gap) return out;
   out.elsewhere = memory->elsewhere;
   if (!memory->place.empty() && !forgotten) out.elsewhere.emplace_back(memory->place, memory->checkpoint);
   std::erase_if(out.elsewhere, [&](const auto& seen) { return seen.first == out.place; });
@@ -257,10 +276,10 @@ Memory Run::next_memory(const Auditor& auditor) const {
 }
 
 Result<void> Run::audit() {
-  Auditor auditor(options, source, key, report);
+  Auditor auditor(options, source, keys, report);
   HF_CHECK(hold_to_state(auditor));
   for (const auto& [holder, other_note] : others) {
-    auto other = evidence::open_checkpoint(other_note, key);
+    auto other = open_with_any(other_note, keys);
     if (!other) {
       return fail(Code::invalid, "verify.also.unsigned", holder,
                   "this checkpoint is not signed by the log's key, so it proves nothing about this log; give another "
@@ -269,7 +288,7 @@ Result<void> Run::audit() {
     HF_CHECK(auditor.extends(*other, "'" + holder + "'"));
   }
   if (report.verdict == Verdict::inconsistent) return {};
-  if (memory && !forgotten && memory->parties == parties_digest(options.parties)) {
+  if (memory && !forgotten && !crosses_gap && memory->parties == parties_digest(options.parties)) {
     if (auto resumed = auditor.resume(*memory); !resumed) {
       if (resumed.error().code == Code::unavailable) return resumed;
       auditor.find(resumed.error().slug, {}, resumed.error().what);
@@ -278,9 +297,12 @@ Result<void> Run::audit() {
   }
   HF_CHECK(audit_entries(options, source, auditor, report));
   HF_CHECK(auditor.finish());
+  auditor.check_lineage(gaps);
   HF_TRY(const Note signed_by, Note::parse(note));
   auditor.hold_to_witnesses(signed_by);
   if (report.findings_total > 0 || options.state_file.empty() || options.keep_state) return {};
+  // The former state is the only proof of what the lost history was.
+  if (crosses_gap) HF_CHECK(memory->save(options.state_file + ".before-gap-" + std::to_string(gaps.back().from)));
   return next_memory(auditor).save(options.state_file);
 }
 

@@ -28,6 +28,7 @@ constexpr auto kNoThrow = asio::as_tuple(asio::use_awaitable);
 constexpr std::size_t kConnectionsMax = 256;
 /// A checkpoint may bear 16 signatures of nearly 5 kB (C2SP signed-note, "Format").
 constexpr std::size_t kBodyBytesMax = 256u << 10;
+constexpr std::string_view kAddLineage = "/add-lineage";
 constexpr std::chrono::seconds kIdle{120}, kAnswer{10}, kPause{1};
 
 Answer answer_to(Witness& witness, const http::request<http::string_body>& request) {
@@ -38,6 +39,8 @@ Answer answer_to(Witness& witness, const http::request<http::string_body>& reque
     if (request.method() == http::verb::post) return witness.add_checkpoint(request.body());
     return {405, "send checkpoints with POST\n"};
   }
+  if (path == kAddLineage && request.method() == http::verb::post) return witness.add_lineage(request.body());
+  if (path.ends_with("/lineage") && reads) return witness.lineage_version(path.substr(1, path.rfind('/') - 1));
   if (path == kKey && reads) return {200, witness.key().text() + "\n"};
   if (path.starts_with('/') && path.size() > kCheckpoint.size() && path.ends_with(kCheckpoint) && reads) {
     return witness.checkpoint(path.substr(1, path.size() - 1 - kCheckpoint.size()));
@@ -74,12 +77,17 @@ struct Service::Impl {
     beast::flat_buffer buffer;
     for (bool more = true; more;) {
       http::request_parser<http::string_body> parser;
-      parser.body_limit(kBodyBytesMax);
+      parser.body_limit(kNoteBytesMax);
       stream->expires_after(kIdle);
-      const auto [broken, read] = co_await http::async_read(*stream, buffer, parser, kNoThrow);
+      error_code broken = std::get<0>(co_await http::async_read_header(*stream, buffer, parser, kNoThrow));
+      if (!broken && std::string_view(parser.get().target()) != kAddLineage) {
+        parser.body_limit(kBodyBytesMax);
+        if (parser.content_length().value_or(0) > kBodyBytesMax) broken = http::error::body_limit;
+      }
+      if (!broken) broken = std::get<0>(co_await http::async_read(*stream, buffer, parser, kNoThrow));
       if (broken && broken != http::error::body_limit) break;
       const auto& request = parser.get();
-      Answer answer = broken ? Answer{413, "a request can be at most 256 KiB\n"} : answer_to(witness, request);
+      Answer answer = broken ? Answer{413, "a request can be at most 256 KiB, or 4 MiB for a lineage\n"} : answer_to(witness, request);
       http::response<http::string_body> response(static_cast<http::status>(answer.status), request.version());
       response.set(http::field::content_type, beast::string_view(answer.type.data(), answer.type.size()));
       response.keep_alive(!broken && request.keep_alive());

@@ -61,6 +61,8 @@ Result<std::unique_ptr<Witness>> Witness::open(const std::string& folder, Signin
     log.file = folder + "/" + hash + ".checkpoint";
     out->by_hash_[hash] = &log;
     HF_CHECK(out->load(origin, log));
+    HF_TRY(log.followed, Followed::load(log.file + ".lineage"));
+    apply_followed(log);
   }
   return out;
 }

@@ -13,6 +13,7 @@
 #include "base/cosignature.h"
 #include "base/note.h"
 #include "base/result.h"
+#include "witness/followed.h"
 
 namespace holdfast::witness {
 
@@ -50,6 +51,14 @@ class Witness {
   /// cosignature too, as the specification's monitors expect. By the origin itself, it has the log's signatures alone.
   Answer checkpoint(std::string_view origin_or_hash) const;
 
+  /// Follows a signed agreement from this version on, for the log whose key it names. Giving the same version again
+  /// changes nothing. Errors: invalid "witness.agreement"; those of the document.
+  Result<void> trust_agreement(std::string_view document);
+  /// Follows later versions and gap orders (evidence/formats/add_lineage.h).
+  Answer add_lineage(std::string_view body);
+  /// The number of the version that it follows.
+  Answer lineage_version(std::string_view origin_hash) const;
+
  private:
   struct Seen {
     std::uint64_t size = 0;
@@ -61,12 +70,16 @@ class Witness {
     std::vector<VerifierKey> keys;
     std::string file;
     Seen last;  ///< an empty tree's until something was signed
+    Followed followed;
   };
 
   Witness(int lock, SigningKey key, const Clock& clock, Notice notice)
       : lock_(lock), key_(std::move(key)), clock_(clock), notice_(std::move(notice)) {}
   Result<void> load(const std::string& origin, Log& log) const;
   std::string cosignature_line(const std::string& text) const;
+  /// Stores `next` after adding the gaps to it, and applies it.
+  Result<void> follow(Log& log, Followed next, std::span<const agreement::Gap> gaps) const;
+  static void apply_followed(Log& log);
   void keep_proof(const Log& log, const std::string& other) const;
 
   const int lock_;  ///< the file that keeps a second one out of the folder, while it is open

@@ -1,12 +1,12 @@
 // Usage: write_evidence_cases CASES OUT
 //
 // Builds the log of each CASES/NAME.case in OUT/NAME/log, and that of the unchanged history in OUT/honest/log. Beside
-// each log, verdict.json has what verify was given and what it found. verdicts.test.mjs reads both.
+// each log, verdict.json has what verify was given and what it found. OUT/NAME/seen is the log that an earlier run
+// verified, if there was one. verdicts.test.mjs reads all three.
 #include <exception>
 #include <iostream>
 
 #include "verify/case_builder_test.h"
-#include "verify/memory.h"
 
 namespace holdfast::verify {
 namespace {
@@ -16,10 +16,6 @@ json::object describe_inputs(const Options& options) {
   for (const VerifierKey& key : options.parties) parties.emplace_back(key.text());
   json::object out{{"parties", parties}, {"log_key_given", options.log_key.has_value()}};
   if (!options.also.empty()) out["shown"] = slurp(options.also.front());
-  if (options.state_file.empty()) return out;
-  const auto memory = Memory::load(options.state_file);
-  if (!memory) throw std::runtime_error(memory.error().text());
-  if (const std::optional<Memory>& state = *memory; state) out["seen"] = state->checkpoint;
   return out;
 }
 
@@ -41,7 +37,6 @@ void add_report(json::object& out, const Report& report) {
 
 void write_case(Case given, const std::filesystem::path& to) {
   const Options options = given.write(to);
-  // The inputs are read first, because a run without findings updates the state file.
   json::object verdict = describe_inputs(options);
   verdict["checkpoint_key"] = given.checkpoint_key().text();
   const auto report = verify(options);

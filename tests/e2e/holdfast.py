@@ -88,6 +88,7 @@ def run(*arguments, check=True, timeout=HANG_SECONDS, **options):
 
 class Holdfast:
     template = ROOT / "tests/e2e/agreement.yaml.in"
+    trustee_name = "oracle"
 
     def __init__(self, folder, limit="200 subjects per day"):
         self.folder, self.dir = pathlib.Path(folder), pathlib.Path(folder) / "hf"

@@ -41,7 +41,7 @@ class Limiter:
 
     def __init__(self, witness):
         self.key, self.name, self.rate, self.reply, self.seen = witness.key, witness.name, None, None, []
-        self.passed_at, limiter = 0, self
+        self.passed_at, self.target, limiter = 0, witness.url, self
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_POST(self):
@@ -50,7 +50,7 @@ class Limiter:
                 if not reply and limiter.rate and now < limiter.passed_at + 1 / limiter.rate:
                     reply = 429, {}, b""
                 if not reply:
-                    limiter.passed_at, answer = now, Client(witness.url, None).call("POST", self.path, asked)
+                    limiter.passed_at, answer = now, Client(limiter.target, None).call("POST", self.path, asked)
                     reply = answer.status, {}, answer.body
                 limiter.seen.append((now, reply[0]))
                 self.send_response(reply[0])

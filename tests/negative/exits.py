@@ -41,10 +41,13 @@ KINDS = {
     "gateway": None,
     "output": ("POST", "/v1/workloads/site/output", "{}", JSON),
 }
+#: A keyholder's backup has no release to prepare, so it writes its entry outside the one exit.
+ESCROW = ("POST", "/v1/escrow/backups", b"", {"Content-Type": "application/octet-stream"})
 
 
 def with_every_exit(text):
     text = text.replace("  views:\n    from:", "    find-by: {email: {as: email}}\n  views:\n    from:").replace("flows:\n", FLOWS, 1)
+    text = text.replace("parties:\n", "escrow: {keyholders: [trustee, overseer], threshold: 2}\nparties:\n", 1)
     return with_workload(with_social(with_media(text).replace("  members:\n", "  avatars:\n", 1).replace("members: {name", "avatars: {name")))
 
 
@@ -75,13 +78,16 @@ def responds_without_disk(original, folder, binary, kind):
             gateway.serve_reads(lambda: "a line")
             client = server.client("oracle")
             assert client.call(*KINDS["output"]).status == 200
+        elif kind == "escrow":
+            client = server.client("treasury")
+            assert client.call(*ESCROW).status == 200
         else:
             client = App(server).client
             server.wait_for(lambda: client.call(*KINDS["query"]).status == client.call(*KINDS["lookup"]).status == 200)
         checkpoint = server.client("oracle").call("GET", "/log/checkpoint")  # It waits for the entries so far.
         assert checkpoint.status == 200
         server.control.arm(campaign.SYNC, 1, campaign.FAIL_FOREVER, errno.EIO)
-        answer = gateway.connect(1000) if kind == "gateway" else client.call(*KINDS[kind])
+        answer = gateway.connect(1000) if kind == "gateway" else client.call(*KINDS.get(kind, ESCROW))
         if kind == "batch" and answer.status == 200:
             return "data" in answer.lines()[0]
         assert answer.status >= 500 or answer.status in (200, 201) or kind == "missed lookup", answer.body

@@ -74,6 +74,10 @@ def test_each_kind_of_exit_waits_for_its_entry(with_every_exit, tmp_path, kind):
     assert exits.responds_without_disk(with_every_exit, tmp_path / "bug", FOLDER / "holdfast_release-before-record", kind)
 
 
+def test_an_escrow_backup_waits_for_its_entry(with_every_exit, tmp_path):
+    assert not exits.responds_without_disk(with_every_exit, tmp_path / "true", drill.e2e.BINARY, "escrow")
+
+
 def test_every_patch_is_tried():
     """A patch that is in no line of CMakeLists.txt would prove nothing."""
     assert sorted(NAMES) == sorted(path.stem for path in drill.HERE.glob("*.patch"))

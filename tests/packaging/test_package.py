@@ -60,7 +60,7 @@ def commands():
 
 def test_control_names_what_the_program_needs(package):
     depends = sh("dpkg-deb", "-f", package, "Depends").stdout
-    for library in ("libc6", "libssl3", "librocksdb", "libsodium", "libboost-json", "adduser", "procps"):
+    for library in ("libc6", "libssl3", "librocksdb", "libsodium", "libgfshare", "libboost-json", "adduser", "procps"):
         assert library in depends, depends
     assert not re.search(r"-dev\b|gtest|benchmark", depends), depends
     linked = re.findall(r"^\s+(\S+\.so\S*) => (\S+)", sh("ldd", BINARY).stdout, re.M)

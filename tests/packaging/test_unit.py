@@ -103,7 +103,7 @@ def adopt(machine, folder):
     for party in ("bytedance", "oracle", "treasury"):
         key = machine.holdfast("key", "new", party, "-o", f"{folder}/{party}.key").stdout.strip()
         text = text.replace(f"@{party}.vkey@", key)
-    machine.path(f"{folder}/agreement.yaml").write_text(text)
+    machine.path(f"{folder}/agreement.yaml").write_text(text + "escrow: {keyholders: [trustee, overseer], threshold: 2}\n")
     source = f"{folder}/agreement.yaml"
     for party in ("bytedance", "oracle", "treasury"):
         machine.holdfast("agreement", "sign", source, "--key", f"{folder}/{party}.key", "-o", f"{folder}/agreement.signed")
@@ -131,12 +131,37 @@ def check_witness(machine):
     assert machine("curl", "-sf", "http://127.0.0.1:8470/witness.vkey").stdout.startswith("w.example/w+")
 
 
+def install_profile(machine, folder, party):
+    for name in ("tls/ca.crt", f"clients/{party}.crt", f"clients/{party}.key"):
+        machine("install", "-D", "-m", "600", f"{WORK}/{name}", f"{folder}/profile/{name}")
+    machine.path(f"{folder}/profile/profile.json").write_text(json.dumps({"name": party, "server": "https://127.0.0.1:8443"}))
+
+
+def check_escrow(machine):
+    """The service fetches only the log until the backup is a day old."""
+    folder = "/var/lib/holdfast-escrow"
+    assert machine("systemctl", "is-enabled", "holdfast-escrow.timer", check=False).stdout.strip() == "disabled"
+    install_profile(machine, folder, "treasury")
+    machine("install", "-d", f"{folder}/profile/signing")
+    machine("chown", "-R", "holdfast:", folder)
+
+    def fetch():
+        machine("systemctl", "start", "holdfast-escrow")
+        return json.loads(machine("holdfast", "escrow", "check", f"{folder}/copy", "--json").stdout)
+
+    first = fetch()
+    machine.holdfast("get", "account", "p1", "--as", "app-us")
+    second = fetch()
+    assert second["backup"] == first["backup"] and second["entries"] > first["entries"]
+    machine("touch", "-d", "25 hours ago", f"{folder}/copy/manifest")
+    assert fetch()["backup"] > first["backup"]
+    machine("systemctl", "enable", "--now", "holdfast-escrow.timer")
+
+
 def check_mirror(machine):
     """This machine has no database, so the mirror gets as far as reporting that."""
     folder = "/var/lib/holdfast-mirror"
-    for name in ("tls/ca.crt", "clients/app-us.crt", "clients/app-us.key"):
-        machine("install", "-D", "-m", "600", f"{WORK}/{name}", f"{folder}/profile/{name}")
-    machine.path(f"{folder}/profile/profile.json").write_text('{"name": "app-us", "server": "https://127.0.0.1:8443"}')
+    install_profile(machine, folder, "app-us")
     machine.path(f"{folder}/mirror.yaml").write_text("mirror: 1\nsource: postgres://app@127.0.0.1:1/shop\n"
                                                      "collections: {profile: {table: users, subject: t.id, people: {erase: by hand}}}\n")
     machine("chown", "-R", "holdfast:", folder)
@@ -203,7 +228,8 @@ def test_it_serves_and_jails_modules_and_comes_back(machine, package):  # noqa: 
     assert machine("systemctl", "show", "-P", "MainPID", "holdfast").stdout.strip() == str(third)
     check_witness(machine)
     check_mirror(machine)
+    check_escrow(machine)
     assert '"evidence_url"' in machine("journalctl", "-u", "holdfast", "-o", "cat", "--no-pager").stdout
     machine("dpkg", "-r", "holdfast")
-    assert machine("systemctl", "is-active", "holdfast", check=False).stdout.strip() != "active"
+    assert "active" not in machine("systemctl", "is-active", "holdfast", "holdfast-escrow.timer", check=False).stdout.split()
     assert machine.path(f"{WORK}/keys/root.keys").exists()

@@ -25,7 +25,7 @@ def use(holdfast, *where, **options):
 
 def listed(server):
     """The servers by their folders, as the leader tells them through this one; none while nobody is ready."""
-    with contextlib.suppress(*CUT), contextlib.closing(server.client("oracle")) as client:
+    with contextlib.suppress(*CUT), contextlib.closing(server.client(server.trustee_name)) as client:
         status = client.call("GET", "/v1/status").json()
         if "not-ready" not in status:
             return {pathlib.Path(each["name"].split(":", 1)[1]).parent: each for each in status.get("servers", [])}

@@ -9,6 +9,7 @@ import stored
 import since_9bc4785
 import since_c2018bee
 import tools
+from custody.rig import Incumbent
 from drivers import Problem, start_driver
 from holdfast import Holdfast, run
 from media import Media
@@ -191,3 +192,21 @@ def test_keep_alives_and_new_kinds_of_change(installed, language, tmp_path, requ
     driver.open(folder=str(tmp_path / "hf"), party="app-us", server=mock.url)
     assert driver.changes("contact", 1, cursor="c1") == [{"missed": False, "changes": changes, "cursor": "c3"}]
     assert [path.partition("?")[2] for _, _, path, *_ in mock.seen] == ["cursor=c1", "cursor=c2"]
+
+
+@pytest.mark.parametrize("language", ["typescript", "python"])
+def test_a_new_trustee_needs_only_a_new_address_and_key(installed, language, tmp_path, request):
+    driver = start_driver(language, installed)
+    request.addfinalizer(driver.close)
+    with Incumbent(tmp_path) as old:
+        driver.open(folder=str(old.start().dir), party="app-us", retry_for=0)
+        version = driver.put("profile", "ada", {"language": "en"})["version"]
+        given = driver.get("account", "ada")
+        receipt, new = driver.receipt(given), old.successor()
+        new.sign()
+        new.take_over()
+        assert refusal(driver.get, "account", "ada") == ("Unavailable", "handover.moved")
+        driver.open(folder=str(new.start().dir), party="app-us")
+        assert driver.get("account", "ada")["data"] == given["data"]
+        assert driver.check_receipt(receipt, old.log_key) == driver.check_receipt(driver.receipt(given), new.log_key)
+        assert driver.patch("profile", "ada", {"language": "fr"}, if_version=version)["outcome"] == "replaced"

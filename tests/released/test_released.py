@@ -12,7 +12,8 @@ import since_9bc4785
 import since_c2018bee
 import workload_api
 from cluster import Cluster
-from holdfast import BINARY, disclose
+from custody.rig import Trustee
+from holdfast import BINARY, SIGNERS, disclose
 from media import Media
 from since_9bc4785 import find, send
 
@@ -193,3 +194,29 @@ def test_a_retry_across_the_upgrade_deposits_nothing(archive, request):
     assert disclose(app, "card", one.told["erased"]).status == 404
     if one.is_since_c2018bee:
         use_link_and_upload(one)
+
+
+class Outgoing(Trustee, stored.Stored):
+    """A released store as the old trustee of a handover."""
+
+    name, witnesses = "oracle", ()
+
+    def agreement(self, version=1, edit=str):
+        return edit(super().agreement(version, self.edit))
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("archive", [each for each in STORES if not stored.is_of_ceph(each)], ids=name_of)
+def test_a_successor_gives_the_same_answers(archive, tmp_path, request):
+    old = Outgoing(archive, tmp_path)
+    request.addfinalizer(old.stop)
+    old.others, old.version, old.in_force = [], 2, old.signed(2)
+    stored.issue_certificates(old)
+    old.start().cli("clock", "confirm", "--yes", profile="oracle")
+    new = old.successor()
+    request.addfinalizer(new.stop)
+    new.sign(SIGNERS)
+    new.take_over()
+    now, then = stored.answers(new.start(), old.told), old.told["answers"]
+    assert less(now, then) == then
+    new.verify("--state", old.folder / stored.STATE, "--dir", new.dir, "--as", "treasury", check=True)

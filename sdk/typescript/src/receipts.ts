@@ -61,7 +61,8 @@ function openCheckpoint(note: Note, logKey: string): { size: bigint; root: Uint8
   }
   const signatures = signaturesBy(log, note);
   if (signatures.length === 0 || !signatures.every((one) => verifies(log, note.text, one))) {
-    throw forged("signature", `the checkpoint is not signed by the log ${log.name}, or was changed after signing`);
+    const hint = "If the log's key has changed, pass the one that was in force when the receipt was fetched";
+    throw forged("signature", `the checkpoint is not signed by this key of the log ${log.name}, or was changed after signing. ${hint}`);
   }
   const tree = parseCheckpoint(note.text, log.name);
   if (tree === undefined) throw forged("checkpoint", "the checkpoint is malformed, or belongs to another log");

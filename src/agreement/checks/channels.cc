@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "agreement/checks/shares.h"
 #include "agreement/checks/workload_channels.h"
 #include "agreement/form.h"
 #include "agreement/sections/files.h"
@@ -320,6 +321,8 @@ std::vector<Channel> list_channels(const Plan& plan) {
     out.push_back({ChannelKind::custody, party, {}, {}, plan.parties[party].line});
   }
   if (const auto& mirror = plan.mirrored_by) out.push_back({ChannelKind::mirror, mirror->party, {}, {}, mirror->line});
+  const Escrow escrow = plan.escrow.value_or(Escrow());
+  for (const PartyIndex holder : escrow.keyholders) out.push_back({ChannelKind::escrow, holder, {}, {}, escrow.line});
   list_workload_channels(plan, out);
   list_log_channels(plan, out);
   return out;
@@ -377,6 +380,7 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
     case ChannelKind::exports:
     case ChannelKind::link:
     case ChannelKind::custody:
+    case ChannelKind::escrow:  // Only together with other shares: see shares.h.
       return everything_held(plan, channel);
     case ChannelKind::destination:
     case ChannelKind::published_port:
@@ -508,6 +512,8 @@ std::string_view to_string(Channel::Kind kind) {
       return "references";
     case ChannelKind::mirror:
       return "mirror";
+    case ChannelKind::escrow:
+      return "escrow";
   }
   return {};
 }
@@ -568,6 +574,11 @@ std::string describe(const Plan& plan, const Channel& channel) {
       return fmt::format("is notified when a person whose data it received by flow '{}' is erased", flow);
     case ChannelKind::custody:
       return "holds the vault and its keys";
+    case ChannelKind::escrow:
+      return fmt::format(
+          "holds one share of the key to the escrowed backups, which {} can open together. Restrictions and suspensions "
+          "do not reach a copy, and erased people stay in it until the next fetch",
+          describe_keyholders(plan));
     case ChannelKind::receipts:
       return "reads the private parts of its own log entries";
     case ChannelKind::audit:
@@ -615,6 +626,7 @@ bool closes_on_suspension(Channel::Kind kind) {
     case ChannelKind::shared_exports:
     case ChannelKind::file_link:
     case ChannelKind::references:
+    case ChannelKind::escrow:  // Fetches stop, but the keyholder keeps its copy.
       return true;
     case ChannelKind::workload_host:
     case ChannelKind::deposit_results:
@@ -667,6 +679,7 @@ bool is_logged_per_subject(Channel::Kind kind) {
     case ChannelKind::notices:
     case ChannelKind::mirror:
     case ChannelKind::custody:
+    case ChannelKind::escrow:
     case ChannelKind::receipts:
     case ChannelKind::audit:
     case ChannelKind::log:

@@ -7,6 +7,7 @@
 
 #include "agreement/checks/channels.h"
 #include "agreement/checks/control.h"
+#include "agreement/checks/shares.h"
 #include "agreement/checks/spread.h"
 #include "agreement/syntax/draft.h"
 
@@ -32,6 +33,7 @@ class Target {
     }
     return std::nullopt;
   }
+  bool has(PartyIndex party) const { return controls_[party].counts(); }
   std::string name(const Plan& plan) const {
     if (concern_.party) return "party '" + plan.parties[*concern_.party].name + "'";
     return fmt::format("{}", fmt::join(concern_.countries, ", "));
@@ -116,6 +118,7 @@ Judged judge(const Plan& plan, const Channel& channel, const Datum& datum) {
     case Channel::Kind::request_results:
     case Channel::Kind::shared_exports:
     case Channel::Kind::file_link:
+    case Channel::Kind::escrow:
       return Judged::elsewhere;
     case Channel::Kind::query:
       return is_named ? Judged::always : Judged::elsewhere;
@@ -264,6 +267,30 @@ void hold_against_links(const Prohibition& prohibition, const Target& target, Dr
   }
 }
 
+/// Keyholders that reach the threshold read everything, in the clear and without a limit.
+void check_escrow(const Prohibition& prohibition, const Target& target, const Spread& spread, Draft& draft) {
+  const Plan& plan = draft.plan;
+  const Shares shares = shares_reaching(plan, spread, [&](PartyIndex party) { return target.has(party); });
+  if (!shares.can_open) return;
+  std::string ways;
+  for (const PartyIndex holder : shares.holders) {
+    const auto nearest = target.nearest(holder, spread);
+    ways += nearest ? target.way(holder, *nearest, plan, spread)
+                    : fmt::format("; a workload can send the share of '{}'", plan.parties[holder].name);
+  }
+  const Channel& channel = *std::ranges::find(plan.channels, Channel::Kind::escrow, &Channel::kind);
+  for (const Datum& datum : carried_by(plan, channel)) {
+    const std::string_view category = category_of(plan, datum);
+    if (category.empty() || !concerns(prohibition, category)) continue;
+    draft.findings.add("agreement.prohibition.broken", {channel.line, 1},
+                       fmt::format("{} can reach {}: {}, and a backup has {} in the clear and without a limit; the "
+                                   "prohibition of '{}' is on line {}{}. Raise the threshold, or name other keyholders",
+                                   category, target.name(plan), describe_shares(plan, shares), name_of(plan, datum),
+                                   prohibition.category, prohibition.line, ways));
+    return;
+  }
+}
+
 bool is_counted(const Prohibition& prohibition, const Plan& plan, const Channel& channel) {
   return channel.flow && channel.kind != Channel::Kind::count &&
          std::ranges::any_of(plan.flows[*channel.flow].limits,
@@ -322,6 +349,7 @@ void apply_prohibitions(Draft& draft) {
       hold_against_logs(prohibition, target, spread, draft);
       hold_against_links(prohibition, target, draft);
       check_channels(prohibition, target, spread, draft);
+      check_escrow(prohibition, target, spread, draft);
     }
     if (prohibition.kind == Prohibition::Kind::bulk) continue;
     for (const Outlet& outlet : draft.outlets) {

@@ -6,31 +6,11 @@
 #include <map>
 #include <tuple>
 
+#include "agreement/checks/shares.h"
 #include "agreement/checks/spread.h"
 
 namespace holdfast::agreement {
 namespace {
-
-/// Marks the parties whose data can arrive at `target`: by ownership, operation or sharing, or through other workloads.
-std::vector<bool> upstream_parties(const Plan& plan, const Spread& spread, PartyIndex target) {
-  std::vector<bool> out(plan.parties.size());
-  std::vector<PartyIndex> pending{target};
-  while (!pending.empty()) {
-    const PartyIndex reached = pending.back();
-    pending.pop_back();
-    if (out[reached]) continue;
-    out[reached] = true;
-    for (std::size_t from = 0; from < plan.parties.size(); ++from) {
-      const auto party = static_cast<PartyIndex>(from);
-      if (!out[party] && spread.distance(party, reached)) pending.push_back(party);
-    }
-    for (const Channel& channel : plan.channels) {
-      if (channel.kind == Channel::Kind::workload_status) continue;
-      if (channel.workload && channel.to == reached) pending.push_back(plan.workloads[*channel.workload].party);
-    }
-  }
-  return out;
-}
 
 /// A set of data in which a value in the clear replaces all its other forms.
 class Holdings {
@@ -97,14 +77,38 @@ void list_workload_channels(const Plan& plan, std::vector<Channel>& out) {
   }
 }
 
+std::vector<bool> upstream_parties(const Plan& plan, const Spread& spread, std::vector<PartyIndex> targets) {
+  std::vector<bool> out(plan.parties.size());
+  std::vector<PartyIndex> pending = std::move(targets);
+  while (!pending.empty()) {
+    const PartyIndex reached = pending.back();
+    pending.pop_back();
+    if (out[reached]) continue;
+    out[reached] = true;
+    for (std::size_t from = 0; from < plan.parties.size(); ++from) {
+      const auto party = static_cast<PartyIndex>(from);
+      if (!out[party] && spread.distance(party, reached)) pending.push_back(party);
+    }
+    for (const Channel& channel : plan.channels) {
+      if (channel.kind == Channel::Kind::workload_status) continue;
+      if (channel.workload && channel.to == reached) pending.push_back(plan.workloads[*channel.workload].party);
+    }
+  }
+  return out;
+}
+
 void find_workload_holdings(Plan& plan) {
   if (plan.workloads.empty()) return;
   const Spread spread(plan.parties);
+  // Several workloads can each send a share to one party, so their shares count together.
+  const Shares shares =
+      shares_reaching(plan, spread, [&](PartyIndex party) { return plan.workload_of(party) != nullptr; });
   for (Workload& workload : plan.workloads) {
-    const std::vector<bool> upstream = upstream_parties(plan, spread, workload.party);
+    const std::vector<bool> upstream = upstream_parties(plan, spread, {workload.party});
     Holdings holdings;
     for (const Channel& channel : plan.channels) {
       if (channel.workload || !channel.to || !upstream[*channel.to]) continue;
+      if (channel.kind == Channel::Kind::escrow && !shares.can_open) continue;
       for (const Datum& datum : carried_by(plan, channel)) holdings.add(datum);
     }
     for (const Workload& source : plan.workloads) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "agreement/checks/channels.h"
+#include "agreement/checks/spread.h"
 
 namespace holdfast::agreement {
 
@@ -14,5 +15,8 @@ void list_workload_channels(const Plan& plan, std::vector<Channel>& out);
 void find_workload_holdings(Plan& plan);
 std::vector<Datum> carried_by_workload(const Plan& plan, const Channel& channel);
 std::string describe_workload_channel(const Plan& plan, const Channel& channel);
+
+/// Marks the parties whose data can arrive at a target: by ownership, operation or sharing, or through workloads.
+std::vector<bool> upstream_parties(const Plan& plan, const Spread& spread, std::vector<PartyIndex> targets);
 
 }  // namespace holdfast::agreement

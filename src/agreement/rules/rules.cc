@@ -7,6 +7,7 @@
 #include <set>
 
 #include "agreement/checks/control.h"
+#include "agreement/checks/shares.h"
 #include "agreement/checks/spread.h"
 #include "agreement/rules/rule_items.h"
 #include "agreement/sections/transfers.h"
@@ -85,6 +86,7 @@ Treatment treatment_of(Channel::Kind kind) {
     case Kind::choices:
     case Kind::notices:
     case Kind::custody:
+    case Kind::escrow:
     case Kind::receipts:
     case Kind::audit:
     case Kind::destination:
@@ -117,6 +119,7 @@ class Holder {
   Holder(const AdoptedRules& adopted, const Spread& spread, Draft& draft)
       : pack_(adopted.pack), at_(adopted.at), spread_(spread), draft_(draft), plan_(draft.plan), items_(pack_, plan_) {
     find_covered(adopted.named);
+    shares_ = shares_reaching(plan_, spread_, [this](PartyIndex party) -> bool { return covered_[party]; });
     find_exits();
     find_links();
   }
@@ -152,6 +155,7 @@ class Holder {
     for (const Channel& channel : plan_.channels) {
       const Treatment treatment = treatment_of(channel.kind);
       if (treatment == Treatment::outlets || treatment == Treatment::ignored) continue;
+      if (channel.kind == Channel::Kind::escrow && !shares_.can_open) continue;
       const auto reached = nearest(*channel.to);
       if (!reached) continue;
       for (const Datum& datum : carried_by(plan_, channel)) {
@@ -173,7 +177,7 @@ class Holder {
   }
 
   static bool is_checked_for_any_pack(const Channel& channel, const Datum& datum) {
-    if (channel.workload || channel.kind == Channel::Kind::count) return true;
+    if (channel.workload || channel.kind == Channel::Kind::count || channel.kind == Channel::Kind::escrow) return true;
     if (datum.kind == Datum::Kind::field) return channel.kind == Channel::Kind::custody || datum.revision > 1;
     return datum.kind == Datum::Kind::key || datum.kind == Datum::Kind::subject_id;
   }
@@ -537,8 +541,8 @@ class Holder {
 
   /// Reports each party once, by the first channel that breaks `rule` with the data that `revision` knows of.
   void check_exposures(const Rule& rule, const RuleStanding& standing, bool exports_checked, std::uint32_t revision) {
-    // Agreements were adopted under the other packs before this check existed. None of them had workloads.
-    const bool is_original = pack_.covers_all_channels || !plan_.workloads.empty();
+    // Agreements were adopted under the other packs before this check existed. None had workloads or an escrow.
+    const bool is_original = pack_.covers_all_channels || !plan_.workloads.empty() || plan_.escrow.has_value();
     Findings& findings = draft_.findings_of(std::max(revision, is_original ? 1U : 2U));
     for (const Exposure& exposure : exposures_) {
       const Channel& channel = *exposure.channel;
@@ -547,9 +551,12 @@ class Holder {
       if (!exposure.item.is_under(rule) || allows(rule, exposure.datum.level, exposure.datum.form)) continue;
       if (rule.kind == Rule::Kind::identifiers && !is_combined(rule, exposure, revision)) continue;
       reported_.insert(*channel.to);
+      const bool is_escrow = channel.kind == Channel::Kind::escrow;
+      if (is_escrow) reported_.insert(shares_.holders.begin(), shares_.holders.end());
+      const std::string does = is_escrow ? "is a keyholder, and " + describe_shares(plan_, shares_) : describe(plan_, channel);
       findings.add("agreement.rules.broken", {std::max(channel.line, 1U), 1},
                    fmt::format("{} can reach {}: '{}' {}, which discloses {}{}{}; {} says: {}", exposure.item.text(),
-                               place_of(exposure.reached), plan_.parties[*channel.to].name, describe(plan_, channel),
+                               place_of(exposure.reached), plan_.parties[*channel.to].name, does,
                                agreement::name_of(plan_, exposure.datum),
                                rule.limit ? " without this threshold counting it" : "",
                                way(*channel.to, exposure.reached), name_of(rule), rule.says));
@@ -594,6 +601,7 @@ class Holder {
   RuleItems items_;
   std::vector<Exit> exits_;
   std::vector<Exposure> exposures_;
+  Shares shares_;  ///< that reach any covered party
   std::set<PartyIndex> reported_;         ///< by check_exposures, for the current rule
   std::set<PartyIndex> safeguarded_;      ///< who would be covered without a declared safeguard
   std::vector<std::size_t> party_links_;  ///< by party: the same for related ones

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agreement/sections/escrow.h"
 #include "agreement/syntax/spelling.h"
 #include "agreement/syntax/terms.h"
 
@@ -89,6 +90,24 @@ void read_lost_key(const Node& node, Draft& draft) {
   }
 }
 
+void read_trustee_change(const Node& node, Draft& draft) {
+  const Terms terms(node, "the replacement of the trustee", {"signed-by"}, draft.findings);
+  const auto& quorum = draft.plan.change_trustee = required_quorum(terms, draft);
+  if (!quorum) return;
+  require_log_key("changes.trustee", node.at, draft);
+  const Position at = terms.optional("signed-by")->at;
+  const auto is_trustee = [&](PartyIndex party) { return draft.plan.parties[party].role == Role::trustee; };
+  if (quorum->all.size() + quorum->any < 2) {
+    draft.findings.add("agreement.quorum.alone", at,
+                       "a single party could hand all data to a trustee of its choice; expected at least two signers");
+  } else if (std::ranges::any_of(quorum->all, is_trustee) ||
+             quorum->any >= std::ranges::count_if(draft.plan.parties, can_sign)) {
+    draft.findings.add("agreement.quorum.trustee", at,
+                       "this quorum needs the trustee, so it could not replace one that refuses or is gone; name "
+                       "other signers, such as [operator, overseer]");
+  }
+}
+
 void read_emergency(const Node& node, Draft& draft) {
   const Terms terms(node, "an emergency", {"signed-by", "for-at-most"}, draft.findings);
   draft.plan.change_emergency = required_quorum(terms, draft);
@@ -135,7 +154,7 @@ std::vector<PartyIndex> parties_meant(const Node& node, Draft& draft) {
 }
 
 void read_changes(const Node& node, Draft& draft) {
-  const Terms terms(node, "changes", {"agreement", "module", "workload", "emergency", "suspend", "lost-key"},
+  const Terms terms(node, "changes", {"agreement", "module", "workload", "emergency", "suspend", "lost-key", "trustee"},
                     draft.findings);
   if (const Node* change = terms.required("agreement", "{signed-by: …}")) read_agreement_change(*change, draft);
   if (const Node* module = terms.optional("module")) {
@@ -150,6 +169,7 @@ void read_changes(const Node& node, Draft& draft) {
     draft.plan.change_suspend = required_quorum(inner, draft);
   }
   if (const Node* lost = terms.optional("lost-key")) read_lost_key(*lost, draft);
+  if (const Node* trustee = terms.optional("trustee")) read_trustee_change(*trustee, draft);
 }
 
 }  // namespace holdfast::agreement

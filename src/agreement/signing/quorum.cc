@@ -7,6 +7,7 @@
 #include "agreement/agreement.h"
 #include "agreement/sections/emergency.h"
 #include "agreement/signing/lost_key.h"
+#include "agreement/signing/succession.h"
 #include "agreement/signing/suspension.h"
 #include "base/hash.h"
 
@@ -20,6 +21,21 @@ std::string names(const Plan& plan, const std::vector<PartyIndex>& parties) {
                        plan.parties[party].name);
   }
   return out.empty() ? "nobody" : out;
+}
+
+/// The incumbent has no say in this quorum, and the quorum has none in the other terms.
+Result<void> check_trustee_quorum(const Plan& in_force, const Plan& proposed, std::vector<PartyIndex> signed_by) {
+  const std::string signers = names(in_force, signed_by);
+  if (const auto changed = changed_sections(in_force, proposed); !changed.empty()) {
+    return fail(Code::refused, "agreement.quorum", "",
+                fmt::format("this version replaces the trustee and also changes '{}', so it needs {}; signed by {}",
+                            changed.front(), describe(in_force, in_force.change_agreement), signers));
+  }
+  std::erase(signed_by, in_force.trustee());
+  if (meets(*in_force.change_trustee, in_force, signed_by)) return {};
+  return fail(Code::refused, "agreement.quorum", "",
+              fmt::format("a new trustee needs {}, not counting the present one; signed by {}",
+                          describe(in_force, *in_force.change_trustee), signers));
 }
 
 }  // namespace
@@ -68,7 +84,14 @@ Result<void> check_quorum(const Plan& in_force, const Plan& proposed, const Note
   }
   HF_CHECK(check_next(in_force, proposed));
   HF_TRY(const auto signed_by, signers(in_force, note));
+  if (changes_log_key(in_force, proposed) && in_force.log->name() != proposed.log->name()) {
+    return fail(Code::invalid, "agreement.log.origin", "log",
+                fmt::format("a new log key must keep the log's name; a successor runs 'holdfast init --origin {}'",
+                            in_force.log->name()));
+  }
   if (meets(in_force.change_agreement, in_force, signed_by)) return {};
+  if (in_force.change_trustee && is_succession(in_force, proposed))
+    return check_trustee_quorum(in_force, proposed, signed_by);
   if (const auto lost = lost_key(in_force, proposed, note.text)) {
     // Whoever found the lost key has no say in its replacement.
     std::vector<PartyIndex> others = signed_by;
@@ -159,6 +182,8 @@ std::vector<ChangeRule> change_rules(const Plan& plan) {
   if (plan.change_suspend) {
     out.push_back({"suspend", "a suspension", describe(plan, *plan.change_suspend), ""});
   }
+  if (plan.change_trustee)
+    out.push_back({"trustee", "a new trustee", describe(plan, *plan.change_trustee), "without the present trustee"});
   if (plan.change_lost_key) {
     out.push_back(
         {"lost-key", "a new key", describe(plan, *plan.change_lost_key), "without the party that lost its key"});

@@ -35,6 +35,8 @@ void add_key_renew(CLI::App& group, Session& session);      ///< renew, of the g
 void add_invite(CLI::App& program, Session& session);
 void add_enrol(CLI::App& program, Session& session);
 void add_backup(CLI::App& program, Session& session);
+void add_escrow(CLI::App& program, Session& session);
+void add_takeover(CLI::App& program, Session& session);
 void add_store(CLI::App& program, Session& session);
 void add_store_servers(CLI::App& group, Session& session);  ///< servers and forget, of the group `store`
 void add_status(CLI::App& program, Session& session);

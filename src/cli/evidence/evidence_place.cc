@@ -18,6 +18,7 @@
 #include "ledger/ledger.h"
 #include "verify/auditor.h"
 #include "verify/bundle.h"
+#include "verify/lineage.h"
 
 namespace holdfast::cli {
 namespace {
@@ -87,6 +88,7 @@ void add_log_key_option(CLI::App& command, EvidenceOptions& options) {
 
 std::optional<VerifierKey> pinned_key(verify::Source& source, const evidence::Checkpoint& checkpoint) {
   if (checkpoint.size == 0) return std::nullopt;
+  if (const auto keys = verify::read_lineage(source).log_keys(); keys.size() > 1) return keys.back();
   const TileId id = bundle_of(0, checkpoint.size);
   const auto bundle = verify::fetch_entries(source, id);
   const auto entries = bundle ? evidence::split_bundle(*bundle, id.width) : tl::unexpected<Error>(bundle.error());
@@ -103,24 +105,36 @@ Result<Evidence> Evidence::open(const EvidenceOptions& options) {
   http.ca_file = options.ca;
   const WorkDir dir(options.dir);
   if (http.ca_file.empty()) http.ca_file = default_authority(dir, place);
-  Evidence out;
-  out.place = place;
-  while (out.place.size() > 1 && out.place.ends_with('/')) out.place.pop_back();
   ClientOptions caller = options.auditor;
   caller.dir = options.dir;
   caller.ca = options.ca;
   HF_TRY(const auto auditor, find_auditor(caller, place));
-  HF_TRY(out.source, verify::Source::open(place, http, auditor));
+  HF_TRY(auto source, verify::Source::open(place, http, auditor));
+  HF_TRY(auto key, known_key(options));
+  return read(std::move(source), place, std::move(key));
+}
+
+Result<Evidence> Evidence::read(std::unique_ptr<verify::Source> source, std::string place,
+                                std::optional<VerifierKey> key) {
+  Evidence out;
+  out.source = std::move(source);
+  out.place = std::move(place);
+  while (out.place.size() > 1 && out.place.ends_with('/')) out.place.pop_back();
   HF_TRY(out.note, out.source->get("checkpoint", kCheckpointBytesMax));
   const std::string where = out.place + "/checkpoint";
   HF_TRY(const Note note, of_file(Note::parse(out.note), where));
   HF_TRY(out.checkpoint, of_file(evidence::Checkpoint::parse(note.text), where));
-  HF_TRY(out.key, known_key(options));
+  out.key = std::move(key);
   if (!out.key) {
     out.key = pinned_key(*out.source, out.checkpoint);
     out.pinned = true;
   }
   if (!out.key || evidence::open_checkpoint(out.note, *out.key)) return out;
+  if (const auto keys = verify::read_lineage(*out.source).log_keys(); keys.size() > 1 && keys.back() != *out.key) {
+    return fail(Code::corrupt, "evidence.key.changed", where,
+                fmt::format("this log says that its key is now {}; check that with 'holdfast verify', then use that key",
+                            to_plain(keys.back().text())));
+  }
   return fail(
       Code::corrupt, "evidence.checkpoint.signature", where,
       fmt::format("this checkpoint is not signed by the log's key, {}, so nothing in this log can be trusted; fetch it "

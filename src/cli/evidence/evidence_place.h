@@ -30,7 +30,7 @@ void add_evidence_options(CLI::App& command, EvidenceOptions& options);
 /// --log-key, where it is not required.
 void add_log_key_option(CLI::App& command, EvidenceOptions& options);
 
-/// The key that the log's own first agreement names; nothing when it cannot be read. Whether the parties signed that
+/// The newest key that the log's own agreements name; nothing when it cannot be read. Whether the parties signed that
 /// agreement is for verify to say: what it is good for is to notice damage.
 std::optional<VerifierKey> pinned_key(verify::Source& source, const evidence::Checkpoint& checkpoint);
 
@@ -46,6 +46,8 @@ struct Evidence {
   /// Errors: corrupt "evidence.checkpoint.signature" when a key is known and the checkpoint does not bear its
   /// signature.
   static Result<Evidence> open(const EvidenceOptions& options);
+  /// The same for an open source. Without `key`, the log's own agreements name it.
+  static Result<Evidence> read(std::unique_ptr<verify::Source> source, std::string place, std::optional<VerifierKey> key);
   /// not_found unless there is an entry `index`.
   Result<void> require(std::uint64_t index) const;
   /// Of its tree. Every tile is held up to the hash above it, and so to the checkpoint's root; one that does not lead

@@ -114,7 +114,7 @@ std::string gives_text(const std::string& gives) {
 
 std::string restore_caveat(std::uint64_t entry, UnixMillis at) {
   return "RESTORED  entry " + std::to_string(entry) + ": the server started from a backup at " + to_rfc3339(at) +
-         "; entries after the backup are missing";
+         "; entries after the backup are missing unless a copy of the log supplied them";
 }
 
 }  // namespace holdfast::cli

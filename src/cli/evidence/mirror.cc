@@ -16,6 +16,7 @@
 #include "evidence/formats/tile.h"
 #include "ledger/ledger.h"
 #include "verify/bundle.h"
+#include "verify/lineage.h"
 
 namespace holdfast::cli {
 namespace {
@@ -48,7 +49,7 @@ Result<void> require_mirror(const fs::path& to) {
   std::error_code wrong;
   if (!fs::exists(to, wrong) && !wrong) return {};
   if (fs::exists(to / "checkpoint", wrong)) return {};
-  static const std::set<std::string> kOfMirror{"tile", "agreement", "statement", "order", "private"};
+  static const std::set<std::string> kOfMirror{"tile", "agreement", "statement", "order", "private", "lineage"};
   for (fs::directory_iterator at(to, wrong), end; !wrong && at != end; at.increment(wrong)) {
     const std::string name = at->path().filename().string();
     if (kOfMirror.contains(name) || name.starts_with("checkpoint.new.")) continue;
@@ -71,9 +72,12 @@ Result<void> require_continuation(const Evidence& log, verify::Source& mirror, c
   const evidence::Checkpoint& now = log.checkpoint;
   // A key that the served log says of itself may not judge the mirror, nor may that of a log with another name: the
   // mirror's own has to.
-  const bool by_its_own = old && (log.pinned || old->origin != log.key->name());
+  const ledger::Lineage lineage = verify::read_lineage(*log.source);
+  const bool has_former_keys = lineage.log_keys().size() > 1;
+  const bool by_its_own = old && (log.pinned || has_former_keys || old->origin != log.key->name());
   const auto key = by_its_own ? pinned_key(mirror, *old) : log.key;
-  const bool sound = old && (!key || evidence::open_checkpoint(text, *key));
+  const bool sound = old && (!key || evidence::open_checkpoint(text, *key) ||
+                             (has_former_keys && evidence::open_checkpoint(text, *log.key)));
   if (!sound) {
     return fail(
         Code::corrupt, "cli.log.mirror.altered", path,
@@ -82,14 +86,18 @@ Result<void> require_continuation(const Evidence& log, verify::Source& mirror, c
                     "file away and export here again, which checks all other files and replaces those that are wrong",
                     key ? " " + key->text() : ""));
   }
+  const bool is_in_gap = std::ranges::any_of(lineage.gaps(), [&](const auto& gap) { return gap.covers(old->size); });
+  const char* const of_gap = ". The log claims a declared gap there. If 'holdfast verify' confirms it, continue in a new "
+                             "folder, and delete everything except 'log' from an old escrow copy";
   const auto other = [&](std::string_view slug, const std::string& what) {
     return fail(
         Code::corrupt, slug, path,
         fmt::format("this mirror is of '{}' at {} entries, root {}; the served log is '{}' at {}, root {}: {}. Nothing "
-                    "was changed; keep this mirror: {}",
+                    "was changed; keep this mirror: {}{}",
                     old->origin, old->size, to_base64(old->root.view()), now.origin, now.size,
                     to_base64(now.root.view()), what,
-                    key ? "it is proof" : "it is proof if its signature is valid, which you can check with --log-key KEY"));
+                    key ? "it is proof" : "it is proof if its signature is valid, which you can check with --log-key KEY",
+                    is_in_gap ? of_gap : ""));
   };
   if (old->origin != now.origin) return other("evidence.log.other", "it is a different log");
   if (old->size > now.size)
@@ -242,7 +250,7 @@ Result<void> Mirroring::take_document(DocumentKind kind, const Hash& hash) {
 /// The agreements, statements and orders that the entries of a bundle name lie beside the log; they go along.
 Result<void> Mirroring::take_documents(const Bytes& bundle, const TileId& id) {
   const auto names = [&bundle](std::string_view what) { return bundle.find(what) != Bytes::npos; };
-  if (!names("agreement.adopted") && !names("\"statement\":") && !names("order.given")) return {};
+  if (!names("agreement.adopted") && !names("\"statement\":") && !names("order.given") && !names("handover.started")) return {};
   HF_TRY(const auto entries, evidence::split_bundle(bundle, id.width));
   for (const ByteView raw : entries) {
     const auto entry = evidence::Entry::decode(raw);
@@ -255,6 +263,8 @@ Result<void> Mirroring::take_documents(const Bytes& bundle, const TileId& id) {
       HF_CHECK(take_document(DocumentKind::statement, released->statement));
     } else if (const auto* given = std::get_if<evidence::OrderGiven>(&entry->event)) {
       HF_CHECK(take_document(DocumentKind::order, given->document));
+    } else if (const auto* started = std::get_if<evidence::HandoverStarted>(&entry->event)) {
+      HF_CHECK(take_document(DocumentKind::agreement, started->successor.document));
     }
   }
   return {};
@@ -291,7 +301,9 @@ Result<Mirrored> update_mirror(const Evidence& log, const fs::path& to) {
   }
   Mirroring mirroring(log, *mirror, to);
   HF_CHECK(mirroring.run(hashes));
+  const auto lineage = log.source->get(ledger::kLineagePath, verify::kLineageBytesMax);
   HF_CHECK(write_tile(to / "checkpoint", log.note));  // last: it promises all the rest
+  if (lineage) HF_CHECK(write_tile(to / ledger::kLineagePath, *lineage));
   return mirroring.done();
 }
 

@@ -60,7 +60,11 @@ constexpr std::array<std::string_view, std::variant_size_v<Event>> kKinds = {"ag
                                                                              "query.answered",
                                                                              "hold.placed",
                                                                              "certificate.used",
-                                                                             "workload.checked"};
+                                                                             "workload.checked",
+                                                                             "escrow.fetched",
+                                                                             "escrow.stored",
+                                                                             "handover.started",
+                                                                             "handover.stopped"};
 
 template <class T, class Kind>
 concept Is = std::same_as<std::remove_const_t<T>, Kind>;
@@ -642,6 +646,34 @@ void members(Json& json, E& entry, T& event) {
   json("result", event.result);
   json.salt();
   json("workload", event.workload);
+}
+
+template <class Json, class E, Is<EscrowFetched> T>
+void members(Json& json, E& entry, T&) {
+  head(json, entry);
+  middle(json, entry);
+  json("party", entry.party);
+}
+
+template <class Json, class E, Is<EscrowStored> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json("backup", event.backup);
+  middle(json, entry);
+  json("party", entry.party);
+}
+
+template <class T>
+concept OfHandover = Is<T, HandoverStarted> || Is<T, HandoverStopped>;
+
+template <class Json, class E, OfHandover T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json("document", event.successor.document);
+  middle(json, entry);
+  json("party", entry.party);
+  json("to", event.successor.to);
+  json("url", event.successor.address);
 }
 
 /// The kinds that have private members although they name no subject.

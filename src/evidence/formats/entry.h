@@ -336,6 +336,22 @@ struct WorkloadChecked {  // "workload.checked": the trustee looked for other ex
   std::string result;                 ///< "passed" without findings, otherwise "failed"
 };
 
+struct EscrowFetched {};  // "escrow.fetched": a keyholder gets an encrypted backup, which the entry's index names
+struct EscrowStored {     // "escrow.stored": a keyholder says that this backup has replaced its previous one
+  std::uint64_t backup = 0;
+};
+struct Successor {
+  Hash document;        ///< of the signed version that names it, which is the blob agreement/<hex>
+  std::string to;       ///< its party in that version
+  std::string address;  ///< where it will serve
+};
+struct HandoverStarted {  // "handover.started": the successor may copy the store
+  Successor successor;
+};
+struct HandoverStopped {  // "handover.stopped": the trustee has stopped serving; only an adoption can follow
+  Successor successor;
+};
+
 using Event =
     std::variant<AgreementAdopted, ServerStarted, Deposited, Released, Refused, SubjectExported, SubjectRestricted,
                  SubjectUnrestricted, ErasureAsked, ErasureDone, RetentionSwept, RootKeyRotated, BackupTaken,
@@ -344,7 +360,8 @@ using Event =
                  SubjectsListed, LookupMissed, SubjectObjected, SubjectConsented, ChoiceWithdrawn, SessionOpened,
                  OrderGiven, EmergencyEnded, TicketAsked, TicketEnded, NoticesAcknowledged, WorkloadStarted,
                  WorkloadStopped, WorkloadConnected, WorkloadReserved, WorkloadTraffic, WorkloadBlocked,
-                 WorkloadLogRead, QueryAnswered, HoldPlaced, CertificateUsed, WorkloadChecked>;
+                 WorkloadLogRead, QueryAnswered, HoldPlaced, CertificateUsed, WorkloadChecked, EscrowFetched,
+                 EscrowStored, HandoverStarted, HandoverStopped>;
 
 using PrivateSalt = Fixed<16, struct PrivateSaltTag>;
 

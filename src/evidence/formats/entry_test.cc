@@ -144,7 +144,11 @@ const std::vector<Event>& one_of_each() {
       CertificateUsed{.certificate = kDigest, .serial = "1A2B", .issued = 1'795'473'720'000},
       TicketAsked{.flow = "web", .purpose = "errors", .minutes = 60, .subjects = 0, .engineer = "employee 4711"},
       WorkloadLogRead{.workload = "web", .digest = kDigest, .size_bytes = 4000, .ticket = 1041},
-      WorkloadChecked{.workload = "web", .listener = "192.0.2.1:9", .findings = {"drift"}, .result = "failed"}};
+      WorkloadChecked{.workload = "web", .listener = "192.0.2.1:9", .findings = {"drift"}, .result = "failed"},
+      EscrowFetched{},
+      EscrowStored{.backup = 77},
+      HandoverStarted{{kDigest, "newco", "https://new.example:8443"}},
+      HandoverStopped{{kDigest, "newco", "https://new.example:8443"}}};
   return events;
 }
 

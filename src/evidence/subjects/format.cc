@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "base/hash.h"
+#include "evidence/names.h"
 
 namespace holdfast::evidence::subjects {
 namespace {
@@ -64,7 +65,7 @@ void add_postings(ByteView record, std::uint64_t offset, std::vector<Posting>& o
 }
 
 std::string part_name(Run run, std::uint64_t part) {
-  std::string name = "subject-index/" + std::to_string(run.level) + "/";
+  std::string name = std::string(kSubjectIndexPrefix) + std::to_string(run.level) + "/";
   if (run.level + 1 == kLevels) {
     name += std::to_string(run.number / kNamesInFolder) + "/" + std::to_string(run.number) + "/";
   }

@@ -35,6 +35,7 @@ void Emergencies::take(const Ledger::Suspension& given) {
     case Order::Does::resume:
     case Order::Does::approve:
     case Order::Does::refuse:
+    case Order::Does::declare:
       return;
     case Order::Does::open: {
       const auto lasts = std::chrono::milliseconds(given.says.lasts.value_or(std::chrono::minutes(0)));

@@ -16,10 +16,10 @@ constexpr std::uint64_t kNumberMax = (std::uint64_t{1} << 53) - 1;
 constexpr std::string_view kTitle = "Holdfast order",
                            kAgreement = "agreement: ", kOrder = "order: ", kSigned = "signed: ", kReason = "reason: ";
 
-constexpr std::array<std::string_view, 8> kDoes = {"suspend", "revoke", "resume",  "open",
-                                                   "close",   "review", "approve", "refuse"};
-constexpr std::array<std::string_view, 7> kWhats = {"party",        "flow",   "module", "certificate",
-                                                    "certificates", "ticket", "order"};
+constexpr std::array<std::string_view, 9> kDoes = {"suspend", "revoke", "resume",  "open",
+                                                   "close",   "review", "approve", "refuse", "declare"};
+constexpr std::array<std::string_view, 8> kWhats = {"party",        "flow",   "module", "certificate",
+                                                    "certificates", "ticket", "order", "gap"};
 
 tl::unexpected<Error> malformed(std::string what) {
   return fail(Code::invalid, "order.malformed", "",
@@ -99,6 +99,18 @@ bool read_ticket(const std::vector<std::string_view>& words, Order& out) {
   return subjects && words[6] == "with" && words[8] == "subjects";
 }
 
+Result<void> read_gap(std::vector<std::string_view> words, Order& out) {
+  words.resize(7);
+  const auto from = number_of(words[2]), to = number_of(words[4]);
+  const auto root = Hash::from(from_base64(words[6]).value_or(""));
+  if (!from || !to || !root || *from > *to) {
+    return fail(Code::invalid, "order.malformed", "",
+                "a gap needs two ascending numbers of entries and a root hash; copy them from the server's error");
+  }
+  out.gap = {*from, *to, *root};
+  return {};
+}
+
 /// The words of the line that says what is to be. What stands there in another spelling is found by writing it again.
 Result<void> read_order(std::vector<std::string_view> words, Order& out) {
   const auto wrong = [] {
@@ -131,7 +143,10 @@ Result<void> read_order(std::vector<std::string_view> words, Order& out) {
   out.what = static_cast<Order::What>(*what);
   const bool answers = out.does == Order::Does::approve || out.does == Order::Does::refuse;
   if (answers != (out.what == Order::What::ticket)) return wrong();
+  if ((out.does == Order::Does::declare) != (out.what == Order::What::gap)) return wrong();
   switch (out.what) {
+    case Order::What::gap:
+      return read_gap(words, out);
     case Order::What::party:
     case Order::What::flow:
     case Order::What::module:
@@ -185,6 +200,8 @@ std::optional<std::chrono::minutes> parse_lasts(std::string_view word) {
 std::string Order::says() const {
   std::string out(kDoes[static_cast<std::size_t>(does)]);
   if (what != What::order) out.append(" ").append(to_string(what));
+  if (what == What::gap)
+    return out + " " + std::to_string(gap.from) + " to " + std::to_string(gap.to) + " after " + to_base64(gap.root.view());
   if (what == What::certificates) out += " of";
   out.append(" ").append(name);
   if (!party.empty()) out.append(" of ").append(party);

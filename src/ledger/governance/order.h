@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "agreement/gap.h"
 #include "base/clock.h"
 #include "base/result.h"
 
@@ -31,7 +32,7 @@ inline constexpr std::chrono::milliseconds kOrderAheadMax = std::chrono::minutes
 /// Others open a flow in an emergency: "open flow rescue for 4h". Others answer who asked for something by a flow that
 /// gives by request, and say again what is granted: "approve ticket 1041 of flow support with 5 subjects for 2h".
 struct Order {
-  enum class Does : std::uint8_t { suspend, revoke, resume, open, close, review, approve, refuse };
+  enum class Does : std::uint8_t { suspend, revoke, resume, open, close, review, approve, refuse, declare };
   enum class What : std::uint8_t {
     party,         ///< nothing leaves for it, nor for whom it operates
     flow,          ///< nothing leaves by it
@@ -40,6 +41,7 @@ struct Order {
     certificates,  ///< all of a party's that were issued before a time
     ticket,        ///< a request, by its number
     order,         ///< the one that is lifted, or that declared the emergency
+    gap,           ///< "declare gap 1200 to 1350 after ROOT"
   };
   std::string agreement;  ///< name
   Does does = Does::suspend;
@@ -55,6 +57,7 @@ struct Order {
   /// In words; may be empty, but of `open`, `review` and `refuse`. It is public, as the order is.
   std::string reason;
   bool is_for_workload = false;  ///< of `ticket`: `flow` names a workload, and there are no `subjects`
+  agreement::Gap gap{};
 
   /// invalid "order.malformed" for anything that text() would not write.
   static Result<Order> parse(std::string_view text);

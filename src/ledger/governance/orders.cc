@@ -116,6 +116,8 @@ void Orders::take(Suspension given) {
     case Order::Does::approve:
     case Order::Does::refuse:
       return;  // tickets.cc
+    case Order::Does::declare:
+      return;
     case Order::Does::resume:
       break;
   }
@@ -211,15 +213,10 @@ Result<void> Ledger::State::check_signers(const Order& order, const std::vector<
   return agreement::check_suspend_quorum(*plan, signed_by);
 }
 
-Result<evidence::OrderGiven> Ledger::State::judge_order(const Note& note, UnixMillis at) const {
-  HF_TRY(const Order order, Order::parse(note.text));
+static Result<void> check_order_times(const Order& order, UnixMillis at) {
   const auto refused = [&order](std::string_view slug, std::string what) {
     return fail(Code::refused, slug, order.says(), std::move(what));
   };
-  if (order.agreement != plan->agreement) {
-    return refused("order.agreement", "this order is for the agreement '" + order.agreement + "', but '" +
-                                          plan->agreement + "' is in force here");
-  }
   if (order.signed_at > at + kOrderAheadMax.count()) {
     return refused("order.future", "the order was signed at " + to_rfc3339(order.signed_at) + ", but the time is now " +
                                        to_rfc3339(at) +
@@ -230,6 +227,19 @@ Result<evidence::OrderGiven> Ledger::State::judge_order(const Note& note, UnixMi
                                     " and had to be submitted within 7 days; sign it again");
   }
   if (order.until && *order.until <= at) return refused("order.ended", "the order's end time has passed");
+  return {};
+}
+
+Result<evidence::OrderGiven> Ledger::State::judge_order(const Note& note, UnixMillis at) const {
+  HF_TRY(const Order order, Order::parse(note.text));
+  const auto refused = [&order](std::string_view slug, std::string what) {
+    return fail(Code::refused, slug, order.says(), std::move(what));
+  };
+  if (order.agreement != plan->agreement) {
+    return refused("order.agreement", "this order is for the agreement '" + order.agreement + "', but '" +
+                                          plan->agreement + "' is in force here");
+  }
+  HF_CHECK(check_order_times(order, at));
   const Hash hash = sha256(note.text);
   if (orders.knows(hash)) {
     return fail(Code::conflict, "order.known", order.says(),
@@ -267,6 +277,9 @@ Result<evidence::OrderGiven> Ledger::State::judge_order(const Note& note, UnixMi
     case Order::Does::refuse:
       HF_CHECK(may_answer(order, signed_by, at));
       break;
+    case Order::Does::declare:
+      HF_CHECK(check_gap_quorum(*plan, signed_by));
+      break;
   }
   evidence::OrderGiven out{hash, order.says(), {}};
   std::vector<std::string> names;
@@ -300,6 +313,8 @@ void Ledger::State::take_order(std::uint64_t index, const evidence::Entry& entry
   if (!says || !signed_by) return;  // it was judged just now
   Suspension taken{given.document, index, *std::move(says), std::max(entry.at, newest_at), {}};
   for (const PartyIndex party : *signed_by) taken.signed_by.push_back(plan->parties[party].name);
+  if (taken.says.does == Order::Does::declare)
+    custody.gaps.push_back({taken.says.gap, taken.since, plan->version, given.document});
   emergencies.take(taken);
   tickets.take(taken);
   interruptions.take_order(*plan, taken.says, index, taken.since);

@@ -65,6 +65,8 @@ class Follower::Impl {
     });
   }
 
+  std::atomic<bool> has_followed = false;
+
  private:
   using Steady = std::chrono::steady_clock;
 
@@ -115,6 +117,7 @@ class Follower::Impl {
   }
 
   void begin_serving() {
+    has_followed = true;
     auto made = Server::create(config_, *trustee_, {.signals = &signals_, .relay = &relay_, .leader = &address_});
     if (!made) {
       problem_ = made.error().text();
@@ -179,6 +182,8 @@ Result<std::unique_ptr<Follower>> Follower::create(const Config& config, const s
   return std::unique_ptr<Follower>(
       new Follower(std::make_unique<Impl>(config, store, relay, signals, log, std::move(open), std::move(tls))));
 }
+
+bool Follower::has_followed() const { return impl_->has_followed; }
 
 void Follower::follow(const storage::Leader& leader) { impl_->follow(leader); }
 

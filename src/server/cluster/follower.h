@@ -28,6 +28,8 @@ class Follower {
 
   /// For each new term. Cuts what waits for the leader before.
   void follow(const storage::Leader& leader);
+  /// True once it has followed the log of a leader that was serving.
+  bool has_followed() const;
 
  private:
   class Impl;

@@ -6,6 +6,7 @@
 #include "server/http/coding.h"
 #include "server/routes/routes.h"
 #include "server/routes/store_read.h"
+#include "trustee/custody/succession.h"
 #include "trustee/jobs/modules.h"
 
 namespace holdfast::server {
@@ -71,6 +72,14 @@ Task<void> statement(Service& service, Exchange& exchange) {
   co_return Result<void>{};
 }
 
+Task<void> lineage(Service& service, Exchange& exchange) {
+  exchange.set_standing_fields("Access-Control-Allow-Origin: *\r\n");  // A page must see the 404 too.
+  HF_CO_TRY(std::string paths, service.trustee.succession().lineage());
+  exchange.set_field("Cache-Control", "no-cache");
+  exchange.answer(200, kText, std::move(paths));
+  co_return Result<void>{};
+}
+
 Task<void> verifier_key(Service& service, Exchange& exchange) {
   share(exchange);
   exchange.answer(200, kText, service.trustee.log().key().text() + "\n");
@@ -86,6 +95,7 @@ std::vector<Operation> evidence_routes() {
       {{"GET", "/log/private/{path...}"}, Discloses::by(Via::audit), Audience::certificate, private_bundle},
       {{"GET", "/log/agreement/{hash}"}, Discloses::nothing(), Audience::anyone_plain, agreement},
       {{"GET", "/log/statement/{hash}"}, Discloses::nothing(), Audience::anyone_plain, statement},
+      {{"GET", "/log/lineage"}, Discloses::nothing(), Audience::anyone_plain, lineage},
       {{"GET", "/log/log.vkey"}, Discloses::nothing(), Audience::anyone_plain, verifier_key},
   };
 }

@@ -76,6 +76,9 @@ Result<std::optional<std::uint64_t>> ticket_of(const Exchange& exchange);
 /// 'Holdfast-Console: 1'.
 std::optional<Grant> session_of(Service& service, const Exchange::Fields& fields);
 
+/// After the stop of a handover, only what the successor needs is served. unavailable "handover.moved".
+Result<void> check_handover(Service& service, const Route& route);
+
 /// One file a group.
 std::vector<Operation> flow_routes();
 std::vector<Operation> collection_routes();
@@ -85,6 +88,7 @@ std::vector<Operation> archive_routes();
 std::vector<Operation> following_routes();
 std::vector<Operation> subject_routes();
 std::vector<Operation> governing_routes();
+std::vector<Operation> custody_routes();
 std::vector<Operation> proposal_routes();
 std::vector<Operation> enrolment_routes();
 std::vector<Operation> module_routes();

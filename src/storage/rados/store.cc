@@ -14,6 +14,7 @@
 #include "storage/rados/root_key_exchange.h"
 #include "storage/rados/shelf_keys.h"
 #include "storage/rados/striped_files.h"
+#include "storage/snapshot.h"
 
 namespace holdfast::storage {
 namespace {
@@ -220,16 +221,17 @@ class RadosStore final : public MovableStore, public SharedStore {
     return keys_->prepare_backup(directory, keys_directory);
   }
   Result<void> backup(const std::string& directory, const std::string& keys_directory) override {
-    const std::lock_guard one_at_a_time(backing_up_);
-    HF_CHECK(may_write());
-    HF_CHECK(prepare_backup(directory, keys_directory));
-    HF_CHECK(drop_snapshot());
-    const auto snapshot = open_snapshot();
-    auto written =
-        snapshot ? options_.write_backup(**snapshot, directory, keys_directory) : tl::unexpected(snapshot.error());
-    static_cast<void>(drop_snapshot());  // else the next backup or leader does
-    return written;
+    return with_snapshot([&] { return prepare_backup(directory, keys_directory); },
+                         [&](const Store& frozen) { return options_.write_backup(frozen, directory, keys_directory); });
   }
+  Result<void> read_snapshot(const std::function<Result<void>(Snapshot&)>& read) override {
+    return with_snapshot([] { return Result<void>(); },
+                         [&](const Store& frozen) {
+                           Snapshot snapshot(movable(frozen));
+                           return read(snapshot);
+                         });
+  }
+
   std::optional<std::uint64_t> room() const override { return cluster_->room(); }
   std::vector<std::pair<std::string, std::uint64_t>> statistics() const override {
     auto out = keys_->statistics();
@@ -323,6 +325,18 @@ class RadosStore final : public MovableStore, public SharedStore {
       if (stop.stop_requested()) return {};
     }
     return note_objects_split(*cluster_);
+  }
+
+  Result<void> with_snapshot(const std::function<Result<void>()>& prepare,
+                             const std::function<Result<void>(const Store&)>& read) {
+    const std::lock_guard one_at_a_time(backing_up_);
+    HF_CHECK(may_write());
+    HF_CHECK(prepare());
+    HF_CHECK(drop_snapshot());
+    const auto snapshot = open_snapshot();
+    auto outcome = snapshot ? read(**snapshot) : tl::unexpected(snapshot.error());
+    static_cast<void>(drop_snapshot());  // else the next backup or leader does
+    return outcome;
   }
 
   /// The store as it is now. Its reader has the drawers' keys of this moment in memory, so erasures wait only for that.

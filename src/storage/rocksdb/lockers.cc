@@ -15,6 +15,8 @@ Bytes encode(const LockerState& state) {
   return out;
 }
 
+}  // namespace
+
 Result<LockerState> decode_locker(ByteView stored, const std::string& path) {
   ByteReader in(stored);
   const Version changes = in.u64();
@@ -24,8 +26,6 @@ Result<LockerState> decode_locker(ByteView stored, const std::string& path) {
   }
   return LockerState{changes, exists == 1};
 }
-
-}  // namespace
 
 const std::vector<FamilySpec>& records_families() {
   static const std::vector<FamilySpec> families{{"items", FamilyKind::items}, {"states", FamilyKind::states}};

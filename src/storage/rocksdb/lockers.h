@@ -11,6 +11,9 @@
 
 namespace holdfast::storage {
 
+/// Decodes a value of a family of states. `path` names the instance in an error.
+Result<LockerState> decode_locker(ByteView stored, const std::string& path);
+
 /// The lockers of one shelf, in two families of an instance. The first: locker id || item key -> value; the second:
 /// locker id -> its state. A locker's compare-and-set runs under the mutex of its stripe. Thread-safe.
 class RocksLockers {

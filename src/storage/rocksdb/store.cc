@@ -14,6 +14,7 @@
 #include "storage/rocksdb/lockers.h"
 #include "storage/rocksdb/log.h"
 #include "storage/rocksdb/parts.h"
+#include "storage/rocksdb/snapshot.h"
 #include "storage/rocksdb/watch.h"
 
 namespace holdfast::storage {
@@ -179,6 +180,15 @@ class RocksStore final : public MovableStore {
       HF_CHECK(files_->health());
     }
     return backup_parts(*parts_.records, *parts_.keys, log_shelf_, uploads_, lock, directory, keys_directory);
+  }
+
+  Result<void> read_snapshot(const std::function<Result<void>(Snapshot&)>& read) override {
+    HF_CHECK(begin());  // A store of an older format lacks the key tree's families until then.
+    const auto paused = uploads_.pause_removals();
+    std::unique_lock lock(upkeep_);
+    RocksSnapshot snapshot(*this, *parts_.records, *parts_.keys);
+    lock.unlock();
+    return read(snapshot);
   }
 
   Result<void> health() const override {

@@ -4,13 +4,17 @@
 #include <boost/json.hpp>
 
 #include "agreement/agreement.h"
+#include "agreement/signing/succession.h"
 #include "analysis/compare.h"
 #include "base/errors.h"
 #include "base/hash.h"
+#include "base/json_access.h"
 #include "base/priority.h"
+#include "ledger/governance/custody_json.h"
 #include "sealed/own_jail.h"
 #include "sealed/ring/layout.h"
 #include "storage/shared.h"
+#include "trustee/custody/documents.h"
 #include "trustee/files/uploads.h"
 #include "trustee/governance/consequences.h"
 #include "trustee/governance/ends.h"
@@ -65,7 +69,9 @@ Task<Adoption> Governance::adopt(Caller caller, std::string text, bool confirmed
     // Whoever verifies holds the log against the key that its agreement names, for as long as its entry stands.
     if (proposed->log && *proposed->log != impl_->log().key()) {
       return fail(Code::invalid, "agreement.log.other", "log",
-                  "the log key in the agreement differs from this server's, which is " + impl_->log().key().text());
+                  "the log key in the agreement differs from this server's, which is " + impl_->log().key().text() +
+                      ". A successor adopts such a version with 'holdfast takeover'; for a new key of your own, use "
+                      "'holdfast agreement adopt --offline'");
     }
     Migrations& migrations = impl_->role.leader().migrations;
     const auto adopting = migrations.begin_adoption();
@@ -79,6 +85,10 @@ Task<Adoption> Governance::adopt(Caller caller, std::string text, bool confirmed
     }
     if (now && now->plan->hash == proposed->hash) {
       return fail(Code::conflict, "agreement.version.stale", proposed->agreement, "this agreement is already in force");
+    }
+    if (agreement::new_gap(in_force, *proposed)) {
+      return fail(Code::invalid, "agreement.gap.running", "gap",
+                  "a running server has lost no entries; remove 'gap' from this version");
     }
     const auto judged = of_caller(agreement::check_quorum(in_force, *proposed, note));
     if (!judged) {
@@ -97,26 +107,9 @@ Task<Adoption> Governance::adopt(Caller caller, std::string text, bool confirmed
     }
     // Counted refusals belong to the version under which they were refused.
     impl_->role.leader().refusals->flush();
-    HF_TRY(const auto signers, agreement::signers(in_force, note));
-    evidence::AgreementAdopted event{
-        proposed->hash, proposed->agreement, proposed->version, {}, agreement::kRulesRevision};
-    for (const agreement::PartyIndex signer : signers) event.signed_by.push_back(in_force.parties[signer].key->text());
+    HF_TRY(evidence::AgreementAdopted event, adoption_of(in_force, *proposed, note));
+    HF_CHECK(store_agreement(impl_->store, *proposed, text, packs));
 
-    const storage::Blob document{agreement_blob(proposed->hash), text};
-    // One that lies there and was never adopted (its entry could not be written) may carry other signatures.
-    HF_TRY(const auto left, impl_->store.get_blob(document.name));
-    if (left && *left != text) HF_CHECK(impl_->store.delete_blobs(std::span(&document.name, 1)));
-    // The rules are part of what is adopted: they lie beside it, so that the log alone tells what held.
-    std::vector<storage::Blob> blobs{document};
-    for (const agreement::AdoptedPack& pack : proposed->packs) {
-      HF_TRY(auto rules, packs({pack.name, pack.version, pack.hash}));
-      if (sha256(rules) != pack.hash) {
-        return fail(Code::conflict, "agreement.under.hash", pack.reference(),
-                    "the rule pack changed just now; try again");
-      }
-      blobs.push_back({agreement_blob(pack.hash), std::move(rules)});
-    }
-    HF_CHECK(impl_->store.put_blobs(blobs));
     evidence::Entry entry;
     entry.agreement = proposed->version;
     entry.party = caller.name;
@@ -166,6 +159,7 @@ Result<std::string> Trustee::status(const Caller& caller) const {
   const UnixMillis now = impl_->clock.now();
   if (json::array ends = ends_json(plan, now); !ends.empty()) out["ends"] = std::move(ends);
   impl_->state->ledger([&](const ledger::Ledger& ledger) {
+    for (const auto& [name, value] : ledger::custody_json(ledger, now)) out[name] = value;
     json::array limits, flows, suspended = suspensions_json(ledger, now);
     if (!suspended.empty()) out["suspended"] = std::move(suspended);
     if (json::array emergencies = emergencies_json(ledger, now); !emergencies.empty()) {
@@ -271,6 +265,9 @@ std::vector<std::pair<std::string, std::uint64_t>> Trustee::statistics() const {
     std::uint64_t overdue = 0;
     for (const ledger::NoticeBacklog& each : ledger.notices().backlogs(at)) overdue += each.overdue;
     out.emplace_back("notices_overdue", overdue);
+    const json::object custody = ledger.plan() ? ledger::custody_json(ledger, at) : json::object();
+    const auto is_overdue = [](const json::value& holder) { return json_member(holder, "overdue") == true; };
+    out.emplace_back("escrow_copies_overdue", std::ranges::count_if(json_items(custody, "keyholders"), is_overdue));
   });
   const auto active = impl_->state->active();
   out.emplace_back("agreement_objections", active ? active->plan->objections.size() : 0);

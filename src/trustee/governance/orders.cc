@@ -8,6 +8,7 @@
 #include "agreement/agreement.h"
 #include "base/errors.h"
 #include "base/hash.h"
+#include "trustee/custody/documents.h"
 #include "trustee/governance/governance.h"
 #include "trustee/impl.h"
 #include "vault/lifecycle/lifecycle.h"
@@ -37,6 +38,10 @@ Result<std::string> only_of_signers(Note note, const evidence::OrderGiven& given
 Result<void> require_signed_since_restore(const vault::Vault& vault, const Note& note) {
   const auto restored = vault.lifecycle().restored_at();
   HF_TRY(const ledger::Order order, ledger::Order::parse(note.text));
+  if (order.does == ledger::Order::Does::declare) {
+    return fail(Code::refused, "order.gap.running", order.says(),
+                "a gap is declared while the server is stopped; use 'holdfast store mark-restored --order FILE'");
+  }
   if (!restored || order.does != ledger::Order::Does::open || order.signed_at >= *restored) return {};
   return fail(Code::refused, "order.old", order.says(),
               "it was signed before the server was restored from a backup at " + to_rfc3339(*restored) +
@@ -86,10 +91,8 @@ Task<OrderTaken> Governance::give_order(Caller caller, std::string text) {
     }
     HF_TRY(std::string kept, only_of_signers(note, *judged));
     const storage::Blob document{ledger::document_path(DocumentKind::order, judged->document), std::move(kept)};
-    // One that lies there and was never given (its entry could not be written) may carry other signatures.
-    HF_TRY(const auto left, impl_->store.get_blob(document.name));
-    if (left && *left != document.bytes) HF_CHECK(impl_->store.delete_blobs(std::span(&document.name, 1)));
-    if (!left || *left != document.bytes) HF_CHECK(impl_->store.put_blobs(std::span(&document, 1)));
+    HF_CHECK(store_document(impl_->store, document));
+
     OrderTaken out{to_hex(judged->document.view()), judged->order, {}, 0, 0};
     for (const agreement::Party& party : active->plan->parties) {
       if (party.key && std::ranges::find(judged->signed_by, party.key->text()) != judged->signed_by.end()) {
@@ -176,7 +179,7 @@ Result<void> Trustee::require_open(const Caller& caller, agreement::Channel::Kin
       {Kind::exports, "export"},        {Kind::link, "sign-in"},     {Kind::choices, "choices"},
       {Kind::listing, "list"},          {Kind::change_feed, "list"}, {Kind::receipts, "audit"},
       {Kind::module_log, "module-log"}, {Kind::audit, "audit"},      {Kind::workload_audit, "audit"},
-      {Kind::workload_logs, "workload"}, {Kind::workload_status, "workload"}};
+      {Kind::workload_logs, "workload"}, {Kind::workload_status, "workload"}, {Kind::escrow, "escrow"}};
   const auto* const named = std::ranges::find(kOperations, channel, &std::pair<Kind, const char*>::first);
   return impl_->require_unsuspended(caller, named == std::end(kOperations) ? "disclose" : named->second);
 }

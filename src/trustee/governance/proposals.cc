@@ -7,8 +7,9 @@
 
 #include "agreement/agreement.h"
 #include "agreement/party_names.h"
-#include "agreement/signing/lost_key.h"
 #include "agreement/signing/quorum.h"
+#include "agreement/signing/succession.h"
+#include "agreement/signing/waived_signer.h"
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/plain.h"
@@ -147,12 +148,12 @@ Result<void> store_next_revision(storage::Store& store, Proposal& proposal) {
 /// Those who may still help it into force.
 std::vector<agreement::PartyIndex> to_sign(const agreement::Plan& plan,
                                            const std::vector<agreement::PartyIndex>& signed_by,
-                                           const std::optional<agreement::LostKey>& lost) {
-  const agreement::Quorum& quorum = lost ? lost->quorum : plan.change_agreement;
+                                           const std::optional<agreement::WaivedSigner>& waived) {
+  const agreement::Quorum& quorum = waived ? waived->quorum : plan.change_agreement;
   std::vector<agreement::PartyIndex> out;
   for (std::size_t i = 0; i < plan.parties.size(); ++i) {
     const auto party = static_cast<agreement::PartyIndex>(i);
-    if (lost && lost->party == party) continue;
+    if (waived && waived->party == party) continue;
     const bool counts = quorum.all.empty() ? plan.parties[i].role != agreement::Role::recipient
                                            : std::ranges::find(quorum.all, party) != quorum.all.end();
     if (counts && std::ranges::find(signed_by, party) == signed_by.end()) out.push_back(party);
@@ -160,14 +161,14 @@ std::vector<agreement::PartyIndex> to_sign(const agreement::Plan& plan,
   return out;
 }
 
-/// The parties whose signature counts and is missing. A party whose key would be replaced is one of them, so that it
-/// can say that it has not lost the key.
+/// The parties whose signature counts and is missing. A party that would be replaced, or whose key would be, is one
+/// of them, so that it can object.
 Parties may_decline(const agreement::Plan& plan, const Parties& signed_by,
-                    const std::optional<agreement::LostKey>& lost) {
+                    const std::optional<agreement::WaivedSigner>& waived) {
   Parties out = to_sign(plan, signed_by, std::nullopt);
-  if (!lost) return out;
-  std::ranges::copy(to_sign(plan, signed_by, lost), std::back_inserter(out));
-  if (!std::ranges::binary_search(signed_by, lost->party)) out.push_back(lost->party);
+  if (!waived) return out;
+  std::ranges::copy(to_sign(plan, signed_by, waived), std::back_inserter(out));
+  if (!std::ranges::binary_search(signed_by, waived->party)) out.push_back(waived->party);
   std::ranges::sort(out);
   out.erase(std::unique(out.begin(), out.end()), out.end());
   return out;
@@ -175,7 +176,7 @@ Parties may_decline(const agreement::Plan& plan, const Parties& signed_by,
 
 /// True if no quorum can be met without the signature of a party that has declined.
 bool is_blocked(const Proposal& proposal, const agreement::Plan& plan, const Parties& signed_by,
-                const std::optional<agreement::LostKey>& lost) {
+                const std::optional<agreement::WaivedSigner>& waived) {
   Parties willing;
   for (std::size_t i = 0; i < plan.parties.size(); ++i) {
     const auto party = static_cast<agreement::PartyIndex>(i);
@@ -183,9 +184,9 @@ bool is_blocked(const Proposal& proposal, const agreement::Plan& plan, const Par
     if (!has_declined || std::ranges::binary_search(signed_by, party)) willing.push_back(party);
   }
   if (agreement::meets(plan.change_agreement, plan, willing)) return false;
-  if (!lost) return true;
-  std::erase(willing, lost->party);
-  return !agreement::meets(lost->quorum, plan, willing);
+  if (!waived) return true;
+  std::erase(willing, waived->party);
+  return !agreement::meets(waived->quorum, plan, willing);
 }
 
 /// Errors: invalid "request.json", "proposal.reason".
@@ -221,8 +222,8 @@ Result<void> check_may_decline(const Proposal& proposal, agreement::PartyIndex w
                 "you have signed this proposal, and a signature cannot be revoked; ask the other parties not to adopt "
                 "it");
   }
-  const auto lost = agreement::lost_key(in_force, *plan, proposal.note.text);
-  if (std::ranges::binary_search(may_decline(in_force, signed_by, lost), who)) return {};
+  const auto waived = agreement::waived_signer(in_force, *plan, proposal.note.text);
+  if (std::ranges::binary_search(may_decline(in_force, signed_by, waived), who)) return {};
   return fail(Code::refused, "proposal.decline.party", name,
               fmt::format("only a party whose signature counts can decline; a change needs {}",
                           agreement::describe(in_force, in_force.change_agreement)));
@@ -236,23 +237,25 @@ json::object describe(const Proposal& proposal, const agreement::Plan& in_force,
   if (plan) {
     out["name"] = (*plan)->agreement;
     out["version"] = (*plan)->version;
+    if (agreement::changes_log_key(in_force, **plan))
+      out["adopted-by"] = agreement::is_succession(in_force, **plan) ? "takeover" : "offline";
   }
   out["signed-by"] = json::value_from(agreement::names_of(in_force, signed_by.value_or(Parties())));
   Result<void> complete =
       plan ? agreement::check_quorum(in_force, **plan, proposal.note) : tl::unexpected(plan.error());
   if (complete && !signed_by) complete = tl::unexpected(signed_by.error());
   out["complete"] = complete.has_value();
-  const auto lost = plan ? agreement::lost_key(in_force, **plan, proposal.note.text) : std::nullopt;
-  const Parties left = complete || !signed_by ? Parties() : to_sign(in_force, *signed_by, lost);
+  const auto waived = plan ? agreement::waived_signer(in_force, **plan, proposal.note.text) : std::nullopt;
+  const Parties left = complete || !signed_by ? Parties() : to_sign(in_force, *signed_by, waived);
   out["to-sign"] = json::value_from(agreement::names_of(in_force, left));
   const Parties signers = signed_by.value_or(Parties());
-  out["may-decline"] = json::value_from(agreement::names_of(in_force, may_decline(in_force, signers, lost)));
+  out["may-decline"] = json::value_from(agreement::names_of(in_force, may_decline(in_force, signers, waived)));
   json::array declined;
   for (const Decline& each : proposal.declines) {
     declined.push_back(json::object{{"party", each.party}, {"at", each.at}, {"reason", each.reason}});
   }
   out["declined"] = std::move(declined);
-  out["blocked"] = is_blocked(proposal, in_force, signers, lost);
+  out["blocked"] = is_blocked(proposal, in_force, signers, waived);
   if (!complete) out["missing"] = complete.error().what;
   return out;
 }

@@ -11,11 +11,16 @@
 namespace holdfast::trustee {
 namespace {
 
-/// The ledger counts each hold that it knows as restricted, until the hold is erased.
+/// The ledger counts each hold that it knows as restricted, until the hold is erased. A hold whose entry came from
+/// another copy of the log is known, but has no records.
 Result<std::vector<vault::Erasure>> find_unlogged_holds(const Trustee::Impl& self) {
   std::vector<vault::Erasure> out;
   HF_CHECK(self.vault->lifecycle().visit_keys([&](const vault::Erasure& key) {
-    if (vault::is_hold_locker(key.locker) && self.readable(key.pseudonym)) out.push_back(key);
+    if (!vault::is_hold_locker(key.locker)) return true;
+    const bool stands = self.state->ledger([&](const ledger::Ledger& ledger) {
+      return ledger.restricted(key.pseudonym) && !ledger.erasing(key.pseudonym);
+    });
+    if (self.readable(key.pseudonym) || (stands && self.vault->has_records(key.locker) == false)) out.push_back(key);
     return true;
   }));
   return out;
@@ -26,6 +31,7 @@ Result<bool> log_restored_hold(Trustee::Impl& self, const LockerId& locker) {
   HF_TRY(const vault::Subject subject, self.vault->open_locker(locker));
   const auto hold = self.vault->lifecycle().read_hold(subject);
   if (!hold) return vault::is_unknown(hold.error()) ? Result<bool>(false) : tl::unexpected<Error>(hold.error());
+  if (!self.readable(hold->pseudonym)) return true;
   HF_TRY(const auto active, self.active());
   const auto& collections = active->plan->collections;
   const auto collection = std::ranges::find(collections, hold->collection, &agreement::Collection::tag);

@@ -40,6 +40,8 @@ class RootKeys {
   /// The caller wipes what it gets. All errors are corrupt: "vault.root_key.missing" (wrapped by a key that is not
   /// here), "vault.wrapped.damaged" (not what was wrapped, or not for this context).
   virtual Result<Bytes> unwrap(ByteView wrapped, ByteView context) const = 0;
+  /// The keys themselves, oldest first, for an escrow or a handover.
+  virtual std::vector<RootKey> copy_keys() const = 0;
   /// Which key wrapped it; corrupt when that cannot be one.
   static Result<RootKeyId> wrapped_by(ByteView wrapped);
 
@@ -55,9 +57,9 @@ class LoadedRootKeys : public RootKeys {
   std::vector<RootKeyId> ids() const final;
   Result<Bytes> wrap(ByteView secret, ByteView context) const final;
   Result<Bytes> unwrap(ByteView wrapped, ByteView context) const final;
+  std::vector<RootKey> copy_keys() const final;
 
  protected:
-  std::vector<RootKey> copy_keys() const;
   /// `keys`: oldest first, and not empty.
   void replace_keys(std::vector<RootKey> keys);
 

@@ -421,6 +421,7 @@ class Interrupted final : public RootKeys {
     if (before_unwrap) std::exchange(before_unwrap, nullptr)();
     return roots_.unwrap(wrapped, context);
   }
+  std::vector<RootKey> copy_keys() const override { return roots_.copy_keys(); }
   Result<void> add_new() override { return roots_.add_new(); }
   Result<void> drop_old() override { return roots_.drop_old(); }
 

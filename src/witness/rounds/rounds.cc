@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/hash.h"
+#include "base/plain.h"
 #include "evidence/formats/add_checkpoint.h"
 
 namespace holdfast::witness {
@@ -24,10 +26,10 @@ tl::unexpected<Error> other_history(const std::string& name, std::string what) {
 
 bool is_other_history(const Error& error) { return error.slug == "witness.history"; }
 
-std::string url_of(const WitnessAddress& address) {
+std::string url_of(const WitnessAddress& address, const std::string& path = "/add-checkpoint") {
   std::string out = address.url;
   while (out.ends_with('/')) out.pop_back();
-  return out + "/add-checkpoint";
+  return out + path;
 }
 
 fetch::HttpOptions http_options() {
@@ -223,6 +225,7 @@ void Rounds::serve(Peer& peer) {
       const bool was_away = peer.away.has_value();
       done = round->number;
       peer.away.reset();
+      peer.other_size.reset();
       peer.failures = 0;
       peer.size = round->size;
       if (round == round_) peer.cosignature = *std::move(cosignature);
@@ -231,12 +234,36 @@ void Rounds::serve(Peer& peer) {
       if (was_away) notice_("witness '" + peer.address.key.name() + "' cosigns again", false);
       continue;
     }
+    if (is_other_history(cosignature.error())) peer.other_size = peer.known;
+    // Its operator may restart it with the agreement, after which it can accept a new key or a gap.
+    peer.lineage_sent = 1;
     // An outage must not hide a fork from the status; only a cosignature clears that.
     if (!peer.away || !is_other_history(*peer.away)) peer.away = std::move(cosignature).error();
     settle();
     const auto pause = std::min(options_.retry * (1 << std::min(peer.failures++, 10u)), options_.retry_max);
     wake_peers_.wait_for(lock, pause, [this] { return stopping_; });
   }
+}
+
+Result<void> Rounds::send_lineage(Peer& peer, fetch::HttpClient& client) const {
+  const std::size_t length = options_.lineage.length ? options_.lineage.length() : 0;
+  if (length <= peer.lineage_sent) return {};
+  const std::string path = "/" + to_hex(sha256(log_.key().name()).view()) + "/lineage";
+  HF_TRY(const auto position, client.send({"GET", url_of(peer.address, path), {}, {}}));
+  std::uint32_t version = 0;
+  if (position.ok()) std::from_chars(position.body.data(), position.body.data() + position.body.size(), version);
+  if (version > 0) {
+    HF_TRY(std::string request, options_.lineage.request(version));
+    HF_TRY(const auto answer, client.send({"POST", url_of(peer.address, "/add-lineage"), {}, std::move(request)}));
+    if (answer.ok()) peer.known = 0;  // A gap may have set it back.
+    if (!answer.ok() && peer.failures == 0) {
+      notice_("witness '" + peer.address.key.name() +
+                  "' does not follow the agreement: " + to_plain(answer.body.substr(0, answer.body.find('\n'))),
+              false);
+    }
+  }
+  peer.lineage_sent = length;
+  return {};
 }
 
 /// Once more at once if the first try found a connection that the witness had closed meanwhile.
@@ -248,6 +275,7 @@ Rounds::Reply Rounds::ask(Peer& peer, fetch::HttpClient& client, const Round& ro
 
 Rounds::Reply Rounds::exchange(Peer& peer, fetch::HttpClient& client, const Round& round) const {
   const std::string& name = peer.address.key.name();
+  HF_CHECK(send_lineage(peer, client));
   if (peer.known > round.size) {
     return other_history(name, "it has seen " + std::to_string(peer.known) + " entries of this log, which has " +
                                    std::to_string(round.size));
@@ -280,7 +308,8 @@ Rounds::Reply Rounds::exchange(Peer& peer, fetch::HttpClient& client, const Roun
   return fail(Code::unavailable, "witness.refused", name,
               "it returned " + std::to_string(answer.status) +
                   (answer.status == 404 || answer.status == 403
-                       ? ": it does not know this log; give its operator " + log_.key().text()
+                       ? ": it does not know this log; give its operator " + log_.key().text() +
+                             ", unless the parties have replaced that key"
                        : "; ask its operator for the reason"));
 }
 
@@ -339,7 +368,7 @@ std::vector<evidence::WitnessStanding> Rounds::standing() const {
   std::vector<evidence::WitnessStanding> out;
   for (const auto& peer : peers_) {
     out.push_back({peer->address.key.name(), peer->address.url, peer->size, peer->behind,
-                   peer->away ? peer->away->text() : std::string()});
+                   peer->away ? peer->away->text() : std::string(), peer->other_size, peer->address.key});
   }
   return out;
 }

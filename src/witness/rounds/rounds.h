@@ -25,6 +25,7 @@ struct RoundsOptions {
   std::chrono::milliseconds patience{10'000};  ///< a witness that throttles for longer counts as away
   /// The shortest time between two requests to a witness, by the text of its key.
   std::map<std::string, std::chrono::microseconds> intervals{};
+  evidence::LineageSource lineage{};
 };
 
 /// Has a log's checkpoints cosigned. One checkpoint at a time goes to all witnesses, each on its own thread; the next
@@ -64,6 +65,8 @@ class Rounds final : public evidence::Witnesses {
     std::optional<Error> away{};                 ///< why its last try failed
     unsigned failures = 0;
     std::optional<UnixMillis> behind{};
+    std::size_t lineage_sent = 1;  ///< its thread's own; a witness gets the first version from its operator
+    std::optional<std::uint64_t> other_size{};
     std::thread thread{};
   };
 
@@ -71,6 +74,7 @@ class Rounds final : public evidence::Witnesses {
   void serve(Peer& peer);
   /// No cosignature and no error: the request is to be repeated when the pace allows.
   using Reply = Result<std::optional<NoteSignature>>;
+  Result<void> send_lineage(Peer& peer, fetch::HttpClient& client) const;
   Reply ask(Peer& peer, fetch::HttpClient& client, const Round& round) const;
   Reply exchange(Peer& peer, fetch::HttpClient& client, const Round& round) const;
   Reply on_throttled(Peer& peer, const fetch::Response& answer) const;

@@ -1,5 +1,6 @@
 """The requests for each operation of docs/openapi.yaml, and the channel by which its responses may disclose markers."""
 import json
+import re
 from typing import NamedTuple
 
 import yaml
@@ -15,7 +16,9 @@ JSON, NDJSON, TEXT = ({"Content-Type": media} for media in ("application/json", 
 READ = tuple(person for person in PEOPLE if person != "leaver")
 UNKNOWN = "never-deposited"
 #: Their success would change the rules or the credentials in the middle of the search. All others must succeed for somebody.
-ALWAYS_REFUSED = {"adopt", "releaseModule", "giveOrder", "enrol", "renewCertificate"}
+ALWAYS_REFUSED = {"adopt", "releaseModule", "giveOrder", "enrol", "renewCertificate", "startHandover", "copyForHandover", "stopForHandover",
+                  "confirmHandover"}
+NEED_ESCROW = {"fetchEscrowBackup", "confirmEscrowBackup", "encryptedPrivateBundle"}
 NEED_AUDITORS = {"privatePart", "privateBundle"}
 NEED_WORKLOAD = {"submitWorkload", "workloadActivity", "recordWorkloadLogRead", "startInstance", "instancePolicy", "recordConnection",
                  "reserveBytes", "reportActivity", "stopInstance", "workloadRollout", "workloadManifests", "readWorkloadOutput",
@@ -301,7 +304,7 @@ def acknowledge(search, party):
 
 # ---- governance
 @route("showAgreement", "status", "listProposals", "listModules", "listJobs", "tickets", "orders", "rotateRootKey", "linkCaller",
-       "checkpoint", "verifierKey", "alive", "ready", "metrics", "openapi")
+       "checkpoint", "lineage", "verifierKey", "alive", "ready", "metrics", "openapi")
 def without_input(search, party):
     yield Request()
 
@@ -370,6 +373,29 @@ def confirm_clock(search, party):
 def backup(search, party):
     folder = search.server.folder / f"backup-{search.state}-{party}"
     yield Request({}, json.dumps({"directory": f"{folder}-data", "keys_directory": f"{folder}-keys"}), JSON)
+
+
+# ---- escrow and handover, whose responses are encrypted
+@route("fetchEscrowBackup", "copyForHandover")
+def fetch_store(search, party):
+    yield Request({}, b"", {"Content-Type": "application/octet-stream"})
+    if search.answer.status < 300:
+        search.known["backup"] = int(re.search(rb'Holdfast backup 1\n\{"entry":(\d+)', search.answer.body)[1])
+
+
+@route("confirmEscrowBackup")
+def confirm_backup(search, party):
+    yield Request({"backup": search.known.get("backup", 0)})
+
+
+@route("startHandover")
+def start_handover(search, party):
+    yield Request({}, json.dumps({"agreement": search.known["signed draft"].decode(), "url": search.server.url}), JSON)
+
+
+@route("stopForHandover", "confirmHandover")
+def continue_handover(search, party):
+    yield Request({}, "", TEXT)
 
 
 # ---- sealed modules
@@ -476,7 +502,7 @@ def read_entry(search, party):
     return (Request({"index": index}) for index in (*search.world.chance.sample(search.receipts, 8), *search.receipts[:2], *of_workload))
 
 
-@route("tile", "privateBundle")
+@route("tile", "privateBundle", "encryptedPrivateBundle")
 def read_bundles(search, party):
     full, rest = divmod(search.log_size(), 256)
     yield from (Request({"path": f"entries/{number:03}"}) for number in range(full))

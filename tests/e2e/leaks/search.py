@@ -14,7 +14,7 @@ from reconnecting import ReconnectingClient
 from . import linked
 from .activity import GATEWAY, Activity
 from .files import FOR_SUBJECTS, LINK_CHANNEL, NEED_LINKS, Files, unpacked
-from .routes import ALWAYS_REFUSED, JSON, NEED_AUDITORS, NEED_WORKLOAD, ROUTES, TEXT, Request, documented_operations
+from .routes import ALWAYS_REFUSED, JSON, NEED_AUDITORS, NEED_ESCROW, NEED_WORKLOAD, ROUTES, TEXT, Request, documented_operations
 from .views import Views
 from .world import CLEAR, FIELDS, KEYS, MODULE, OUTSIDER, OVERSEER, PARTIES, PEOPLE, SPARE, TRUSTEE, USE, Marker, World
 
@@ -24,7 +24,8 @@ STATES_AND_CALLERS = [(state, party) for state in (OPEN, SPENT, SUSPENDED) for p
 #: A suspended party may still deposit, so a refused deposit still confirms a guess. Nothing can close the trustee's custody.
 OPEN_WHILE_SUSPENDED = {"deposit-results", "custody"}
 #: They return no marker, but they would let a suspended party read or weaken a person's protections.
-REFUSED_WHILE_SUSPENDED = {"unrestrict", "withdrawChoice", "showChoices", "privatePart", "privateBundle", "workloadActivity", "workloadRollout"}
+REFUSED_WHILE_SUSPENDED = {"unrestrict", "withdrawChoice", "showChoices", "privatePart", "privateBundle", "workloadActivity", "workloadRollout",
+                           *NEED_ESCROW}
 CARRYING = {"flow", "query", "count", "exports", "shared-exports", "link", "listing", "change-feed", "deposit-results", "module-log"}
 
 
@@ -296,6 +297,7 @@ class Search:
         yield from uncalled(self.operations, self.called)
         excused = ALWAYS_REFUSED | (set() if "auditors" in self.world.document else NEED_AUDITORS) | (set() if self.activity else NEED_WORKLOAD)
         excused |= {"registerSubjects"}  # These agreements have no mirror; those of the two-world test do.
+        excused |= set() if "escrow" in self.world.document else {*NEED_ESCROW, "lineage"}
         excused |= FOR_SUBJECTS | (set() if self.world.has_links else NEED_LINKS)
         for operation in ROUTES.keys() - self.succeeded - excused:
             yield f"coverage: {operation} succeeded for nobody, so its response was not searched"

@@ -95,6 +95,8 @@ class World:
         document["changes"]["suspend"] = {"signed-by": "overseer"}
         if self.seed % 3 == 1:
             self.add_workload(document)
+        if self.seed % 3 == 2:
+            document["escrow"] = {"keyholders": ["bytedance", TRUSTEE, OVERSEER], "threshold": 3}
         return document
 
     def add_workload(self, document):

@@ -8,6 +8,8 @@ import jsonschema
 import pytest
 import yaml
 
+from custody.rig import Incumbent
+from custody.routes import exercise_custody
 from enrolling import enrolment_body, invite, turn_on_enrolment
 from holdfast import BINARY, ROOT, SMALLEST_MODULE, Holdfast, run
 from media import start_media
@@ -104,6 +106,8 @@ def answers(tmp_path_factory, social_exchanges, file_exchanges):
         exercise_rates(call, one.subject_client("hasty"))
     finally:
         one.stop()
+    with Incumbent(tmp_path_factory.mktemp("openapi-custody")) as old:
+        exercise_custody(call, old.start())
     return seen
 
 
@@ -138,6 +142,7 @@ prohibitions:""")
 
 def exercise(call, one, app, oracle, operator, nobody):
     call(nobody, "GET", "/readyz")
+    call(nobody, "GET", "/log/lineage")
     first = one.signed(1, edit=with_sums).read_bytes()
     text = {"Content-Type": "text/plain; charset=utf-8"}
     call(oracle, "GET", "/v1/agreement")

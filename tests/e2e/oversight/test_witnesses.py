@@ -128,10 +128,19 @@ def test_a_trustee_that_shows_two_histories_gets_nothing_out(watched, tmp_path):
     twin.__dict__.update(watched.__dict__)
     twin.folder, twin.dir = tmp_path / "twin", tmp_path / "twin" / "hf"
     shutil.copytree(watched.dir, twin.dir)
-    watched.start()
-    assert disclose(watched.client("bytedance"), "support", "u-1").status == 200
-    twin.start()
+    # Both must pass the rollback check, so the twin has copies of the witnesses until it has started.
+    config, copies, proxies = twin.dir / "holdfast.yaml", [], []
+    for witness in watched.witnesses:
+        shutil.copytree(witness.folder, twin.folder / witness.name)
+        copies.append(Witness(twin.folder, witness.name, witness.log_key))
+        proxies.append(Limiter(copies[-1]))
+        config.write_text(config.read_text().replace(witness.url, proxies[-1].url))
     try:
+        twin.start()
+        watched.start()
+        assert disclose(watched.client("bytedance"), "support", "u-1").status == 200
+        for proxy, witness in zip(proxies, watched.witnesses):
+            proxy.target = witness.url
         operator, app = twin.client("bytedance"), twin.client("app-us")
         for _ in range(5):  # with fewer entries than the other, as many, and more
             answer = disclose(operator, "support", "u-1")
@@ -141,8 +150,11 @@ def test_a_trustee_that_shows_two_histories_gets_nothing_out(watched, tmp_path):
         assert disclose(watched.client("bytedance"), "support", "u-1").status == 200, "the history that they know goes on"
         also = watched.verify("--also", twin.evidence_url)
         assert also.returncode == 3
-    finally:
         twin.stop()
+        assert "evidence.rollback" in run("serve", "--dir", twin.dir, check=False).stderr
+    finally:
+        for each in (twin, *proxies, *copies):
+            each.stop()
 
 
 def test_a_flow_that_wants_witnesses_gives_nothing_where_there_are_none(tmp_path):

@@ -64,7 +64,8 @@ def _open_checkpoint(note: Note, log_key: str) -> Tuple[int, bytes]:
                       "and not its path")
     signatures = signatures_by(log, note)
     if not signatures or not all(ed25519.verifies(log.material, note.text.encode(), one) for one in signatures):
-        raise _forged("signature", f"the checkpoint is not signed by the log {log.name}, or was changed after signing")
+        raise _forged("signature", f"the checkpoint is not signed by this key of the log {log.name}, or was changed after signing. "
+                      "If the log's key has changed, pass the one that was in force when the receipt was fetched")
     origin, size, root = (note.text.split("\n") + ["", ""])[:3]
     found = from_base64(root)
     if origin != log.name or not re.fullmatch(r"0|[1-9][0-9]{0,18}", size) or not found or len(found) != 32:

@@ -14,6 +14,7 @@
 #include <optional>
 #include <set>
 
+#include "agreement/agreement.h"
 #include "agreement/errors.h"
 #include "base/clock.h"
 #include "base/errors.h"
@@ -25,6 +26,7 @@
 #include "base/span.h"
 #include "cli/commands/admin/key_token.h"
 #include "cli/commands/admin/store.h"
+#include "cli/commands/custody/retirement.h"
 #include "cli/commands/groups.h"
 #include "cli/commands/workloads/workload.h"
 #include "cli/frame/client.h"
@@ -38,6 +40,8 @@
 #include "evidence/formats/checkpoint.h"
 #include "keys/stored_root_keys.h"
 #include "keys/token_log_key.h"
+#include "ledger/governance/lineage.h"
+#include "report/custody_text.h"
 #include "sealed/pool.h"
 #include "sealed/worker_process.h"
 #include "server/http/tls.h"
@@ -74,7 +78,7 @@ class Doctor {
   explicit Doctor(const WorkDir& dir) : dir_(dir) {}
 
   std::vector<Check> examine() {
-    if (examine_config()) {
+    if (examine_config() && !examine_retirement()) {
       examine_keys();
       examine_certificates();
       examine_rules();
@@ -126,6 +130,8 @@ class Doctor {
   void examine_witnesses(const std::string& metrics);
   void examine_cluster(const std::string& metrics);
   void examine_agreement(const std::string& metrics);
+  void examine_custody(const agreement::Plan& plan);
+  bool examine_retirement();
   void examine_store();
   std::string mend_of(const Error& of_store) const;
 
@@ -242,7 +248,7 @@ void Doctor::examine_tls() {
 
 void Doctor::examine_log_key() {
   if (!examine_private("log key", config_.log_key,
-                       "restore the file from your copy; a different key cannot continue this log"))
+                       "restore the file from your copy; a different key needs a signed version (succession.md)"))
     return;
   const auto encrypted = SigningKey::is_encrypted(config_.log_key);
   if (encrypted && *encrypted && !std::getenv("HOLDFAST_PASSPHRASE")) {
@@ -514,6 +520,66 @@ void Doctor::examine_agreement(const std::string& metrics) {
        "adopt a version without these findings; 'holdfast status --as TRUSTEE' lists them");
 }
 
+/// The agreement in force, from the public log. Null if there is none, or if it cannot be read.
+agreement::PlanPtr read_published_plan(fetch::HttpClient& client, const std::string& url, const std::string& rules) {
+  const auto get = [&](std::string_view path) {
+    const auto response = client.get(fmt::format("{}/log/{}", url, path));
+    return response && response->ok() ? response->body : std::string();
+  };
+  const std::string lineage = get(ledger::kLineagePath);
+  const std::size_t last = lineage.rfind("agreement/");
+  if (last == std::string::npos) return nullptr;
+  const auto note = Note::parse(get(lineage.substr(last, lineage.find('\n', last) - last)));
+  return note ? agreement::compile_adopted(note->text, server::packs_in(rules)).value_or(nullptr) : nullptr;
+}
+
+Result<json::value> read_status_as(const WorkDir& dir, const std::string& party) {
+  ClientOptions options;
+  options.dir = dir.path();
+  options.as = party;
+  HF_TRY(Client client, Client::create(options));
+  HF_TRY(const auto response, client.call("GET", "/v1/status"));
+  boost::system::error_code ignored;
+  return json::parse(response.body, ignored);
+}
+
+/// True after a confirmed handover, when the keys are meant to be missing.
+bool Doctor::examine_retirement() {
+  const std::string address = successor_address(config_);
+  if (address.empty()) return false;
+  warn("handover", "this trustee has handed the service over to " + address,
+       "delete its backups, all copies of its key files, and any keys in a token");
+  return true;
+}
+
+void Doctor::examine_custody(const agreement::Plan& plan) {
+  std::vector<bool> has_address;
+  for (const WitnessPolicy::Witness& each : plan.witnesses.witnesses)
+    has_address.push_back(std::ranges::count(config_.witnesses, each.key, &WitnessAddress::key) > 0);
+  const bool lacks_quorum = !plan.witnesses.empty() && !plan.witnesses.is_met(has_address);
+  if (!plan.escrow && !lacks_quorum) return;
+  const std::string& party = plan.parties[plan.trustee()].name;
+  const auto status = read_status_as(dir_, party);
+  if (!status) {
+    return warn(plan.escrow ? "escrow" : "rollback check", "not checked: " + status.error().text(),
+                "holdfast key certificate --party " + party);
+  }
+  if (lacks_quorum && json_member(*status, "rollback-check") == true) {
+    bad("rollback check",
+        "the next start needs a quorum of witnesses, but there is no address for " + plan.witnesses.missing(has_address),
+        "list them under witnesses: in holdfast.yaml");
+  }
+  for (const json::value& holder : json_items(*status, "keyholders")) {
+    const bool has_copy = !json_member(holder, "copied").is_null();
+    if (!has_copy && json_string(holder, "party") == party) continue;  // Each backup contains the trustee's share.
+    if (!has_copy || json_member(holder, "overdue") == true) {
+      warn("escrow", report::keyholder_text(holder), "ask that keyholder to run 'holdfast escrow fetch'");
+    } else {
+      good("escrow", report::keyholder_text(holder));
+    }
+  }
+}
+
 /// Does it answer?
 bool Doctor::examine_server() {
   ClientOptions options;
@@ -561,6 +627,7 @@ bool Doctor::examine_server() {
     if (const double missing = statistic_in(metrics->body, "uploaded_files_missing"); missing > 0)
       bad("uploaded files", fmt::format("missing or truncated: {:.0f}", missing), kFilesMend);
   }
+  if (const auto plan = read_published_plan(client, *url, config_.rules)) examine_custody(*plan);
   const auto ready = client.get(*url + "/readyz");
   if (ready && ready->ok()) return examine_agreement(metrics ? metrics->body : ""), true;
   const Error why = ready ? error_of(*ready) : ready.error();
@@ -576,8 +643,8 @@ bool Doctor::examine_server() {
 std::string Doctor::mend_of(const Error& of_store) const {
   if (evidence::is_unsigned(of_store)) {
     return config_.log_key +
-           " did not sign this log's checkpoints; restore the original key, because a different key cannot continue "
-           "this log";
+           " did not sign this log's checkpoints; restore the original key, or change the key as described in "
+           "succession.md";
   }
   if (storage::is_other_format(of_store)) return "run the version of holdfast that wrote it, or restore a backup";
   if (storage::is_mixed(of_store)) return "put back the matching parts, or restore a backup";

@@ -21,10 +21,13 @@
 #include "cli/commands/admin/cluster.h"
 #include "cli/commands/admin/serve_keys.h"
 #include "cli/commands/admin/store.h"
+#include "cli/commands/custody/retirement.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "cli/workdir/workdir.h"
 #include "config/rules_folder.h"
+#include "evidence/formats/checkpoint.h"
+#include "evidence/names.h"
 #include "sealed/own_jail.h"
 #include "sealed/pool.h"
 #include "sealed/worker_process.h"
@@ -32,6 +35,7 @@
 #include "server/http/tls.h"
 #include "server/server.h"
 #include "server/signals.h"
+#include "storage/memory.h"
 #include "trustee/handover.h"
 #include "trustee/trustee.h"
 #include "vault/keys/root_keys.h"
@@ -124,6 +128,8 @@ Result<std::unique_ptr<trustee::Trustee>> open_trustee(const server::Config& con
     error.where = config.root_keys;
     return tl::unexpected(std::move(error));
   }
+  if (!out && evidence::is_unsigned(out.error()))
+    out.error().what += " Put the key of this store back, or see \"Change the log's key\" in succession.md.";
   return out;
 }
 
@@ -204,13 +210,13 @@ Result<trustee::TrusteeOptions> trustee_options_of(const server::Config& config,
     log.event(notice.urgent ? server::LogLevel::error : server::LogLevel::warn, notice.name, notice.what);
   };
   if (!config.witnesses.empty()) {
-    trustee_options.witnesses = [&](evidence::Log& evidence) {
+    trustee_options.witnesses = [&](evidence::Log& evidence, evidence::LineageSource lineage) {
       return std::make_unique<witness::Rounds>(
           evidence, config.witnesses, clock,
           [&log](const std::string& what, bool urgent) {
             log.event(urgent ? server::LogLevel::error : server::LogLevel::warn, "witness", what);
           },
-          witness::RoundsOptions{.intervals = config.witness_intervals});
+          witness::RoundsOptions{.intervals = config.witness_intervals, .lineage = std::move(lineage)});
     };
   }
   HF_TRY(trustee_options.binary, own_digest());
@@ -220,25 +226,65 @@ Result<trustee::TrusteeOptions> trustee_options_of(const server::Config& config,
 /// A server from its start to its stop.
 class Serving {
  public:
-  Serving(const server::Config& config, server::Signals& signals, const server::AccessLog& log, keys::ServerKeys& keys,
-          std::string ready_file, bool as_json)
-      : config_(config),
-        signals_(signals),
-        ready_file_(std::move(ready_file)),
-        as_json_(as_json),
-        log_(log),
-        keys_(keys),
-        key_monitor_(keys) {
+  Serving(server::Config config, server::Signals& signals, const server::AccessLog& log, std::string ready_file,
+          bool as_json)
+      : config_(std::move(config)), signals_(signals), ready_file_(std::move(ready_file)), as_json_(as_json), log_(log) {
     store_options_.notice = [this](const storage::Notice& notice) {
       log_.event(notice.urgent ? server::LogLevel::error : server::LogLevel::warn, notice.event, notice.what);
     };
+  }
+
+  Result<void> run() {
+    Result<void> served = is_retired() ? Result<void>() : serve_store();
+    keys_.reset();
+    if (served && is_retired()) served = serve_successor_address();
+    withdraw();
+    return served;
+  }
+
+ private:
+  bool is_retired() const { return !successor_address(config_).empty(); }
+
+  Result<void> serve_store() {
+    HF_TRY(keys_, open_server_keys(config_, log_));
+    HF_CHECK(find_store(config_));
+    HF_CHECK(require_owner(config_.data, "holdfast serve …"));
+    return config_.rados ? among_others() : alone();
+  }
+
+  Result<void> serve_successor_address() {
+    HF_CHECK(destroy_key_files(config_));
+    trustee::TrusteeOptions options;
+    options.moved_to = successor_address(config_);
+    log_.event(server::LogLevel::warn, "handover.done",
+               "this server has destroyed its keys; delete its backups, and any keys in a token");
+    keep_ports();
+    config_.root_keys = config_.log_key = "";
+    const auto store = storage::open_memory();
+    TemporaryRootKeys roots;
+    HF_TRY(SigningKey unused, SigningKey::generate(config_.origin));
+    HF_TRY(const auto trustee, trustee::Trustee::open(*store, roots, std::move(unused), clock_, std::move(options)));
+    HF_TRY(const auto server, server::Server::create(config_, *trustee, {.signals = &signals_}));
+    HF_CHECK(say_ready(server->ports(), server->console_url(), true));
+    return server->run();
+  }
+
+  /// Callers must find the server again after a step of a handover, also if it chose its own ports.
+  void keep_ports() {
+    if (!is_announced_) return;
+    config_.listen.port = ports_.main;
+    if (config_.evidence_listen) config_.evidence_listen->port = ports_.evidence.value_or(0);
   }
 
   Result<void> alone() {
     HF_TRY(const auto store, open_store(config_, store_options_));
     HF_CHECK(require_files_disk(*store, config_.data));
     HF_TRY(trustee_options_, trustee_options_of(config_, log_, clock_, running_, as_json_));
-    return lead(*store, nullptr);
+    do {
+      keep_ports();
+      HF_CHECK(lead(*store, nullptr));
+    } while (!is_retired() && !signals_.stop_token().stop_requested());
+    return {};
   }
 
   /// Follows and leads in turn. Each turn opens everything anew, so nothing that a deposed leader knew decides again.
@@ -247,7 +293,7 @@ class Serving {
     HF_TRY(trustee_options_, trustee_options_of(config_, log_, clock_, running_, as_json_));
     HF_TRY(const auto relay, server::Relay::create(config_, signals_.stop_token()));
     Result<void> done = take_turn(*relay);
-    while (!relay->is_stopping() && (done || (is_announced_ && done.error().code == Code::unavailable))) {
+    while (!relay->is_stopping() && !is_retired() && (done || (is_announced_ && done.error().code == Code::unavailable))) {
       relay->follow({}, "");
       if (!done) {
         log_.event(server::LogLevel::error, "cluster.retry", done.error().text());
@@ -258,30 +304,33 @@ class Serving {
       }
       done = take_turn(*relay);
     }
-    withdraw();
     return done;
   }
 
- private:
   Result<void> take_turn(server::Relay& relay) {
     HF_TRY(const auto store, join_store(config_, store_options_));
     storage::SharedStore& shared = *storage::shared(*store);
-    const SharedKeys sharing(keys_, shared);
+    const SharedKeys sharing(*keys_, shared);
+    HF_TRY(const std::uint64_t entries_before, store->end(evidence::kJournal));
     const auto on_ready = [&]() -> Result<void> {
       if (!is_announced_) HF_CHECK(require_root_keys(*store));
       return say_ready(relay.ports(), config_.console ? config_.console->url : "", true);
     };
     trustee_options_.handover = std::make_shared<trustee::LedgerHandover>();
     const auto open = [&](trustee::LeaderLink& leader) {
-      return trustee::Trustee::open_follower(*store, keys_.root_keys(), leader, trustee_options_.sealed,
+      return trustee::Trustee::open_follower(*store, keys_->root_keys(), leader, trustee_options_.sealed,
                                              trustee_options_.handover);
     };
     signals_.defer_stop();  // a server that is elected has to hand over, or the others wait for a failover
     HF_TRY(auto follower, server::Follower::create(config_, shared, relay, signals_, log_, open));
     HF_TRY(const bool is_elected, follow_leaders(shared, relay, *follower, log_, on_ready));
+    // Replacing a leader that never passed the rollback check is a start, and not a failover.
+    bool& is_failover = trustee_options_.is_failover;
+    is_failover = is_failover || follower->has_followed();
     follower.reset();
     if (!is_elected) return {};
-    if (auto current = keys_.catch_up(); !current) {
+    is_failover = is_failover || store->end(evidence::kJournal).value_or(0) > entries_before;
+    if (auto current = keys_->catch_up(); !current) {
       // A running server that lacks the newest root key leaves the lead to another, and stays a follower.
       if (is_announced_) current.error().code = Code::unavailable;
       return current;
@@ -291,27 +340,36 @@ class Serving {
 
   /// A takeover would be too late to find that a follower's file missed a rotation.
   Result<void> require_root_keys(storage::Store& store) const {
-    HF_CHECK(keys_.catch_up());
-    const auto opened = vault::Vault::create(store, keys_.root_keys(), clock_);
+    HF_CHECK(keys_->catch_up());
+    const auto opened = vault::Vault::create(store, keys_->root_keys(), clock_);
     if (opened || !vault::is_missing_root_key(opened.error())) return {};
     return fail(Code::invalid, "vault.root_key.missing", config_.root_keys,
                 "this file lacks the store's root key, so this server could not take over; copy it from the leader");
   }
 
   Result<void> lead(storage::Store& store, server::Relay* relay) {
-    trustee_options_.keys = &key_monitor_;
-    HF_TRY(const auto trustee, open_trustee(config_, store, keys_, clock_, trustee_options_));
+    HF_TRY(const bool has_retired, retire_if_confirmed(config_, store));
+    if (has_retired) return {};
+    const ServerKeyMonitor key_monitor(*keys_);
+    server::Server* running = nullptr;
+    trustee_options_.keys = &key_monitor;
+    trustee_options_.stop = signals_.stop_token();
+    trustee_options_.reopen = [&running] { running->stop(); };
+    auto opened = open_trustee(config_, store, *keys_, clock_, trustee_options_);
+    if (!opened && opened.error().slug == "server.stopping") return {};
+    HF_TRY(const auto trustee, std::move(opened));
+    trustee_options_.is_failover = true;
     HF_CHECK(require_clock_of_today(clock_, !trustee->has_agreement()));
     const ByteView cluster_key = relay ? storage::shared(store)->cluster_key() : ByteView();
     HF_TRY(
         const auto server,
         server::Server::create(config_, *trustee, {.signals = &signals_, .relay = relay, .cluster_key = cluster_key}));
+    running = server.get();
     mark_used(config_, *trustee);
     HF_CHECK(say_ready(server->ports(), server->console_url(), trustee->has_agreement()));
     const auto watch = relay ? watch_term(*storage::shared(store), *trustee, *server, log_) : std::jthread();
     auto served = server->run();
     mark_used(config_, *trustee);
-    if (!relay) withdraw();
     return served;
   }
 
@@ -324,6 +382,7 @@ class Serving {
     HF_CHECK(write_ready(ready_file_, ready));  // to a pipe, once somebody reads it
     signals_.defer_stop();
     ::sd_notify(0, "READY=1");
+    ports_ = ports;
     is_announced_ = true;
     return {};
   }
@@ -335,13 +394,13 @@ class Serving {
     if (is_announced_ && is_ours) std::filesystem::remove(ready_file_, ignored);
   }
 
-  const server::Config& config_;
+  server::Config config_;
   server::Signals& signals_;
   const std::string ready_file_;
   const bool as_json_;
   const server::AccessLog& log_;
-  keys::ServerKeys& keys_;
-  const ServerKeyMonitor key_monitor_;
+  std::unique_ptr<keys::ServerKeys> keys_;
+  server::Server::Ports ports_;
   SystemClock clock_;
   RunningTime running_;
   storage::RocksOptions store_options_;
@@ -365,11 +424,7 @@ Result<int> serve(const ServeOptions& options, bool as_json) {
   HF_CHECK(require_ready_free(ready_file, dir, config));
   bound_arenas(config.threads);
   const server::AccessLog log(config.log_level);
-  HF_TRY(const auto keys, open_server_keys(config, log));
-  HF_CHECK(find_store(config));
-  HF_CHECK(require_owner(config.data, "holdfast serve …"));
-  Serving serving(config, signals, log, *keys, ready_file, as_json);
-  HF_CHECK(config.rados ? serving.among_others() : serving.alone());
+  HF_CHECK(Serving(config, signals, log, ready_file, as_json).run());
   return exit_ok;
 }
 

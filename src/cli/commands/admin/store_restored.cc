@@ -1,28 +1,115 @@
 // holdfast store mark-restored
 #include "cli/commands/admin/store_restored.h"
 
+#include <fmt/format.h>
+
 #include <boost/json.hpp>
 
+#include "agreement/signing/succession.h"
+#include "base/json_access.h"
+#include "base/plain.h"
+#include "cli/commands/admin/key_token.h"
 #include "cli/commands/admin/store.h"
+#include "cli/commands/custody/log_copy.h"
+#include "cli/commands/custody/witness_query.h"
+#include "cli/commands/orders/order.h"
 #include "cli/workdir/workdir.h"
+#include "config/rules_folder.h"
+#include "escrow/manifest.h"
+#include "keys/files.h"
+#include "keys/stored_root_keys.h"
+#include "ledger/governance/custody.h"
 #include "trustee/upkeep/recovery.h"
+#include "vault/vault.h"
 
 namespace holdfast::cli {
 namespace {
 
-Result<int> mark_configured_store(const std::string& folder, bool as_json) {
-  const WorkDir dir(folder);
-  HF_TRY(const server::Config config, server::load_config(dir.config()));
-  HF_CHECK(find_store(config));
-  HF_CHECK(require_owner(config.data, "holdfast store mark-restored …"));
-  HF_CHECK(mark_store(open_store(config)));
-  if (as_json) {
-    print_json(boost::json::object{{"marked", config.data}});
-  } else {
-    print_line(
-        "marked as restored: the next start ends all tickets and emergencies, and old ETags stop applying to later "
-        "writes. Continue with 'After a restore' in backup.md");
+struct RestoredOptions {
+  std::string dir, log, order;
+};
+
+struct StoppedStore {
+  server::Config config;
+  std::unique_ptr<storage::Store> store;
+};
+
+Result<StoppedStore> open_stopped_store(const std::string& folder, const std::string& command) {
+  StoppedStore out;
+  HF_TRY(out.config, server::load_config(WorkDir(folder).config()));
+  HF_CHECK(find_store(out.config));
+  HF_CHECK(require_owner(out.config.data, command));
+  HF_TRY(out.store, open_store(out.config));
+  return out;
+}
+
+Result<Key256> transfer_key_of(const StoppedStore& own) {
+  pkcs11::Tokens tokens(keys::folder_of(own.config.root_keys));
+  HF_TRY(const auto roots, keys::StoredRootKeys::load(own.config.root_keys, tokens));
+  const SystemClock clock;
+  HF_TRY(const auto vault, vault::Vault::create(*own.store, *roots, clock));
+  return vault->derive_secret(escrow::kTransferKeyPurpose);
+}
+
+/// An entry that is appended to an incomplete log forks it, so that no copy can complete it any more.
+Result<void> require_no_witness_ahead(const StoppedStore& own, const trustee::OfflineLog& log,
+                                      const WitnessPolicy& witnesses, std::optional<agreement::Gap> gap = {}) {
+  const ledger::Custody& custody = log.ledger().custody();
+  if (!custody.checks_rollback) return {};
+  // The witnesses learn of a declared gap only at the next start.
+  if (!gap && !custody.gaps.empty()) gap = custody.gaps.back().gap;
+  const std::uint64_t seen = ask_witnessed_size(own.config, witnesses).most;
+  if (seen <= log.log().size() || (gap && gap->covers(seen))) return {};
+  return fail(Code::corrupt, "evidence.rollback", own.config.data,
+              fmt::format("a witness has seen {} entries, but this store has {}. {}", seen, log.log().size(),
+                          custody.is_stopped
+                              ? "The successor has continued the log, so this trustee cannot resume"
+                              : "First append the others from a newer copy with 'holdfast store mark-restored --log', "
+                                "or declare a gap that covers them all"));
+}
+
+/// Appends the copy's entries and then the order, and adds what it did to `result`.
+Result<void> complete_log(const RestoredOptions& options, const StoppedStore& own, boost::json::object& result) {
+  HF_TRY(const auto log, trustee::OfflineLog::open(*own.store, own.config.origin));
+  const std::uint64_t before = log->log().size();
+  if (before == 0) return fail(Code::not_found, "storage.none", own.config.data, "restore a backup here first");
+  if (!options.log.empty()) {
+    HF_TRY(const Key256 transfer_key, is_escrow_copy(options.log) ? transfer_key_of(own) : Key256());
+    HF_TRY(const VerifierKey log_key, load_public_part(own.config.log_key));
+    HF_TRY(const Evidence copy, open_log_copy(options.log, transfer_key, log_key));
+    HF_CHECK(append_missing(*log, copy));
+    HF_TRY(result["missing_writes"], writes_since(log->log(), before));
   }
+  const WitnessPolicy witnesses = log->ledger().plan() ? log->ledger().plan()->witnesses : WitnessPolicy();
+  if (!options.order.empty()) {
+    HF_TRY(const Note order, read_signed_note(options.order));
+    HF_TRY(const ledger::Order says, of_file(ledger::Order::parse(order.text), options.order));
+    if (says.does == ledger::Order::Does::declare) HF_CHECK(require_no_witness_ahead(own, *log, witnesses, says.gap));
+    HF_CHECK(of_file(log->declare_gap(order), options.order));
+    warn_of_gap(says.gap);
+  } else if (const auto complete = require_no_witness_ahead(own, *log, witnesses); !complete) {
+    print_warning("the server cannot start yet: " + complete.error().what);
+  }
+  result["appended"] = log->log().size() - before;
+  return {};
+}
+
+Result<int> mark_configured_store(const RestoredOptions& options, bool as_json) {
+  HF_TRY(const StoppedStore own, open_stopped_store(options.dir, "holdfast store mark-restored …"));
+  HF_CHECK(trustee::mark_restored(*own.store));
+  boost::json::object result{{"marked", own.config.data}};
+  if (!options.log.empty() || !options.order.empty()) HF_CHECK(complete_log(options, own, result));
+  if (as_json) {
+    print_json(result);
+    return exit_ok;
+  }
+  if (result.contains("appended"))
+    print_line("appended " + counted(json_number(result, "appended"), "entry", "entries") + " to the log");
+  if (!options.log.empty() && json_number(result, "appended") > 0)
+    print_missing_writes(json_items(result, "missing_writes"));
+  print_line(
+      "marked as restored: the next start ends all tickets and emergencies, and old ETags stop applying to later "
+      "writes. Continue with 'After a restore' in backup.md");
   return exit_ok;
 }
 
@@ -35,14 +122,35 @@ Result<void> mark_store(Result<std::unique_ptr<storage::Store>> opened) {
   return marked;
 }
 
+Result<int> adopt_offline(const std::string& path, const std::string& folder, bool as_json) {
+  HF_TRY(const Note version, read_signed_note(path));
+  HF_TRY(const StoppedStore own, open_stopped_store(folder, "holdfast agreement adopt …"));
+  HF_TRY(const VerifierKey log_key, load_public_part(own.config.log_key));
+  HF_TRY(const auto log, trustee::OfflineLog::open(*own.store, own.config.origin));
+  const agreement::PackReader packs = server::packs_in(own.config.rules);
+  HF_TRY(const agreement::PlanPtr next, of_file(log->check_version(version, log_key, packs), path));
+  const auto gap = agreement::new_gap(*log->ledger().plan(), *next);
+  HF_CHECK(require_no_witness_ahead(own, *log, next->witnesses, gap));
+  HF_CHECK(of_file(log->adopt(version, log_key, packs), path));
+  if (gap) warn_of_gap(*gap);
+  const std::uint64_t receipt = log->log().size() - 1;
+  as_json ? print_json(boost::json::object{{"receipt", receipt}})
+          : print_line("adopted: entry " + std::to_string(receipt) + " of the evidence. Start the server now.");
+  return exit_ok;
+}
+
 void add_store_restored(CLI::App& group, Session& session) {
-  const auto folder = std::make_shared<std::string>();
-  add_command(group, session, "mark-restored",
-              "Record that the store was rolled back to a snapshot or copy; stop the server first",
-              "  holdfast store mark-restored --dir /srv/holdfast\n"
-              "  runuser -u holdfast -- holdfast store mark-restored --dir /var/lib/holdfast --json",
-              [&session, folder] { return mark_configured_store(*folder, session.json); })
-      ->add_option("--dir", *folder, "Working directory (default: $HOLDFAST_DIR, or .)");
+  const auto options = std::make_shared<RestoredOptions>();
+  CLI::App* command =
+      add_command(group, session, "mark-restored",
+                  "Record that the store was rolled back, and append the entries that it lacks; stop the server first",
+                  "  holdfast store mark-restored --dir /srv/holdfast --log /srv/mirror\n"
+                  "  runuser -u holdfast -- holdfast store mark-restored --dir /var/lib/holdfast --json",
+                  [&session, options] { return mark_configured_store(*options, session.json); });
+  command->add_option("--dir", options->dir, "Working directory (default: $HOLDFAST_DIR, or .)");
+  command->add_option("--log", options->log, "Auditor's mirror or keyholder's copy that has the missing entries");
+  command->add_option("--order", options->order, "Signed order from 'holdfast store declare-gap'");
+  add_gap_order(group, session);
 }
 
 }  // namespace holdfast::cli

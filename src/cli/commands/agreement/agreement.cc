@@ -1,4 +1,4 @@
-// holdfast agreement check|sign|show
+// holdfast agreement check|show
 #include "agreement/agreement.h"
 
 #include <fmt/format.h>
@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
-#include <iterator>
 #include <memory>
 
 #include "agreement/checks/channels.h"
@@ -18,6 +17,7 @@
 #include "agreement/sections/lookups.h"
 #include "agreement/sections/references.h"
 #include "agreement/span.h"
+#include "analysis/custody_terms.h"
 #include "analysis/lint.h"
 #include "analysis/notes.h"
 #include "analysis/reach.h"
@@ -26,13 +26,12 @@
 #include "base/plain.h"
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/agreement/agreement_new.h"
+#include "cli/commands/agreement/agreement_sign.h"
 #include "cli/commands/agreement/draft_keys.h"
 #include "cli/commands/agreement/newer_rules.h"
 #include "cli/commands/agreement/show_workloads.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
-#include "cli/frame/passphrase.h"
-#include "cli/frame/signing_key.h"
 #include "page/agreement_sheet.h"
 
 namespace holdfast::cli {
@@ -162,77 +161,6 @@ Result<int> check(const std::string& path, const std::string& rules, bool strict
   return exit_ok;
 }
 
-/// Those that `out` has already, so that two who sign one document do not undo each other.
-Result<void> take_signatures(const std::string& out, Note& note) {
-  std::error_code unknown;
-  if (!std::filesystem::is_regular_file(out, unknown) || std::filesystem::file_size(out, unknown) == 0) return {};
-  HF_TRY(const std::string there, read_file(out));
-  const auto known = Note::parse(there);
-  if (!known || known->text != note.text) {
-    return fail(Code::conflict, "cli.agreement.other", out,
-                "this file contains a different document; name another file with -o, or remove it");
-  }
-  for (const NoteSignature& signature : known->signatures) {
-    if (std::ranges::find(note.signatures, signature) == note.signatures.end()) note.signatures.push_back(signature);
-  }
-  return {};
-}
-
-/// Who signs a file that bears signatures looks for the new one there, whatever the file is called.
-bool takes_signature_itself(const std::string& path, const Note& note) {
-  std::error_code unknown;
-  return !note.signatures.empty() && !path.ends_with(".signed") && std::filesystem::is_regular_file(path, unknown) &&
-         require_output(path).has_value();
-}
-
-/// Who has not signed yet, of those who must.
-std::string missing_text(const Plan& plan, const std::vector<agreement::PartyIndex>& signers) {
-  const agreement::Quorum& quorum = plan.change_agreement;
-  std::vector<agreement::PartyIndex> missing;
-  std::ranges::copy_if(quorum.all, std::back_inserter(missing),
-                       [&](const auto party) { return std::ranges::find(signers, party) == signers.end(); });
-  if (!missing.empty()) return fmt::format("still to sign: {}", fmt::join(names_of(plan, missing), ", "));
-  return fmt::format("signed so far by {}; required: {}", fmt::join(names_of(plan, signers), ", "),
-                     agreement::describe(plan, quorum));
-}
-
-/// Signs a document that checks, and no other; adds to the signatures that a note already has.
-Result<int> sign(const std::string& path, const std::string& rules, const std::string& key_path, std::string out,
-                 bool as_json) {
-  HF_TRY(AgreementFile file, read_agreement(path, rules));
-  const agreement::PlanPtr& plan = file.checked.plan;
-  if (!plan) return tl::unexpected(first_finding(file));
-  const bool itself = out.empty() && takes_signature_itself(path, file.note);
-  if (out.empty()) out = path.ends_with(".signed") ? path : path + ".signed";
-  HF_CHECK(require_output(out));
-  HF_TRY(const SigningKey key, load_key(key_path));
-  HF_TRY(const std::string party, signer_with(*plan, key, key_path));
-  Note& note = file.note;
-  std::error_code unknown;
-  if (!std::filesystem::equivalent(out, path, unknown)) HF_CHECK(take_signatures(out, note));
-  note.sign(key);
-  HF_CHECK(write_output(out, note.encode()));
-  if (itself) HF_CHECK(write_output(path, note.encode()));
-  HF_TRY(const auto signers, agreement::signers(*plan, note));
-  const bool enough = agreement::check_quorum(*plan, *plan, note).has_value();
-  if (as_json) {
-    print_json(json::object{{"file", out},
-                            {"party", party},
-                            {"signed_by", json::value_from(names_of(*plan, signers))},
-                            {"quorum", enough}});
-    return exit_ok;
-  }
-  print_line(fmt::format("{}: signed by {}; {}", itself ? path + " and " + out : out, party,
-                         enough ? "all who must sign have signed" : missing_text(*plan, signers)));
-  if (!enough && plan->change_lost_key && plan->version > 1) {
-    print_line("A version that only replaces a lost key needs no signature of that key's party.");
-  }
-  if (enough)
-    print_line(
-        fmt::format("Next: holdfast agreement adopt {} --as {}", shell_word(out), plan->parties[plan->trustee()].name));
-  return exit_ok;
-}
-
 /// "profile: email token, birthdate year".
 std::string given_text(const Plan& plan, const agreement::Flow& flow) {
   std::vector<std::string> collections;
@@ -272,6 +200,8 @@ void print_head_and_parties(const Plan& plan, const std::vector<std::string>& si
                                  ? "none: the public log links each person's entries"
                                  : fmt::format("{}", fmt::join(names_of(plan, plan.auditors), ", "))));
   if (!plan.id_category.empty()) print_line("ids       " + plan.id_category);
+  if (plan.log) print_line("log key   " + plan.log->text());
+  for (const std::string& each : analysis::custody_terms(plan)) print_line("\n" + each);
   print_line("\nparties");
   for (const auto& party : plan.parties) {
     print_line(fmt::format("  {:16} {:10} {}", party.name, agreement::to_string(party.role),
@@ -370,6 +300,7 @@ json::object changes_as_json(const Plan& plan) {
   add("emergency", plan.change_emergency, {{"at_most_s", plan.emergency_at_most.count()}});
   add("suspend", plan.change_suspend, {});
   add("lost_key", plan.change_lost_key, {});
+  add("trustee", plan.change_trustee, {});
   return out;
 }
 
@@ -447,6 +378,17 @@ json::array collections_as_json(const Plan& plan) {
   return collections;
 }
 
+void add_custody_terms(const Plan& plan, json::object& out) {
+  if (plan.log) out["log"] = plan.log->text();
+  if (const auto& escrow = plan.escrow) {
+    out["escrow"] = json::object{{"keyholders", json::value_from(names_of(plan, escrow->keyholders))},
+                                 {"threshold", escrow->threshold},
+                                 {"max_age_s", escrow->max_age.count()}};
+  }
+  if (const auto& gap = plan.gap)
+    out["gap"] = json::object{{"from", gap->from}, {"to", gap->to}, {"root", to_base64(gap->root.view())}};
+}
+
 void show_as_json(const Plan& plan, const std::vector<std::string>& signers) {
   json::array flows;
   for (const auto& flow : plan.flows) {
@@ -501,6 +443,7 @@ void show_as_json(const Plan& plan, const std::vector<std::string>& signers) {
   out["region"] = json::object{{"name", plan.home_name}, {"countries", json::value_from(plan.home)}};
   if (!plan.id_category.empty()) out["id_category"] = plan.id_category;
   add_agreed_workloads(plan, out);
+  add_custody_terms(plan, out);
   out["channels"] = channels_as_json(plan);
   if (!plan.objections.empty()) out["objections"] = json::value_from(analysis::objection_notes(plan));
   print_json(out);
@@ -546,7 +489,7 @@ Result<int> show(const std::string& path, const Shown& as, const std::string& ru
 
 void add_agreement(CLI::App& program, Session& session) {
   struct Options {
-    std::string file, key, out, rules;
+    std::string file, rules;
     bool strict = false;
     Shown shown;
   };
@@ -572,18 +515,7 @@ void add_agreement(CLI::App& program, Session& session) {
   add_agreement_ask(*group, session);
   add_agreement_types(*group, session);
 
-  CLI::App* signing =
-      add_file(add_command(*group, session, "sign", "Validate an agreement and add a signature to it",
-                           "  holdfast agreement sign agreement.yaml --key treasury.key -o agreement.signed\n"
-                           "  holdfast agreement sign agreement.signed --key oracle.key",
-                           [&session, options] {
-                             return sign(options->file, options->rules, options->key, options->out, session.json);
-                           }),
-               "Agreement file, unsigned or already signed by others");
-  add_rules_option(*signing, options->rules);
-  add_signing_key_option(*signing, "--key,-k", options->key);
-  signing->add_option("--output,-o", options->out,
-                      "Output file (default: FILE.signed, or FILE itself if its name ends in .signed)");
+  add_agreement_sign(*group, session);
 
   CLI::App* showing = add_file(
       add_command(*group, session, "show", "Show an agreement's parties, collections, flows and signatures",

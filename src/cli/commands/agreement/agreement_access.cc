@@ -136,7 +136,13 @@ std::vector<std::string> access_notes(const report::Access& access, const report
   std::vector<std::string> out{fmt::format(
       "the trustee, {}, can read what it holds; it and the overseer can read what sealed modules write to their logs",
       access.trustee)};
+  for (const std::string& gap : access.gaps)
+    out.push_back("GAP: " + gap + " This answer lacks any versions and orders among the lost entries.");
   add_workload_notes(access, out);
+  for (const std::string& name : access.other_custodians)
+    out.push_back(name + " has held all data as a trustee or successor, and nothing proves that it kept no copy");
+  for (const std::string& holders : access.escrows)
+    out.push_back(holders + " could together open a backup that had been fetched by then, without a log entry");
   for (const verify::ReplacedKey& each : access.evidence.replaced_keys) {
     out.push_back(fmt::format("the key of {} was replaced without its signature, by entry {}", each.party, each.entry));
   }

@@ -13,6 +13,7 @@
 #include "base/file.h"
 #include "base/json_access.h"
 #include "base/plain.h"
+#include "cli/commands/admin/store_restored.h"
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
@@ -227,6 +228,7 @@ Result<int> adopt_agreement(const std::string& path, std::string note, const Ado
 void add_agreement_adopt(CLI::App& group, Session& session) {
   struct Options {
     std::string file;
+    bool is_offline = false;
     AdoptOptions adopt;
     UnfitOptions unfit;
   };
@@ -237,12 +239,15 @@ void add_agreement_adopt(CLI::App& group, Session& session) {
       "  holdfast agreement adopt agreement.signed --server https://hf.example:8443 --cert oracle.crt --key oracle.key "
       "--ca ca.crt",
       [&session, options]() -> Result<int> {
+        if (options->is_offline) return adopt_offline(options->file, options->adopt.client.dir, session.json);
         HF_TRY(std::string note, read_agreement_text(options->file));
         return adopt_agreement(options->file, std::move(note), options->adopt, session.json);
       });
   adopting->add_option("FILE", options->file, "Signed agreement file")->required();
   adopting->add_flag("--yes", options->adopt.yes,
                      "Do not prompt for confirmation, even if the agreement removes records or values");
+  adopting->add_flag("--offline", options->is_offline,
+                     "Adopt it in the store of a stopped server, to change the log's key or replace a lost witness");
   add_rules_option(*adopting, options->adopt.rules);
   add_client_options(*adopting, options->adopt.client);
 

@@ -14,6 +14,7 @@
 #include "base/plain.h"
 #include "cli/commands/agreement/agreement_adopt.h"
 #include "cli/commands/agreement/agreement_file.h"
+#include "cli/commands/agreement/agreement_sign.h"
 #include "cli/commands/agreement/first_agreement.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
@@ -46,6 +47,7 @@ struct Proposal {
   bool complete = false;
   std::vector<ProposalDecline> declines;
   bool blocked = false;
+  std::string adopted_by;  ///< "takeover" or "offline"; empty if the running server can adopt it
 };
 
 /// Throws if the member has another shape. An older server does not send it.
@@ -82,7 +84,8 @@ Result<Proposal> read_proposal(const json::value& told) {
                     names("to-sign"),
                     members.at("complete").as_bool(),
                     read_declines(members),
-                    members.contains("blocked") && members.at("blocked").as_bool()};
+                    members.contains("blocked") && members.at("blocked").as_bool(),
+                    text("adopted-by")};
   } catch (const std::exception&) {
     return fail(Code::corrupt, "cli.answer", "", "the server's response is not a proposal; is this a Holdfast server?");
   }
@@ -140,6 +143,10 @@ void tell(const Proposal& each) {
   }
   if (each.blocked) {
     print_line(fmt::format("{:{}}  cannot be adopted unless a party that declined signs it", "", kShortId));
+  } else if (each.complete && !each.adopted_by.empty()) {
+    print_line(fmt::format("{:{}}  all who must sign have signed. Next: holdfast agreement proposals {} -o next.signed",
+                           "", kShortId, each.id.substr(0, kShortId)));
+    print_line(fmt::format("{:{}}  Then: {}", "", kShortId, offline_step(each.adopted_by == "takeover", "next.signed")));
   } else if (each.complete) {
     print_line(fmt::format("{:{}}  all who must sign have signed. Next: holdfast agreement proposals {} --adopt", "",
                            kShortId, each.id.substr(0, kShortId)));
@@ -177,8 +184,8 @@ Result<Note> review_and_sign(Client& client, std::string text, const ProposalOpt
   HF_TRY(const std::string path,
          options.key.empty() ? own_signing_key(options.client.dir) : Result<std::string>(options.key));
   HF_TRY(const SigningKey key, load_key(path));
-  HF_CHECK(signer_with(*plan, key, path));
   const auto was = read_in_force(client, options.rules);
+  if (!was || !signer_with(**was, key, path)) HF_CHECK(signer_with(*plan, key, path));
   if (was) {
     tell_changes(*was, plan);
   } else if (agreement::is_without_agreement(was.error())) {

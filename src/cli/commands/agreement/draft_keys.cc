@@ -156,9 +156,12 @@ Result<KeyedDraft> with_keys(const std::string& document, const std::string& pat
   AgreementFile file{path, {}, agreement::check_trial(document, packs, {}), {}};
   if (!file.checked.plan) return tl::unexpected(first_finding(file));
   const agreement::PlanPtr plan = file.checked.plan;
+  const auto needs_key = [&](const agreement::Party& party) {
+    return party.role != agreement::Role::recipient || plan->is_keyholder(party.name);
+  };
   for (const auto& [name, each] : found.parties) {
     const auto party = plan->find_party(name);
-    if (each.is_named && (!party || plan->parties[*party].role == agreement::Role::recipient)) {
+    if (each.is_named && (!party || !needs_key(plan->parties[*party]))) {
       return fail(Code::invalid, "cli.draft.key", each.origin,
                   fmt::format("this key is named '{}', but the draft has no operator, trustee or overseer of that name",
                               to_plain(name)));
@@ -167,7 +170,7 @@ Result<KeyedDraft> with_keys(const std::string& document, const std::string& pat
   KeyedDraft out;
   agreement::TrialKeys keys;
   for (const agreement::Party& party : plan->parties) {
-    if (party.role == agreement::Role::recipient) continue;
+    if (!needs_key(party)) continue;
     const auto there = found.parties.find(party.name);
     HF_TRY(const auto key,
            choose_key(party.name, party.key, there == found.parties.end() ? nullptr : &there->second, out));
@@ -182,6 +185,8 @@ Result<KeyedDraft> with_keys(const std::string& document, const std::string& pat
   if (const std::size_t at = log ? std::string::npos : out.document.find(fmt::format("\"{}\"", keys.log.text()));
       at != std::string::npos) {
     out.document.replace(at + 1, keys.log.text().size(), "");
+    out.missing.emplace_back("the log");
+  } else if (!log && (plan->escrow || plan->change_trustee)) {
     out.missing.emplace_back("the log");
   }
   file.note.text = out.document;

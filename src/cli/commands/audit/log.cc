@@ -22,6 +22,7 @@
 #include "evidence/formats/entry.h"
 #include "evidence/formats/tile.h"
 #include "evidence/formats/tree.h"
+#include "verify/lineage.h"
 
 namespace holdfast::cli {
 namespace {
@@ -156,10 +157,26 @@ Result<std::string> check_witnesses(const LogOptions& options, const std::string
                   "; get a new proof with 'holdfast log proof'");
 }
 
+/// The log may have changed its key since the receipt. `key` must have signed one of the two, and becomes the receipt's.
+Result<Evidence> open_for_receipt(EvidenceOptions place, const evidence::TlogProof& proof, VerifierKey& key) {
+  auto log = Evidence::open(place);
+  if (log) {
+    for (const ledger::Lineage lineage = verify::read_lineage(*log->source); const auto& former : lineage.log_keys()) {
+      const auto tree = evidence::open_checkpoint(proof.checkpoint, former);
+      if (!tree || tree->size > log->checkpoint.size) continue;
+      HF_TRY(const HashReader hashes, log->hashes());
+      if (evidence::root_of(tree->size, hashes) == tree->root) key = former;
+    }
+  }
+  if (log || log.error().slug != "evidence.key.changed") return log;
+  place.log_key.clear();
+  return Evidence::open(place);
+}
+
 Result<int> check_receipt(const LogOptions& options, bool as_json) {
   HF_TRY(const std::string text, read_input(options.file, 1u << 20));
   HF_TRY(const auto proof, of_file(evidence::TlogProof::parse(text), options.file));
-  HF_TRY(const VerifierKey key, read_verifier_key(options.place.log_key));
+  HF_TRY(VerifierKey key, read_verifier_key(options.place.log_key));
   const auto salt = from_hex(options.salt);
   if (!options.payload.empty() && (!salt || salt->size() != kSaltBytes)) {
     return fail(Code::invalid, "cli.receipt.salt", "--salt",
@@ -167,7 +184,7 @@ Result<int> check_receipt(const LogOptions& options, bool as_json) {
   }
   Bytes entry;
   if (options.entry_file.empty()) {
-    HF_TRY(const Evidence log, Evidence::open(options.place));
+    HF_TRY(const Evidence log, open_for_receipt(options.place, proof, key));
     HF_CHECK(log.require(proof.index));
     HF_TRY(const HashReader hashes, log.hashes());
     HF_TRY(entry, log.entry(proof.index, hashes));

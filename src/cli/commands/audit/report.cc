@@ -7,11 +7,13 @@
 #include <boost/json.hpp>
 #include <memory>
 
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/groups.h"
 #include "cli/evidence/evidence_source.h"
 #include "cli/frame/command.h"
 #include "page/report_page.h"
+#include "report/custody_text.h"
 #include "verify/skipped_checks.h"
 
 namespace holdfast::cli {
@@ -91,6 +93,17 @@ void print_counted(const report::Report& report, const std::string& out) {
   }
 }
 
+void print_custodians(const json::object& custody) {
+  const auto print_each = [&](std::string_view name, std::string_view label, std::string (*text)(const json::value&)) {
+    for (const json::value& each : json_items(custody, name)) fmt::print(stderr, "{}{}\n", label, text(each));
+  };
+  if (custody.contains("successions") || custody.contains("keyholders"))
+    fmt::print(stderr, "trustee {}, since {}\n", json_text(custody, "trustee"), json_text(custody, "trustee-since"));
+  print_each("successions", "", report::succession_text);
+  print_each("keyholders", "keyholder ", report::keyholder_text);
+  print_each("gaps", "GAP  ", report::gap_text);
+}
+
 void print_caveats(const report::Report& report) {
   for (const report::Restore& each : report.restores) {
     fmt::print(stderr, "{}\n", restore_caveat(each.entry, each.at));
@@ -111,6 +124,7 @@ void print_caveats(const report::Report& report) {
 void print_outcome(const report::Report& report, const std::string& out) {
   const auto& evidence = report.evidence;
   if (evidence.examined) print_counted(report, out);
+  print_custodians(report.custody);
   print_caveats(report);
   if (evidence.verdict == verify::Verdict::good) return;
   for (std::size_t i = 0; i < std::min<std::size_t>(10, evidence.findings.size()); ++i) {

@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "base/clock.h"
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/audit/other_disclosures.h"
 #include "cli/commands/audit/workload_summary.h"
@@ -16,7 +17,9 @@
 #include "cli/evidence/evidence_source.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
+#include "ledger/governance/custody_json.h"
 #include "ledger/subjects/notices_json.h"
+#include "report/custody_text.h"
 #include "verify/replaced_json.h"
 #include "verify/skipped_checks.h"
 
@@ -43,11 +46,15 @@ struct RunSummary final : verify::Listener {
     const auto* const started = std::get_if<evidence::ServerStarted>(&entry.event);
     if (started && started->is_restored()) restores.emplace(index, entry.at);
   }
-  void on_end(const ledger::Ledger& ledger) override { workloads.on_end(ledger); }
+  void on_end(const ledger::Ledger& ledger) override {
+    workloads.on_end(ledger);
+    if (ledger.plan()) custody = ledger::custody_json(ledger, ledger.time(0));
+  }
 
   OtherDisclosures others;
   WorkloadSummary workloads;
   std::map<std::uint64_t, UnixMillis> restores;  ///< by entry
+  json::object custody;
 };
 
 std::string_view text_of(verify::Verdict verdict) {
@@ -144,6 +151,7 @@ json::object to_json(const verify::Report& report, const RunSummary& summary) {
                    {"releases_against_choices", if_known(report.against_choices)},
                    {"findings_total", report.findings_total},
                    {"findings", std::move(findings)}};
+  if (!summary.custody.empty()) out["custody"] = summary.custody;
   if (!summary.workloads.empty()) out["workloads"] = summary.workloads.to_json();
   return out;
 }
@@ -244,6 +252,8 @@ void print_report(const verify::Report& report, const RunSummary& summary) {
                                     each.party, each.key)));
   }
   for (const auto& [entry, at] : summary.restores) print_line(restore_caveat(entry, at));
+  for (const json::value& each : json_items(summary.custody, "successions")) print_line(report::succession_text(each));
+  for (const json::value& each : json_items(summary.custody, "gaps")) print_line("GAP  " + report::gap_text(each));
   for (const auto& each : report.notices) {
     if (each.overdue == 0) continue;
     print_line(fmt::format("OVERDUE  {} has not acknowledged {} in time, the first due at {}", to_plain(each.party),

@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "base/file.h"
+#include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/groups.h"
 #include "cli/evidence/evidence_place.h"
 #include "cli/frame/command.h"
@@ -23,7 +24,7 @@ namespace {
 
 struct WitnessOptions {
   std::string dir = "witness", name, listen = "127.0.0.1:8470";
-  std::vector<std::string> logs;
+  std::vector<std::string> logs, agreements;
 };
 
 constexpr std::size_t kLogsBytesMax = 1u << 20;
@@ -111,6 +112,13 @@ Result<int> run_witness(const WitnessOptions& options, bool as_json) {
   const SystemClock clock;
   HF_TRY(const auto witness, witness::Witness::open(options.dir, std::move(key), logs, clock,
                                                     [](const std::string& what) { print_warning(what); }));
+  std::vector<std::string> agreements = options.agreements;
+  const std::string own_agreement = options.dir + "/agreement.signed";
+  if (agreements.empty() && std::filesystem::exists(own_agreement, error)) agreements.push_back(own_agreement);
+  for (const std::string& path : agreements) {
+    HF_TRY(const std::string document, read_agreement_text(path));
+    HF_CHECK(of_file(witness->trust_agreement(document), path));
+  }
   HF_TRY(const auto service, witness::Service::create(*witness, listen.host, listen.port));
   const std::string url = "http://" + server::authority_of({listen.host, service->port()});
   if (as_json) {
@@ -148,6 +156,9 @@ void add_witness(CLI::App& program, Session& session) {
   command->add_option("--log", options->logs,
                       "Verifier key of a log, followed by its origin if that differs from the key name, or a file with "
                       "one log per line; adds to the 'logs' file in the witness directory");
+  command->add_option("--agreement", options->agreements,
+                      "Signed agreement that you trust, one per log; the witness follows its later versions to a new "
+                      "log key or a declared gap (default: agreement.signed in the witness directory)");
   command->add_option("--listen", options->listen, "Listen address for checkpoints from the logs")
       ->capture_default_str();
 }

@@ -195,7 +195,7 @@ class Trial {
 
   /// Brings the document into force, in a copy under the trial's keys. Answers whether it was not so already.
   Result<bool> adopt(const std::string& document, const PlanPtr& plan) {
-    HF_CHECK(server_.serve(*plan));
+    HF_CHECK(server_.serve());
     HF_TRY(Client client, Client::create(as_trustee(in_force_ ? *in_force_ : *plan)));
     const auto there = client.call("GET", "/v1/agreement");
     if (!there && !agreement::is_without_agreement(there.error())) return tl::unexpected<Error>(there.error());

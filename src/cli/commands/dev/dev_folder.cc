@@ -77,7 +77,12 @@ Result<void> DevFolder::configure(InitOptions places, const std::string& more) c
 
 Result<void> DevFolder::add_keys(std::string_view document) {
   HF_CHECK(add_parties(agreement::parties_named(document)));
-  return add_witnesses(agreement::witnesses_named(document));
+  // A starting server waits for the witnesses of the version in force, which the document may no longer name.
+  std::vector<std::string> witnesses = agreement::witnesses_named(document);
+  std::error_code ignored;
+  for (const auto& each : std::filesystem::directory_iterator(witness_dir(""), ignored))
+    witnesses.push_back(each.path().filename().string());
+  return add_witnesses(witnesses);
 }
 
 Result<void> DevFolder::add_witnesses(const std::vector<std::string>& names) {

@@ -117,14 +117,14 @@ Result<std::unique_ptr<DevProcess>> DevServer::start_server() {
   }
 }
 
-Result<void> DevServer::serve(const agreement::Plan& plan) {
+Result<void> DevServer::serve() {
   const WorkDir& dir = folder_.dir();
-  for (const WitnessPolicy::Witness& each : plan.witnesses.witnesses) {
-    if (witnesses_.contains(each.name)) continue;
+  for (const auto& [name, key] : folder_.keys().witnesses) {
+    if (witnesses_.contains(name)) continue;
     const std::vector<std::string> words{"witness", "--json", "--listen=127.0.0.1:0",
-                                         "--dir=" + folder_.witness_dir(each.name), "--log=" + dir.log_verifier_key()};
-    HF_TRY(auto witness, DevProcess::start(words, "the witness " + each.name, as_json_));
-    witnesses_.emplace(each.name, std::move(witness));
+                                         "--dir=" + folder_.witness_dir(name), "--log=" + dir.log_verifier_key()};
+    HF_TRY(auto witness, DevProcess::start(words, "the witness " + name, as_json_));
+    witnesses_.emplace(name, std::move(witness));
   }
   if (server_ && configured_ == settings()) return {};
   server_.reset();

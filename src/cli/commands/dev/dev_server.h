@@ -79,9 +79,9 @@ class DevServer {
         rules_(std::move(rules)),
         as_json_(as_json) {}
 
-  /// Starts what this agreement needs and does not run yet. A server learns of witnesses at its start alone, so for a
+  /// Starts the witnesses and the server, if necessary. A server learns of witnesses at its start alone, so for a
   /// new one it starts again, at the same addresses.
-  Result<void> serve(const agreement::Plan& plan);
+  Result<void> serve();
   /// False before the first start, and after one that failed; `ready` and `process` are of one that runs.
   bool runs() const { return server_ != nullptr; }
   const Ready& ready() const { return server_->ready(); }

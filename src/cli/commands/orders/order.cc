@@ -37,6 +37,7 @@ struct OrderOptions {
   std::string lasts;     ///< of an emergency
   std::string subjects;  ///< of a ticket, if fewer than were asked for
   std::string key, agreement, written, out;
+  agreement::Gap gap;  ///< without its root, which is `name`
   CounterOptions counter;
 };
 
@@ -115,7 +116,12 @@ Result<Order> order_of(const OrderOptions& options, Order::Does does, UnixMillis
   out.does = does;
   out.signed_at = now;
   out.reason = options.reason;
-  if (!options.flow.empty()) {
+  if (does == Order::Does::declare) {
+    const auto root = Hash::from(from_base64(options.name).value_or(""));
+    if (!root) return fail(Code::invalid, "cli.usage", "ROOT", "expected the root hash from the server's error");
+    out.what = Order::What::gap;
+    out.gap = {options.gap.from, options.gap.to, *root};
+  } else if (!options.flow.empty()) {
     out.what = Order::What::flow;
     out.name = options.flow;
   } else if (!options.module.empty()) {
@@ -180,6 +186,8 @@ std::string_view command_of(Order::Does does) {
       return "ticket approve";
     case Order::Does::refuse:
       return "ticket refuse";
+    case Order::Does::declare:
+      return "store mark-restored";
     case Order::Does::suspend:
     case Order::Does::revoke:
     case Order::Does::resume:
@@ -302,10 +310,9 @@ Result<void> finish(Note note, const OrderOptions& options, Order::Does does, st
     print_json(json::object{{"file", options.out}, {"order", to_hex(sha256(note.text).view())}});
   } else {
     print_text(note.text);
-    print_line(
-        fmt::format("{}: signed, but not submitted yet. Within 7 days, run this on a machine that can reach the "
-                    "server: holdfast {} --order {}",
-                    options.out, command_of(does), shell_word(options.out)));
+    const char* const where = does == Order::Does::declare ? "the stopped server" : "a machine that can reach the server";
+    print_line(fmt::format("{}: signed, but not submitted yet. Within 7 days, run this on {}: holdfast {} --order {}",
+                           options.out, where, command_of(does), shell_word(options.out)));
   }
   return {};
 }
@@ -424,6 +431,21 @@ void add_emergency(CLI::App& program, Session& session) {
 }
 
 }  // namespace
+
+void add_gap_order(CLI::App& group, Session& session) {
+  const auto options = std::make_shared<OrderOptions>();
+  CLI::App* command = add_command(
+      group, session, "declare-gap", "Sign an order that declares log entries lost, so that a restored server can start",
+      "  holdfast store declare-gap 1200 1350 x3Jd… --agreement us-users --key oracle.key -o gap.order\n"
+      "  holdfast store declare-gap --order gap.order --key treasury.key -o gap.order",
+      [&session, options] { return order(*options, Order::Does::declare, session.json); });
+  command->add_option("FROM", options->gap.from, "Number of entries that survive")->check(whole_number());
+  command->add_option("TO", options->gap.to, "Most entries that a witness has seen")->check(whole_number());
+  CLI::Option* const root = command->add_option("ROOT", options->name, "Root hash of the surviving entries");
+  add_common(*command, *options);
+  command->get_option("--output")->required();
+  root->needs(command->get_option("--agreement"));
+}
 
 void add_ticket_answers(CLI::App& group, Session& session) {
   const auto approving = std::make_shared<OrderOptions>(), refusing = std::make_shared<OrderOptions>();

@@ -11,6 +11,7 @@ namespace holdfast::cli {
 void add_order(CLI::App& program, Session& session);         ///< suspend, resume, revoke, emergency
 void add_ticket(CLI::App& program, Session& session);        ///< ask, list, end, and the next
 void add_ticket_answers(CLI::App& group, Session& session);  ///< approve and refuse, of the group `ticket`
+void add_gap_order(CLI::App& group, Session& session);       ///< declare-gap, of the group `store`
 
 /// --ticket, of a command that reads by a flow; and the header that names it.
 void add_ticket_option(CLI::App& command, std::optional<std::uint64_t>& ticket);

@@ -1,0 +1,90 @@
+#include "agreement/signing/succession.h"
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include "agreement/agreement.h"
+#include "agreement/syntax/yaml.h"
+#include "base/hash.h"
+
+namespace holdfast::agreement {
+namespace {
+
+constexpr std::array<std::string_view, 5> kReplaceableSections{"version", "log", "gap", "witnesses", "escrow"};
+constexpr std::array<std::string_view, 10> kPartyTerms{"to",        "from",       "party",       "signed-by",
+                                                       "seen-by",   "auditors",   "approved-by", "operated-by",
+                                                       "served-by", "shares-with"};
+/// The authors choose the keys below these terms. A field 'to' and a trustee 'clear' must not change a form.
+constexpr std::array<std::string_view, 5> kDataTerms{"gives", "reads", "fields", "withhold", "aggregate"};
+
+/// `term` is the key under which the node stands.
+void encode_node(const Node& node, std::string_view term, std::string_view trustee, Bytes& out) {
+  if (std::ranges::count(kDataTerms, term) > 0) trustee = {};
+  const bool is_trustee = !trustee.empty() && node.text == trustee && std::ranges::count(kPartyTerms, term) > 0;
+  put_varint(out, static_cast<std::uint64_t>(node.kind));
+  put_sized(out, is_trustee ? "trustee" : node.text);
+  put_varint(out, node.items.size() + node.members.size());
+  for (const Node& item : node.items) encode_node(item, term, trustee, out);
+  for (const Node::Member& member : node.members) {
+    put_sized(out, member.key);
+    encode_node(member.value, member.key, trustee, out);
+  }
+}
+
+}  // namespace
+
+bool changes_log_key(const Plan& before, const Plan& next) { return before.log && next.log && before.log != next.log; }
+
+bool is_succession(const Plan& before, const Plan& next) {
+  return changes_log_key(before, next) && before.parties[before.trustee()].key != next.parties[next.trustee()].key;
+}
+
+std::optional<Gap> new_gap(const Plan& before, const Plan& next) {
+  return next.gap == before.gap ? std::nullopt : next.gap;
+}
+
+std::vector<std::pair<std::string, Hash>> digest_sections(const Node& root, std::string_view trustee) {
+  std::vector<std::pair<std::string, Hash>> out;
+  for (const Node::Member& section : root.members) {
+    if (std::ranges::count(kReplaceableSections, section.key) > 0) continue;
+    Bytes encoded;
+    if (section.key == "parties") {
+      Node others = section.value;
+      std::erase_if(others.members, [&](const Node::Member& party) { return party.key == trustee; });
+      encode_node(others, section.key, trustee, encoded);
+    } else {
+      encode_node(section.value, section.key, trustee, encoded);
+    }
+    out.emplace_back(section.key, sha256(encoded));
+  }
+  std::ranges::sort(out);
+  return out;
+}
+
+std::vector<std::string> changed_sections(const Plan& before, const Plan& next) {
+  std::vector<std::pair<std::string, Hash>> different;
+  std::ranges::set_symmetric_difference(before.section_digests, next.section_digests, std::back_inserter(different));
+  std::set<std::string> names;
+  for (const auto& [name, digest] : different) names.insert(name);
+  return {names.begin(), names.end()};
+}
+
+Result<void> check_offline_adoption(const Plan& before, const Plan& next) {
+  if (std::ranges::count(changed_sections(before, next), "collections") == 0) return {};
+  return fail(Code::invalid, "agreement.offline.collections", "collections",
+              "this version is adopted while no server runs, so the stored records cannot be checked against it; "
+              "change the collections in a later version");
+}
+
+Result<void> check_succession(const Plan& before, const Plan& next, const Note& note) {
+  if (!is_succession(before, next)) {
+    return fail(Code::invalid, "agreement.succession.none", "",
+                "this version names no successor. It needs a trustee with a new key, and both versions must name their "
+                "own log key under 'log'");
+  }
+  HF_CHECK(check_quorum(before, next, note));
+  return check_offline_adoption(before, next);
+}
+
+}  // namespace holdfast::agreement

@@ -1,0 +1,119 @@
+#include "analysis/custody_terms.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "agreement/checks/shares.h"
+#include "agreement/signing/succession.h"
+#include "agreement/span.h"
+#include "analysis/danger.h"
+
+namespace holdfast::analysis {
+namespace {
+
+using namespace agreement;
+using Kind = Change::Kind;
+
+std::string declared_gap_text(const Gap& gap) {
+  return fmt::format("a gap in the log: the first {} entries survive (root {}), and up to {} more are lost", gap.from,
+                     to_base64(gap.root.view()), gap.to - gap.from);
+}
+
+/// The parties and countries that enough shares reach, each with one of its parties.
+std::map<std::string, PartyIndex> escrow_openers(const Reach& reach) {
+  const Plan& plan = *reach.plan;
+  if (!plan.escrow) return {};
+  std::map<std::string, PartyIndex> out, countries;
+  for (std::size_t i = 0; i < plan.parties.size(); ++i) {
+    const auto party = static_cast<PartyIndex>(i);
+    if (shares_reaching(plan, reach.spread, [&](PartyIndex each) { return each == party; }).can_open)
+      out.emplace(quoted_parties(plan, {party}), party);
+    for (const std::string& country : plan.parties[i].countries) countries.emplace(country, party);
+  }
+  for (const auto& [country, party] : countries) {
+    const auto counts = find_control(plan.parties, {{country}, std::nullopt, kShareControl});
+    if (shares_reaching(plan, reach.spread, [&](PartyIndex each) { return counts[each].counts(); }).can_open)
+      out.emplace(country, party);
+  }
+  return out;
+}
+
+/// Fewer keyholders disclose less but also make a recovery harder, so no change of them is known only to close.
+void compare_escrow(const Reach& before, const Reach& after, std::vector<Change>& out) {
+  const Escrow was = before.plan->escrow.value_or(Escrow()), now = after.plan->escrow.value_or(Escrow());
+  const std::string old_text = describe_keyholders(*before.plan), text = describe_keyholders(*after.plan);
+  if (old_text != text) {
+    out.push_back(unbound(Kind::alters,
+                          fmt::format("{} can open an escrowed backup of all data; before: {}{}", text, old_text,
+                                      before.plan->escrow ? ", who can still open the copies that exist" : ""),
+                          now.line, was.line));
+  }
+  if (before.plan->escrow && after.plan->escrow && was.max_age != now.max_age) {
+    out.push_back(term(now.max_age > was.max_age ? Kind::loosens : Kind::tightens,
+                       fmt::format("an escrow copy is overdue after {}; before: {}", agreement::span_text(now.max_age),
+                                   agreement::span_text(was.max_age)),
+                       now.line, was.line));
+  }
+  const auto known = escrow_openers(before);
+  for (const auto& [who, party] : escrow_openers(after)) {
+    if (known.contains(who)) continue;
+    out.push_back({Kind::opens, danger_of(Kind::opens, Level::clear, *after.plan, party),
+                   fmt::format("enough shares reach {} to open an escrowed backup, with all data in the clear", who),
+                   "", now.line, 0});
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> custody_terms(const Plan& plan) {
+  std::vector<std::string> out;
+  if (plan.escrow) {
+    out.push_back(fmt::format(
+        "Backups are in escrow: {} can together read all data, without a log entry. A copy is overdue after {}. "
+        "Deleting old copies rests on the keyholders' word.",
+        describe_keyholders(plan), agreement::span_text(plan.escrow->max_age)));
+  }
+  if (plan.gap) out.push_back("This version declares " + declared_gap_text(*plan.gap) + ".");
+  return out;
+}
+
+void compare_custody(const Reach& before, const Reach& after, std::vector<Change>& out) {
+  const Plan &old_plan = *before.plan, &plan = *after.plan;
+  const Party &former = old_plan.parties[old_plan.trustee()], &trustee = plan.parties[plan.trustee()];
+  if (former.name != trustee.name || is_succession(old_plan, plan)) {
+    out.push_back({Kind::opens, danger_of(Kind::opens, Level::clear, plan, plan.trustee()),
+                   fmt::format("a new trustee holds all data: '{}' ({}); before: '{}' ({})", trustee.name,
+                               fmt::join(trustee.countries, ", "), former.name, fmt::join(former.countries, ", ")),
+                   "", trustee.line, former.line});
+  }
+  if (const auto gap = new_gap(old_plan, plan))
+    out.push_back(unbound(Kind::alters, "this version declares " + declared_gap_text(*gap), 0, 0));
+  compare_escrow(before, after, out);
+}
+
+std::vector<Finding> find_escrow_warnings(const Plan& plan) {
+  std::vector<Finding> out;
+  if (!plan.escrow) {
+    if (!plan.change_trustee) return out;
+    out.push_back({"analysis.escrow.missing", plan.parties[plan.trustee()].line, 1,
+                   "'changes.trustee' can replace this trustee, but only the trustee has the data; add 'escrow'"});
+    return out;
+  }
+  const Escrow& escrow = *plan.escrow;
+  const auto others = std::ranges::count_if(escrow.keyholders, [&](PartyIndex each) { return each != plan.trustee(); });
+  if (static_cast<std::uint32_t>(others) < escrow.threshold) {
+    out.push_back({"analysis.escrow.threshold", escrow.line, 1,
+                   "no backup can be opened without the trustee's share, so the escrow is useless if the trustee "
+                   "refuses or is gone; add a keyholder"});
+  }
+  if (!plan.change_trustee) {
+    out.push_back({"analysis.escrow.succession", escrow.line, 1,
+                   "the agreement has an escrow, but does not say who can name a successor without the trustee; add "
+                   "'trustee: {signed-by: …}' under 'changes'"});
+  }
+  return out;
+}
+
+}  // namespace holdfast::analysis

@@ -1,0 +1,25 @@
+// What a server does once its successor has confirmed the handover.
+#pragma once
+
+#include "config/config.h"
+#include "storage/store.h"
+#include "vault/keys/root_keys.h"
+
+namespace holdfast::cli {
+
+/// If the successor has confirmed, this shreds the store's keys, notes the successor's address and returns true.
+Result<bool> retire_if_confirmed(const server::Config& config, storage::Store& store);
+/// The address that retire_if_confirmed() has noted; empty before.
+std::string successor_address(const server::Config& config);
+/// Overwrites and deletes the files of the root keys and the log key. It may be repeated.
+Result<void> destroy_key_files(const server::Config& config);
+
+/// A retired server runs on an empty store in memory, which needs a root key too.
+class TemporaryRootKeys final : public vault::LoadedRootKeys {
+ public:
+  TemporaryRootKeys();
+  Result<void> add_new() override { return {}; }
+  Result<void> drop_old() override { return {}; }
+};
+
+}  // namespace holdfast::cli

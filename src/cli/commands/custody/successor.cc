@@ -1,0 +1,138 @@
+#include "cli/commands/custody/successor.h"
+
+#include <fmt/format.h>
+
+#include "agreement/signing/succession.h"
+#include "cli/commands/admin/key_token.h"
+#include "cli/commands/admin/store.h"
+#include "cli/commands/custody/log_copy.h"
+#include "cli/commands/custody/witness_query.h"
+#include "cli/frame/command.h"
+#include "cli/workdir/workdir.h"
+#include "config/rules_folder.h"
+#include "keys/files.h"
+#include "keys/root_key_set.h"
+#include "storage/copy.h"
+
+namespace holdfast::cli {
+namespace {
+
+Result<void> check_successor_keys(const SuccessorDir& own, const SigningKey& key) {
+  const agreement::Party& trustee = own.plan->parties[own.plan->trustee()];
+  if (trustee.key != key.verifier()) {
+    return fail(Code::invalid, "takeover.key", "--signing-key",
+                fmt::format("this is not the key of '{}', the trustee that the version names", trustee.name));
+  }
+  if (own.plan->log != own.log_key) {
+    return fail(Code::invalid, "agreement.log.other", "log",
+                "the version must name the log key of this working directory, which is " + own.log_key.text());
+  }
+  const WitnessPolicy& policy = own.plan->witnesses;
+  std::vector<bool> is_listed(policy.witnesses.size());
+  for (std::size_t i = 0; i < is_listed.size(); ++i)
+    is_listed[i] = std::ranges::count(own.config.witnesses, policy.witnesses[i].key, &WitnessAddress::key) > 0;
+  if (policy.empty() || policy.is_met(is_listed)) return {};
+  return fail(Code::invalid, "witness.unconfigured", "witnesses",
+              "this server could not start; add the addresses of " + policy.missing(is_listed) + " to holdfast.yaml");
+}
+
+}  // namespace
+
+Result<SuccessorDir> SuccessorDir::open(const std::string& dir, const std::string& version_path,
+                                        const SigningKey& key) {
+  SuccessorDir out;
+  HF_TRY(out.config, server::load_config(WorkDir(dir).config()));
+  HF_TRY(out.version, read_signed_note(version_path));
+  HF_TRY(out.plan, of_file(agreement::compile(out.version.text, server::packs_in(out.config.rules)), version_path));
+  HF_TRY(out.log_key, load_public_part(out.config.log_key));
+  HF_CHECK(check_successor_keys(out, key));
+  HF_CHECK(find_store(out.config));
+  HF_CHECK(require_owner(out.config.data, "holdfast takeover …"));
+  HF_TRY(out.store, open_unfinished_store(out.config));
+  HF_TRY(out.log, trustee::OfflineLog::open(*out.store, out.config.origin));
+  if (out.has_adopted()) return out;
+  const storage::Blob mark{std::string(storage::kCopyMark), "takeover of " + out.config.origin};
+  HF_TRY(const std::optional<Bytes> present, out.store->get_blob(mark.name));
+  if (present ? *present != mark.bytes : out.log->log().size() > 0) {
+    return fail(Code::conflict, "takeover.store", out.config.data,
+                "this store is in use, and a takeover would replace it; use a new working directory");
+  }
+  HF_CHECK(out.store->put_blobs({&mark, 1}));
+  return out;
+}
+
+bool SuccessorDir::has_adopted() const {
+  const auto& adoptions = log->ledger().adoptions();
+  return adoptions.size() > 1 && adoptions.back().document == plan->hash;
+}
+
+Result<void> SuccessorDir::check(const escrow::Manifest& manifest) const {
+  const ledger::Ledger& ledger = log->ledger();
+  if (manifest.entry >= log->log().size() ||
+      std::ranges::count(ledger.adoptions(), manifest.plan->hash, &ledger::Ledger::Adoption::document) == 0) {
+    return fail(Code::conflict, "takeover.log", "",
+                "the log is older than the backup, or belongs to another store; use one keyholder's whole copy");
+  }
+  HF_CHECK(agreement::check_succession(*ledger.plan(), *plan, version));
+  HF_CHECK(log->check_version(version, log_key, server::packs_in(config.rules)));
+  return {};
+}
+
+Result<void> SuccessorDir::add_root_keys(const escrow::Secrets& secrets) const {
+  pkcs11::Tokens tokens(keys::folder_of(config.root_keys));
+  HF_TRY(const Descriptor lock, keys::lock_root_key_file(config.root_keys));
+  HF_TRY(keys::RootKeySet set, keys::RootKeySet::load(config.root_keys, tokens));
+  for (const Key256& key : secrets.root_keys) {
+    vault::RootKey root = vault::RootKey::of(key.copy());
+    if (set.find(root.id) != nullptr) continue;
+    HF_CHECK(set.add(std::move(root), true, tokens));
+    std::swap(set.keys.back(), set.keys[set.keys.size() - 2]);
+  }
+  return set.save(config.root_keys);
+}
+
+Result<void> SuccessorDir::finish() const {
+  if (!has_adopted()) HF_CHECK(log->adopt(version, log_key, server::packs_in(config.rules)));
+  const std::string mark(storage::kCopyMark);
+  return store->delete_blobs({&mark, 1});
+}
+
+void SuccessorDir::warn_of_witnesses() const {
+  for (const WitnessAddress& witness : config.witnesses) {
+    const auto followed = version_followed_by(witness, config.origin);
+    if (followed >= plan->version) {
+      print_warning(
+          fmt::format("witness '{}' already follows a version {}. Unless it is this one, its operator must "
+                      "restart it with this version as --agreement",
+                      witness.key.name(), plan->version));
+    }
+    if (followed) continue;
+    print_warning(
+        fmt::format("witness '{}' is unreachable or follows no agreement. The new server may have to wait "
+                    "until its operator starts it with --agreement, or gives it the key {}",
+                    witness.key.name(), log_key.text()));
+  }
+}
+
+Result<void> SuccessorDir::require_gap_declared(const std::string& checkpoint) const {
+  const agreement::Plan& before = *log->ledger().plan();
+  const std::uint64_t size = log->log().size();
+  const auto [seen, has_answered] = ask_witnessed_size(config, before.witnesses, checkpoint);
+  const std::uint64_t most = std::max(size, seen);
+  const auto gap = agreement::new_gap(before, *plan);
+  if (gap ? gap->covers(most) : most == size && (before.witnesses.empty() || before.witnesses.is_met(has_answered)))
+    return {};
+  const std::string cause =
+      most > size ? fmt::format("a witness has seen {} entries, but the copies have {}. Add --log with a newer copy",
+                                most, size)
+                  : fmt::format(
+                        "entries may be missing, because too few witnesses responded. List the addresses of "
+                        "{} in holdfast.yaml and try again",
+                        before.witnesses.missing(has_answered));
+  HF_TRY(const Hash root, log->log().root(size));
+  return fail(Code::conflict, "takeover.gap", "",
+              fmt::format("{}, or sign the version again with this line: gap: {{from: {}, to: {}, root: \"{}\"}}",
+                          cause, size, most > size ? std::to_string(most) : "UPPER-BOUND", to_base64(root.view())));
+}
+
+}  // namespace holdfast::cli

@@ -1,0 +1,166 @@
+#include "escrow/copy.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+
+#include <algorithm>
+#include <fstream>
+
+#include "base/file.h"
+
+namespace holdfast::escrow {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// A larger unit has its own file, so that later fetches do not write it again.
+constexpr std::size_t kPackedBytesMax = 64U << 10, kBufferBytes = 1U << 20;
+constexpr std::string_view kBackupPrefix = "backup-";
+
+fs::path backup_path(const fs::path& folder, const Manifest& manifest) {
+  return folder / (std::string(kBackupPrefix) + std::to_string(manifest.entry));
+}
+
+fs::path large_path(const fs::path& folder, const Digest& id) {
+  const std::string name = to_hex(id.view());
+  return folder / "large" / name.substr(0, 2) / name;
+}
+
+std::vector<fs::path> paths_in(const fs::path& folder) {
+  std::vector<fs::path> out;
+  std::error_code failed;
+  for (fs::directory_iterator it(folder, failed), end; !failed && it != end; it.increment(failed)) out.push_back(*it);
+  return out;
+}
+
+Result<void> require_done(const std::error_code& failed, const fs::path& path) {
+  if (!failed) return {};
+  return fail(Code::unavailable, "file.io", path, "cannot change this file or folder: " + failed.message());
+}
+
+/// Deletes all other backups, also unfinished ones, because each has a set of keys.
+Result<void> keep_only_backup(const fs::path& folder, const fs::path& kept) {
+  for (const fs::path& path : paths_in(folder)) {
+    std::error_code failed;
+    if (path != kept && path.filename().string().starts_with(kBackupPrefix)) fs::remove(path, failed);
+    HF_CHECK(require_done(failed, path));
+  }
+  return sync_folder_of(folder / kManifestFile);
+}
+
+Result<void> read_frames(const fs::path& path, const FrameVisitor& visit) {
+  std::ifstream file(path, std::ios::binary);
+  FrameParser parser(visit);
+  for (Bytes piece(kBufferBytes, '\0'); file.read(piece.data(), std::ssize(piece)) || file.gcount() > 0;) {
+    auto taken = parser.take({piece.data(), static_cast<std::size_t>(file.gcount())});
+    if (!taken && taken.error().where.empty()) taken.error().where = path;
+    HF_CHECK(taken);
+  }
+  return file.eof() && parser.is_between_frames() ? Result<void>() : damaged(path);
+}
+
+}  // namespace
+
+Result<Descriptor> lock_copy(const fs::path& folder) {
+  std::error_code failed;
+  if (fs::create_directories(folder, failed)) fs::permissions(folder, fs::perms::owner_all, failed);
+  HF_CHECK(require_done(failed, folder));
+  const fs::path path = folder / "escrow.lock";
+  const auto is_foreign = [](const fs::path& each) { return each.filename() != "lost+found"; };
+  if (!fs::exists(path, failed) && std::ranges::any_of(paths_in(folder), is_foreign)) {
+    return fail(Code::invalid, "escrow.folder.other", folder,
+                "this folder is neither empty nor an escrow copy; choose another one");
+  }
+  Descriptor lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  if (!lock) HF_CHECK(require_done({errno, std::generic_category()}, path));
+  if (::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return lock;
+  return fail(Code::unavailable, "escrow.folder.busy", folder, "another fetch is writing this copy; wait for it");
+}
+
+Result<void> write_copy_file(const fs::path& path, ByteView bytes) {
+  std::error_code failed;
+  if (fs::create_directories(path.parent_path(), failed)) HF_CHECK(sync_folder_of(path.parent_path()));
+  HF_CHECK(require_done(failed, path));
+  return write_file(path, bytes, 0600);
+}
+
+Result<void> read_backup(const fs::path& folder, const Manifest& manifest, const FrameVisitor& visit) {
+  Sha256 ids;
+  HF_CHECK(read_frames(backup_path(folder, manifest), [&](const Frame& frame) -> Result<void> {
+    ids.add(frame.id.view());
+    if (frame.kind != Frame::Kind::reference) return visit(frame);
+    const fs::path path = large_path(folder, frame.id);
+    const Bytes bytes = read_file(path, kFrameBytesMax).value_or("");
+    const auto large = parse_frame(bytes);
+    return large && large->id == frame.id && large->kind == Frame::Kind::unit ? visit(*large) : damaged(path);
+  }));
+  return ids.finish() == manifest.digest ? Result<void>() : damaged(backup_path(folder, manifest));
+}
+
+Result<Bytes> CopyUpdate::begin(const std::optional<Manifest>& present) {
+  Bytes ids;
+  if (present) {
+    const fs::path path = backup_path(folder_, *present);
+    HF_CHECK(keep_only_backup(folder_, path));
+    present_ = Descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    std::uint64_t offset = 0;
+    static_cast<void>(read_frames(path, [&](const Frame& frame) {
+                        if (frame.kind == Frame::Kind::unit)
+                          packed_.push_back({frame.id, offset, frame.encoded.size()});
+                        offset += frame.encoded.size();
+                        return Result<void>();
+                      }).has_value());
+    std::ranges::sort(packed_, {}, &Packed::id);
+    for (const Packed& each : packed_) ids += each.id.view();
+  }
+  for (const fs::path& group : paths_in(folder_ / "large")) {
+    for (const fs::path& path : paths_in(group)) {
+      const auto id = Digest::from(from_hex(path.filename().string()).value_or(""));
+      if (id && large_.emplace(*id, false).second) ids += id->view();
+      if (std::error_code ignored; !id) fs::remove(path, ignored);
+    }
+  }
+  HF_CHECK(next_.open(0600));
+  return ids;
+}
+
+Result<void> CopyUpdate::take(const Frame& frame) {
+  ids_.add(frame.id.view());
+  const bool is_reference = frame.kind == Frame::Kind::reference;
+  const bool is_large = frame.kind == Frame::Kind::unit && frame.payload.size() > kPackedBytesMax;
+  if (is_large) HF_CHECK(write_copy_file(large_path(folder_, frame.id), frame.encoded));
+  if (is_large || (is_reference && large_.contains(frame.id))) {
+    large_[frame.id] = true;
+    put_frame(unwritten_, {Frame::Kind::reference, frame.id});
+  } else if (is_reference) {
+    const auto found = std::ranges::lower_bound(packed_, frame.id, {}, &Packed::id);
+    if (found == packed_.end() || found->id != frame.id) return damaged(folder_);
+    const std::size_t start = unwritten_.size();
+    unwritten_.resize(start + found->size);
+    const auto read = ::pread(present_.get(), &unwritten_[start], found->size, static_cast<off_t>(found->offset));
+    if (std::cmp_not_equal(read, found->size)) return damaged(folder_);
+  } else {
+    unwritten_ += frame.encoded;
+  }
+  return unwritten_.size() < kBufferBytes ? Result<void>() : next_.write(std::exchange(unwritten_, {}));
+}
+
+Result<void> CopyUpdate::commit(const Manifest& manifest, std::string_view signed_text) {
+  if (ids_.finish() != manifest.digest) return damaged(folder_);
+  HF_CHECK(next_.write(unwritten_));
+  HF_CHECK(next_.commit());
+  const fs::path path = backup_path(folder_, manifest);
+  std::error_code failed;
+  fs::rename(folder_ / "backup-next", path, failed);
+  HF_CHECK(require_done(failed, path));
+  HF_CHECK(sync_folder_of(path));
+  HF_CHECK(write_copy_file(folder_ / kManifestFile, signed_text));
+  HF_CHECK(keep_only_backup(folder_, path));
+  for (const auto& [id, is_needed] : large_) {
+    if (!is_needed) fs::remove(large_path(folder_, id), failed);
+    HF_CHECK(require_done(failed, folder_));
+  }
+  return {};
+}
+
+}  // namespace holdfast::escrow

@@ -1,0 +1,53 @@
+// A keyholder's folder. Nothing here needs a key.
+#pragma once
+
+#include <filesystem>
+#include <optional>
+
+#include "base/descriptor.h"
+#include "base/file_writer.h"
+#include "base/hash.h"
+#include "escrow/frames.h"
+#include "escrow/manifest.h"
+
+namespace holdfast::escrow {
+
+inline constexpr std::string_view kManifestFile = "manifest", kMirrorFolder = "log";
+
+/// Creates the folder if necessary, and keeps other fetches out of it. Errors: invalid "escrow.folder.other";
+/// unavailable "escrow.folder.busy".
+Result<Descriptor> lock_copy(const std::filesystem::path& folder);
+/// Writes a file that only its owner can read, and creates its folder.
+Result<void> write_copy_file(const std::filesystem::path& path, ByteView bytes);
+/// Visits the units of the backup in order. corrupt "escrow.damaged" unless they are exactly those of the manifest.
+Result<void> read_backup(const std::filesystem::path& folder, const Manifest& manifest, const FrameVisitor& visit);
+
+/// Writes the next backup beside the present one, which stays usable until commit().
+class CopyUpdate {
+ public:
+  explicit CopyUpdate(const std::filesystem::path& folder) : folder_(folder), next_(folder / "backup-next") {}
+
+  /// Returns the ids of the units that need not be sent. Damaged units are sent again.
+  Result<Bytes> begin(const std::optional<Manifest>& present);
+  /// Takes the frames of the units in order.
+  Result<void> take(const Frame& frame);
+  /// Replaces the present backup, and deletes its keys and the units that are no longer needed.
+  Result<void> commit(const Manifest& manifest, std::string_view signed_text);
+
+ private:
+  struct Packed {
+    Digest id;
+    std::uint64_t offset = 0;
+    std::size_t size = 0;
+  };
+
+  std::filesystem::path folder_;
+  Descriptor present_;
+  std::vector<Packed> packed_;    ///< the units in `present_`, sorted by id
+  std::map<Digest, bool> large_;  ///< true if the next backup needs it
+  FileWriter next_;
+  Bytes unwritten_;
+  Sha256 ids_;
+};
+
+}  // namespace holdfast::escrow

@@ -1,0 +1,16 @@
+// Sentences about the members of ledger::custody_json, for the report and for `doctor`.
+#pragma once
+
+#include <boost/json/value.hpp>
+#include <string>
+
+namespace holdfast::report {
+
+/// Of an item of "gaps".
+std::string gap_text(const boost::json::value& gap);
+/// Of an item of "successions".
+std::string succession_text(const boost::json::value& change);
+/// Of an item of "keyholders": "agent: its copy is 3 days old, OVERDUE".
+std::string keyholder_text(const boost::json::value& holder);
+
+}  // namespace holdfast::report

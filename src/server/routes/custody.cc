@@ -1,0 +1,132 @@
+// Backups for keyholders, and the steps of a handover.
+#include <boost/json.hpp>
+
+#include "base/json_access.h"
+#include "evidence/formats/private_bundle.h"
+#include "server/http/fields.h"
+#include "server/routes/guards.h"
+#include "server/routes/routes.h"
+#include "trustee/custody/succession.h"
+
+namespace holdfast::server {
+namespace {
+
+using TransferTo = trustee::Succession::Recipient;
+
+constexpr std::string_view kTransferType = "application/octet-stream";
+/// The ids of 64 million units.
+constexpr std::size_t kKnownIdsBytesMax = std::size_t{1} << 30;
+
+Task<void> send_store(Service& service, Exchange& exchange, TransferTo recipient) {
+  trustee::Succession& succession = service.trustee.succession();
+  HF_CO_CHECK(succession.authorise(exchange.caller(), recipient));
+  HF_CO_CHECK(exchange.require_media(kTransferType));
+  HF_CO_TRY(Bytes known_ids, co_await exchange.body(kKnownIdsBytesMax));
+  HF_CO_TRY(const auto stream, co_await succession.send_store(exchange.caller(), recipient, std::move(known_ids)));
+  HF_CO_TRY(Bytes piece, co_await stream->read());
+  HF_CO_CHECK(co_await exchange.begin_stream(kTransferType));
+  while (!piece.empty()) {
+    // A new version may have removed the keyholder, or ended the handover.
+    HF_CO_CHECK(succession.authorise(exchange.caller(), recipient));
+    if (service.stopping) co_return fail(Code::unavailable, "server.stopping", "", "the server is stopping; try again");
+    HF_CO_CHECK(co_await exchange.send(piece));
+    HF_CO_TRY(piece, co_await stream->read());
+  }
+  co_return Result<void>{};
+}
+
+Task<void> send_backup(Service& service, Exchange& exchange) {
+  return send_store(service, exchange, TransferTo::keyholder);
+}
+
+Task<void> send_copy(Service& service, Exchange& exchange) {
+  return send_store(service, exchange, TransferTo::successor);
+}
+
+Task<void> note_backup_stored(Service& service, Exchange& exchange) {
+  const auto backup = parse_number(exchange.parameter(0));
+  if (!backup) co_return fail(Code::invalid, "request.index", "backup", "expected the number of a backup");
+  HF_CO_CHECK(co_await service.trustee.succession().note_stored(exchange.caller(), *backup));
+  exchange.answer(204, "", "");
+  co_return Result<void>{};
+}
+
+Task<void> sealed_private_bundle(Service& service, Exchange& exchange) {
+  const auto id = evidence::parse_private_path(std::string(evidence::kPrivateFolder) + exchange.parameter(0));
+  if (!id) co_return fail(Code::not_found, "evidence.tile.path", "", "no tile has this path");
+  HF_CO_TRY(Bytes sealed, co_await service.trustee.succession().sealed_private_bundle(exchange.caller(), *id));
+  exchange.answer(200, kTransferType, std::move(sealed));
+  co_return Result<void>{};
+}
+
+Task<void> start_handover(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(exchange.require_media(kJson));
+  HF_CO_TRY(const std::string body, co_await exchange.body(kNoteBytesMax));
+  boost::system::error_code ignored;
+  const boost::json::value members = boost::json::parse(body, ignored);
+  std::string version = holdfast::json_string(members, "agreement"), url = holdfast::json_string(members, "url");
+  if (version.empty() || url.empty()) {
+    co_return fail(Code::invalid, "request.json", "",
+                   "expected an object with the signed version as 'agreement', and the successor's address as 'url'");
+  }
+  HF_CO_TRY(const Bytes key, co_await service.trustee.succession().start_handover(exchange.caller(), std::move(version),
+                                                                                  std::move(url)));
+  exchange.answer(200, kJson, R"({"key":")" + to_base64(key) + "\"}\n");
+  co_return Result<void>{};
+}
+
+Task<void> stop_for_handover(Service& service, Exchange& exchange) {
+  HF_CO_TRY(const bool is_frozen, co_await service.trustee.succession().stop_for_handover(exchange.caller()));
+  exchange.answer(200, kJson, is_frozen ? "{\"frozen\":true}\n" : "{\"frozen\":false}\n");
+  co_return Result<void>{};
+}
+
+Task<void> confirm_handover(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(exchange.require_media("text/plain"));
+  HF_CO_TRY(std::string checkpoint, co_await exchange.body());
+  HF_CO_CHECK(co_await service.trustee.succession().confirm_handover(exchange.caller(), std::move(checkpoint)));
+  exchange.answer(204, "", "");
+  co_return Result<void>{};
+}
+
+template <Handler handler>
+Task<void> with_valid_key(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(idempotency_key(exchange));
+  co_return co_await handler(service, exchange);
+}
+
+/// Each of these can be repeated, and a stopped trustee could not store a response.
+template <Handler handler>
+Operation repeatable(std::string_view path, Discloses discloses) {
+  return with_guards(Guards::own_idempotency,
+                     {{"POST", path}, discloses, Audience::certificate, with_valid_key<handler>});
+}
+
+}  // namespace
+
+Result<void> check_handover(Service& service, const Route& route) {
+  const trustee::Succession& succession = service.trustee.succession();
+  if (succession.may_serve()) return {};
+  const std::string_view path = route.path;
+  // The console's static files hold no data, and they show a browser where the service has moved.
+  if (path == "/" || path == "/log" || path.starts_with("/console/")) return {};
+  const bool reads_log = route.method == "GET" && (path.starts_with("/log/") || path.starts_with("/v1/escrow/"));
+  return succession.may_serve(reads_log || path.starts_with("/v1/handover") || path == "/healthz");
+}
+
+std::vector<Operation> custody_routes() {
+  return {
+      repeatable<send_backup>("/v1/escrow/backups", Discloses::by(Via::escrow)),
+      {{"POST", "/v1/escrow/backups/{backup}/stored"}, Discloses::nothing(), Audience::certificate, note_backup_stored},
+      {{"GET", "/v1/escrow/private/{path...}"},
+       Discloses::by(Via::escrow),
+       Audience::certificate,
+       sealed_private_bundle},
+      repeatable<start_handover>("/v1/handover", Discloses::nothing()),
+      repeatable<send_copy>("/v1/handover/copy", Discloses::by(Via::custody)),
+      repeatable<stop_for_handover>("/v1/handover/stop", Discloses::nothing()),
+      repeatable<confirm_handover>("/v1/handover/confirmation", Discloses::nothing()),
+  };
+}
+
+}  // namespace holdfast::server

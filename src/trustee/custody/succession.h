@@ -1,0 +1,54 @@
+#pragma once
+
+#include <boost/asio/thread_pool.hpp>
+
+#include "evidence/formats/tile.h"
+#include "trustee/custody/transfer_stream.h"
+#include "trustee/trustee.h"
+
+namespace holdfast::trustee {
+
+/// Backups for keyholders, and the handover to a successor (docs/succession.md).
+class Succession {
+ public:
+  enum class Recipient : std::uint8_t { keyholder, successor };
+  /// Dropping it ends the transfer.
+  using Stream = std::shared_ptr<TransferStream>;
+
+  explicit Succession(Trustee::Impl& impl) : impl_(&impl) {}
+  /// Waits for the transfer in progress, whose Stream must have been dropped.
+  void join() { thread_.join(); }
+
+  /// Errors, which are logged: refused "caller.keyholder", "handover.successor".
+  Result<void> authorise(const Caller& caller, Recipient recipient);
+  /// `known_ids` are those of the units that the caller has. Errors: those of authorise; unavailable "escrow.busy".
+  Task<Stream> send_store(Caller caller, Recipient recipient, Bytes known_ids);
+  /// A private bundle of the log, encrypted. For keyholders and the successor.
+  Task<Bytes> sealed_private_bundle(Caller caller, evidence::TileId bundle);
+  Task<void> note_stored(Caller caller, std::uint64_t backup);
+
+  /// Returns the transfer key, encrypted to the trustee of the signed version. It may be repeated.
+  Task<Bytes> start_handover(Caller caller, std::string version, std::string address);
+  /// Closes the log, and has the server open the store again without any writer. Returns true once that has happened.
+  Task<bool> stop_for_handover(Caller caller);
+  /// `checkpoint` must be signed with the successor's log key. Errors: conflict "handover.unconfirmed".
+  Task<void> confirm_handover(Caller caller, std::string checkpoint);
+  /// unavailable "handover.moved" after the stop. `is_for_handover`: only after the confirmation.
+  Result<void> may_serve(bool is_for_handover = false) const;
+
+  /// The file `lineage`. not_found "evidence.lineage.none" if the ledger's Custody is empty.
+  Result<std::string> lineage() const;
+
+ private:
+  Result<Stream> start_transfer(const Caller& caller, Recipient recipient, Bytes known_ids);
+
+  Trustee::Impl* impl_;
+  std::mutex mutex_;  ///< held while a transfer or a step of the handover starts
+  std::weak_ptr<TransferStream> current_;
+  boost::asio::thread_pool thread_{1};
+};
+
+/// The successor's address, once it has confirmed the handover of this store.
+Result<std::optional<std::string>> confirmed_successor(const storage::Store& store);
+
+}  // namespace holdfast::trustee
