@@ -44,14 +44,14 @@ export type LogState = { phase: "opening" } | { phase: "failed"; trouble: Troubl
 
 const POLL_MS = 10_000, PATIENCE_MS = 30_000, KNOWN_MAX = 100;
 let source: Source = beside;
-/** What was known when somebody chose the log. Only a page of one's own, which came from no server, has logs to choose from. */
-let own: Seen[] | undefined;
+/** True if somebody chose the log. Only a page of one's own, which came from no server, has logs to choose from. */
+let own = false;
 const log = new Shared<LogState>({ phase: "opening" });
 const seenAtStart = readSeen();
 export const useLog = (): LogState => log.use();
 
-function remember({ key, size, root }: Opened): void {
-  const seen: Seen = { key, size, root, at: new Date().toISOString() };
+function remember({ key, size, root }: Opened, adoptions: Adoption[]): void {
+  const seen: Seen = { key, size, root, at: new Date().toISOString(), documents: adoptions.map(({ document }) => document) };
   if (own) storage.set("logs", JSON.stringify([seen, ...readKnown().filter((one) => one.key !== key)].slice(0, KNOWN_MAX)));
   else storage.set("seen", JSON.stringify(seen));
 }
@@ -118,8 +118,9 @@ async function look(): Promise<void> {
     if (asked !== round) return;
     if (isSame && before.opened.trouble?.code === "forged") opened.trouble ??= before.opened.trouble;
     // After an alarm the old state stays, so that the alarm does too.
-    if (!opened.trouble) remember(opened);
-    tell({ phase: "open", opened, adoptions, seen: own ? own.find(({ key }) => key === opened.key) : seenAtStart });
+    if (!opened.trouble) remember(opened, adoptions);
+    if (before.phase === "open" && before.opened.lost) opened.lost ??= before.opened.lost;
+    tell({ phase: "open", opened, adoptions, seen: own ? (before.phase === "open" ? before.seen : opened.seen) : seenAtStart });
     if (auditor && !opened.isAudited) refusedSession = auditor;
     if (hasOtherAccess(log.get())) isLate = true;
   } catch (error) {
@@ -144,7 +145,7 @@ export function tellForged(index: number): void {
 /** Shows a log that somebody chose. */
 export function openLog(next: Source): Promise<void> {
   source = next;
-  own = readKnown();
+  own = true;
   round = {};
   log.set({ phase: "opening" });
   return refresh();

@@ -1,7 +1,7 @@
 // Compares the browser's checker with `holdfast verify` on every case of tests/cases/evidence. The two must agree, except for what
 // console/src/log/not-checked.ts lists. EVIDENCE_CASES names the output of write_evidence_cases. Run in the console's folder.
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -33,10 +33,12 @@ const SLUGS_OF_FINDING = {
   workload: ["workload.undeclared"], "workload-destination": ["workload.destination"], "workload-release": ["workload.release"],
   "workload-instance": ["workload.instance.unknown"], "workload-stopped": ["workload.instance.stopped"], "workload-machine": ["workload.machine"],
   "workload-check": ["workload.check"],
+  moved: ["handover.moved"], successor: ["handover.successor", "agreement.succession.none"], "handover-address": ["handover.address"],
+  "handover-collections": ["agreement.offline.collections"], "escrow-stale": ["escrow.backup.stale"], "gap-quorum": ["agreement.gap.quorum"], "gap-place": ["evidence.gap.wrong"],
 };
 /** If the tree itself is damaged, the two name different entries. One of these faults or findings must then reject the whole log. */
 const REJECTIONS_OF_SLUG = {
-  "evidence.checkpoint.malformed": ["malformed", "missing"], "evidence.checkpoint.signature": ["malformed", "signature", "log-key"], "evidence.root.wrong": ["root"],
+  "evidence.checkpoint.malformed": ["malformed", "missing"], "evidence.checkpoint.signature": ["malformed", "signature", "log-key", "key"], "evidence.root.wrong": ["root"],
   "evidence.tile.missing": ["missing"], "evidence.tile.forged": ["root"], "evidence.entry.missing": ["malformed", "forged"], "evidence.entry.surplus": ["malformed"],
   "evidence.rollback": ["rewound"], "evidence.split-view": ["rewound"], "witness.quorum": ["unwitnessed"],
 };
@@ -62,11 +64,17 @@ function filesIn(folder, prefix = "") {
     (file.isDirectory() ? filesIn(folder, `${prefix}${file.name}/`) : [[prefix + file.name, new Blob([readFileSync(join(folder, prefix, file.name))])]]));
 }
 
+/** What a browser remembers if it opened this log at the time of its newest entry. */
+async function seenOf(folder) {
+  const { log, opened: { key, size, root, newest } } = await Log.open({ files: new Map(filesIn(folder)) });
+  return { key, size, root, at: newest, documents: (await log.adoptions()).map(({ document }) => document) };
+}
+
 /** Opens the case as the page opens a folder. A server publishes log.vkey; in a mirror without it the page takes the key from the agreement. */
-function open(name, { checkpoint_key: key, seen }, hasKeyFile) {
-  const files = new Map(filesIn(join(FOLDER, name, "log"))), [, size, root] = seen?.split("\n") ?? [];
+async function open(name, { checkpoint_key: key }, hasKeyFile) {
+  const files = new Map(filesIn(join(FOLDER, name, "log"))), seen = join(FOLDER, name, "seen");
   if (hasKeyFile) files.set("log.vkey", new Blob([`${key}\n`]));
-  return Log.open({ files }, seen && { key, size: Number(size), root: Buffer.from(root, "base64").toString("hex"), at: "" });
+  return Log.open({ files }, existsSync(seen) ? await seenOf(seen) : undefined);
 }
 
 /** What the page would show: the findings, and in `rejection` the code of whatever speaks against the log as a whole. */
@@ -106,8 +114,8 @@ for (const name of CASES) {
     const verdict = verdictOf(name);
     assert.equal(verdict.good, verdict.findings.length === 0);
     compare(name, verdict, await check(name, verdict, true));
-    // Only the checkpoint and the first entry decide which key the page takes for a mirror.
-    const concernsKey = name === "honest" || verdict.findings.some(({ index = 0 }) => index === 0);
+    // Only the checkpoint, the first entry and the lineage decide which key the page takes for a mirror.
+    const concernsKey = name === "honest" || existsSync(join(FOLDER, name, "log/lineage")) || verdict.findings.some(({ index = 0 }) => index === 0);
     if (concernsKey && !verdict.log_key_given) compare(name, verdict, await check(name, verdict, false));
   });
 }
@@ -159,4 +167,36 @@ test("a start from a backup is named by the check and the report", async () => {
   for (const { restores } of [await check(name, verdict, true), await makeReport(log, 0, Date.parse(at) + 1, async () => undefined)]) {
     assert.deepEqual(restores, [{ entry, at }]);
   }
+});
+
+test("a declared gap is named on opening, by the check and by the report", async () => {
+  const { makeReport } = await vite.ssrLoadModule("/src/log/report.ts");
+  for (const name of ["odd-gap-by-order", "odd-succession-with-a-gap"]) {
+    const verdict = verdictOf(name), { log, opened } = await open(name, verdict, true);
+    assert.equal(opened.lost.from, 4);
+    for (const { gaps } of [await check(name, verdict, true), await makeReport(log, 0, Date.parse(opened.newest) + 1, async () => undefined)]) {
+      assert.deepEqual(gaps.map(({ from, to }) => [from, to]).sort(), [[2, 20], [4, 9]]);
+    }
+  }
+});
+
+test("a gap explains no loss in a log that begins with another agreement", async () => {
+  const folder = join(FOLDER, "odd-succession-with-a-gap"), seen = { ...(await seenOf(join(folder, "seen"))), documents: ["0".repeat(64)] };
+  const { opened } = await Log.open({ files: new Map(filesIn(join(folder, "log"))) }, seen);
+  assert.equal(opened.trouble.code, "rewound");
+});
+
+test("the offline verifier finds its record of a log under another key", async () => {
+  const [older, newer] = ["seen", "log"].map((name) => join(FOLDER, "odd-handover", name));
+  const openAfter = async (folder, earlier) => (await Log.open({ files: new Map(filesIn(folder)) }, undefined, [await seenOf(earlier)])).opened;
+  assert.equal((await openAfter(newer, older)).consistent, true);
+  assert.equal((await openAfter(older, newer)).trouble.code, "key");
+});
+
+test("a receipt under a former key holds only if the log has its entry", async () => {
+  const { checkReceiptIn, parseProof } = await vite.ssrLoadModule("/src/log/receipt.ts"), name = "odd-succession-with-a-gap";
+  const { log } = await open(name, verdictOf(name), true), { log: former } = await Log.open({ files: new Map(filesIn(join(FOLDER, name, "seen"))) });
+  const checkOld = async (index) => checkReceiptIn(log, parseProof(await former.proof(index)), (await former.leaves(0))[index]);
+  assert.equal((await checkOld(3)).index, 3);
+  await assert.rejects(checkOld(4), { code: "rewound" });
 });

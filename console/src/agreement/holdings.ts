@@ -22,16 +22,29 @@ export const receiversOf = (plan: Plan, workload: Workload): string[] => [
   ...plan.auditors,
 ];
 
-/** The parties whose data can arrive at `target`: by ownership, operation or sharing, or through other workloads. */
-function upstreamOf(plan: Plan, target: string): Set<string> {
+/** The parties whose data can arrive at a target: by ownership, operation or sharing, or through other workloads. */
+function upstreamOf(plan: Plan, targets: string[]): Set<string> {
   const spread = findSpread(plan.parties);
-  const upstream = new Set([target]);
+  const upstream = new Set(targets);
   for (const reached of upstream) {
     for (const [from, onward] of spread) if (onward.has(reached)) upstream.add(from);
     for (const workload of plan.workloads) if (receiversOf(plan, workload).includes(reached)) upstream.add(workload.party);
   }
   return upstream;
 }
+
+/** True if enough keyholders' shares can arrive at the targets (src/agreement/checks/shares.cc). */
+export function canOpenEscrow(plan: Plan, targets: string[]): boolean {
+  if (!plan.escrow) return false;
+  const upstream = upstreamOf(plan, targets);
+  return plan.escrow.keyholders.filter((holder) => upstream.has(holder)).length >= plan.escrow.threshold;
+}
+
+/** The categories of everything that a backup has. */
+export const escrowedCategories = ({ collections, idCategory }: Plan): string[] =>
+  [idCategory, ACTIVITY, ...collections.flatMap(({ keyCategory, fields }) => [keyCategory, ...fields.map(({ category }) => category)])].filter(
+    Boolean,
+  );
 
 /** What the vault's channels carry to `party`, and what a workload that runs as it deposits or collects. */
 function knownTo(plan: Plan, party: string): Holding[] {
@@ -43,7 +56,10 @@ function knownTo(plan: Plan, party: string): Holding[] {
   });
   const role = plan.parties.find(({ name }) => name === party)?.role;
   const workload = plan.workloads.find((one) => one.party === party);
-  const seesAll = role === "trustee" || plan.servedBy.some((one) => one.party === party);
+  // Several workloads can each send a share to one party, so their shares count together.
+  const confined = plan.workloads.map((one) => one.party);
+  const opensEscrow = plan.escrow?.keyholders.includes(party) && canOpenEscrow(plan, confined);
+  const seesAll = role === "trustee" || opensEscrow || plan.servedBy.some((one) => one.party === party);
   const id = clear("id", plan.idCategory);
   const out = (workload?.collects ?? []).map((category) => clear("collected", category));
   if (seesAll) out.push(id, clear("time", ACTIVITY));
@@ -68,6 +84,6 @@ function knownTo(plan: Plan, party: string): Holding[] {
 
 /** Everything with a category that can reach the workload. It can send all of it to each of its receivers. */
 export const holdingsOf = (plan: Plan, workload: Workload): Holding[] =>
-  [...upstreamOf(plan, workload.party)]
+  [...upstreamOf(plan, [workload.party])]
     .flatMap((party) => knownTo(plan, party))
     .filter(({ category, form }) => category !== "" && form !== "redacted");

@@ -1,9 +1,4 @@
-import type { Plan } from "./plan";
-
-interface Version {
-  plan: Plan;
-  text: string;
-}
+import type { Version } from "./succession";
 
 /** The party whose key `next` replaces, if it changes nothing else but the version. The texts decide, as in src/agreement/signing/lost_key.cc. */
 export function replacedKeyOf(before: Version, next: Version): string | undefined {

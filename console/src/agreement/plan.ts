@@ -1,5 +1,6 @@
 import { type Collection, readCollections } from "./collections";
 import { findCountries } from "./control";
+import type { Gap } from "./gap";
 import type { Party, Role } from "./party";
 import { countriesOf } from "./regions";
 import { hoursOf, linkSecondsOf } from "./span";
@@ -88,6 +89,14 @@ export interface WitnessPolicy {
   groups: { name: string; need: number; of: string[] }[];
 }
 
+export interface Escrow {
+  keyholders: string[];
+  /** How many of them can open a backup together. */
+  threshold: number;
+  /** An older copy is overdue. */
+  maxAgeHours: number;
+}
+
 /** What a signed agreement says, as far as the console shows and checks it. The document was checked before it was adopted. */
 export interface Plan {
   name: string;
@@ -107,6 +116,8 @@ export interface Plan {
   /** The party is "" if the vault mirrors no database. */
   mirror: { party: string; eraseHours: number };
   logKey: string;
+  escrow: Escrow | undefined;
+  gap: Gap | undefined;
   witnesses: WitnessPolicy;
   parties: Party[];
   collections: Collection[];
@@ -117,6 +128,8 @@ export interface Plan {
   /** The SHA-256 of each rule pack, in hex. */
   packHashes: string[];
   change: Quorum;
+  /** Who can replace the trustee without its signature; empty if the agreement does not say. */
+  changeTrustee: Quorum;
   /** Who replaces a key that its party has lost; nobody where it does not say. */
   lostKey: Quorum;
   /** Who signs that a sealed module may run. */
@@ -237,6 +250,12 @@ function readWitnesses(node: Node | undefined): WitnessPolicy {
   return { keys: membersAt(node, "keys").map(({ name, value }) => ({ name, key: value.text ?? "" })), groups };
 }
 
+const readEscrow = (node: Node | undefined, parties: Party[]): Escrow | undefined => node && {
+  keyholders: readQuorum(at(node, "keyholders"), parties).all, threshold: Number(textAt(node, "threshold")), maxAgeHours: hoursOf(textAt(node, "max-age") || "2d"),
+};
+
+const readGap = (node: Node | undefined): Gap | undefined => node && { from: Number(textAt(node, "from")), to: Number(textAt(node, "to")), root: textAt(node, "root") };
+
 /** Nothing for a document that is no agreement. */
 export function readPlan(document: string): Plan | undefined {
   const root = readYaml(document);
@@ -260,6 +279,8 @@ export function readPlan(document: string): Plan | undefined {
     suspend: readQuorum(at(root, "changes", "suspend", "signed-by"), parties), emergency: readQuorum(at(root, "changes", "emergency", "signed-by"), parties),
     workload: readQuorum(at(root, "changes", "workload", "signed-by") ?? at(root, "changes", "module", "signed-by"), parties),
     workloadSeenBy: readQuorum(at(root, "changes", "workload", "seen-by"), parties).all,
+    escrow: readEscrow(at(root, "escrow"), parties), gap: readGap(at(root, "gap")),
+    changeTrustee: readQuorum(at(root, "changes", "trustee", "signed-by"), parties),
     lostKey: readQuorum(at(root, "changes", "lost-key", "signed-by"), parties),
     emergencyHours: hoursOf(textAt(root, "changes", "emergency", "for-at-most")),
   };

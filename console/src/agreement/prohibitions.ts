@@ -1,7 +1,7 @@
 import { findConcerned, findSpread } from "./control";
 import { categoryOf, countedFields, givesRecordIds, isKey, queriedFields, revealedKeys } from "./data-model";
 import { linkedFiles } from "./files";
-import { holdingsOf, receiversOf } from "./holdings";
+import { canOpenEscrow, escrowedCategories, holdingsOf, receiversOf } from "./holdings";
 import type { Flow, Plan, Prohibition } from "./plan";
 
 /** How much of a value a party learns, in ascending order. */
@@ -68,7 +68,7 @@ function outletsOf(plan: Plan): Outlet[] {
 }
 
 /**
- * The first prohibition that a field breaks by leaving through a flow, a query, a count, an export, a module's log, a link or a workload
+ * The first prohibition that a field breaks by leaving through a flow, a query, a count, an export, a module's log, a link, a workload or the escrow
  * (src/agreement/checks/static_check.cc). The program also checks the other channels of record keys and subject ids, deposit times, custody
  * and the audit; log/not-checked.ts lists that gap.
  */
@@ -83,6 +83,7 @@ export function findBrokenProhibition(plan: Plan): Prohibition | undefined {
     const concerns = (other: string): boolean => covers(category, other) || covers(other, category);
     // Whoever holds a link can use it, so a link reaches every target.
     if ((atMost || allowed < CLEAR) && linked.some(concerns)) return true;
+    if ((atMost || allowed < CLEAR) && canOpenEscrow(plan, targets) && escrowedCategories(plan).some(concerns)) return true;
     return outlets.some(
       (outlet) =>
         (atMost ? !outlet.isCounted : outlet.level > allowed) &&

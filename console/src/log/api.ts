@@ -1,3 +1,4 @@
+import type { Gap } from "../agreement/gap";
 import type { Plan } from "../agreement/plan";
 import type { CountryTotal } from "./countries";
 import type { Place } from "./disclosed";
@@ -16,6 +17,8 @@ export interface Seen {
   /** In hex. */
   root: string;
   at: string;
+  /** The hashes of its agreements, newest first. Records of earlier releases lack them. */
+  documents?: string[];
 }
 
 export interface Trouble {
@@ -36,6 +39,10 @@ export interface Opened {
   version: number;
   /** The log goes on from what was seen: its past is the same. */
   consistent: boolean;
+  /** The record that the log was compared with. */
+  seen?: Seen;
+  /** Set if the parties have declared the loss of entries that were seen. */
+  lost?: Gap;
   /** The private parts of split entries are read too. */
   isAudited: boolean;
   /** What is wrong with it, if it can be shown all the same. */
@@ -127,6 +134,11 @@ export interface Restore {
   at: string;
 }
 
+/** `from` is also the index of the entry that declares it. */
+export interface DeclaredGap extends Pick<Gap, "from" | "to"> {
+  at: string;
+}
+
 /** The entries that a person's export names. */
 export interface OwnEntries {
   entries: { index: number; entry: Entry }[];
@@ -143,6 +155,7 @@ export interface Checked {
   /** Entries whose private part was not read. */
   withheld: number;
   restores: Restore[];
+  gaps: DeclaredGap[];
   findings: Finding[];
   /** The parties' keys were those of the log's first agreement: the reader entered none. */
   believesLog: boolean;

@@ -1,4 +1,6 @@
-export { equal, toHex } from "../../../sdk/typescript/src/signed-note";
+import { equal, toHex } from "../../../sdk/typescript/src/signed-note";
+
+export { equal, toHex };
 
 export function fromBase64(text: string): Uint8Array | undefined {
   try {
@@ -20,6 +22,9 @@ export function toBase64Url(bytes: Uint8Array): string {
 export function fromBase64Url(text: string): Uint8Array | undefined {
   return fromBase64(text.replaceAll("-", "+").replaceAll("_", "/"));
 }
+
+/** An entry's hash as file names spell it. */
+export const hexOfHash = (hash = ""): string => toHex(fromBase64Url(hash) ?? new Uint8Array());
 
 export function fromHex(text: string): Uint8Array | undefined {
   if (!/^([0-9a-f]{2})*$/i.test(text)) return undefined;

@@ -1,14 +1,15 @@
-import { replacedKeyOf } from "../agreement/lost-key";
-import type { Party, Plan, Quorum } from "../agreement/plan";
+import type { Party, Plan } from "../agreement/plan";
 import { findBrokenProhibition } from "../agreement/prohibitions";
+import { logKeysOf } from "../agreement/succession";
 import type { Adoption, Checked, Finding, ReplacedKey, Restore } from "./api";
+import { concernsCustody, CustodyRules } from "./custody-rules";
 import { type Entry, isKind, isRestore } from "./entry";
 import { Fault } from "./fault";
 import type { Log } from "./log";
 import { ALWAYS_PRIVATE } from "./kinds";
 import { hasMembersOfKind } from "./members";
-import { parseKey, signersOf } from "./note";
 import { isAboutPerson, isWithheld, showsPrivateMembers } from "./private";
+import { isMet, judgeNextVersion, signingParties } from "./quorum";
 import { replacedKeys } from "./replaced-keys";
 import { Rules } from "./rules";
 import { judgeWitnesses } from "./witnesses";
@@ -19,9 +20,11 @@ const FINDINGS_MAX = 50;
 /** The newest revision of the rules that this page knows: kRulesRevision in the program. */
 const RULES_REVISION = 3;
 
-/** A recipient counts where a quorum names it, as a notary does, but is not one of "any 2". */
-const isMet = ({ all, any }: Quorum, signers: Party[]): boolean =>
-  (all.length > 0 || any > 0) && all.every((name) => signers.some((party) => party.name === name)) && signers.filter(({ role }) => role !== "recipient").length >= any;
+/** The finding for a document that cannot be read. An outage is not a finding. */
+function codeOfFault(fault: unknown): string {
+  if (!(fault instanceof Fault) || fault.code === "unreachable") throw fault;
+  return fault.code === "signature" ? "quorum" : "document";
+}
 
 /**
  * Reads the whole log and checks it as `holdfast verify` does: every entry leads to the signed root, each agreement has the quorum
@@ -29,8 +32,9 @@ const isMet = ({ all, any }: Quorum, signers: Party[]): boolean =>
  */
 export class Checker {
   private readonly rules = new Rules();
-  private plan: Plan | undefined;
-  private text = "";
+  private readonly custody: CustodyRules;
+  /** The agreements that came into force, oldest first. */
+  private readonly accepted: Adoption[] = [];
   private at = "";
   private releases = 0;
   private adoptions = 0;
@@ -45,7 +49,9 @@ export class Checker {
   constructor(
     private readonly log: Log,
     private readonly keys: readonly string[],
-  ) {}
+  ) {
+    this.custody = new CustodyRules(log);
+  }
 
   async run(tell: (done: number) => Promise<void>): Promise<Checked> {
     for await (const { first, entries } of this.log.bundles(0, this.log.size)) {
@@ -56,8 +62,16 @@ export class Checker {
       await tell(first + entries.length);
       if (this.findings.length >= FINDINGS_MAX) break;
     }
+    this.judgeLogKeys();
     return { size: this.log.size, releases: this.releases, adoptions: this.adoptions, withheld: this.withheld, restores: this.restores, findings: this.findings, replacedKeys: this.replacedKeys,
-             believesLog: this.keys.length === 0, missingKeys: this.missingKeys, witnessed: await judgeWitnesses(this.plan?.witnesses, this.log.signed) };
+             gaps: this.custody.gaps, believesLog: this.keys.length === 0, missingKeys: this.missingKeys, witnessed: await judgeWitnesses(this.accepted.at(-1)?.plan.witnesses, this.log.signed) };
+  }
+
+  /** An agreement may name an earlier key only if later ones lead from it to the key that signs the log. */
+  private judgeLogKeys(): void {
+    const named = logKeysOf(this.accepted.map(({ plan }) => plan)), keys = named.at(-1) === this.log.key.text ? named : [this.log.key.text];
+    for (const { index, plan } of this.accepted) if (plan.logKey && !keys.includes(plan.logKey)) this.find(index, "log-key");
+    this.findings.sort((a, b) => a.index - b.index);
   }
 
   private find(index: number, code: string): void {
@@ -71,7 +85,7 @@ export class Checker {
   }
 
   private async judge(index: number, entry: Entry): Promise<void> {
-    const { kind } = entry;
+    const { kind } = entry, inForce = this.accepted.at(-1);
     if (!isKind(kind)) return this.skip(index, "kind");
     if (!hasMembersOfKind(entry)) return this.skip(index, "members");
     if (entry.at < this.at) this.find(index, "time");
@@ -79,13 +93,15 @@ export class Checker {
     if (kind === "agreement.adopted" || kind === "server.started") this.judgeRevision(index, entry.rules ?? 1);
     if (isRestore(entry)) this.restores.push({ entry: index, at: entry.at });
     // Once the first agreement is rejected, a finding for each later entry would only repeat that.
-    if (!this.plan && (this.adoptions > 0 || (this.findings.length > 0 && kind !== "agreement.adopted"))) return;
+    if (!inForce && (this.adoptions > 0 || (this.findings.length > 0 && kind !== "agreement.adopted"))) return;
     if (kind === "agreement.adopted") return this.adopt(index, entry);
-    if (!this.plan) return this.find(index, "no-agreement");
+    if (!inForce) return this.find(index, "no-agreement");
     if (kind === "released" || kind === "aggregate.released") this.releases++;
-    const code = this.rules.judge(index, kind, entry, this.plan);
+    if (this.custody.isStopped) return this.find(index, "moved");
+    let code = this.rules.judge(index, kind, entry, inForce.plan);
+    if (!code && concernsCustody(entry)) code = await this.custody.judge(index, entry, inForce).catch(codeOfFault);
     if (code) this.find(index, code);
-    this.judgeSplit(index, entry, this.plan);
+    this.judgeSplit(index, entry, inForce.plan);
   }
 
   private judgeRevision(index: number, revision: number): void {
@@ -109,69 +125,44 @@ export class Checker {
   private async adopt(index: number, entry: Entry): Promise<void> {
     this.adoptions++;
     try {
-      const adoption = await this.log.adoption(index, entry), { plan } = adoption, before = this.plan;
+      const adoption = await this.log.adoption(index, entry), { plan } = adoption, before = this.accepted.at(-1)?.plan;
       const code = await this.judgeAdoption(entry, adoption);
       if (code) return this.find(index, code);
       if (![...plan.parties, ...(before?.parties ?? [])].some(({ name }) => name === entry.party)) this.find(index, "party");
-      if (plan.logKey && plan.logKey !== this.log.key.text) this.find(index, "log-key");
       if (before) this.replacedKeys.push(...(await replacedKeys(this.log, before, adoption)));
-      this.plan = plan;
-      this.text = adoption.text;
+      const gapCode = before && (await this.custody.adopt(index, entry, before, plan));
+      if (gapCode) this.find(index, gapCode);
+      this.accepted.push(adoption);
     } catch (fault) {
-      if (!(fault instanceof Fault) || fault.code === "unreachable") throw fault;
-      this.find(index, fault.code === "signature" ? "quorum" : "document");
+      this.find(index, codeOfFault(fault));
     }
   }
 
   /** The code of the finding, if the agreement must be rejected. */
   private async judgeAdoption(entry: Entry, adoption: Adoption): Promise<string | undefined> {
-    const { plan, document } = adoption, before = this.plan;
+    const { plan, document } = adoption, before = this.accepted.at(-1);
     if (plan.version !== entry.version || plan.version !== entry.agreement || plan.name !== entry.name) return "document";
-    if (before && (plan.name !== before.name || plan.version !== before.version + 1)) return "succession";
-    if (!(await this.hasQuorum(before ?? plan, document)) && !(await this.replacesLostKey(adoption))) return "quorum";
-    if (!(await this.listsSigners(entry, before ?? plan, document))) return "signers";
+    const signers = await signingParties(before?.plan ?? plan, await this.log.note(document), document), listed = entry.signed_by ?? [];
+    if (!before && !isMet(plan.change, signers)) return "quorum";
+    const code = before && judgeNextVersion(before, adoption, signers);
+    if (code) return code;
+    if (listed.length !== signers.length || !signers.every(({ key }) => listed.includes(key))) return "signers";
     for (const hash of plan.packHashes) if (!(await this.log.hasRulePack(hash))) return "rule-pack";
     if (findBrokenProhibition(plan)) return "prohibition";
-    return !before && this.keys.length > 0 ? this.judgeFirst(plan, document) : undefined;
+    return !before && this.keys.length > 0 ? this.judgeFirst(plan, signers) : undefined;
   }
 
   /**
    * The first agreement has the signatures by its own keys. Does it by those that the reader knows? A known key that is not in
    * it speaks against it; one that the reader has not entered yet leaves it open.
    */
-  private async judgeFirst(plan: Plan, document: string): Promise<string | undefined> {
-    if (await this.hasQuorum(plan, document, this.keys)) return undefined;
+  private judgeFirst(plan: Plan, signers: Party[]): string | undefined {
+    if (isMet(plan.change, signers.filter(({ key }) => this.keys.includes(key)))) return undefined;
     if (this.keys.some((known) => !plan.parties.some(({ key }) => key === known))) return "first-quorum";
     const { all } = plan.change;
     this.missingKeys = plan.parties
       .filter(({ name, role, key }) => (all.length > 0 ? all.includes(name) : role !== "recipient" && key) && !this.keys.includes(key))
       .map(({ name }) => name);
     return undefined;
-  }
-
-  /** A version that only replaces one party's key needs no signature of that party, where the agreement says so; but those of two others. */
-  private async replacesLostKey(next: Adoption): Promise<boolean> {
-    const { plan, text } = this, loser = plan && replacedKeyOf({ plan, text }, next);
-    if (!plan || !loser) return false;
-    const isOther = (name: string): boolean => name !== loser, quorum = { ...plan.lostKey, all: plan.lostKey.all.filter(isOther) };
-    return quorum.all.length + quorum.any >= 2 && isMet(quorum, (await this.signers(plan, next.document)).filter(({ name }) => isOther(name)));
-  }
-
-  /** True if `signed_by` lists exactly the parties whose signatures are valid, each once. */
-  private async listsSigners({ signed_by: listed = [] }: Entry, inForce: Plan, document: string): Promise<boolean> {
-    const signers = await this.signers(inForce, document);
-    return listed.length === signers.length && signers.every(({ key }) => listed.includes(key));
-  }
-
-  /** Of the agreement in force, by the keys in it; of these by the known ones, if any are given. */
-  private async hasQuorum(inForce: Plan, document: string, known?: readonly string[]): Promise<boolean> {
-    return isMet(inForce.change, await this.signers(inForce, document, known));
-  }
-
-  private async signers(inForce: Plan, document: string, known?: readonly string[]): Promise<Party[]> {
-    const counting = inForce.parties.filter(({ key }) => !known || known.includes(key));
-    const keys = counting.map(({ key }) => parseKey(key)).filter((key) => key !== undefined);
-    const signed = (await signersOf(await this.log.note(document), keys, document)).map(({ text }) => text);
-    return counting.filter(({ key }) => signed.includes(key));
   }
 }

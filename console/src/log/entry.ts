@@ -67,6 +67,10 @@ export interface Entry {
   sent?: number;
   listener?: string;
   findings?: string[];
+  /** Of `escrow.stored`: the index of the `escrow.fetched`. */
+  backup?: number;
+  /** Of a handover: the successor's address. */
+  url?: string;
   /** Of a split entry: the commitment to its private part. */
   private?: string;
   /** Present once the private part is known. */

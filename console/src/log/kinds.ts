@@ -50,6 +50,10 @@ export const KINDS = [
   "hold.placed",
   "certificate.used",
   "workload.checked",
+  "escrow.fetched",
+  "escrow.stored",
+  "handover.started",
+  "handover.stopped",
 ] as const;
 export type Kind = (typeof KINDS)[number];
 
@@ -104,6 +108,10 @@ export const MEMBERS: Record<Kind, string> = {
   "hold.placed": "collection records subject until private? salt?",
   "certificate.used": "certificate issued serial",
   "workload.checked": "findings listener result workload private? salt?",
+  "escrow.fetched": "",
+  "escrow.stored": "backup",
+  "handover.started": "document to url",
+  "handover.stopped": "document to url",
 };
 
 /** The members that a split entry of each kind has in its private part. */

@@ -1,12 +1,14 @@
 import { readPlan } from "../agreement/plan";
 import { sha256 } from "@noble/hashes/sha2.js";
 import type { Adoption, Opened, Seen, Source } from "./api";
-import { equal, fromBase64Url, fromHex, text, toBase64, toHex, utf8 } from "./bytes";
+import { equal, fromBase64Url, text, toBase64, toHex, utf8 } from "./bytes";
 import { openCheckpoint } from "./checkpoint";
 import type { Entry } from "./entry";
 import { Fault } from "./fault";
-import { parseKey, parseNote, signersOf, type VerifierKey } from "./note";
+import { compareWithSeen, findSeen, formerKeys, lineOfOrder } from "./lineage";
+import { namesSigner, type Note, parseKey, parseNote, type VerifierKey } from "./note";
 import { reveal } from "./private";
+import { signingParties } from "./quorum";
 import { splitBundle, tilePath, Tree, WIDTH } from "./tiles";
 
 /** Bundles that are kept once read: some 40 MB. */
@@ -45,8 +47,9 @@ export class Log {
       }),
       fetchFile("checkpoint"),
     ]);
-    const key = parseKey(spelled);
-    if (!key) throw new Fault("malformed", "log.vkey");
+    const given = parseKey(spelled);
+    if (!given) throw new Fault("malformed", "log.vkey");
+    const key = namesSigner(text(signed) ?? "", spelled) ? given : ((await claimedKey(fetchFile)) ?? given);
     const checkpoint = await openCheckpoint(text(signed) ?? "", key);
     const last = Math.floor((checkpoint.size - 1) / WIDTH);
     const newestEntries = last >= 0 ? begin(tilePath("entries", last, checkpoint.size - last * WIDTH)) : undefined;
@@ -58,14 +61,12 @@ export class Log {
     }
     const tree = await Tree.open(checkpoint, fetchFile);
     const log = new Log(fetchFile, key, tree, text(signed) ?? "", await privateFetcherOf(source, tree));
-    seen ??= known.find((one) => one.key === key.text);
+    if (key.text !== given.text && !(await formerKeys(log)).includes(given.text)) throw new Fault("signature", "checkpoint");
+    seen ??= await findSeen(log, known);
     const newest = await log.newest();
     const opened: Opened = { origin: checkpoint.origin, key: key.text, size: tree.size, root: toHex(checkpoint.root), checkpoint: text(signed) ?? "",
                              newest: newest?.at ?? "", version: newest?.agreement ?? 0, consistent: false, isAudited: log.isAudited };
-    if (!seen) return { log, opened };
-    if (seen.key !== key.text) return { log, opened: { ...opened, trouble: { code: "key", where: seen.key } } };
-    const isSame = seen.size <= tree.size && equal(await tree.rootOf(seen.size), fromHex(seen.root) ?? new Uint8Array());
-    return { log, opened: isSame ? { ...opened, consistent: true } : { ...opened, trouble: { code: "rewound", where: String(seen.size) } } };
+    return { log, opened: seen ? { ...opened, seen, ...(await compareWithSeen(log, seen)) } : opened };
   }
 
   /** Takes over what was read of the same log when it was shorter; false for another log, or one read with other access. */
@@ -143,6 +144,12 @@ export class Log {
     return undefined;
   }
 
+  /** Nothing if the log is shorter, or the entry is forged. */
+  async entry(index: number): Promise<Entry | undefined> {
+    const [line] = index < this.size ? await this.entries(index, index + 1) : [];
+    return line ? (JSON.parse(line) as Entry) : undefined;
+  }
+
   async entries(from: number, to: number): Promise<Line[]> {
     const first = Math.floor(from / WIDTH);
     const numbers = Array.from({ length: Math.floor(Math.max(to - 1, from) / WIDTH) - first + 1 }, (_, i) => first + i);
@@ -198,7 +205,7 @@ export class Log {
     return found.filter((adoption) => adoption !== undefined);
   }
 
-  /** The document that an adoption names, held up to its hash, and who signed it. */
+  /** The document that an adoption or a handover names, held up to its hash, and who signed it. */
   adoption(index: number, entry: Entry): Promise<Adoption> {
     const known = this.adopted.get(index);
     if (known) return known;
@@ -214,11 +221,9 @@ export class Log {
     const note = parseNote(text(await this.fetch(where)) ?? "", where);
     const plan = readPlan(note.text);
     if (!equal(sha256(utf8.encode(note.text)), hash) || !plan) throw new Fault("document", where);
-    const keys = plan.parties.map(({ key }) => parseKey(key)).filter((key) => key !== undefined);
-    const signed = (await signersOf(note, keys, where)).map((key) => key.text);
     return {
       version: entry.version ?? 0, index, at: entry.at, document: toHex(hash), text: note.text, plan,
-      signedBy: plan.parties.filter(({ key }) => signed.includes(key)).map(({ name }) => name),
+      signedBy: (await signingParties(plan, note, where)).map(({ name }) => name),
     };
   }
 
@@ -241,16 +246,21 @@ export class Log {
 
   /** Why an order was given, in its signers' words; `order` is its SHA-256 in hex. Nothing where there is no copy of it. */
   async reasonOf(order: string): Promise<string> {
-    try {
-      const { text: said } = parseNote(text(await this.fetch(`order/${order}`)) ?? "", order);
-      return toHex(sha256(utf8.encode(said))) === order ? /^reason: (.*)$/m.exec(said)?.[1] ?? "" : "";
-    } catch {
-      return "";
-    }
+    return lineOfOrder(await this.order(order).catch(() => undefined), "reason");
+  }
+
+  /** A signed order, by its SHA-256 in hex. Nothing if it is missing or was changed. */
+  async order(hash: string): Promise<Note | undefined> {
+    const note = await this.fetch(`order/${hash}`).then((file) => parseNote(text(file) ?? "", hash)).catch(rethrowOutage);
+    return note && toHex(sha256(utf8.encode(note.text))) === hash ? note : undefined;
+  }
+
+  lineage(): Promise<string[]> {
+    return readLineage(this.fetch);
   }
 
   /** The note of an agreement as it came, for who checks whose signatures it needs. */
-  async note(document: string): Promise<ReturnType<typeof parseNote>> {
+  async note(document: string): Promise<Note> {
     return parseNote(text(await this.fetch(`agreement/${document}`)) ?? "", `agreement/${document}`);
   }
 }
@@ -287,6 +297,26 @@ async function pinnedKey(fetchFile: Fetch): Promise<string | undefined> {
   if (!(size > 0)) return undefined;
   const document = text(await fetchFile(documentIn(await fetchFile(tilePath("entries", 0, Math.min(size, WIDTH))))));
   return document ? readPlan(parseNote(document, "agreement").text)?.logKey || undefined : undefined;
+}
+
+function rethrowOutage(fault: unknown): undefined {
+  if (!(fault instanceof Fault) || fault.code === "unreachable") throw fault;
+  return undefined;
+}
+
+/** The paths of the versions and of the orders that declare gaps. Most logs have no such file, so it is read only after a mismatch. */
+async function readLineage(fetchFile: Fetch): Promise<string[]> {
+  const paths = await fetchFile("lineage").then(text, rethrowOutage);
+  return paths?.match(/^(agreement|order)\/[0-9a-f]{64}$/gm) ?? [];
+}
+
+/** The newest log key in the lineage. It is only a claim until the log's adoptions have been checked. */
+async function claimedKey(fetchFile: Fetch): Promise<VerifierKey | undefined> {
+  for (const path of (await readLineage(fetchFile)).reverse()) {
+    const key = parseKey(readPlan(parseNote(text(await fetchFile(path)) ?? "", path).text)?.logKey ?? "");
+    if (key) return key;
+  }
+  return undefined;
 }
 
 /** The file of the agreement that the log's first entry names. */

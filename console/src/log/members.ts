@@ -6,7 +6,7 @@ const COMMON = "agreement at kind party";
 
 const SHAPES = new Map(
   Object.entries(MEMBERS).map(([kind, own]) => {
-    const names = `${COMMON} ${own}`.split(" ");
+    const names = `${COMMON} ${own}`.trim().split(" ");
     return [kind, { allowed: new Set(names.map((name) => name.replace("?", ""))), required: names.filter((name) => !name.endsWith("?")) }];
   }),
 );

@@ -11,6 +11,14 @@ export function parseKey(spelled: string, type = format.KEY_TYPE.log): VerifierK
   return format.parseKey(spelled, type, sha256);
 }
 
+export const originOf = (logKey: string): string => logKey.split("+")[0]!;
+
+/** True if the note has a signature line of this key. The signature is not checked. */
+export function namesSigner(whole: string, spelled: string): boolean {
+  const key = parseKey(spelled);
+  return key !== undefined && format.signaturesBy(key, format.parseNote(whole)).length > 0;
+}
+
 /** In hex. `typed`: the key after the byte of its type. */
 export function keyIdOf(name: string, typed: Uint8Array): string {
   return toHex(format.keyId(name, typed, sha256));

@@ -3,7 +3,10 @@ import { fromBase64, utf8 } from "./bytes";
 import { openCheckpoint } from "./checkpoint";
 import { Fault } from "./fault";
 import { isIncluded, leafHash } from "./hashes";
-import type { VerifierKey } from "./note";
+import { formerKeys } from "./lineage";
+import type { Log } from "./log";
+import { namesSigner, parseKey, type VerifierKey } from "./note";
+import { WIDTH } from "./tiles";
 
 export interface Proof {
   index: number;
@@ -28,4 +31,16 @@ export async function checkReceipt(proof: Proof, entry: string, key: VerifierKey
   const { origin, size, root } = await openCheckpoint(proof.checkpoint, key, "receipt");
   if (!isIncluded(leafHash(utf8.encode(entry)), proof.index, size, root, proof.hashes)) throw new Fault("forged", String(proof.index));
   return { index: proof.index, size, origin, entry };
+}
+
+/** Checks a receipt under any key that the log has had. If `entry` is empty, it is read from the log. */
+export async function checkReceiptIn(log: Log, proof: Proof, entry: string): Promise<Receipt> {
+  const { index, checkpoint } = proof;
+  const readLeaf = async (): Promise<string> => (index < log.size && (await log.leaves(Math.floor(index / WIDTH)))[index % WIDTH]) || "";
+  const keys = namesSigner(checkpoint, log.key.text) ? [] : await formerKeys(log);
+  const former = parseKey(keys.find((key) => namesSigner(checkpoint, key)) ?? "");
+  const receipt = await checkReceipt(proof, entry || (await readLeaf()), former ?? log.key);
+  // A displaced trustee still has its key, so its signature alone does not put an entry in this log.
+  if (former && receipt.entry !== (await readLeaf())) throw new Fault("rewound", String(index));
+  return receipt;
 }

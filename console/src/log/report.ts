@@ -1,9 +1,11 @@
 import { categoryOf } from "../agreement/data-model";
 import { type End, endsOf } from "../agreement/ends";
+import { gapOfOrder } from "../agreement/gap";
 import { MARKS, markOf } from "../agreement/sheet";
 import type { Party, Plan } from "../agreement/plan";
-import type { Adoption, Passage, ReplacedKey, Restore } from "./api";
-import { fromBase64Url, toHex } from "./bytes";
+import { gapsOfVersions } from "../agreement/succession";
+import type { Adoption, DeclaredGap, Passage, ReplacedKey, Restore } from "./api";
+import { hexOfHash as hex } from "./bytes";
 import { type CountryTotal, type Share, sumByCountry } from "./countries";
 import { handoverOf, keyOf, type Learned, learnedBy, placeOf } from "./disclosed";
 import { type Entry, isRestore } from "./entry";
@@ -248,7 +250,6 @@ interface HandledRow extends Row {
 }
 
 const order = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
-const hex = (hash = ""): string => toHex(fromBase64Url(hash) ?? new Uint8Array());
 /** A sealed program reads what it reads whole. */
 const level = (form: string): number => { const mark = markOf(form); return mark === undefined ? -1 : MARKS.indexOf(mark === "sealed" ? "clear" : mark); };
 
@@ -269,7 +270,7 @@ function categoriesOf(flows: FlowRow[], disclosures: DisclosureRow[]): Recipient
 }
 
 const UPKEEP = ["server.started", "root-key.rotated", "backup.taken", "job.started", "job.finished", "job.failed", "job.cancelled", "module.log-read",
-  "certificate.used", "workload.started", "workload.stopped", "workload.log-read"];
+  "certificate.used", "workload.started", "workload.stopped", "workload.log-read", "escrow.fetched", "handover.started", "handover.stopped"];
 
 export class Reporter {
   private entries = 0;
@@ -612,6 +613,8 @@ export interface Made {
   unrevealed: number[];
   /** The restores that may have lost entries of the period. */
   restores: Restore[];
+  /** Likewise. */
+  gaps: DeclaredGap[];
   /** The traffic of workloads, by destination and port. */
   traffic: Passage[];
 }
@@ -621,6 +624,7 @@ export async function makeReport(log: Log, since: number, until: number, tell: (
   const from = await log.firstWhere((entry) => Date.parse(entry.at) >= since), to = await log.firstWhere((entry) => Date.parse(entry.at) >= until);
   const all = await log.adoptions(), adoptions = all.filter(({ at }) => Date.parse(at) < until);
   const tickets = new Tickets(until), reporter = new Reporter(adoptions, tickets), forged: number[] = [], restores: Restore[] = [];
+  const gaps: DeclaredGap[] = gapsOfVersions(all).filter((gap) => from <= gap.from && gap.from <= to);
   const traffic = new Passages(since, until);
   traffic.plans = adoptions.map(({ plan }) => plan);
   const begun = adoptions.find(({ at }) => Date.parse(at) < since);
@@ -641,6 +645,8 @@ export async function makeReport(log: Log, since: number, until: number, tell: (
       // The first entry after the period counts too: the gap before it reaches into the period.
       const started = index <= to && entry?.includes('"server.started"') ? (JSON.parse(entry) as Entry) : undefined;
       if (started && isRestore(started)) restores.push({ entry: index, at: started.at });
+      const given = index <= to && entry?.includes('"declare gap ') ? (JSON.parse(entry) as Entry) : undefined, gap = given && gapOfOrder(given.order);
+      if (gap) gaps.push({ from: gap.from, to: gap.to, at: given.at });
       if (index < to && entry?.includes('"kind":"workload.')) traffic.add(JSON.parse(entry) as Entry);
       if (entry === null) forged.push(index);
       else if (index < to) reporter.add(index, JSON.parse(entry) as Entry);
@@ -653,6 +659,6 @@ export async function makeReport(log: Log, since: number, until: number, tell: (
   const newest = await log.newest();
   const ends = adoptions[0] && newest ? endsOf(adoptions[0].plan, Math.min(until, Date.parse(newest.at))) : [];
   const replaced = await Promise.all(all.slice(1).map((before, i) => replacedKeys(log, before.plan, all[i]!)));
-  return { told: { ...reporter.result(traffic.shares()), emergencies, ends, replaced_keys: replaced.reverse().flat(), tickets: await tickets.after(since, reasonOf) }, forged, restores,
+  return { told: { ...reporter.result(traffic.shares()), emergencies, ends, replaced_keys: replaced.reverse().flat(), tickets: await tickets.after(since, reasonOf) }, forged, restores, gaps,
            traffic: traffic.result(), unrevealed: [...log.privateFaults.keys()].filter((index) => index >= from && index < to).sort((a, b) => a - b) };
 }

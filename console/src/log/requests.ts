@@ -3,7 +3,7 @@ import type { Made } from "./report";
 
 /** The messages between the page and the worker. */
 export interface Requests {
-  /** `seen`: of the log at this address; `known`: of any logs, of which the one with the same key counts. */
+  /** `seen`: of the log at this address; `known`: of any logs, newest first. */
   open: { ask: { source: Source; seen?: Seen; known?: Seen[] }; answer: Opened };
   /** As they stand in the log, [from, to); null for one that is another than was signed. */
   entries: { ask: { from: number; to: number }; answer: (string | null)[] };

@@ -19,6 +19,9 @@ const MAY_CARRY_OLDER_VERSION: ReadonlySet<string> = new Set<Kind>([
   "retention.swept",
   "root-key.rotated",
   "backup.taken",
+  "escrow.stored",
+  "handover.started",
+  "handover.stopped",
   "certificate.used",
   "refused",
   "subject.restricted",
@@ -151,7 +154,12 @@ export class Rules {
       case "job.finished":
       case "job.failed":
       case "job.cancelled":
+      case "handover.started":
+      case "handover.stopped":
         return isTrustee;
+      case "escrow.fetched":
+      case "escrow.stored":
+        return plan.escrow?.keyholders.includes(name) ?? false;
       case "subject.exported":
       case "subject.restricted":
       case "subject.unrestricted":

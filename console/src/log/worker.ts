@@ -4,12 +4,13 @@ import { Checker } from "./check";
 import { type Entry, isRestore } from "./entry";
 import { sumByCountry } from "./countries";
 import { Fault } from "./fault";
+import { formerKeys } from "./lineage";
 import { type Line, Log } from "./log";
 import { parseKey } from "./note";
 import { Passages } from "./passages";
 import { reveal } from "./private";
 import { makeReport } from "./report";
-import { checkReceipt, parseProof } from "./receipt";
+import { checkReceipt, checkReceiptIn, parseProof } from "./receipt";
 import type { FromWorker, Name, Progress, Requests, ToWorker } from "./requests";
 import { WIDTH } from "./tiles";
 import { judgeWitnesses } from "./witnesses";
@@ -129,9 +130,9 @@ const handlers: Handlers = {
   async receipt({ proof, entry, key }) {
     const parsed = parseProof(proof), own = key === undefined ? opened().key : parseKey(key);
     if (!own) throw new Fault("malformed", "log.vkey");
-    const leaf = entry || (parsed.index < opened().size && (await opened().leaves(Math.floor(parsed.index / WIDTH)))[parsed.index % WIDTH]) || "";
-    const receipt = await checkReceipt(parsed, leaf, own);
-    const [inForce] = log?.key.text === own.text ? await log.adoptions().catch(() => []) : [];
+    if (!log || (own.text !== log.key.text && !(await formerKeys(log)).includes(own.text))) return checkReceipt(parsed, entry, own);
+    const receipt = await checkReceiptIn(log, parsed, entry);
+    const [inForce] = await log.adoptions().catch(() => []);
     const isUnder = inForce && parsed.index >= inForce.index;
     return isUnder ? { ...receipt, witnessed: await judgeWitnesses(inForce.plan.witnesses, parsed.checkpoint) } : receipt;
   },

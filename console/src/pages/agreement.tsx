@@ -177,6 +177,7 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
       {isInForce && <Stopped log={log} {...orders} />}
       <h2>{t.agreement.matrix}</h2>
       <p class="soft">{t.agreement.matrixText}{plan.workloads.length > 0 && ` ${t.workloads.matrixText}`}{plan.flows.some(({ links }) => links) && ` ${t.files.links.matrix}`}</p>
+      {plan.escrow && <p class="soft">{t.custody.matrix(String(plan.escrow.threshold), list(plan.escrow.keyholders.map(plain)))}</p>}
       <MirrorNotice plan={plan} />
       <CountryFilter plans={[plan]} choose={(code) => replaceRoute("agreement", { version: route.get("version"), country: code })} />
       <CountryNotice plans={[plan]} />
@@ -202,6 +203,7 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
       <h2>{t.agreement.change}</h2>
       <p>{signersOf(plan.change)}</p>
       {plan.workloads.length > 0 && <><h2>{t.workloads.signers}</h2><p>{signersOf(plan.workload)}</p></>}
+      {signersOf(plan.changeTrustee) && <><h2>{t.custody.signers}</h2><p>{signersOf(plan.changeTrustee)}<small>{t.custody.signersText}</small></p></>}
       {signersOf(plan.lostKey) && <><h2>{t.agreement.lostKey}</h2><p>{signersOf(plan.lostKey)}<small>{t.agreement.lostKeyText}</small></p></>}
       <h2>{t.orders.who}</h2>
       <p>{signersOf(plan.suspend) || t.orders.nobody}<small>{t.orders.whoText}</small></p>

@@ -4,6 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { Checked, Trouble } from "../log/api";
 import { ask } from "../log/client";
 import { parseKey } from "../log/note";
+import { Gaps } from "../parts/gaps";
 import { NotChecked } from "../parts/not-checked";
 import { PartlyChecked } from "../parts/partly-checked";
 import { plain } from "../parts/plain";
@@ -95,7 +96,7 @@ export function CheckPanel({ log }: { log: Open }): VNode {
       ) : (
         <button type="button" class="main" disabled={wrong >= 0} onClick={start}>{t.check.start}</button>
       )}
-      {state.phase === "done" && <><Verdict checked={state.checked} /><Restores restores={state.checked.restores} /></>}
+      {state.phase === "done" && <><Verdict checked={state.checked} /><Gaps gaps={state.checked.gaps} /><Restores restores={state.checked.restores} /></>}
       {state.phase === "failed" && <TroublePanel trouble={state.trouble} retry={start} />}
       <details>
         <summary>{t.check.keys}</summary>

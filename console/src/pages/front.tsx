@@ -5,11 +5,14 @@ import type { Party, Plan } from "../agreement/plan";
 import { isAbroad, makeSheet, type Mark, MARKS, type Sheet } from "../agreement/sheet";
 import { LastDay } from "../parts/ends";
 import { Identity } from "../parts/identity";
+import { lazily } from "../parts/lazily";
 import { MarkSign } from "../parts/marks";
 import { plain } from "../parts/plain";
 import { WithLog } from "../parts/states";
 import { linkTo, type Open, useWords } from "../state";
 import { StandsNow } from "./orders/standing";
+
+const Custody = lazily(() => import("./custody/custody"));
 
 /** Who takes part, in the order in which one would tell of them. */
 const ROLES = ["operator", "trustee", "overseer", "recipient"];
@@ -69,8 +72,10 @@ function Checked({ log }: { log: Open }): VNode {
         <h2 id="checked">{t.front.checked}</h2>
         <ul class="ticks">
           <li>{t.front.signature(number(opened.size))}</li>
-          <li>{seen ? t.front.again(moment(seen.at)) : t.front.first}</li>
+          {!opened.lost && <li>{seen ? t.front.again(moment(seen.at)) : t.front.first}</li>}
+          {seen && seen.key !== opened.key && <li>{t.custody.keyChanged}</li>}
         </ul>
+        {opened.lost && <p><b>⚠</b> {t.custody.gap.seen} <a href={linkTo("evidence", { entry: opened.lost.from })}>{t.evidence.number(number(opened.lost.from))}</a></p>}
         <a class="button" href={linkTo("evidence", { check: 1 })}>{t.front.checkAll}</a>
       </div>
       <dl class="figures">
@@ -83,7 +88,7 @@ function Checked({ log }: { log: Open }): VNode {
 }
 
 /** What nobody sees before they scroll: it is drawn right after what they see first. */
-function Below({ plan }: { plan: Plan }): VNode | null {
+function Below({ log }: { log: Open }): VNode | null {
   const { t } = useWords();
   const [isShown, setShown] = useState(false);
   useEffect(() => {
@@ -91,9 +96,11 @@ function Below({ plan }: { plan: Plan }): VNode | null {
     return () => clearTimeout(timer);
   }, []);
   if (!isShown) return null;
+  const { plan } = log.adoptions[0]!;
   const sheet = makeSheet(plan, Date.now());
   return (
     <>
+      <Custody log={log} />
       <h2>{t.front.reaches}</h2>
       <p class="soft">{t.front.reachesText} {plan.workloads.length > 0 && `${t.workloads.matrixText} `}
         {plan.flows.some(({ links }) => links) && `${t.files.links.overview} `}<a href={linkTo("agreement")}>{t.front.matrix}</a></p>
@@ -128,7 +135,7 @@ export function Front(): VNode {
               {parties.map((party) => <PartyCard key={party.name} plan={plan} party={party} signed={signedBy.includes(party.name)} />)}
             </ul>
             {parties.some(({ legalName, contact }) => legalName || contact) && <p class="soft small">{t.parties.contacts.stated}</p>}
-            <Below plan={plan} />
+            <Below log={log} />
           </>
         );
       }}

@@ -1,6 +1,6 @@
 import type { Receipt } from "../log/api";
 import { ask } from "../log/client";
-import { parseKey } from "../log/note";
+import { namesSigner, originOf, parseKey } from "../log/note";
 import { troubleOf } from "../state";
 import { readKnown } from "../storage";
 
@@ -36,7 +36,8 @@ export async function judgeReceipts(files: File[], isAlone: boolean): Promise<Ju
   const keyFor = (proof: string): string | undefined => {
     // The log's key has the name that stands above the signed root.
     const origin = proof.split("\n\n")[1]?.split("\n")[0];
-    return given ?? (isAlone ? readKnown().find(({ key }) => key.startsWith(`${origin}+`))?.key : undefined);
+    const keys = isAlone ? readKnown().map(({ key }) => key).filter((key) => originOf(key) === origin) : [];
+    return given ?? keys.find((key) => namesSigner(proof, key)) ?? keys[0];
   };
   const check = async (name: string, proof: string, entry: string): Promise<Judged> => {
     const key = keyFor(proof);

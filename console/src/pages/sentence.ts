@@ -1,3 +1,4 @@
+import { gapOfOrder } from "../agreement/gap";
 import type { Plan } from "../agreement/plan";
 import type { Entry, Kind } from "../log/entry";
 import { isKind, isRestore } from "../log/entry";
@@ -7,11 +8,12 @@ import { capital, plain } from "../parts/plain";
 import type { Words } from "../text";
 
 /** What an order did, by all who signed it. */
-function ordered({ order = "", party, signed_by: keys = [] }: Entry, { t, list, duration }: Words): string {
+function ordered({ order = "", party, signed_by: keys = [] }: Entry, { t, list, duration, number }: Words): string {
   const signers = keys.length ? keys.map((key) => plain(key.split("+")[0]!)) : [plain(party)], by = list(signers), count = signers.length;
   const [, does = "", what = "", name = ""] = /^([a-z]+)(?: ([a-z]+))?(?: (?:of )?(\S+))?/.exec(order) ?? [];
   const [, lasts = ""] = / for (\d+[hm])$/.exec(order) ?? [];
-  const says = t.orders.what[what];
+  const says = t.orders.what[what], gap = gapOfOrder(order);
+  if (gap) return t.custody.says.gap(t.custody.gap.title(number(gap.to - gap.from)), by);
   switch (does) {
     case "open":
       return t.says.emergency.opened(count, by, plain(name), duration(minutesOf(lasts) * 60));
@@ -118,6 +120,14 @@ export function sentence(entry: Entry, words: Words, plans: Plan[] = []): string
     case "subject.consented":
     case "choice.withdrawn":
       return t.says.by(t.says.choice[entry.kind](term(entry.use ?? "")), nameOf(entry.party));
+    case "escrow.fetched":
+      return t.custody.says.fetched(party);
+    case "escrow.stored":
+      return t.custody.says.stored(party);
+    case "handover.started":
+      return t.custody.says.started(party, plain(entry.to ?? ""));
+    case "handover.stopped":
+      return t.custody.says.stopped(party, plain(entry.to ?? ""), plain(entry.url ?? ""));
     case "session.opened":
       return t.says.signedIn(isAboutPerson(entry) ? "" : party);
     default:

@@ -1,5 +1,6 @@
 import type { Wish } from "../pages/orders/order";
 import { notChecked, ruleFindings } from "./checker-en";
+import { custody } from "./custody-en";
 import { dataModel } from "./data-model-en";
 import { files } from "./files-en";
 import { parties } from "./parties-en";
@@ -72,6 +73,7 @@ export const en = {
   copy: "Copy",
   copied: "Copied",
   refusals: {
+    "handover.moved": ["The service has moved to a new trustee", "Its address is shown below. Ask the new trustee how to sign in there."],
     unreachable: ["The server is not responding", "Check your connection. If you were making a change, check whether it was applied before you try again."],
     fault: ["Server error", "Try again. If the problem persists, send the trustee the details below."],
     refused: ["The server refused the request", "The reason is shown below."],
@@ -518,6 +520,7 @@ export const en = {
   },
 
   receipt: {
+    rewound: "An earlier key of this log signed the receipt, but the log does not have its entry. The entry was lost, or was made after that key was replaced. Keep the receipt, and show it to the overseer.",
     title: "Check a receipt",
     text: "Drop a .tlog-proof file here. Add its entry and the data that came with it, if you have them. The files are checked in your browser and are not uploaded.",
     textAlone: "Drop a .tlog-proof file here, with its entry and the log’s key (log.vkey). The check works offline, and the files are not uploaded.",
@@ -575,6 +578,7 @@ export const en = {
     "module.log-read": "Module log read", "job.started": "Job started", "job.finished": "Job finished", "job.failed": "Job failed",
     "job.cancelled": "Job cancelled", "server.started": "Server started", "session.opened": "Console sign-in", "root-key.rotated": "Root key rotated", "backup.taken": "Backup created",
     "certificate.used": "Certificate first used",
+    "escrow.fetched": "Keyholder’s backup fetched", "escrow.stored": "Keyholder’s backup stored", "handover.started": "Handover started", "handover.stopped": "Stopped for a handover",
     "workload.started": "Workload started", "workload.stopped": "Workload stopped", "workload.connected": "Outbound connection", "workload.reserved": "Bytes reserved",
     "workload.traffic": "Traffic totals", "workload.blocked": "Attempts blocked", "workload.log-read": "Workload output read", "workload.checked": "Cluster checked",
   },
@@ -627,6 +631,7 @@ export const en = {
     months: (count: string) => `in ${n(count, "month")}`,
   },
   reasons: {
+    escrow: "the request for a backup was not allowed", handover: "the handover was not authorised",
     workload: "the workload operation was not allowed", "caller.confined": "only the workload’s gateway can act as this party",
     "caller.gateway": "the certificate was not that of this workload’s gateway", "caller.workload": "a workload is not allowed to make that request",
     "agreement.quorum": "required signatures were missing",
@@ -745,6 +750,7 @@ export const en = {
   workloads,
   dataModel,
   files,
+  custody,
   parties,
 
   modules: {
@@ -845,6 +851,7 @@ export const en = {
         "workload-logs": "Can read the logs of the app’s server with approval, which may contain your data", "workload-status": "Learns whether each update of the app’s server succeeds",
         "workload-host": "Runs the app’s server and can read its output", "workload-audit": "Reads the traffic details of the app’s server, in which data could be hidden",
         mirror: "Keeps your data readable in the app’s own database",
+        escrow: "Holds one share of the key to encrypted backups of your data",
         "linkable-log": "Reads the public audit log, where a pseudonym links the entries about you",
       } as Record<string, string>,
     },

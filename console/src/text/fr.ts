@@ -1,4 +1,5 @@
 import { notChecked, ruleFindings } from "./checker-fr";
+import { custody } from "./custody-fr";
 import { dataModel } from "./data-model-fr";
 import type { Texts } from "./en";
 import { files } from "./files-fr";
@@ -73,6 +74,7 @@ const texts: Texts = {
   copy: "Copier",
   copied: "Copié",
   refusals: {
+    "handover.moved": ["Le service est passé à un nouveau tiers de confiance", "Son adresse figure dessous. Demandez-lui comment vous y connecter."],
     unreachable: ["Le serveur ne répond pas", "Vérifiez votre connexion. Si vous faisiez une modification, regardez si elle a été appliquée avant de réessayer."],
     fault: ["Le serveur n’a pas pu le faire", "La faute est au serveur. Réessayez ; si cela dure, donnez au tiers de confiance ce qui est écrit dessous."],
     refused: ["Le serveur a refusé", "La raison est écrite dessous, en anglais."],
@@ -512,6 +514,7 @@ const texts: Texts = {
   },
 
   receipt: {
+    rewound: "Une ancienne clé de ce journal a signé le reçu, mais son entrée n’y figure pas. Elle a été perdue, ou créée après le remplacement de cette clé. Gardez le reçu et montrez-le à l’autorité.",
     payload: {
       open: (files) => `Pas encore vérifié : ${files}. Il faut pour cela le sel.`,
       salt: "Sel", saltText: "32 caractères, 0–9 et a–f. Il accompagnait les données, dans Holdfast-Salt.",
@@ -567,6 +570,7 @@ const texts: Texts = {
     "module.log-read": "Journal d’un programme lu", "job.started": "Calcul commencé", "job.finished": "Calcul terminé", "job.failed": "Calcul échoué",
     "job.cancelled": "Calcul annulé", "server.started": "Serveur démarré", "session.opened": "Connexion à la console", "root-key.rotated": "Clé racine changée", "backup.taken": "Sauvegarde faite",
     "certificate.used": "Première utilisation d’un certificat",
+    "escrow.fetched": "Sauvegarde récupérée", "escrow.stored": "Sauvegarde conservée", "handover.started": "Transfert commencé", "handover.stopped": "Arrêt pour un transfert",
     "workload.started": "Service démarré", "workload.stopped": "Service arrêté", "workload.connected": "Connexion sortante", "workload.reserved": "Octets réservés",
     "workload.traffic": "Totaux de trafic", "workload.blocked": "Tentatives bloquées", "workload.log-read": "Sortie d’un service lue", "workload.checked": "Cluster contrôlé",
   },
@@ -616,6 +620,7 @@ const texts: Texts = {
     months: (count) => `en ${count} mois`,
   },
   reasons: {
+    escrow: "la demande de sauvegarde n’était pas permise", handover: "le transfert n’était pas autorisé",
     workload: "l’opération sur le service confiné n’était pas permise", "caller.confined": "seule la passerelle du service confiné peut agir au nom de cette partie",
     "caller.gateway": "le certificat n’était pas celui de la passerelle de ce service", "caller.workload": "un service confiné ne peut pas faire cette demande",
     "agreement.quorum": "il manquait des signatures qu’il faut à l’accord",
@@ -733,6 +738,7 @@ const texts: Texts = {
   workloads,
   dataModel,
   files,
+  custody,
   parties,
 
   modules: {
@@ -831,6 +837,7 @@ const texts: Texts = {
         "workload-logs": "Peut lire, sur approbation, les logs du serveur de l’application, où vos données peuvent figurer", "workload-status": "Apprend si chaque mise à jour du serveur de l’application réussit",
         "workload-host": "Héberge le serveur de l’application et peut lire sa sortie", "workload-audit": "Lit le détail du trafic du serveur de l’application, où des données pourraient être cachées",
         mirror: "Garde vos données lisibles dans la base de l’application",
+        escrow: "Détient une part de la clé des sauvegardes chiffrées de vos données",
         "linkable-log": "Lit les preuves publiques, où un pseudonyme relie les entrées sur vous",
       },
     },

@@ -14,6 +14,7 @@ import { Contacts } from "./contacts";
 import { Destinations } from "./destinations";
 import { Erase, Erased, useErased } from "./erase";
 import { type Collection, type FieldTypes, hasFiles, type Held, readHeld, toCsv } from "./held";
+import { Keyholders } from "./keyholders";
 import { OwnVerdict, useOwnEntries } from "./own-entries";
 import { ReceivedCard } from "./received";
 import { SaveArchive } from "./save-archive";
@@ -99,6 +100,7 @@ function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => 
       )}
       <OwnVerdict own={own} />
       <Destinations workloads={held.workloads ?? []} />
+      <Keyholders plan={plan} />
       <Channels all={held.channels ?? []} plan={plan} />
       <Contacts parties={held.parties ?? []} />
       <Take copy={copy} saveAll={saveAll} typesOf={typesOf} />

@@ -6,6 +6,7 @@ import { readPlan } from "../../agreement/plan";
 import { toHex, utf8 } from "../../log/bytes";
 import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
+import { save } from "../../parts/save";
 import { Busy } from "../../parts/states";
 import { Told } from "../../parts/told";
 import type { Refusal } from "../../session/api";
@@ -29,7 +30,7 @@ function textOf(note: string): string {
 }
 
 export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNode {
-  const { t: { proposals: t, parties: { decline }, evidence: { number: entry } }, moment, list, number, party } = useWords();
+  const { t: { proposals: t, custody, parties: { decline }, evidence: { number: entry } }, moment, list, number, party } = useWords();
   const [line, setLine] = useState(0);
   const [isSure, setSure] = useState(false);
   const [adopted, setAdopted] = useState<{ version: number; receipt: number }>();
@@ -55,6 +56,7 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
   const fresh = new Set(text.split("\n").flatMap((one, i) => (before.has(one) ? [] : [i + 1])));
   const signed = proposal["signed-by"], isSigned = signed.includes(who.party);
   const run = (act: () => Promise<unknown>): void => { setRefusal(undefined); act().catch((error: unknown) => setRefusal(refusalOf(error))); };
+  const saveSigned = async (): Promise<void> => save("next.signed", "text/plain", await (await call(`v1/proposals/${id}`)).text());
   const done = ({ receipt }: Adopted): void => {
     setAdopted({ version: proposal.version ?? 0, receipt });
     void refresh();
@@ -73,7 +75,12 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
         {proposal.complete && (
           <>
             <p class="good"><b>✓ {t.complete}</b></p>
-            <Adopt id={id} plan={log.adoptions[0]!.plan} done={done} />
+            {proposal["adopted-by"] ? (
+              <>
+                <button type="button" class="main" onClick={() => run(saveSigned)}>{custody.proposal.save}</button>
+                <p class="soft small">{custody.proposal[proposal["adopted-by"]]}</p>
+              </>
+            ) : <Adopt id={id} plan={log.adoptions[0]!.plan} done={done} />}
           </>
         )}
       </section>

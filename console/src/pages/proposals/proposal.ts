@@ -15,6 +15,8 @@ export interface Proposal {
   /** It cannot be adopted unless a party that has declined signs it. */
   blocked: boolean;
   complete: boolean;
+  /** Set if it changes the log's key, so that the running server cannot adopt it. */
+  "adopted-by"?: "takeover" | "offline";
   missing?: string;
 }
 

@@ -15,6 +15,7 @@ import { MarkSign } from "../../parts/marks";
 import { PartlyChecked } from "../../parts/partly-checked";
 import { plain } from "../../parts/plain";
 import { ReplacedKeys } from "../../parts/replaced-keys";
+import { Gaps } from "../../parts/gaps";
 import { Restores } from "../../parts/restores";
 import { save } from "../../parts/save";
 import { Busy, TroublePanel, WithLog } from "../../parts/states";
@@ -169,7 +170,7 @@ function Changes({ changes, log }: { changes: ChangeTold[]; log: Open }): VNode 
 /** A party is listed once for each place in which an agreement had it. */
 const countParties = (recipients: { name: string }[]): number => new Set(recipients.map(({ name }) => name)).size;
 
-function Whole({ told, forged, unrevealed, restores, traffic, log, since, until }: Counted & { log: Open; since: number; until: number }): VNode {
+function Whole({ told, forged, unrevealed, restores, gaps, traffic, log, since, until }: Counted & { log: Open; since: number; until: number }): VNode {
   const { t: common, number, countries, terms, day, duration, party, list, reason } = useWords();
   const t = common.report, country = useCountry();
   const { rights } = told, erasures = rights.erasures ?? [];
@@ -209,6 +210,7 @@ function Whole({ told, forged, unrevealed, restores, traffic, log, since, until 
       {told.entries === 0 ? <p class="panel off">{t.uncovered}</p> : <p class="good">✓ {t.proved(number(told.entries))}</p>}
       {unrevealed.length > 0 && <p class="panel bad" role="alert">{common.partial.faults(list(unrevealed.slice(0, 20).map(String)))}</p>}
       {told.withheld > 0 && <div class="panel off"><PartlyChecked count={told.withheld} /></div>}
+      <Gaps gaps={gaps} />
       <Restores restores={restores} />
       <MirrorNotice plan={plan} />
       {told.replaced_keys.length > 0 && <div class="panel off"><ReplacedKeys keys={told.replaced_keys} /></div>}
@@ -325,7 +327,7 @@ function Made({ log }: { log: Open }): VNode {
     if (!value) return;
     const { opened } = log;
     save(`${name}.json`, "application/json", JSON.stringify({ report: 1, period: { from, to }, evidence: { origin: opened.origin, size: opened.size, root: opened.root, key: opened.key },
-                                                              forged: value.forged, unrevealed: value.unrevealed, restores: value.restores, ...value.told,
+                                                              forged: value.forged, unrevealed: value.unrevealed, restores: value.restores, gaps: value.gaps, ...value.told,
                                                               ...(value.traffic.length > 0 && { workload_traffic: value.traffic.map(trafficToJson) }) }, null, 1));
   };
   return (

@@ -1,0 +1,17 @@
+import type { VNode } from "preact";
+
+import type { Plan } from "../../agreement/plan";
+import { plain } from "../../parts/plain";
+import { useWords } from "../../state";
+
+export function Keyholders({ plan: { escrow, parties } }: { plan: Plan }): VNode | null {
+  const { t, countries, list, number } = useWords();
+  if (!escrow) return null;
+  const holders = parties.filter(({ name }) => escrow.keyholders.includes(name)).map((one) => `${plain(one.name)} (${countries(one.countries)})`);
+  return (
+    <>
+      <h2>{t.custody.mine.title}</h2>
+      <p>{t.custody.mine.text(list(holders), number(escrow.threshold))}</p>
+    </>
+  );
+}

@@ -1,0 +1,66 @@
+import type * as english from "./custody-en";
+
+export const custody: typeof english.custody = {
+  title: "Qui garde les données",
+  trustees: "Tiers de confiance, du premier au dernier",
+  former: "Ancien tiers de confiance",
+  present: "Tiers de confiance actuel",
+  coming: "Transfert en cours",
+  since: (time) => `Depuis le ${time}`,
+  between: (start, end) => `Du ${start} au ${end}`,
+  byHandover: "A pris la suite par un transfert planifié.",
+  withoutHandover: "A pris la suite sans transfert par son prédécesseur.",
+  seeVersion: "Voir ce que les parties ont signé",
+  newKey: (time) => `Le journal a reçu une nouvelle clé de signature le ${time}.`,
+  copying: "Il peut copier toutes les données et les clés. Le tiers de confiance actuel assure encore le service.",
+  stopped: "Le service est arrêté ici, pour que le successeur prenne la suite.",
+  address: "Nouvelle adresse :",
+  keptCopy: "Le journal ne peut pas montrer si un ancien tiers de confiance a gardé une copie des données.",
+  keyholders: "Qui peut ouvrir une sauvegarde",
+  escrow: (threshold) =>
+    `Les dépositaires gardent des sauvegardes chiffrées, en cas de défaillance du tiers de confiance. Chacun détient une part de la clé. À ${threshold}, ils peuvent lire toutes les données d’une sauvegarde, sans trace dans le journal.`,
+  keyholder: "Dépositaire",
+  shareSince: "Dépositaire depuis le",
+  copy: "Sa sauvegarde",
+  age: (span) => `Date de ${span}`,
+  fresh: "Date de moins d’une minute",
+  noCopy: "Pas encore de sauvegarde",
+  needsNoCopy: "Inutile, car il garde les données",
+  overdue: "En retard :",
+  maxAge: (span) =>
+    `Une sauvegarde est en retard après ${span}. Elle n’a pas les données récentes et contient encore les personnes effacées depuis : demandez à son dépositaire de la renouveler. Les dates reposent sur la parole des dépositaires.`,
+  signIn:
+    "Une fois connectés, l’autorité et le tiers de confiance voient aussi l’âge de chaque sauvegarde, tout transfert en cours et toutes les pertes d’entrées déclarées.",
+  matrix: (threshold, holders) =>
+    `Le tableau omet les sauvegardes : parmi ${holders}, il suffit d’être ${threshold} pour en ouvrir une et lire toutes ses données.`,
+  signers: "Qui peut remplacer le tiers de confiance",
+  signersText:
+    "La signature du tiers de confiance n’est pas requise. Leur version peut aussi changer la clé du journal, les témoins et les dépositaires, et déclarer des entrées perdues.",
+  keyChanged: "Le journal a une nouvelle clé de signature, approuvée par les parties requises.",
+  gap: {
+    title: (count) => `Jusqu’à ${count} ${count === "1" ? "entrée perdue" : "entrées perdues"} dans le journal`,
+    declared: (time) => `Les parties l’ont déclaré le ${time}.`,
+    effect:
+      "Les chiffres de la période précédente peuvent être trop bas, et des effacements ou des limitations de cette période peuvent avoir été annulés.",
+    seen: "Des entrées que ce navigateur avait vues sont perdues. Les parties requises ont signé une déclaration de cette perte.",
+  },
+  says: {
+    fetched: (party) => `${party} a récupéré une sauvegarde chiffrée`,
+    stored: (party) => `${party} a confirmé ne garder que sa dernière sauvegarde`,
+    started: (party, to) => `${party} a autorisé son successeur, ${to}, à copier toutes les données et les clés`,
+    stopped: (party, to, url) => `${party} a arrêté son service, qui passe à ${to}, à l’adresse ${url}`,
+    gap: (loss, parties) => `${loss}, selon ${parties}`,
+  },
+  proposal: {
+    save: "Enregistrer la version signée",
+    takeover:
+      "Cette version nomme un nouveau tiers de confiance : ce serveur ne peut donc pas l’adopter. Envoyez le fichier au successeur, qui exécute « holdfast takeover ».",
+    offline:
+      "Cette version change la clé du journal : un serveur en marche ne peut donc pas l’adopter. Envoyez le fichier au tiers de confiance, qui exécute « holdfast agreement adopt --offline ».",
+  },
+  mine: {
+    title: "Qui peut ouvrir une sauvegarde de vos données",
+    text: (holders, threshold) =>
+      `Des sauvegardes chiffrées sont gardées en cas de défaillance du tiers de confiance. La clé est partagée entre ${holders}. À ${threshold}, ils peuvent lire vos données. Ce que vous supprimez reste dans chaque sauvegarde jusqu’à son remplacement.`,
+  },
+};
