@@ -19,13 +19,14 @@ BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD
 export PYTHON := /usr/bin/python3
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 
-.PHONY: help deps deps-test deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-release test-sanitized sanitized-meanwhile test-debian13 test-postgres17 test-readme demo demo-app demo-workload demo-kubernetes deps-kubernetes test-kubernetes demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
+.PHONY: help deps deps-test deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-release test-sanitized sanitized-meanwhile test-debian13 test-postgres17 test-readme demo demo-app demo-workload demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
 
 help:
 	@echo 'make demo [KEEP=1]     install, build, and show the main job whole; KEEP=1 leaves the server running'
 	@echo 'make demo-app          an app to click through whose people live in Holdfast, and its support desk; CONFINED=1 confines its backend, as root'
 	@echo 'make demo-workload [KEEP=1]   a stock Django site and its PostgreSQL, confined by an agreement; as root'
 	@echo 'make demo-kubernetes [KEEP=1]   the same site in a Kubernetes cluster whose only exit is the gateway; as root, with micromamba'
+	@echo 'make demo-succession   a refused rollback, a handover to another trustee, and a recovery from escrow'
 	@echo 'make demo-cluster      three servers on a Ceph cluster on this machine; one server and one OSD are killed under load'
 	@echo 'make check             the unit tests and one smoke test: run it after each change'
 	@echo 'make test              install, build, and test every capability once (what CI runs)'
@@ -240,6 +241,9 @@ demo-kubernetes: build deps-kubernetes
 	@$(PYTHON) -B examples/workload/images.py
 	@$$( (( EUID == 0 )) || echo sudo ) env KEEP='$(KEEP)' $(PYTHON) -B -u examples/workload/kube_demo.py build/release/bin/holdfast
 
+demo-succession: build
+	@examples/succession/demo.sh build/release
+
 demo-cluster: build
 	@$(call INSTALL,$(filter ceph-%,$(TEST_PACKAGES)))
 	cmake --build --preset release --target holdfast_rados
@@ -254,9 +258,11 @@ soak-cluster: build
 bench: everything deps-bench
 	bench/run.sh build/release
 
+soak: export HOLDFAST_BINARY := $(CURDIR)/build/release/bin/holdfast
+soak: export HOLDFAST_FAULTY_FS := $(CURDIR)/build/release/tests/libfaulty_fs.so
 soak: everything
-	HOLDFAST_BINARY=$(CURDIR)/build/release/bin/holdfast HOLDFAST_FAULTY_FS=$(CURDIR)/build/release/tests/libfaulty_fs.so \
-	  $(PYTHON) tests/fault/campaign.py --runs $(RUNS) --processes $(JOBS) $(if $(SEED),--seed $(SEED))
+	$(PYTHON) tests/fault/handover.py --runs $$(( ($(RUNS) + 9) / 10 )) $(if $(SEED),--seed $(SEED))
+	$(PYTHON) tests/fault/campaign.py --runs $(RUNS) --processes $(JOBS) $(if $(SEED),--seed $(SEED))
 
 format:
 	@$(call INSTALL,$(LINT_PACKAGES))

@@ -20,7 +20,7 @@ endfunction()
 if(HOLDFAST_FUZZ)
   # The code that faces the network runs again in the sanitized program: the server, the trustee, pki, the gateway and the mirror.
   foreach(test network/hostile_requests network/hostile_tls network/certificates operations/enrolment reads/disclosure writes/deposit
-               writes/write_stream files/files workloads/workload_gateway imports/mirror)
+               writes/write_stream files/files workloads/workload_gateway imports/mirror custody/succession)
     string(REPLACE / /test_ file ${test})
     get_filename_component(name ${test} NAME)
     holdfast_pytest(e2e_${name} e2e/${file}.py)
@@ -62,13 +62,16 @@ if(NOT HOLDFAST_SANITIZE)
   add_test(NAME fault_campaign
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/in_memory.sh ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/fault/campaign.py
       --runs 48 --seed 1 --keep ${CMAKE_BINARY_DIR}/findings)
+  # One run for each step of a handover.
+  add_test(NAME fault_handover
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/in_memory.sh ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/fault/handover.py --runs 5 --seed 1)
   holdfast_pytest(fault_memory fault/test_memory.py)
   holdfast_pytest(fault_first_start fault/test_first_start.py)
   holdfast_pytest(fault_clock fault/test_clock.py)
   holdfast_pytest(fault_social fault/test_social_faults.py)
   holdfast_pytest(fault_files fault/test_file_faults.py)
   set_tests_properties(fault_campaign PROPERTIES TIMEOUT 7200 PROCESSORS 2 COST 300)
-  set_tests_properties(fault_campaign fault_memory fault_first_start fault_clock fault_social fault_files PROPERTIES LABELS e2e
+  set_tests_properties(fault_campaign fault_handover fault_memory fault_first_start fault_clock fault_social fault_files PROPERTIES LABELS e2e
     ENVIRONMENT "HOLDFAST_BINARY=$<TARGET_FILE:holdfast>;HOLDFAST_FAULTY_FS=$<TARGET_FILE:faulty_fs>;PYTHONDONTWRITEBYTECODE=1")
   add_subdirectory(negative)
 endif()
@@ -76,6 +79,7 @@ endif()
 holdfast_pytest(package packaging ON_DISK)
 # The long ones begin first, so that no core is idle at the end.
 set_tests_properties(package console clients e2e_rados PROPERTIES COST 200)
+add_test(NAME demo_succession COMMAND ${CMAKE_SOURCE_DIR}/examples/succession/demo.sh ${CMAKE_BINARY_DIR})
 holdfast_pytest(checks test_checks.py)
 add_test(NAME includes COMMAND ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/includes.py)
 add_test(NAME error_codes COMMAND ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/error_codes.py)

@@ -9,6 +9,7 @@ from unittest import mock
 import pytest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
+from custody.rig import Incumbent  # noqa: E402
 from holdfast import Holdfast, disclose, run  # noqa: E402
 from mirroring import ERASE, SETTINGS, Shop, with_shop  # noqa: E402
 from postgres import Postgres  # noqa: E402
@@ -197,3 +198,21 @@ def test_retention_erases_nobody_in_a_mirrored_app_and_a_late_erasure_is_overdue
             shop.sql("UPDATE users SET about = 'active again' WHERE id = 3")
             shop.wait()
             assert shop.read(3)["users"]["about"] == "active again"
+
+
+def test_a_keyholders_copy_becomes_overdue(tmp_path):
+    class ClockedIncumbent(Incumbent, Clocked):
+        pass
+
+    def overdue():
+        return [each["party"] for each in server.status()["keyholders"] if each["overdue"]]
+
+    with ClockedIncumbent(tmp_path) as server:
+        server.start().fetch()
+        assert overdue() == []
+        server.restart(3 * DAY)
+        assert overdue() == ["agent", "treasury"]
+        server.fetch()
+        assert overdue() == ["agent"]
+        server.wait_for(lambda: b'"escrow_copies_overdue"} 1' in server.client().call("GET", "/metrics").body)
+        assert "agent: no copy, OVERDUE" in run("doctor", "--dir", server.dir, check=False).stdout
