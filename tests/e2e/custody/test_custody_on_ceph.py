@@ -1,6 +1,4 @@
 """The rollback check and the handover with two servers on a real Ceph cluster."""
-import shutil
-
 import pytest
 from custody.people import LIMIT, add_people, audit, observe, outcome, use_rights_and_limits, with_everything
 from custody.rig import Incumbent
@@ -35,23 +33,23 @@ def test_a_failover_does_not_wait_for_witnesses(pair):
     assert outcome(follower, "ana", "support", "bytedance") == "witness.away" and "witness.waiting" not in follower.events()
 
 
-def test_a_cluster_that_was_rolled_back_does_not_serve_after_a_failover(old, ceph, tmp_path):  # noqa: F811
-    old.cli("backup", tmp_path / "records", "--keys", tmp_path / "keys", profile="oracle")
-    App(old).erase("erased")
-    old.stop()
-    old.witnesses[0].stop()
-    shutil.rmtree(old.dir / "data")
-    run("restore", tmp_path / "records", "--keys", tmp_path / "keys", "--to", old.dir / "data")
-    target = ("--to", "rados", "--namespace", "rolled-back", "--user", "admin", "--conf", ceph.conf)
-    configure(old, copy_of(old, *target)["configuration"])
-    second = old.moved(tmp_path / "second")
-    old.others.append(second)
-    old.launch().wait_for(lambda: "witness.waiting" in old.events())
-    shutil.copy(old.dir / "keys/cluster.key", second.dir / "keys")
+def test_a_cluster_that_is_behind_its_witness_does_not_serve_after_a_failover(pair, tmp_path):
+    first, second = pair
+    (witness,) = first.witnesses
+    second.stop()
+    first.stop()
+    newer = first.moved(tmp_path / "newer")
+    first.others.append(newer)
+    configure(newer, copy_of(first, "--to", newer.dir / "data")["configuration"])
+    App(newer.start()).erase("erased")
+    newer.stop()
+    witness.stop()
+    (second.folder / "server.log").write_text("")
+    first.launch().wait_for(lambda: "witness.waiting" in first.events())
     second.launch().wait_for(lambda: "cluster.following" in second.events())
-    old.kill()
+    first.kill()
     second.wait_for(lambda: "witness.waiting" in second.events())
-    old.witnesses[0].start()
+    witness.start()
     assert second.process.wait(HANG_SECONDS) != 0 and "evidence.rollback" in second.events()
 
 
