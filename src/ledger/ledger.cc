@@ -159,6 +159,7 @@ class Effects {
   void operator()(const KindAmong<HandoverStarted, HandoverStopped> auto& event) const {
     if (!state_.judge(entry_)) return;
     state_.custody.successor = event.successor;
+    state_.custody.unfinished.insert(event.successor.document);
     state_.custody.is_stopped = std::holds_alternative<HandoverStopped>(entry_.event);
   }
   /// These kinds change nothing.

@@ -84,6 +84,7 @@ test("My data lists the keyholders", () =>
     async (page) => {
       assert.match(await page.getByText("The key is split between").textContent(), /agent .*harbour .*treasury .*Any 2 of them/);
       assert.ok((await page.getByText("Holds one share of the key").count()) >= 3);
+      await page.locator("summary", { hasText: "keystone" }).waitFor();
       await shoot(page.locator("main"), "my-data");
     },
     { as: "subject:ana", path: "#/my-data" },

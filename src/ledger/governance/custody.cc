@@ -30,6 +30,7 @@ void Custody::adopt(const agreement::Plan* before, const agreement::Plan& next, 
   for (const agreement::Party& party : next.parties) {
     if (next.is_keyholder(party.name)) keyholders.emplace(party.name, Keyholder{at});
   }
+  unfinished.erase(next.hash);
   successor.reset();
   is_stopped = false;
   checks_rollback = revision >= 3 && !next.witnesses.empty();
@@ -61,6 +62,8 @@ void Custody::encode(Bytes& out) const {
       put_millis(out, backup.at);
     }
   }
+  put_varint(out, unfinished.size());
+  for (const Hash& each : unfinished) out += each.view();
   for (const bool flag : {checks_rollback, is_stopped, successor.has_value()}) put_varint(out, flag ? 1 : 0);
   if (!successor) return;
   out += successor->document.view();
@@ -78,6 +81,7 @@ void Custody::decode(ByteReader& in) {
     Keyholder& holder = keyholders[text()];
     holder = {take_millis(in), {in.varint(), take_millis(in)}, {in.varint(), take_millis(in)}};
   }
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) unfinished.insert(take_digest(in));
   checks_rollback = in.varint() != 0;
   is_stopped = in.varint() != 0;
   if (in.varint() != 0) successor = {take_digest(in), text(), text()};

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 
 #include "agreement/plan.h"
 #include "base/note.h"
@@ -38,6 +39,8 @@ struct Custody {
   std::vector<DeclaredGap> gaps;
   std::map<std::string, Keyholder, std::less<>> keyholders;  ///< of the agreement in force
   std::optional<evidence::Successor> successor;              ///< of the handover in progress
+  /// The versions of handovers that are in progress or were abandoned. Their trustees may have a copy of everything.
+  std::set<Hash> unfinished;
   bool is_stopped = false;
   /// True if a server must ask the witnesses before it starts. Versions adopted by earlier releases do not demand it.
   bool checks_rollback = false;
@@ -45,7 +48,9 @@ struct Custody {
   /// `before` is null for the first adoption.
   void adopt(const agreement::Plan* before, const agreement::Plan& next, std::uint32_t revision, std::uint64_t entry,
              UnixMillis at);
-  bool empty() const { return changes.empty() && gaps.empty() && keyholders.empty() && !successor && !checks_rollback; }
+  bool empty() const {
+    return changes.empty() && gaps.empty() && keyholders.empty() && unfinished.empty() && !checks_rollback;
+  }
   void encode(Bytes& out) const;
   void decode(ByteReader& in);
 };

@@ -3,6 +3,8 @@
 #include <map>
 
 #include "base/json.h"
+#include "ledger/governance/custody.h"
+#include "ledger/governance/document.h"
 #include "trustee/read/exit.h"
 #include "trustee/rights/export_parties.h"
 #include "trustee/rights/export_records.h"
@@ -20,6 +22,16 @@ json::array list_choices(const std::map<std::string, ledger::Choice>& chosen, co
     const auto since = at.find(use);
     if (since == at.end()) continue;  // it came while this was made
     out.push_back(json::object{{"use", use}, {"choice", to_string(choice)}, {"since", to_rfc3339(since->second)}});
+  }
+  return out;
+}
+
+Result<json::array> list_channels(Trustee::Impl& self, const Declared& declared, std::uint32_t version) {
+  json::array out = standing_channels(declared, version);
+  const ledger::Custody custody = self.state->ledger([](const ledger::Ledger& ledger) { return ledger.custody(); });
+  for (const Hash& hash : custody.unfinished) {
+    HF_TRY(const ledger::Document next, ledger::read_document(documents_in(self.store), hash));
+    add_successor(*next.plan, custody.successor && custody.successor->document == hash, out);
   }
   return out;
 }
@@ -44,6 +56,7 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, s
     HF_TRY(const SubjectHistory history,
            read_history(*impl_->role.leader().subject_index, *declared, subject.pseudonym()));
     const auto chosen = impl_->state->ledger([&](const auto& l) { return l.choices(subject.pseudonym()); });
+    HF_TRY(const json::array channels, list_channels(*impl_, *declared, plan.version));
 
     Formed out;
     out.payload = "{\"subject\":";
@@ -56,7 +69,7 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, s
     out.payload += std::string(",\"restricted\":") + (restricted ? "true" : "false");
     out.payload += ",\"choices\":" + json::serialize(list_choices(chosen, history.chosen_at));
     out.payload += "," + records + ",\"recipients\":" + json::serialize(history.recipients);
-    out.payload += ",\"channels\":" + json::serialize(standing_channels(*declared, plan.version));
+    out.payload += ",\"channels\":" + json::serialize(channels);
     if (const json::array workloads = list_workloads(*declared, plan.version); !workloads.empty()) {
       out.payload += ",\"workloads\":" + json::serialize(workloads);
     }

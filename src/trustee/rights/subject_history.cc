@@ -177,6 +177,20 @@ json::object describe_destination(const Plan& plan, const agreement::Channel& ch
   return out;
 }
 
+json::object describe_standing(const Plan& plan, const agreement::Channel& channel) {
+  json::object item{{"channel", to_string(channel.kind)}, {"does", describe(plan, channel)}};
+  if (channel.to) {
+    item["to"] = plan.parties[*channel.to].name;
+    item["countries"] = json::value_from(plan.parties[*channel.to].countries);
+    item["abroad"] = plan.is_abroad(*channel.to);
+  } else if (channel.kind == agreement::Channel::Kind::log) {
+    item["linkable"] = plan.auditors.empty();
+  }
+  if (channel.flow) item["flow"] = plan.flows[*channel.flow].name;
+  if (channel.collection) item["collection"] = plan.collections[*channel.collection].name;
+  return item;
+}
+
 }  // namespace
 
 Result<SubjectHistory> read_history(evidence::subjects::Index& subjects, const Declared& declared,
@@ -207,16 +221,7 @@ json::array standing_channels(const Declared& declared, std::uint32_t version_in
     const Plan& plan = *each->second;
     for (const agreement::Channel& channel : plan.channels) {
       if (is_logged_per_subject(channel.kind)) continue;
-      json::object item{{"channel", to_string(channel.kind)}, {"does", describe(plan, channel)}};
-      if (channel.to) {
-        item["to"] = plan.parties[*channel.to].name;
-        item["countries"] = json::value_from(plan.parties[*channel.to].countries);
-        item["abroad"] = plan.is_abroad(*channel.to);
-      } else if (channel.kind == agreement::Channel::Kind::log) {
-        item["linkable"] = plan.auditors.empty();
-      }
-      if (channel.flow) item["flow"] = plan.flows[*channel.flow].name;
-      if (channel.collection) item["collection"] = plan.collections[*channel.collection].name;
+      json::object item = describe_standing(plan, channel);
       const auto [place, is_new] = listed.try_emplace(json::serialize(item), out.size());
       if (is_new) {
         item["in-force"] = plan.version == version_in_force;
@@ -227,6 +232,16 @@ json::array standing_channels(const Declared& declared, std::uint32_t version_in
     }
   }
   return out;
+}
+
+void add_successor(const Plan& version, bool is_in_progress, json::array& channels) {
+  for (const agreement::Channel& channel : version.channels) {
+    if (channel.kind != agreement::Channel::Kind::custody) continue;
+    json::object item = describe_standing(version, channel);
+    item["in-force"] = is_in_progress;
+    add_carried(version, channel, item["carries"].emplace_array());
+    channels.push_back(std::move(item));
+  }
 }
 
 json::array list_workloads(const Declared& declared, std::uint32_t version_in_force) {

@@ -17,6 +17,11 @@ def has_keys(server):
     return [(server.dir / "keys" / name).exists() for name in ("root.keys", "log.key")]
 
 
+def custodians(server):
+    """From a person's export: who holds all data, or has held it."""
+    return {each["to"]: each["in-force"] for each in App(server).export("ana")["channels"] if each["channel"] == "custody"}
+
+
 def assert_moved(old, new):
     for party, method, path in (("app-us", "GET", "/v1/flows/account/subjects/ana"), ("app-us", "DELETE", "/v1/subjects/ana"),
                                 ("app-us", "GET", "/v1/subjects/ana/export"), ("oracle", "POST", "/v1/backup"),
@@ -152,7 +157,10 @@ def test_a_handover_needs_the_signed_version_and_its_successor(old):
     new.take_over("--copy-only")
     for party, step in itertools.product(("bytedance", "oracle"), ("", "/copy", "/stop")):
         App(old, party).call("POST", "/v1/handover" + step, {"agreement": new.in_force.read_text(), "url": new.address}, status=403)
+    assert custodians(old) == {"oracle": True, "newco": True}
     old.adopt(2)
+    old.stop()
+    assert custodians(old.start()) == {"oracle": True, "newco": False}, "it may have kept its copy"
     assert old.client("newco").call("POST", "/v1/handover/stop").status == 403, "another version has ended the handover"
     assert error_code(new.take_over(check=False)) == "agreement.version.stale" and outcome(old, "ana") == 200
 
