@@ -1,11 +1,12 @@
 #include "escrow/receiver.h"
 
+#include "storage/copy.h"
 #include "storage/file_store.h"
 
 namespace holdfast::escrow {
 namespace {
 
-constexpr std::size_t kPendingBytesMax = 2U << 20, kLockersPerCall = 4096;
+constexpr std::size_t kPendingBytesMax = 2U << 20, kLockersPerCall = 4096, kFilesPerCall = 256;
 
 template <class Id>
 Id id_in(ByteView name) {
@@ -14,11 +15,43 @@ Id id_in(ByteView name) {
 
 std::uint64_t offset_in(ByteView name) { return ByteReader(name.substr(1 + StoredFileId::kSize)).u64(); }
 
-Result<void> put_file_piece(storage::FileStore& files, const Row& row) {
+/// After a crash, a file can have its full size but not its bytes, and a unit's id would not show that. Files arrive in
+/// order, so this blob has the first byte of the ids that are being written.
+std::string unsynced_mark() { return std::string(storage::kCopyMark) + "-files"; }
+
+Result<void> clear_unsynced_mark(storage::Store& store) {
+  const std::string name = unsynced_mark();
+  return store.delete_blobs({&name, 1});
+}
+
+Result<void> mark_unsynced(storage::Store& store, const StoredFileId& id) {
+  const storage::Blob mark{unsynced_mark(), Bytes(id.view().substr(0, 1))};
+  HF_TRY(const std::optional<Bytes> present, store.get_blob(mark.name));
+  if (present == mark.bytes) return {};
+  HF_CHECK(clear_unsynced_mark(store));
+  return store.put_blobs({&mark, 1});
+}
+
+Result<void> drop_unsynced_files(storage::Store& store) {
+  HF_TRY(const std::optional<Bytes> prefix, store.get_blob(unsynced_mark()));
+  if (!prefix) return {};
+  for (std::optional<StoredFileId> after;;) {
+    HF_TRY(const std::vector<storage::ListedFile> listed, store.files().list(after, kFilesPerCall));
+    if (listed.empty()) return {};
+    after = listed.back().id;
+    for (const storage::ListedFile& file : listed) {
+      if (file.id.view().starts_with(*prefix)) HF_CHECK(store.files().remove(file.id));
+    }
+  }
+}
+
+Result<void> put_file_piece(storage::Store& store, const Row& row) {
+  storage::FileStore& files = store.files();
   const auto id = id_in<StoredFileId>(row.name);
   ByteReader value(row.value);
   const std::uint64_t offset = offset_in(row.name), size = value.u64();
   const ByteView piece = value.take(value.left());
+  HF_CHECK(mark_unsynced(store, id));
   if (offset == 0) HF_CHECK(files.create(id, size));
   if (!piece.empty()) HF_CHECK(files.write(id, offset, piece));
   return offset + piece.size() < size ? Result<void>() : files.sync(id);
@@ -52,7 +85,10 @@ Result<Hash> Receiver::survey() {
 Result<Bytes> Receiver::begin() {
   // An earlier root of the key tree opens the keys of people who were erased since, so overwriting it is not enough.
   HF_CHECK(shred_keys(store_));
-  if (!is_surveyed_) HF_CHECK(survey());
+  if (!is_surveyed_) {
+    HF_CHECK(drop_unsynced_files(store_));
+    HF_CHECK(survey());
+  }
   Bytes ids;
   for (const Unit& unit : local_) ids += unit.id.view();
   return ids;
@@ -82,6 +118,7 @@ Result<void> Receiver::finish(const Hash& digest) {
       ids.push_back(dropped_lockers_.extract(dropped_lockers_.begin()).value().second);
     HF_CHECK(store_.remove(shelf, ids));
   }
+  HF_CHECK(clear_unsynced_mark(store_));
   HF_TRY(const Hash found, survey());
   if (found == digest) return {};
   return fail(Code::corrupt, "escrow.differs", "",
@@ -128,7 +165,7 @@ Result<void> Receiver::drop_locker_rows(const Unit& unit) {
 }
 
 Result<void> Receiver::put(const Row& row) {
-  if (part_of(row.name) == Part::files) return put_file_piece(store_.files(), row);
+  if (part_of(row.name) == Part::files) return put_file_piece(store_, row);
   if (part_of(row.name) == Part::blobs) {
     const storage::Blob blob{row.name.substr(1), Bytes(row.value)};
     return store_.put_blobs({&blob, 1});

@@ -116,6 +116,20 @@ TEST(Transfer, MakesTheStoresEqualAfterAnyChangesAndInterruptions) {
   }
 }
 
+TEST(Transfer, FetchesAFileAgainThatACrashMayHaveDamaged) {
+  const Key256 key = Key256::random();
+  const auto from = storage::open_memory(), to = storage::open_memory();
+  const StoredFileId first{{1}}, second{{2}};
+  for (const StoredFileId& id : {first, second})
+    ASSERT_TRUE(from->files().create(id, 4) && from->files().write(id, 0, "good"));
+  Receiver interrupted(*to, key, key), receiver(*to, key, key);
+  int left = 1;
+  ASSERT_FALSE(transfer(*from, interrupted, key, [&] { return left-- == 0 ? damaged() : nothing(); }));
+  ASSERT_TRUE(to->files().write(first, 0, "lost"));
+  ASSERT_TRUE(transfer(*from, receiver, key, nothing));
+  EXPECT_EQ(contents_of(*from), contents_of(*to));
+}
+
 TEST(Transfer, SendsTheLockersAsTheyWereAtItsStart) {
   const Key256 key = Key256::random();
   const storage::Scratch scratch;
