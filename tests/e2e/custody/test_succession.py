@@ -55,6 +55,19 @@ def test_the_version_declares_what_the_witness_saw_and_the_copy_lacks(old, tmp_p
     assert outcome(new.start(), "ana", "support", "bytedance") == 200
 
 
+def test_a_log_with_the_adoption_does_not_make_an_empty_store_complete(old, tmp_path):
+    copy, new = old.fetch(), old.successor()
+    new.sign()
+    new.take_over()
+    newer = export_log(new.start(), tmp_path / "newer")
+    new.stop()
+    shutil.rmtree(new.dir / "data")
+    (new.dir / "data").mkdir(mode=0o700)
+    for mark in new.dir.glob("keys/*.used"):
+        mark.unlink()
+    assert [error_code(new.recover(copy, "--log", newer, check=False)) for _ in range(2)] == ["takeover.log"] * 2
+
+
 def test_the_log_key_changes(old, tmp_path):
     receipt, first_key = tmp_path / "old.tlog-proof", shutil.copy(old.dir / "keys/log.vkey", tmp_path / "first.vkey")
     run("log", "proof", App(old).call("GET", "/v1/flows/account/subjects/ana").headers["Holdfast-Receipt"], "--dir", old.dir, "-o", receipt)

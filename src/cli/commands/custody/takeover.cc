@@ -138,6 +138,12 @@ Result<json::object> take_from_escrow(const TakeoverOptions& options, const Succ
   for (const std::string& folder : {options.log, options.copy}) {
     if (folder.empty()) continue;
     HF_TRY(const VerifierKey log_key, log_key_since(manifest, folder));
+    // With the adoption in its log, the store would count as complete before any record has arrived.
+    if (log_key == own.log_key) {
+      return fail(Code::conflict, "takeover.log", folder,
+                  "this log already has your log key. Restore your own backup, or take over in a new working "
+                  "directory with a further version");
+    }
     HF_TRY(const Evidence log, open_log_copy(folder, secrets.transfer_key, log_key));
     HF_CHECK(append_missing(*own.log, log));
     if (checkpoint.empty() || log.checkpoint.size == own.log->log().size()) checkpoint = log.note;
