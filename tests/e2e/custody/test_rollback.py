@@ -141,3 +141,14 @@ def test_a_signed_order_declares_one_gap(old, tmp_path):
     roll_back(old)
     mark_restored(old, "--order", signed)
     assert "evidence.rollback" in old.refused_start()
+
+
+def test_a_version_that_declares_a_gap_marks_the_store_as_restored(old):
+    take_snapshot(old)
+    App(old).erase("erased")
+    roll_back(old)
+    first, last, root = re.search(r"declare-gap (\d+) (\d+) (\S+=)", old.refused_start()).groups()
+    version = old.signed(2, edit=lambda text: text + f'gap: {{from: {first}, to: {last}, root: "{root}"}}\n')
+    run("agreement", "adopt", version, "--offline", "--dir", old.dir)
+    said = audit(old.start(), check=True).stdout
+    assert "GAP" in said and "RESTORED" in said

@@ -131,6 +131,7 @@ Result<int> adopt_offline(const std::string& path, const std::string& folder, bo
   HF_TRY(const agreement::PlanPtr next, of_file(log->check_version(version, log_key, packs), path));
   const auto gap = agreement::new_gap(*log->ledger().plan(), *next);
   HF_CHECK(require_no_witness_ahead(own, *log, next->witnesses, gap));
+  if (gap) HF_CHECK(trustee::mark_restored(*own.store));
   HF_CHECK(of_file(log->adopt(version, log_key, packs), path));
   if (gap) warn_of_gap(*gap);
   const std::uint64_t receipt = log->log().size() - 1;
