@@ -63,8 +63,7 @@ def test_a_log_with_the_adoption_does_not_make_an_empty_store_complete(old, tmp_
     new.stop()
     shutil.rmtree(new.dir / "data")
     (new.dir / "data").mkdir(mode=0o700)
-    for mark in new.dir.glob("keys/*.used"):
-        mark.unlink()
+    (new.dir / "keys/log.key.used").unlink()
     assert [error_code(new.recover(copy, "--log", newer, check=False)) for _ in range(2)] == ["takeover.log"] * 2
 
 
