@@ -16,7 +16,9 @@ def test_the_successor_continues_from_a_backup_and_a_newer_log(old, tmp_path):
     assert old.deposit(old.client("app-us"), "newcomer").status == 201
     old.stop()  # This logs the refusals that the server has only counted so far.
     audit(old.start(), "--state", tmp_path / "state", check=True)
+    old.fetch("--log-only", holder="agent")  # The first use of its certificate is logged after it has read the checkpoint.
     newer = old.fetch("--log-only", holder="agent")
+    assert old.fetched["entries"] == old.status()["log"]["entries"]
     old.kill()
     new = old.successor()
     new.sign()
