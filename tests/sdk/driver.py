@@ -179,8 +179,8 @@ class Calls:
         return holdfast.check_notice(holdfast.Notice(**notice), key, witnesses)
 
     def receipt(self, of, **options):
-        kinds = {"key": holdfast.QueryResult, "subject": holdfast.Found, "data": holdfast.Release, "outcome": holdfast.Deposit,
-                 "results": holdfast.Written}
+        kinds = {"key": holdfast.QueryResult, "error": holdfast.BatchLine, "subject": holdfast.Found, "data": holdfast.Release,
+                 "outcome": holdfast.Deposit, "results": holdfast.Written}
         if isinstance(of, dict) and ("disposition" in of or "file" in of):
             return self.client.receipt(holdfast.FileLink(**of) if "file" in of else self.opened, **options)
         kind = next((kinds[name] for name in kinds if isinstance(of, dict) and name in of), lambda **_: of)
@@ -213,10 +213,10 @@ class Calls:
     def changes(self, collection, take, **options):
         return [dataclasses.asdict(one) for one in itertools.islice(self.client.changes(collection, **options), take)]
 
-    def batch(self, flow, subjects, take=None, **options):
+    def batch(self, flow, subjects, take=None, links=None, **options):
         global made
         made, lines, ahead = 0, [], 0
-        for line in self.client.with_options(**options).batch(flow, subjects):
+        for line in self.client.with_options(**options).batch(flow, subjects, links=links):
             lines.append({field.name: getattr(line, field.name) for field in dataclasses.fields(line)})
             ahead = max(ahead, made - len(lines))
             if len(lines) == take:

@@ -21,9 +21,18 @@ BUSY = (503, {"Retry-After": "0"}, {"code": "server.busy", "detail": "as the tes
 TRUNCATED = ("Unavailable", "client.truncated")
 
 
+def with_search(text):
+    index = """      rank: {type: integer, category: user.content.public}
+    indexes:
+      by-caption: {by: [subject], words: [caption], sort: rank, ranges: true}
+"""
+    grants = "    queries: [clips.by-caption]\n    counts: [clips.by-caption]\n"
+    return text.replace("  letters:\n", index + "  letters:\n", 1).replace("  review:\n", grants + "  review:\n", 1)
+
+
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
-    one = media.start_media(tmp_path_factory.mktemp("media"))
+    one = media.start_media(tmp_path_factory.mktemp("media"), with_search)
     yield one
     one.stop()
 
@@ -195,6 +204,40 @@ def test_a_stream_is_unread_while_there_is_no_connection(start, server, me, clip
     assert client.upload(avatar(me), "same", clip)["sha256"] == SHA256
 
 
+def test_a_search_and_a_range_apply_to_every_page_and_to_a_count(hf, me):
+    for rank, caption in enumerate(["Tokyo ramen", "Ramen in Tokyo", "Tokyo tower", "tokyo RAMEN!", "Tokyo ramen"]):
+        hf.upsert("clips", me, f"c-{rank}", {"caption": caption, "rank": rank})
+    index, options = ("watch", "clips.by-caption", {"subject": me}), {"search": "ramen tokyo", "range": {"gt": 0, "lte": 3}}
+    assert [found["key"] for found in hf.query_all(*index, page_size=1, **options)] == ["c-3", "c-1"]
+    assert hf.count(*index, **options)["data"] == {"count": 2}
+    assert failure(hf.query, *index, search="") == ("Invalid", "query.search.short")
+
+
+def test_queries_and_batches_return_links_and_their_receipts_verify(hf, server, me):
+    app = media.Media(server)
+    app.put("clips", me, "c", caption="ramen")
+    app.upload("clips.video", me, DATA, "c", name=',"data":{[.mp4')  # The name precedes `data`, which clients find by its text.
+    app.upload("members.avatar", me, DATA)
+
+    def query(links):
+        return hf.query_all("watch", "clips.by-caption", {"subject": me}, search="ramen", links=links)[0]
+
+    def batch(links):
+        return hf.batch("watch", [me], links=links)["lines"][0]
+
+    video, both = ["clips.video"], ["clips.video", "members.avatar"]
+    for read, links, linked in ((query, True, video), (query, video, video), (batch, True, both), (batch, both, both), (batch, video, video)):
+        result = read(links)
+        assert [app.browser.call("GET", link["path"]).body == DATA for link in result["links"].values()] == [True] * len(linked)
+        assert all(f'"id":"{file_id}"' in result["body"] for file_id in result["links"])
+        entry = hf.check_receipt(hf.receipt(result), (server.dir / "keys/log.vkey").read_text())
+        assert (sorted(entry["linked"]), entry["link"], entry.get("file")) == (linked, 900, None)
+        assert entry["size"] == len(result["body"]) + len(DATA) * len(linked)
+    for read in (query, batch):
+        assert not any(read(links).get("links") for links in (None, False, []))
+    assert failure(batch, "clips.video") == ("Invalid", "client.list")
+
+
 TYPED = {"use.ts": """import { createReadStream, createWriteStream } from "node:fs";
 import { pipeline } from "node:stream/promises";
 import { type FileDescription, Holdfast } from "holdfast";
@@ -209,6 +252,9 @@ const download = await hf.downloadFile("watch", "u", "clips", "c", "video", { ra
 await pipeline(download.stream, createWriteStream("b.mp4"));
 await hf.receipt(download);
 await hf.receipt(await hf.fileLink("watch", "u", "members", null, "avatar"));
+const page = await hf.query("watch", "clips.by-caption", {}, { search: "ramen", range: { gte: new Date() }, links: ["clips.video"] });
+for (const { data, links } of page.records) console.log(data.video && links?.[data.video.id]?.url);
+for await (const line of hf.batch("watch", ["u"], { links: true })) console.log(line.links);
 // @ts-expect-error: the collection has no such field
 await hf.createUpload("members", "u", null, "video", 3);
 """, "use.py": """import pathlib
@@ -223,6 +269,7 @@ def use(hf: Holdfast) -> None:
     seen: Watch = hf.get("watch", "u").data
     record: MembersRecord = {"name": "Ada", "avatar": seen["members"]["avatar"]}
     hf.put("members", "u", record)
+    print([link.url for line in hf.batch("watch", ["u"], links=["clips.video"]) for link in line.links.values()])
     with hf.download_file("watch", "u", "clips", "c", "video", range=(1, None)) as download:
         print(download.size, [len(piece) for piece in download.stream], hf.receipt(download))
 """}

@@ -5,12 +5,12 @@ import { type Archive, type Download, type DownloadOptions, archiveOf, downloadO
 import { type HoldfastError, Invalid, NotFound, Refused, errorOf } from "./errors.js";
 import type { SubjectExport } from "./export.js";
 import { isImplied, mayBeComputed } from "./fields.js";
-import { type FileLink, type FileLinkOptions, type UploadLink, fileLinkOf } from "./files.js";
+import { type FileLink, type FileLinkOptions, type LinkOptions, type Linked, type UploadLink, fileLinkOf, linksIn, wantedLinks } from "./files.js";
 import { idText, parsed, recordFields, recordText, requireText, selectionText, whyNoText } from "./json.js";
 import { requireOptions } from "./options.js";
 import { Lines, idsOf } from "./pieces.js";
 import { Route } from "./proxy.js";
-import type { Counted, IndexName, Indexed, QueryAllOptions, QueryOptions, QueryPage, QueryResult, Where } from "./queries.js";
+import type { CountOptions, Counted, IndexName, Indexed, QueryAllOptions, QueryOptions, QueryPage, QueryResult, Where } from "./queries.js";
 import { queryPageOf, queryText } from "./queries.js";
 import { type Entry, type Notice, type Receipt, withPrivate } from "./receipts.js";
 import { type Line, type Release, releaseIn, releaseOf } from "./release.js";
@@ -81,8 +81,8 @@ export interface SubjectPage {
 
 /** One subject's in a batch: what is given, or why nothing is. */
 export type BatchLine<Data> =
-  | (Release<Data> & { subject: string; error?: undefined })
-  | { subject: string; error: HoldfastError; data?: undefined };
+  | (Release<Data> & Linked & { subject: string; error?: undefined })
+  | { subject: string; error: HoldfastError; data?: undefined; links?: undefined };
 
 /** Counts and sums over all subjects, with noise. */
 export interface Groups {
@@ -258,8 +258,8 @@ function writeHeaders(options: DepositOptions): Record<string, string> {
 }
 
 function batchLineOf<Data>(subject: string, text: string): BatchLine<Data> {
-  const line = parsed<Line>(text);
-  if (!line.error) return { subject, ...releaseIn<Data>(line, text) };
+  const line = parsed<Line & Linked>(text);
+  if (!line.error) return { subject, ...releaseIn<Data>(line, text), ...linksIn(line) };
   const why = whyNoText("subject", subject);
   const problem = why ? { status: 0, code: "client.path", detail: why } : { ...line.error, retryAfter: line.error.retry_after };
   return { subject, error: errorOf(problem) };
@@ -302,9 +302,9 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
   async *batch<Flow extends keyof Flows & string>(
     flow: Flow,
     subjects: Several<string>,
-    options?: CallOptions,
+    options?: LinkOptions,
   ): AsyncGenerator<BatchLine<Flows[Flow]>, void, undefined> {
-    const path = `/v1/flows/${segment("flow", flow)}/batch`;
+    const path = `/v1/flows/${segment("flow", flow)}/batch${query({ links: wantedLinks(options?.links)?.toString() })}`;
     requireSeveral("ids", subjects);
     for await (const { items } of idsOf(subjects, options?.signal)) {
       for (let left = items; left.length > 0; ) {
@@ -399,9 +399,10 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
     flow: Flow,
     index: IndexName<Flows[Flow]>,
     where?: Terms,
-    options?: CallOptions,
+    options?: CountOptions,
   ): Promise<Release<Counted<Terms>>> {
-    const call = { method: "POST", path: `/v1/flows/${segment("flow", flow)}/count`, headers: JSON_TYPE, body: queryText(index, where ?? {}) };
+    const body = queryText(index, where ?? {}, { range: options?.range, search: options?.search });
+    const call = { method: "POST", path: `/v1/flows/${segment("flow", flow)}/count`, headers: JSON_TYPE, body };
     return releaseOf(await this.#transport.send(call, options));
   }
 

@@ -21,6 +21,8 @@ export interface ExportRecipient {
   "referenced-by"?: string;
   /** The field whose file it downloaded or got a link to, such as "posts.video". */
   file?: string;
+  /** The fields to whose files it got links together with the records. Anybody who holds a link can use it. */
+  linked?: string[];
   /** What it received besides fields and keys, such as the subject id. */
   also?: string[];
   times: number;
@@ -39,6 +41,8 @@ export interface ExportChannel {
   abroad?: boolean;
   /** Of the public log: whether anybody can link the entries about one person. */
   linkable?: boolean;
+  /** Of links to files: how long a browser may show its cached copy, also after an erasure. */
+  "link-cache-seconds"?: number;
   flow?: string;
   collection?: string;
   "in-force": boolean;

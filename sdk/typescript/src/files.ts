@@ -1,6 +1,6 @@
 // Descriptions of files, and the links by which a browser reaches them.
 
-import { noAnswer } from "./errors.js";
+import { Invalid, noAnswer } from "./errors.js";
 import { parsed } from "./json.js";
 import { pseudonymsIn, type Release } from "./release.js";
 import type { Answer, CallOptions } from "./transport.js";
@@ -19,7 +19,7 @@ export interface FileDescription {
 export type FileEvidence = Pick<Release<unknown>, "receipt" | "salt" | "body" | "pseudonym" | "referenced">;
 
 /** It works without a certificate, so whoever holds it can use it. */
-export interface UploadLink {
+export interface Link {
   /** At the console's address if the server has one. */
   url: string;
   /** It works at the main address too. */
@@ -28,13 +28,38 @@ export interface UploadLink {
   expires: string;
 }
 
-export interface FileLink extends UploadLink, FileEvidence {
+export type UploadLink = Link;
+
+export interface FileLink extends Link, FileEvidence {
   file: FileDescription;
 }
 
 export interface FileLinkOptions extends CallOptions {
   /** A shorter lifetime than the flow's `links`. */
   seconds?: number | undefined;
+}
+
+export interface LinkOptions extends CallOptions {
+  /** Also return links to the files: to all of them, or to those of fields such as "posts.video". */
+  links?: boolean | readonly string[] | undefined;
+}
+
+export interface Linked {
+  /** By the file's `id`. Absent if there are none. */
+  links?: Record<string, Link>;
+}
+
+/** The option as the server takes it, or undefined if it asks for no links. */
+export function wantedLinks(links: LinkOptions["links"]): true | readonly string[] | undefined {
+  if (!links) return undefined;
+  if (links === true) return links;
+  if (!Array.isArray(links))
+    throw new Invalid({ status: 0, code: "client.list", detail: 'expected true, or a list of fields such as ["posts.video"]' });
+  return links.length > 0 ? links : undefined;
+}
+
+export function linksIn({ links }: Linked): Linked {
+  return links === undefined ? {} : { links };
 }
 
 export function evidenceOf(answer: Answer, sha256: string): FileEvidence {
@@ -44,7 +69,7 @@ export function evidenceOf(answer: Answer, sha256: string): FileEvidence {
 }
 
 export function fileLinkOf(answer: Answer): FileLink {
-  const { url, path, expires, file } = parsed<Partial<FileLink> & UploadLink>(answer.body.toString());
+  const { url, path, expires, file } = parsed<Partial<FileLink> & Link>(answer.body.toString());
   if (file === undefined) throw noAnswer(answer.status);
   return { url, path, expires, file, ...evidenceOf(answer, file.sha256) };
 }

@@ -29,9 +29,10 @@ export type {
 } from "./client.js";
 export type { Credentials } from "./credentials.js";
 export type { Archive, ByteRange, Download, DownloadOptions } from "./download.js";
-export type { FileDescription, FileLink, FileLinkOptions, UploadLink } from "./files.js";
+export type { FileDescription, FileLink, FileLinkOptions, Link, LinkOptions, UploadLink } from "./files.js";
 export type { CreateUploadOptions, FileSource } from "./upload.js";
-export type { Count, Counted, Counts, Indexed, IndexName, QueryAllOptions, QueryOptions, QueryPage, QueryResult, Where, WhereValue } from "./queries.js";
+export type { Count, Counted, CountOptions, Counts, SortRange } from "./queries.js";
+export type { Indexed, IndexName, QueryAllOptions, QueryOptions, QueryPage, QueryResult, Where, WhereValue } from "./queries.js";
 export type { Release } from "./release.js";
 export type { Amounts, Changes, Conditions, Write, WriteResult, Written } from "./writes.js";
 export type { QueuedWrite, WriteOutcome, Writer, WriterOptions } from "./writer.js";

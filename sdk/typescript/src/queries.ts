@@ -1,5 +1,6 @@
 // Queries and counts by an index across subjects.
 
+import { type LinkOptions, type Linked, linksIn, wantedLinks } from "./files.js";
 import { itemTexts, parsed, selectionText } from "./json.js";
 import { type Line, type Release, releaseIn, versionIn } from "./release.js";
 import type { CallOptions } from "./transport.js";
@@ -9,7 +10,17 @@ export type WhereValue = string | number | bigint | boolean | Date;
 /** A value for each term of the index's `by`. One of them can be an array, which matches any of its values. */
 export type Where = Record<string, WhereValue | readonly WhereValue[]>;
 
-export interface QueryOptions extends CallOptions {
+/** Bounds on an index's `sort` field: `gte` or `gt`, and `lte` or `lt`. */
+export type SortRange = Partial<Record<"gte" | "gt" | "lte" | "lt", Exclude<WhereValue, boolean>>>;
+
+export interface CountOptions extends CallOptions {
+  /** For an index with `ranges: true`. */
+  range?: SortRange | undefined;
+  /** For an index with `words` or `prefixes`: the text as it was typed. All of its words must match. */
+  search?: string | undefined;
+}
+
+export interface QueryOptions extends CountOptions, LinkOptions {
   /** The default is the order that the index declares, and "newest" if it declares both. */
   order?: "newest" | "oldest" | undefined;
   /** The page size: 1 to 200, and 20 by default. */
@@ -26,7 +37,7 @@ export interface QueryAllOptions extends Omit<QueryOptions, "limit"> {
 }
 
 /** One record, which is a release of its own. Only a depositor of the collection gets `subject`, `key`, `deposited` and `version`. */
-export interface QueryResult<Fields> extends Release<Fields> {
+export interface QueryResult<Fields> extends Release<Fields>, Linked {
   /** The hold's id, if the record outlasted its subject's erasure. */
   subject?: string;
   key?: string;
@@ -73,7 +84,7 @@ export type Indexed<Flow, Index extends string> = 0 extends 1 & Flow
 /** "collection.index", for a collection that the flow gives. */
 export type IndexName<Flow> = 0 extends 1 & Flow ? string : `${keyof Flow & string}.${string}`;
 
-interface ResultLine extends Line {
+interface ResultLine extends Line, Linked {
   key?: string;
   deposited?: string;
   etag?: string;
@@ -81,8 +92,10 @@ interface ResultLine extends Line {
   held_until?: string;
 }
 
-export function queryText(index: string, where: Where, { order, limit, cursor }: QueryOptions = {}): string {
-  return `${JSON.stringify({ index: String(index), order, limit, cursor }).slice(0, -1)},"where":${selectionText(where)}}`;
+export function queryText(index: string, where: Where, { order, limit, cursor, range, search, links }: QueryOptions): string {
+  const members = JSON.stringify({ index: String(index), order, limit, cursor, search: search ?? undefined, links: wantedLinks(links) });
+  const bounds = range === undefined || range === null ? "" : `,"range":${selectionText(range)}`;
+  return `${members.slice(0, -1)}${bounds},"where":${selectionText(where)}}`;
 }
 
 export function queryPageOf<Fields>(text: string): QueryPage<Fields> {
@@ -91,6 +104,7 @@ export function queryPageOf<Fields>(text: string): QueryPage<Fields> {
   const records = page.records.map((line, index) => ({
     ...releaseIn<Fields>(line, texts[index] as string),
     ...versionIn(line.etag),
+    ...linksIn(line),
     ...(line.subject !== undefined && { subject: line.subject }),
     ...(line.key !== undefined && { key: line.key }),
     ...(line.deposited !== undefined && { deposited: line.deposited }),

@@ -3,7 +3,7 @@ from .client import Aggregate, BatchLine, Changes, ConsoleLink, Deposit, Erasure
 from .download import Archive, ByteStream, Download
 from .errors import (Conflict, Failed, Forged, HoldfastError, Invalid, LimitSpent, Misconfigured, NotFound, Refused,
                      Unauthenticated, Unavailable)
-from .files import FileDescription, FileLink, Uploaded, UploadLink
+from .files import FileDescription, FileLink, Link, Uploaded, UploadLink
 from .queries import QueryPage, QueryResult
 from .receipts import Notice, Receipt, check_notice, check_receipt
 from .release import Release
@@ -14,4 +14,5 @@ from .writes import Write, WriteResult, Written
 __all__ = ["Aggregate", "BatchLine", "Changes", "Conflict", "ConsoleLink", "Deposit", "Erasure", "Failed", "Forged", "Found", "Holdfast",
            "HoldfastError", "ImportSummary", "Invalid", "Kept", "LimitSpent", "Misconfigured", "NotFound", "Notice", "QueryPage", "QueryResult",
            "Receipt", "Refused", "Release", "Ticket", "Unauthenticated", "Unavailable", "Write", "WriteResult", "Written", "check_notice",
-           "check_receipt", "Archive", "ByteStream", "Download", "FileDescription", "FileLink", "Uploaded", "UploadLink", "WriteOutcome", "Writer"]
+           "check_receipt", "Archive", "ByteStream", "Download", "FileDescription", "FileLink", "Link", "Uploaded", "UploadLink",
+           "WriteOutcome", "Writer"]

@@ -16,7 +16,7 @@ from typing import Any, Callable, Dict, Iterable, Iterator, List, Mapping, Optio
 from .credentials import Files, Place
 from .download import Archive, Download, Range, archive_of, download_of, range_headers
 from .errors import Failed, HoldfastError, Invalid, NotFound, Refused, error_of, no_answer
-from .files import FileDescription, FileLink, Uploaded, UploadLink
+from .files import FileDescription, FileLink, Link, Uploaded, UploadLink, links_in
 from .lines import row_of
 from .proxy import Default, Route
 from .queries import QueryPage, QueryResult, query_page_of
@@ -32,6 +32,8 @@ from .writes import UNSAID, Unsaid, Write, WriteResult, Written, precondition_of
 Record = Mapping[str, Any]
 #: Rows, or a function that begins them anew: what can be begun anew is sent again whole when the connection breaks.
 Rows = Union[Iterable[Record], Callable[[], Iterable[Record]]]
+#: The files to return links for: all of them, or those of fields such as "posts.video".
+Links = Union[bool, Sequence[str], None]
 
 JSON_TYPE = {"Content-Type": "application/json"}
 NDJSON_TYPE = {"Content-Type": "application/x-ndjson"}
@@ -79,6 +81,7 @@ class BatchLine:
     error: Optional[HoldfastError] = None
     pseudonym: Optional[str] = None
     referenced: List[str] = field(default_factory=list, hash=False)
+    links: Dict[str, Link] = field(default_factory=dict, hash=False)
 
 
 @dataclass(frozen=True)
@@ -367,7 +370,16 @@ def _batch_line(subject: bytes, line: bytes) -> BatchLine:
         return BatchLine(name, error=error_of(error["status"], error["code"], error["detail"],
                                               retry_after=error.get("retry_after")))
     return BatchLine(name, said["data"], said["receipt"], said["salt"], data_in(line.decode()), pseudonym=said.get("pseudonym"),
-                     referenced=said.get("referenced", []))
+                     referenced=said.get("referenced", []), links=links_in(said))
+
+
+def _wanted_links(links: Links) -> Union[bool, List[str], None]:
+    """The option as the server takes it, or None if it asks for no links."""
+    if links is None or isinstance(links, bool):
+        return links or None
+    if isinstance(links, str):
+        raise Invalid(0, "client.list", 'expected True, or a list of fields such as ["posts.video"]')
+    return list(links) or None
 
 
 class Holdfast:
@@ -434,13 +446,18 @@ class Holdfast:
         path = f"/v1/flows/{_segment('flow', flow)}/subjects/{_segment('subject', subject)}"
         return _release(self._send(Call("GET", path)))
 
-    def batch(self, flow: str, subjects: Iterable[str]) -> Iterator[BatchLine]:
+    def batch(self, flow: str, subjects: Iterable[str], *, links: Links = None) -> Iterator[BatchLine]:
         """What a flow gives on many subjects, in their order.
 
         They are asked for some hundred at a time while you read, so neither they nor the answers need fit into memory.
         What fails for one subject is in its line.
+
+        links: as for `query`.
         """
         path = f"/v1/flows/{_segment('flow', flow)}/batch"
+        wanted = _wanted_links(links)
+        if wanted:
+            path += "?links=" + (urllib.parse.quote(",".join(wanted), safe=",") if isinstance(wanted, list) else "true")
         _require_several("ids", subjects, (str, bytes))
         for left in _pieces(subjects):
             while left:
@@ -492,37 +509,44 @@ class Holdfast:
         return _release(self._send(Call("GET", f"{_flow_records_path(flow, subject, collection)}/{_segment('key', key)}")))
 
     def query(self, flow: str, index: str, where: Optional[Record] = None, *, order: Optional[str] = None, limit: Optional[int] = None,
-              cursor: Optional[str] = None) -> QueryPage:
+              cursor: Optional[str] = None, range: Optional[Record] = None, search: Optional[str] = None, links: Links = None) -> QueryPage:
         """One page of records across subjects, by an index such as "comments.by-video".
 
         where: a value for each term of the index's `by`. One of them can be a list, which matches any of its values.
         order: "newest" or "oldest". The default is the order that the index declares, and "newest" if it declares both.
         limit: the page size: 1 to 200, and 20 by default.
         cursor: the `next` of the previous page.
+        range: for an index with `ranges: true`, bounds on its `sort` field: "gte" or "gt", and "lte" or "lt".
+        search: for an index with `words` or `prefixes`, the text as it was typed. All of its words must match.
+        links: also return links to the files: True for all of them, or a list of fields such as "posts.video".
         """
-        answer = self._ask_index(flow, "query", {"index": index, "order": order, "limit": limit, "cursor": cursor}, where)
+        members = {"index": index, "order": order, "limit": limit, "cursor": cursor, "range": range, "search": search, "links": _wanted_links(links)}
+        answer = self._ask_index(flow, "query", members, where)
         return query_page_of(answer.said(), answer.body.decode())
 
     def query_all(self, flow: str, index: str, where: Optional[Record] = None, *, order: Optional[str] = None, limit: Optional[int] = None,
-                  page_size: int = 100, cursor: Optional[str] = None) -> Iterator[QueryResult]:
+                  page_size: int = 100, cursor: Optional[str] = None, range: Optional[Record] = None, search: Optional[str] = None,
+                  links: Links = None) -> Iterator[QueryResult]:
         """The records of all pages of a query. A whole page is released and logged at once, so give a `limit` if you need only some.
 
         limit: the most records over all pages.
         page_size: 1 to 200.
         """
         while limit != 0:
-            page = self.query(flow, index, where, order=order, limit=page_size if limit is None else min(limit, page_size), cursor=cursor)
+            page = self.query(flow, index, where, order=order, limit=page_size if limit is None else min(limit, page_size), cursor=cursor,
+                              range=range, search=search, links=links)
             yield from page.records
             if page.next is None:
                 return
             limit, cursor = None if limit is None else limit - len(page.records), page.next
 
-    def count(self, flow: str, index: str, where: Optional[Record] = None) -> Release:
+    def count(self, flow: str, index: str, where: Optional[Record] = None, *, range: Optional[Record] = None,
+              search: Optional[str] = None) -> Release:
         """How many records a query would return: `data["count"]`, or `data["counts"]` if a value of `where` is a list.
 
         `data` also has `capped` if counting stopped at 1,000,000.
         """
-        return _release(self._ask_index(flow, "count", {"index": index}, where))
+        return _release(self._ask_index(flow, "count", {"index": index, "range": range, "search": search}, where))
 
     def _ask_index(self, flow: str, route: str, members: Record, where: Optional[Record]) -> Answer:
         body = _json_of(members, where={} if where is None else where)

@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import List, Optional
+from typing import Any, Dict, List, Mapping, Optional
 
 from .release import nobody
 
@@ -37,6 +37,18 @@ class UploadLink:
     url: str
     path: str
     expires: str
+
+
+@dataclass(frozen=True)
+class Link:
+    """A link to a file, from a query or a batch. Its members are those of an `UploadLink`."""
+    url: str
+    path: str
+    expires: str
+
+
+def links_in(result: Mapping[str, Any]) -> Dict[str, Link]:
+    return {file_id: Link(link["url"], link["path"], link["expires"]) for file_id, link in result.get("links", {}).items()}
 
 
 @dataclass(frozen=True)

@@ -2,9 +2,10 @@
 from __future__ import annotations
 
 import json
-from dataclasses import dataclass
-from typing import Any, List, Mapping, Optional
+from dataclasses import dataclass, field
+from typing import Any, Dict, List, Mapping, Optional
 
+from .files import Link, links_in
 from .release import Release, data_in, version_in
 
 
@@ -15,12 +16,14 @@ class QueryResult(Release):
     subject: the hold's id, if the record outlasted its subject's erasure.
     erased_subject: the former id of the erased person, for a record under a legal hold.
     held_until: when the legal hold ends, if the record's subject or a person whom it references was erased.
+    links: by the file's `id`, if the query asked for them.
     """
     subject: Optional[str] = None
     key: Optional[str] = None
     deposited: Optional[str] = None
     erased_subject: Optional[str] = None
     held_until: Optional[str] = None
+    links: Dict[str, Link] = field(default_factory=dict, hash=False)
 
 
 @dataclass(frozen=True)
@@ -38,5 +41,5 @@ def query_page_of(page: Mapping[str, Any], text: str) -> QueryPage:
         end = decoder.raw_decode(text, start)[1]
         optional = {name: record.get(name) for name in ("pseudonym", "subject", "key", "deposited", "erased_subject", "held_until")}
         results.append(QueryResult(record["data"], record["receipt"], record["salt"], data_in(text[start:end]), version_in(record.get("etag")),
-                                   referenced=record.get("referenced", []), **optional))
+                                   referenced=record.get("referenced", []), links=links_in(record), **optional))
     return QueryPage(results, page.get("next"))
