@@ -239,11 +239,12 @@ paths:
         SHA-256(salt || `data`), over `data` exactly as sent. People whom the flow may not use are left out. An empty page is logged as
         `query.answered` and counts against the flow's limit on misses. Once that limit is reached, every query returns 429.
 
-        A depositor that sends one value for each term of a unique index by `subject` always learns whether the record exists. If the flow may
-        not use a referenced person, the result has `subject`, `key` and empty `data`. If it may not use the record's subject, the status is 403.
+        A depositor that sends one value for each term of a unique index by `subject`, and no range, always learns whether the record exists.
+        If the flow may not use a referenced person, the result has `subject`, `key` and empty `data`. If it may not use the record's
+        subject, the status is 403.
 
-        Invalid requests get 400 `query.malformed`, `query.large` (too many alternatives) or `page.cursor` (the cursor of another query).
-        An index that is still being built returns 503 `vault.index.incomplete`.
+        Invalid requests get 400 `query.malformed`, `query.large` (too many alternatives or words), `query.search.short` (no word is long
+        enough) or `page.cursor` (the cursor of another query). An index that is still being built returns 503 `vault.index.incomplete`.
       requestBody:
         required: true
         content:
@@ -255,9 +256,14 @@ paths:
               properties:
                 index: {$ref: '#/components/schemas/IndexName'}
                 where: {$ref: '#/components/schemas/Where'}
+                range: {$ref: '#/components/schemas/SortRange'}
+                search: {$ref: '#/components/schemas/Search'}
+                links:
+                  description: 'Also return links to the records'' files: to all of them, or to those of fields such as `posts.video`'
+                  oneOf: [{type: boolean}, {type: array, items: {type: string}}]
                 order: {enum: [newest, oldest], description: 'The index must declare this order. The default is its order, and `newest` if it has both'}
                 limit: {type: integer, minimum: 1, maximum: 200, default: 20}
-                cursor: {type: [string, 'null'], description: 'The `next` value of the previous page. Keep `index`, `where` and `order` unchanged, except that a depositor may change the values of an array'}
+                cursor: {type: [string, 'null'], description: 'The `next` value of the previous page. Keep `index`, `where`, `range`, `search` and `order` unchanged, except that a depositor may change the values of an array'}
             example: {index: comments.by-video, where: {video: v-1}, order: newest, limit: 20}
       responses:
         '200':
@@ -306,6 +312,8 @@ paths:
               properties:
                 index: {$ref: '#/components/schemas/IndexName'}
                 where: {$ref: '#/components/schemas/Where'}
+                range: {$ref: '#/components/schemas/SortRange'}
+                search: {$ref: '#/components/schemas/Search'}
             example: {index: comments.by-video, where: {video: [v-1, v-2]}}
       responses:
         '200':
@@ -400,6 +408,12 @@ paths:
 
         The request and the response are both streamed, so read while you send. The server responds to the lines that it has received before
         it waits for more. A response without its final chunk was interrupted. The lines that did arrive are valid and logged.
+      parameters:
+        - name: links
+          in: query
+          description: 'Also return links to the files: `true` for all of them, or fields with commas between them. A line can have 1,000.'
+          schema: {type: string}
+          example: posts.poster,posts.video
       requestBody:
         required: true
         content:
@@ -1132,7 +1146,8 @@ paths:
 
             A recipient has `query` if an index led to the subject's records, and `referenced-by` if another subject's record named them.
             It has `file`, such as `posts.video`, if it got that file's bytes or a link to them. The `channel` of a link is `file-link`. `channels`
-            lists that kind too, without `to`, because anybody who holds a link can use it.
+            lists that kind too, without `to`, because anybody who holds a link can use it, and with `link-cache-seconds` if browsers may cache.
+            If a query or a batch returned links with the records, the `channel` is `fields`, and `linked` lists the links' fields.
           headers:
             Holdfast-Files:
               description: The number of files that the export describes. `export.zip` has their bytes. Absent if there are none
@@ -1274,6 +1289,7 @@ paths:
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
+        '409': {$ref: '#/components/responses/Conflict'}
         '412': {$ref: '#/components/responses/UploadRefused'}
         '413': {$ref: '#/components/responses/FileLarge'}
         '500': {$ref: '#/components/responses/Failed'}
@@ -1539,6 +1555,45 @@ paths:
       tags: [files]
       operationId: allowRanges
       summary: Answer a browser's preflight for a link
+      security: []
+      responses:
+        '204': {description: Pages of any origin may send `Range` and preconditions.}
+  /v1/files/{token}/{name}:
+    parameters:
+      - {$ref: '#/components/parameters/token'}
+      - name: name
+        in: path
+        required: true
+        description: |
+          The first segment is the file's name, which the server ignores. For a field with `set: true`, further segments name a file in the
+          archive. Do not encode the slashes.
+        schema: {type: string}
+        example: stream.zip/720p/0.ts
+    get:
+      tags: [files]
+      operationId: downloadNamedFile
+      summary: Download a file, or one file of a set, by a link that ends in its name
+      description: |
+        It works like the link without a name. The type of a file in a set follows from its extension, and it has no `Repr-Digest`.
+      security: []
+      parameters:
+        - {$ref: '#/components/parameters/Range'}
+        - {$ref: '#/components/parameters/IfRange'}
+        - {$ref: '#/components/parameters/IfFileMatches'}
+        - {$ref: '#/components/parameters/IfNoFileMatches'}
+      responses:
+        '200': {$ref: '#/components/responses/File'}
+        '206': {$ref: '#/components/responses/File'}
+        '304': {$ref: '#/components/responses/NotModified'}
+        '404': {$ref: '#/components/responses/LinkOrMemberMissing'}
+        '412': {$ref: '#/components/responses/FileChanged'}
+        '416': {$ref: '#/components/responses/Unsatisfiable'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    options:
+      tags: [files]
+      operationId: allowNamedRanges
+      summary: Answer a browser's preflight for a link that ends in a name
       security: []
       responses:
         '204': {description: Pages of any origin may send `Range` and preconditions.}
@@ -3926,6 +3981,18 @@ components:
         A value for each term of the index's `by`. One of them can be an array, which matches any of its values: at most 1,000 in a query,
         and 200 in a count.
       additionalProperties: {type: [string, number, boolean, array], items: {type: [string, number, boolean]}}
+    SortRange:
+      type: object
+      description: 'Bounds on the `sort` field of an index with `ranges: true`: `gte` or `gt`, and `lte` or `lt`. Values are written as in a deposit.'
+      additionalProperties: false
+      properties:
+        gte: {type: [string, number]}
+        gt: {type: [string, number]}
+        lte: {type: [string, number]}
+        lt: {type: [string, number]}
+    Search:
+      type: string
+      description: 'Required by an index with `words` or `prefixes`: the text as it was typed, with 1 to 8 words in at most 1,000 bytes. All words must match.'
     QueryResult:
       type: object
       description: Only a depositor of the collection gets `subject`, `key`, `deposited`, `erased_subject` and `etag`.
@@ -3936,6 +4003,7 @@ components:
         deposited: {type: string, format: date-time}
         erased_subject: {type: string, description: 'The former id of the erased person, for a record under a legal hold'}
         held_until: {type: string, format: date-time, description: 'When the legal hold ends, if the record''s subject or a person whom it references was erased'}
+        links: {$ref: '#/components/schemas/Links'}
         etag: {type: string, description: For If-Match}
         pseudonym: {type: string, description: The same value as the Holdfast-Pseudonym header}
         referenced: {type: array, items: {type: string}, description: 'As the Holdfast-Referenced header, for any number of people'}
@@ -4005,6 +4073,10 @@ components:
         url: &link-url {type: string, description: 'At the console''s address if the server has one, because browsers trust that certificate'}
         path: &link-path {type: string, description: It works at the main address too}
         expires: {type: string, format: date-time}
+    Links:
+      type: object
+      description: The requested links, by the `id` of each file in `data`. Absent if there are none. Whoever holds a link can read its file.
+      additionalProperties: {$ref: '#/components/schemas/Link'}
     FileLink:
       type: object
       required: [url, path, expires, receipt, salt, file]
@@ -4074,6 +4146,7 @@ components:
       properties:
         subject: {type: string}
         line: {type: integer, description: The line number. Replaces `subject` if the line could not be parsed}
+        links: {$ref: '#/components/schemas/Links'}
         receipt: {type: integer}
         salt: {type: string, description: 'The log entry contains SHA-256(salt || data), over the exact bytes of `data` in the line, including any spaces after the last value'}
         pseudonym: {type: string, description: The same value as the Holdfast-Pseudonym header}
@@ -4163,7 +4236,8 @@ components:
         The request conflicts with the current state. For example, different content already exists, the idempotency key was used for
         another request (idempotency.reused), the data sent with the key was erased (idempotency.erased), data loss was not confirmed
         (agreement.unconfirmed), or the job has ended (job.ended). A write also conflicts if another record has a value that must be unique
-        (vault.find.taken), or if it references a person who has no record (vault.reference.unknown).
+        (vault.find.taken), if it references a person who has no record (vault.reference.unknown), or if its parent record does not exist
+        (vault.parent.unknown).
       content: *problem
     PreconditionFailed:
       description: |
@@ -4203,6 +4277,7 @@ components:
         Holdfast-Referenced-Count: {$ref: '#/components/headers/ReferencedCount'}
         ETag: {description: 'Identifies the file, for preconditions. It is not the record''s version', schema: {type: string}}
         Repr-Digest: {description: 'The SHA-256 of the whole file, also with a range (RFC 9530)', schema: {type: string}}
+        Cache-Control: {description: '`no-store`, or `private` with a `max-age` for a link of a flow with `link-cache`', schema: {type: string}}
         Content-Range: {description: Only with status 206, schema: {type: string}}
         Content-Disposition: {description: '`inline` or `attachment`, with the file''s name', schema: {type: string}}
       content: {'*/*': {schema: {$ref: '#/components/schemas/Bytes'}}}
@@ -4227,6 +4302,9 @@ components:
       content: {application/zip: {schema: {$ref: '#/components/schemas/Bytes'}}}
     LinkEnded:
       description: The link has ended or never existed (file.link.ended). The response does not say why.
+      content: *problem
+    LinkOrMemberMissing:
+      description: The link has ended or never existed (file.link.ended), or the set has no file of this name (file.set.member).
       content: *problem
     UploadConflict:
       description: |

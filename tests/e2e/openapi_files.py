@@ -1,6 +1,9 @@
 """For test_openapi.py: requests that bring about each documented status of the routes for files."""
+import json
+
 from media import TUS, download_path, upload_path
 
+JSON = {"Content-Type": "application/json"}
 VIDEO = {"Content-Type": "video/mp4"}
 TOO_LARGE = str(6 << 30)
 FAILING = ({"If-Match": '"other"'}, {"If-None-Match": "*"})
@@ -8,6 +11,19 @@ PLACES = (("members.avatar", None), ("clips.video", "c1"))
 
 
 def with_limited_watch(text):
+    """Also lets `watch` search the clips, and gives them child records."""
+    text = text.replace("  letters:\n", """      rank: {type: integer, category: user.content.public}
+    indexes:
+      by-caption: {words: [caption], sort: rank, ranges: true}
+  covers:
+    from: [app-us]
+    key: clip
+    keep: 30d
+    parent: {collection: clips, field: clip, same-subject: true}
+    fields:
+      picture: {type: file, category: user.content.public}
+  letters:
+""", 1).replace("  review:\n", "    queries: [clips.by-caption]\n  review:\n", 1)
     return text.replace("flows:\n", """flows:
   glance:
     to: app-us
@@ -25,13 +41,15 @@ def exercise_files(call, server):
     call(app, "GET", download_path("members.avatar", "ana", flow="glance"))  # This spends the flow's limit.
     for place, key in PLACES:
         link = exercise_downloads(call, app, operator, nobody, place, key)
-    for path, headers in ((link["path"], {}), (link["path"], {"Range": "bytes=1-"}), (link["path"], {"Range": "bytes=9-"}), ("/v1/files/none", {})):
-        call(nobody, "GET", path, None, headers)
-    for headers in FAILING:
-        call(nobody, "GET", link["path"], None, headers)
-    call(nobody, "OPTIONS", link["path"])
+    nameless = "/v1/files/" + link["path"].split("/")[3]
+    for path in (nameless, nameless + "/clip.mp4", "/v1/files/none", "/v1/files/none/stream.zip/720p/0.ts"):
+        for headers in ({}, {"Range": "bytes=1-"}, {"Range": "bytes=9-"}, *FAILING):
+            call(nobody, "GET", path, None, headers)
+        call(nobody, "OPTIONS", path)
+    exercise_bulk_links(call, app)
     call(app, "GET", f"/v1/entries/{link['receipt']}")
     exercise_tus(call, app, nobody)
+    call(app, "POST", upload_path("covers.picture", "ana", "no-such-clip"), None, {**TUS, "Upload-Length": "3"})
     exercise_exports(call, server, app, operator, nobody, link["file"]["id"])
 
 
@@ -59,6 +77,14 @@ def exercise_downloads(call, app, operator, nobody, place, key):
                                (app, download_path(place, "x" * 600, key)), (app, download_path(place, "bo", key, "glance")), (app, path)):
             answer = call(client, method, target + end)
     return answer.json()
+
+
+def exercise_bulk_links(call, app):
+    call(app, "PATCH", "/v1/collections/clips/subjects/ana/records/c1", json.dumps({"caption": "Tokyo ramen", "rank": 1}), JSON)
+    for links in (True, ["clips.video"]):
+        query = {"index": "clips.by-caption", "search": "ramen", "range": {"gte": 1}, "links": links}
+        assert call(app, "POST", "/v1/flows/watch/query", json.dumps(query), JSON).status == 200
+    assert call(app, "POST", "/v1/flows/watch/batch?links=true", '"ana"\n', {"Content-Type": "application/x-ndjson"}).status == 200
 
 
 def exercise_tus(call, app, nobody):

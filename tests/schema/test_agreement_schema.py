@@ -71,5 +71,24 @@ def test_the_example_fits():
     jsonschema.Draft202012Validator(SCHEMA).validate(yaml.load(text, Loader=CoreLoader))
 
 
+FILE = {"type": "file", "category": "user.content", "set": True}
+CHILDREN = {"from": ["app"], "key": "id", "keep": "1y", "fields": {"stream": FILE}}
+CACHING = {"to": "app", "use": "essential.service", "gives": {"posts": {"stream": "clear"}}, "link-cache": "5m"}
+
+
+@pytest.mark.parametrize("definition, valid, invalid", [
+    ("field", FILE, {**FILE, "type": "text"}),
+    ("index", {"words": ["caption"], "sort": "at", "ranges": True}, {"words": ["caption"], "prefixes": ["name"]}),
+    ("index", {"prefixes": "name"}, {"prefixes": list("abcde")}),
+    ("collection", {**CHILDREN, "parent": {"collection": "posts", "field": "id", "same-subject": True}},
+     {**CHILDREN, "parent": {"collection": "posts"}}),
+    ("flow", {**CACHING, "links": "15m"}, CACHING),
+])
+def test_terms_of_search_parents_and_files(definition, valid, invalid):
+    validator = jsonschema.Draft202012Validator({"$defs": SCHEMA["$defs"], "$ref": f"#/$defs/{definition}"})
+    validator.validate(valid)
+    assert not validator.is_valid(invalid)
+
+
 def test_there_are_cases():
     assert len(list(CASES.glob("*.case"))) > 50

@@ -45,9 +45,9 @@ def changing():
 
 
 def template_of(path):
-    # The path of a tile has as many segments as its number needs.
+    # The path of a tile has as many segments as its number needs, and a file in a set can be in a folder.
     fitting = [each for each in DOCUMENT["paths"]
-               if re.fullmatch(re.sub(r"\{[^}]+\}", ".+" if "{path}" in each else "[^/]+", each), path.split("?")[0])]
+               if re.fullmatch(re.sub(r"\{[^}]+\}", "[^/]+", re.sub(r"\{(path|name)\}$", ".+", each)), path.split("?")[0])]
     return min(fitting, key=lambda each: each.count("{"))
 
 
@@ -638,7 +638,7 @@ def test_the_responses_about_workloads_match_their_schemas(answers, method, rout
 def test_the_responses_about_files_match_their_description(file_exchanges):
     own_headers = re.compile("Holdfast-.*|Upload-.*|ETag|Location|Repr-Digest|Content-Range|Content-Disposition")
     members = set()
-    for method, template, _, answer in file_exchanges:
+    for method, template, body, answer in file_exchanges:
         if answer.status >= 400:
             continue
         response = resolved(DOCUMENT["paths"][template][method.lower()]["responses"][str(answer.status)])
@@ -647,7 +647,14 @@ def test_the_responses_about_files_match_their_description(file_exchanges):
         if "application/json" in response.get("content", {}):
             jsonschema.validate(answer.json(), response["content"]["application/json"]["schema"])
             members.update(answer.json(), answer.headers)
+        if template.endswith("/batch"):
+            jsonschema.validate(answer.json(), {**response["content"]["application/x-ndjson"]["schema"], "required": ["links"]})
+        if template.endswith("/query"):
+            request = resolved(DOCUMENT["paths"][template]["post"]["requestBody"])
+            jsonschema.validate(json.loads(body), request["content"]["application/json"]["schema"])
+            assert answer.json()["records"][0]["links"]
         if template.endswith("/export"):
+            assert ("fields", ["clips.video"]) in [(each.get("channel"), each.get("linked")) for each in answer.json()["recipients"]]
             avatar = answer.json()["collections"]["members"]["records"][0]["fields"]["avatar"]
             jsonschema.validate(avatar, {**resolved(DOCUMENT["components"]["schemas"]["FileDescription"]), "required": ["path"]})
             assert ("file-link", "clips.video") in [(each.get("channel"), each.get("file")) for each in answer.json()["recipients"]]
