@@ -59,21 +59,29 @@ test("a person sees, plays and saves their files, and each is fetched only on a 
       assert.match(await readFile(await (await download(page, button(page, `Save: ${given.markup}`))).path(), "utf8"), /^<script>/);
       assert.equal(links.length, 5);
 
-      assert.match(await readFile(await (await download(page, button(page, "Clips (CSV)"))).path(), "utf8"), /,files\/clips\/\d+-holiday\.webm\r\n/);
+      assert.match(
+        await readFile(await (await download(page, button(page, "Clips (CSV)"))).path(), "utf8"),
+        /,files\/clips\/\d+-holiday\.webm,1\r\n/,
+      );
       await (await download(page, button(page, "Download all (ZIP)"))).saveAs(local("saved.zip"));
 
       // Each card finds exactly its own entries in the log.
       const cards = page.locator(".card");
       assert.equal(await cards.filter({ hasText: /It received a link to a file: .*Anybody who held the link/ }).count(), 2);
       assert.equal(await cards.filter({ hasText: "It downloaded a file:" }).count(), 2);
-      for (const card of await cards.filter({ hasText: "a file:" }).all()) {
+      assert.equal(await cards.filter({ hasText: "It received links to files:" }).count(), 3);
+      for (const card of await cards.filter({ hasText: /(a file|to files):/ }).all()) {
         const [, times = "1"] = /(\d+) times, most recently/.exec(await card.textContent()) ?? [];
         await card.getByRole("button", { name: "Show each release" }).click();
         await card.locator(".good, .bad").waitFor();
         assert.equal(await card.locator(".times li").count(), Number(times), await card.textContent());
       }
-      assert.match(await page.locator("details", { hasText: "Anybody who holds a link" }).textContent(), /Can download the file.*\(watch\)$/);
+      assert.match(
+        await page.locator("details", { hasText: "Anybody who holds a link" }).textContent(),
+        /Can download the file.*\(watch\)\. A browser may show its cached copy for up to 5 mins/,
+      );
       assert.doesNotMatch(await page.locator("details", { hasText: "The public" }).textContent(), /download/);
+      assert.equal(await page.locator("details li", { hasText: /whether one of your records (still )?exists/ }).count(), 2);
       await looksGood(page);
       assert.deepEqual(said, []);
 
@@ -97,6 +105,10 @@ test("the public pages accept and describe downloads and links", () =>
         .waitFor();
       await page.goto(`${server.url}#/evidence?kind=released`);
       await page.locator(".what", { hasText: "app-us downloaded the file “clips.video”" }).waitFor();
+      await page.goto(`${server.url}#/evidence?entry=${await readFile(local("linked-entry"), "utf8")}`);
+      await page.locator(".detail h2", { hasText: /clips\.by-caption.*, with links to files/ }).waitFor();
+      await page.locator(".detail .facts", { hasText: "Links to filesclips.videoLink lasts15 mins" }).waitFor();
+      await shoot(page, "evidence-linked");
       await page.goto(`${server.url}#/evidence?flow=watch&party=app-us&entry=${link.receipt}`);
       await page.locator(".detail h2", { hasText: "app-us received a link to the file “clips.video”" }).waitFor();
       assert.match(await page.locator(".detail .facts").textContent(), /Fileclips\.videoLink lasts2 minsAnybody who held the link/);
@@ -121,14 +133,21 @@ test("the public pages accept and describe downloads and links", () =>
       assert.deepEqual(await region(page, "Files that leave by links").getByRole("cell").allTextContents(), [
         "members.avatar, clips.video and letters.attachment",
         "app-us",
-        "15 mins",
+        "15 minsA browser may show its cached copy for up to 5 mins, even after an erasure.",
+      ]);
+      assert.match(await region(page, "Searches across people").textContent(), /words in “caption”.*“rank”Can be limited to a range/);
+      assert.deepEqual(await region(page, "Records that belong to another record").getByRole("cell").allTextContents(), [
+        "clips",
+        "clip",
+        "Any person",
       ]);
       await shoot(page, "agreement");
       await page.goto(`${server.url}#/border`);
       await page.getByRole("row").filter({ hasText: "watch" }).getByText("Links to files, up to 15 mins each").waitFor();
       await shoot(page, "border");
       await page.goto(`${server.url}#/report`);
-      await page.getByRole("rowheader", { name: "Links to files, for anybody who holds one, through “watch” clips.video" }).waitFor();
+      await page.getByRole("rowheader", { name: "Links to files, for anybody who holds one, through “watch” clips.video" }).first().waitFor();
+      await shoot(page, "report");
       assert.deepEqual(said, []);
     },
     { path: "#/evidence?check=1" },
@@ -153,8 +172,25 @@ test("the checker finds files and links that the agreement does not allow", asyn
   assert.equal(judge(linking, { file: "clips.video", link: 901 }), "link");
   assert.equal(judge(unlinked, { file: "clips.video", link: 1 }), "link");
   for (const file of ["clips.caption", "complaints.screenshot", undefined]) assert.equal(judge(linking, { file, link: 1 }), "file");
+  assert.equal(judge(linking, { linked: ["clips.video", "members.avatar"], link: 900 }), undefined);
+  assert.equal(judge(linking, { linked: ["clips.video"], link: 901 }), "link");
+  assert.equal(judge(linking, { linked: ["clips.video", "clips.caption"], link: 1 }), "file");
+  for (const wrong of [{ linked: [] }, { link: undefined }, { file: "clips.video" }]) {
+    assert.equal(judge(linking, { linked: ["clips.video"], link: 1, ...wrong }), "link");
+  }
 
   const prohibitions = [{ category: "user.content.public", to: ["KP"], isAboutParty: false, unless: "", atMost: "" }];
   assert.equal(findBrokenProhibition({ ...linking, prohibitions }), prohibitions[0]);
   assert.equal(findBrokenProhibition({ ...unlinked, prohibitions }), undefined);
+
+  // A like of the same person shows that they have a clip, whoever writes or reads it.
+  const ofClips = [{ ...prohibitions[0], category: "user.biometric", to: ["treasury"], isAboutParty: true }];
+  const plain = text.replace("rank: {type: integer, category: user.behavior}", "rank: {type: integer, category: user.biometric}");
+  for (const shown of [
+    plain.replace("likes:\n    from: [app-us]", "likes:\n    from: [treasury]"),
+    plain.replace("flows:\n", "flows:\n  liked: {to: treasury, use: essential.service, gives: {likes: {emoji: clear}}}\n"),
+  ]) {
+    const broken = (yaml) => findBrokenProhibition({ ...readPlan(yaml), prohibitions: ofClips });
+    assert.deepEqual([shown, shown.replace("field: clip}", "field: clip, same-subject: true}")].map(broken), [undefined, ofClips[0]]);
+  }
 });

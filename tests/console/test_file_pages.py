@@ -22,6 +22,29 @@ MARKUP = "<img src=x onerror=alert(1)>.html"
 PAGE = b"<script>document.title = 'ran'</script>"
 
 
+def with_feed(text):
+    """Adds search, ranges, child records and cached links."""
+    text = text.replace("  letters:\n", """      rank: {type: integer, category: user.behavior}
+    indexes:
+      by-id: {by: [id], unique: true}
+      by-caption: {words: [caption], sort: rank, ranges: true}
+  likes:
+    from: [app-us]
+    key: clip
+    keep: 30d
+    parent: {collection: clips, field: clip}
+    fields:
+      emoji: {type: text, category: user.content.public}
+  letters:
+""", 1)
+    return text.replace("    links: 15m\n", """      likes: {emoji: clear}
+    queries: [clips.by-caption]
+    counts: [clips.by-caption]
+    links: 15m
+    link-cache: 5m
+""", 1)
+
+
 def generate(path, source, *options):
     subprocess.run(["ffmpeg", "-v", "error", "-f", "lavfi", "-i", source, *options, path], check=True, timeout=120)
     return path.read_bytes()
@@ -35,6 +58,7 @@ def folder(tmp_path_factory):
 @pytest.fixture(scope="module")
 def server(folder):
     def keep_agreement(text):
+        text = with_feed(text)
         (folder / "media.yaml").write_text(text)
         return text
 
@@ -44,11 +68,18 @@ def server(folder):
     try:
         app = Media(holdfast)
         app.upload("members.avatar", "ana", picture, name="me.png", media_type="image/png")
+        app.put("clips", "ana", "c-1", caption="Holiday", rank=1)
         app.upload("clips.video", "ana", video, "c-1", name="holiday.webm", media_type="video/webm")
         app.upload("clips.video", "ana", b"not a video", "c-2", name="broken.mp4")
         app.upload("members.avatar", "ben", picture, name="ben.png", media_type="image/png")
         app.put("letters", "ben", "l-1", sender="ana")
         app.upload("letters.attachment", "ben", PAGE, "l-1", name=MARKUP, media_type="text/html")
+        search = {"index": "clips.by-caption", "search": "holiday"}
+        for route in ("query", "count"):
+            app.call("POST", f"/v1/flows/watch/{route}", search)
+        [linked] = app.call("POST", "/v1/flows/watch/query", {**search, "links": True}).json()["records"]
+        (folder / "linked-entry").write_text(str(linked["receipt"]))
+        app.call("POST", "/v1/flows/watch/batch?links=true", '"ana"\n"ben"\n', {"Content-Type": "application/x-ndjson"})
         app.download("clips.video", "ana", "c-1")
         app.download("letters.attachment", "ben", "l-1")
         app.link("letters.attachment", "ben", "l-1")

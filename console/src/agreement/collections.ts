@@ -1,4 +1,4 @@
-// The collections of an agreement, with their references, indexes, withheld fields and legal holds (docs/data-model.md).
+// The collections of an agreement, with their references, parents, indexes, withheld fields and legal holds (docs/data-model.md).
 import { hoursOf } from "./span";
 import { at, listAt, membersAt, type Node, textAt } from "./yaml";
 
@@ -26,6 +26,18 @@ export interface Index {
   sort: string;
   order: "newest" | "oldest" | "both";
   isUnique: boolean;
+  hasRanges: boolean;
+  /** The fields that it searches by whole words, or by their starts. At most one of the two lists has any. */
+  words: string[];
+  prefixes: string[];
+}
+
+export interface Parent {
+  line: number;
+  collection: string;
+  /** The child's field, or its key's name, that has the parent's key. */
+  field: string;
+  isSameSubject: boolean;
 }
 
 export interface Withholding {
@@ -56,6 +68,7 @@ export interface Collection {
   unique: string[];
   fields: DeclaredField[];
   indexes: Index[];
+  parent: Parent | undefined;
   withholdings: Withholding[];
   legalHold: LegalHold | undefined;
 }
@@ -75,8 +88,26 @@ function readField(name: string, line: number, value: Node): DeclaredField {
 
 function readIndex(name: string, line: number, value: Node): Index {
   const order = (textAt(value, "order") || "newest") as Index["order"];
-  return { name, line, by: textsAt(value, "by"), sort: textAt(value, "sort"), order, isUnique: textAt(value, "unique") === "true" };
+  return {
+    name,
+    line,
+    by: textsAt(value, "by"),
+    sort: textAt(value, "sort"),
+    order,
+    isUnique: textAt(value, "unique") === "true",
+    hasRanges: textAt(value, "ranges") === "true",
+    words: textsAt(value, "words"),
+    prefixes: textsAt(value, "prefixes"),
+  };
 }
+
+const readParent = (node: Node | undefined): Parent | undefined =>
+  node && {
+    line: node.line,
+    collection: textAt(node, "collection"),
+    field: textAt(node, "field"),
+    isSameSubject: textAt(node, "same-subject") === "true",
+  };
 
 /** `withhold` is a list, or one entry without the list. */
 function readWithholdings(node: Node | undefined): Withholding[] {
@@ -104,6 +135,7 @@ export const readCollections = (root: Node): Collection[] =>
       .map((field) => field.name),
     fields: membersAt(value, "fields").map((field) => readField(field.name, field.line, field.value)),
     indexes: membersAt(value, "indexes").map((index) => readIndex(index.name, index.line, index.value)),
+    parent: readParent(at(value, "parent")),
     withholdings: readWithholdings(at(value, "withhold")),
     legalHold: readLegalHold(at(value, "legal-hold")),
   }));

@@ -30,7 +30,7 @@ export function isHiddenReference(plan: Plan, flow: Flow, name: string): boolean
 }
 
 /** The fields and the key by which the index finds records. */
-export const indexedBy = ({ by }: Index): string[] => by.filter((term) => term !== OWNER);
+export const indexedBy = ({ by, words, prefixes }: Index): string[] => [...by.filter((term) => term !== OWNER), ...words, ...prefixes];
 
 function carriedBy(plan: Plan, grant: Grant, namesOf: (collection: Collection, index: Index) => string[]): Field[] {
   const collection = collectionNamed(plan, grant.collection);
@@ -47,9 +47,28 @@ export const carriedByQuery = (plan: Plan, grant: Grant): Field[] =>
 export const carriedByCount = (plan: Plan, grant: Grant): Field[] =>
   carriedBy(plan, grant, ({ key, fields }, index) => {
     const namesPerson = (term: string): boolean => term === OWNER || fields.some(({ name, onErasure }) => name === term && onErasure);
-    if (index.by.length > 0 && !index.by.some(namesPerson)) return indexedBy(index);
+    if (indexedBy(index).length > 0 && !index.by.some(namesPerson))
+      return [...indexedBy(index), ...(index.hasRanges && index.sort ? [index.sort] : [])];
     return [...indexedBy(index).filter((term) => term === key), ...fields.map(({ name }) => name)];
   });
+
+const ANCESTORS_MAX = 3;
+
+/** What writing a child confirms: its parent's key, and everything in the ancestors that are the same person's (src/agreement/sections/parents.cc). */
+export function confirmedByChildren(plan: Plan, { parent }: Collection, level = 1): Field[] {
+  const above = parent && collectionNamed(plan, parent.collection);
+  if (!parent || !above || level > ANCESTORS_MAX) return [];
+  const clear = (field: string): Field => ({ collection: above.name, field, form: "clear", line: parent.line });
+  if (!parent.isSameSubject) return level === 1 ? [clear(above.key)] : [];
+  return [clear(above.key), ...above.fields.map(({ name }) => clear(name)), ...confirmedByChildren(plan, above, level + 1)];
+}
+
+/** What a flow shows by giving or counting children: the same, without the keys. */
+export const shownByChildren = (plan: Plan, flow: Flow): Field[] =>
+  plan.collections
+    .filter(({ name }) => [...flow.fields, ...flow.counts].some(({ collection }) => collection === name))
+    .flatMap((child) => confirmedByChildren(plan, child))
+    .filter((shown) => !isKey(plan, shown));
 
 export const queriedFields = (plan: Plan, flow: Flow): Field[] => flow.queries.flatMap((grant) => carriedByQuery(plan, grant));
 export const countedFields = (plan: Plan, flow: Flow): Field[] => flow.counts.flatMap((grant) => carriedByCount(plan, grant));

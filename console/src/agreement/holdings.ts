@@ -1,7 +1,7 @@
 // What can reach a workload, and whom the workload can pass it to (src/agreement/checks/workload_channels.cc).
 import { carried, tellsId } from "./carried";
 import { findSpread } from "./control";
-import { categoryOf, countedFields, givesRecordIds, indexedBy, isKey, queriedFields } from "./data-model";
+import { categoryOf, confirmedByChildren, countedFields, givesRecordIds, indexedBy, isKey, queriedFields, shownByChildren } from "./data-model";
 import type { Field, Plan } from "./plan";
 import type { Workload } from "./workloads";
 
@@ -71,11 +71,12 @@ function knownTo(plan: Plan, party: string): Holding[] {
     const known = fields.filter(({ name }) => seesAll || workload || confirmed.includes(name));
     out.push(id, clear("key", keyCategory), clear("time", ACTIVITY), ...known.map(({ category }) => clear("field", category)));
   }
+  for (const child of plan.collections) if (child.from.includes(party)) out.push(...confirmedByChildren(plan, child).map(ofField));
   const hasOtherDepositor = plan.collections.some(({ from }) => from.some((depositor) => depositor !== party));
   for (const flow of plan.flows) {
     const receives = flow.to === party && !flow.makes;
     if (receives || (flow.kind === "run" && role === "overseer")) out.push(...[...carried(plan, flow), ...flow.finds].map(ofField));
-    if (receives) out.push(...[...queriedFields(plan, flow), ...countedFields(plan, flow)].map(ofField));
+    if (receives) out.push(...[...queriedFields(plan, flow), ...countedFields(plan, flow), ...shownByChildren(plan, flow)].map(ofField));
     // A read by id confirms an id that the recipient has guessed.
     if (receives && flow.kind !== "aggregate" && (hasOtherDepositor || tellsId(plan, flow) || givesRecordIds(plan, flow))) out.push(id);
   }

@@ -51,8 +51,8 @@ export interface Flow {
   counts: Grant[];
   /** True if it also reads restricted people, and the records that a legal hold keeps after an erasure. */
   readsHolds: boolean;
-  /** Set if its recipient can get links to the files that it gives: how long one lasts at most. */
-  links?: { seconds: number; line: number };
+  /** Set if its recipient can get links to the files that it gives: how long one lasts at most, and how long browsers may cache its file. */
+  links?: { seconds: number; cacheSeconds: number; line: number };
   module: string;
   /** The product that its module makes, or runs with. */
   makes: string;
@@ -218,7 +218,7 @@ function readFlow(name: string, line: number, value: Node, trustee: string, part
       return { collection, field, form: "clear", line: found.line };
     }),
     queries: readGrants(at(value, "queries")), counts: readGrants(at(value, "counts")), readsHolds: textAt(value, "legal-hold") === "true",
-    ...(links && { links: { seconds: linkSecondsOf(links.text ?? ""), line: links.line } }),
+    ...(links && { links: { seconds: linkSecondsOf(links.text ?? ""), cacheSeconds: linkSecondsOf(textAt(value, "link-cache")), line: links.line } }),
     module: textAt(value, "run"), makes: textAt(value, "makes"), runsWith: textAt(value, "with"),
     limits: [...listAt(value, "limit").map((limit) => limit.text ?? ""), ...(at(value, "output") ? [`${textAt(value, "output")} per release`] : [])],
     until: textAt(value, "until"), givesJson: spellGives(fields),

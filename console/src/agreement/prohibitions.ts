@@ -1,5 +1,15 @@
 import { findConcerned, findSpread } from "./control";
-import { categoryOf, countedFields, givesRecordIds, isKey, queriedFields, revealedKeys } from "./data-model";
+import {
+  categoryOf,
+  collectionNamed,
+  confirmedByChildren,
+  countedFields,
+  givesRecordIds,
+  isKey,
+  queriedFields,
+  revealedKeys,
+  shownByChildren,
+} from "./data-model";
 import { linkedFiles } from "./files";
 import { canOpenEscrow, escrowedCategories, holdingsOf, receiversOf } from "./holdings";
 import type { Flow, Plan, Prohibition } from "./plan";
@@ -42,6 +52,11 @@ function outletsOf(plan: Plan): Outlet[] {
   const add = (to: string, fields: Flow["fields"], isCounted: boolean): void => {
     for (const given of fields) out.push({ to, category: categoryOf(plan, given), level: levelOf(given.form), isCounted });
   };
+  // A collection's only depositor learns nothing new about it.
+  const addOfOthers: typeof add = (to, fields, isCounted) => {
+    const unknown = fields.filter(({ collection }) => collectionNamed(plan, collection)?.from.some((party) => party !== to));
+    add(to, unknown, isCounted);
+  };
   // A party that serves subjects passes on their exports.
   for (const { party } of plan.servedBy) for (const category of categories) out.push({ to: party, category, level: CLEAR, isCounted: false });
   for (const flow of plan.flows) {
@@ -52,6 +67,7 @@ function outletsOf(plan: Plan): Outlet[] {
     const keys = revealedKeys(plan, flow).filter((key) => flow.fields.some((given) => given.collection === key.collection && isKey(plan, given)));
     add(flow.to, [...flow.fields.filter((given) => !isKey(plan, given)), ...keys, ...flow.finds, ...queriedFields(plan, flow)], true);
     add(flow.to, countedFields(plan, flow), false);
+    addOfOthers(flow.to, shownByChildren(plan, flow), true);
     if (givesRecordIds(plan, flow)) out.push({ to: flow.to, category: plan.idCategory, level: CLEAR, isCounted: true });
     // As in the program, a field that the flow also reads itself is counted with the flow.
     add(
@@ -60,6 +76,7 @@ function outletsOf(plan: Plan): Outlet[] {
       false,
     );
   }
+  for (const child of plan.collections) for (const party of child.from) addOfOthers(party, confirmedByChildren(plan, child), false);
   for (const workload of plan.workloads) {
     for (const { category, form } of holdingsOf(plan, workload))
       for (const to of receiversOf(plan, workload)) out.push({ to, category, level: levelOf(form), isCounted: false });

@@ -95,6 +95,9 @@ export function learnedBy(plan: Plan, entry: Entry): Learned[] {
   return all.filter((one, i) => all.findIndex(({ name }) => name === one.name) === i);
 }
 
+/** The files whose links came with the entry's records, and so can reach anybody. */
+export const learnedByLinks = (plan: Plan, entry: Entry): Learned[] => (entry.linked ?? []).flatMap((file) => learnedBy(plan, { ...entry, file }));
+
 export interface Place {
   countries: string[];
   abroad: boolean;

@@ -28,8 +28,10 @@ export interface Entry {
   reference?: string;
   /** Set if only the bytes of this file were released: "posts.video". */
   file?: string;
-  /** Set if a link to the file was released: its lifetime in seconds. */
+  /** Set if a link to `file`, or links to the files of `linked`, were released: the lifetime in seconds. */
   link?: number;
+  /** The fields whose files got links together with the records. Such an entry has no `file`. */
+  linked?: string[];
   /** Of `query.answered`: "count", or "none" for a query without results. Of `workload.checked`: "passed" or "failed". */
   result?: string;
   until?: string;
@@ -78,7 +80,7 @@ export interface Entry {
   spent?: { delta: string; epsilon: string };
 }
 
-/** True for the first start after a restore. The entries made between the backup and this one are missing. */
+/** True for the first start after a restore. The entries made between the backup and this one may be missing. */
 export const isRestore = ({ kind, software = "" }: Entry): boolean => kind === "server.started" && software.endsWith("restored from a backup");
 
 export function isKind(kind: string): kind is Kind {

@@ -63,7 +63,7 @@ export const MEMBERS: Record<Kind, string> = {
   "agreement.adopted": "document name rules? signed_by version",
   "server.started": "binary rules? software",
   "deposited": "collection digest records subject? subjects private? salt?",
-  "released": "collection? devices? digest file? flow gives link? lookup? query? records reference? run? size subject ticket? to private? salt?",
+  "released": "collection? devices? digest file? flow gives link? linked? lookup? query? records reference? run? size subject ticket? to private? salt?",
   "refused": "count flow operation reason",
   "subject.exported": "digest size subject private? salt?",
   "subject.restricted": "subject private? salt?",

@@ -7,7 +7,7 @@ import { gapsOfVersions } from "../agreement/succession";
 import type { Adoption, DeclaredGap, Passage, ReplacedKey, Restore } from "./api";
 import { hexOfHash as hex } from "./bytes";
 import { type CountryTotal, type Share, sumByCountry } from "./countries";
-import { handoverOf, keyOf, type Learned, learnedBy, placeOf } from "./disclosed";
+import { handoverOf, keyOf, type Learned, learnedBy, learnedByLinks, placeOf } from "./disclosed";
 import { type Entry, isRestore } from "./entry";
 import { minutesOf } from "./lasts";
 import type { Log } from "./log";
@@ -517,7 +517,8 @@ export class Reporter {
     flow.told.groups += entry.groups ?? 0;
     if (entry.subject) flow.people.add(entry.subject);
     if (isWithheld(entry)) flow.isPartial = true;
-    const channel = entry.reference ? "reference" : entry.link !== undefined ? "file-link" : entry.file ? "file"
+    if (entry.linked && !entry.reference) this.disclose(index, entry, "file-link", `${flow.trace.figure.replace("flow", "file-link")}:${entry.linked.join("+")}`, flow);
+    const channel = entry.reference ? "reference" : entry.file ? (entry.link === undefined ? "file" : "file-link")
       : entry.query ? "query" : entry.lookup ? "lookup" : entry.collection && "page";
     if (channel) this.discloseByFlow(index, entry, channel, flow);
   }
@@ -531,7 +532,8 @@ export class Reporter {
   private disclose(index: number, entry: Entry, channel: string, figure: string, flow?: FlowRow): void {
     let disclosure = this.disclosures.get(figure);
     if (!disclosure) {
-      const { agreement, to = entry.party } = entry, plan = this.planOf(agreement), learned = plan ? learnedBy(plan, entry) : [];
+      const { agreement, to = entry.party } = entry, plan = this.planOf(agreement);
+      const learned = plan ? (channel === "file-link" && entry.linked ? learnedByLinks : learnedBy)(plan, entry) : [];
       if (learned.length === 0) return;
       disclosure = { ...row(figure), flow, people: new Set(),
                      told: { channel, party: this.partyOf(to, agreement), abroad: this.isAbroad(to, agreement), flow: entry.flow ?? "", agreement, learned } };

@@ -69,9 +69,10 @@ function judgeQueryAndReference(plan: Plan, flow: Flow, entry: Entry): Code {
   return entry.reference !== undefined && !isReferenceOf(plan, flow, entry.reference) ? "reference" : undefined;
 }
 
-function judgeFile(plan: Plan, flow: Flow, { file, link }: Entry): Code {
-  if (file === undefined && link === undefined) return undefined;
-  if (!findGivenFile(plan, flow, file)) return "file";
+function judgeFile(plan: Plan, flow: Flow, { file, link, linked }: Entry): Code {
+  if (file === undefined && link === undefined && linked === undefined) return undefined;
+  if (linked !== undefined && (!Array.isArray(linked) || linked.length === 0 || file !== undefined || link === undefined)) return "link";
+  if (!(linked ?? [file]).every((name) => findGivenFile(plan, flow, name))) return "file";
   return link === undefined || (flow.links && link <= flow.links.seconds) ? undefined : "link";
 }
 

@@ -1,4 +1,4 @@
-// The agreement's links to files, references, indexes, withheld fields and legal holds, as tables.
+// The agreement's links to files, references, child records, indexes, withheld fields and legal holds, as tables.
 import type { ComponentChildren, VNode } from "preact";
 
 import { type Index, OWNER } from "../agreement/collections";
@@ -92,7 +92,14 @@ function FileLinks({ plan, show }: Properties): VNode {
   const rows = plan.flows.flatMap((flow) => {
     if (!flow.links) return [];
     const names = linkedFiles(plan, flow).map(({ collection, field }) => plain(`${collection}.${field}`));
-    return [{ name: flow.name, line: flow.links.line, cells: [list(names), plain(flow.to), duration(flow.links.seconds)] }];
+    const { line, seconds, cacheSeconds } = flow.links;
+    const lifetime = (
+      <>
+        {duration(seconds)}
+        {cacheSeconds > 0 && <small>{t.cached(duration(cacheSeconds))}</small>}
+      </>
+    );
+    return [{ name: flow.name, line, cells: [list(names), plain(flow.to), lifetime] }];
   });
   return <Section title={t.title} text={t.text} heads={[t.flow, t.files, t.party, t.lifetime]} rows={rows} show={show} />;
 }
@@ -105,7 +112,15 @@ function References({ plan, show }: Properties): VNode {
   return <Section title={t.title} text={t.text} heads={[collection, t.field, t.onErasure]} rows={rows} show={show} />;
 }
 
-function Finds({ index: { by, sort, order, isUnique } }: { index: Index }): VNode {
+function Children({ plan, show }: Properties): VNode {
+  const { collection, children: t } = useWords().t.dataModel;
+  const rows = plan.collections.flatMap(({ name, parent }) =>
+    parent ? [{ name, line: parent.line, cells: [plain(parent.collection), plain(parent.field), parent.isSameSubject ? t.same : t.anybody] }] : [],
+  );
+  return <Section title={t.title} text={t.text} heads={[collection, t.parent, t.field, t.owner]} rows={rows} show={show} />;
+}
+
+function Finds({ index: { by, sort, order, isUnique, hasRanges, words, prefixes } }: { index: Index }): VNode {
   const {
     t: {
       dataModel: { indexes: t, owner, quoted },
@@ -113,10 +128,14 @@ function Finds({ index: { by, sort, order, isUnique } }: { index: Index }): VNod
     },
     list,
   } = useWords();
+  const terms = by.map((term) => (term === OWNER ? owner : quoted(plain(term))));
+  const searched = [...words, ...prefixes].map((field) => quoted(plain(field)));
+  if (searched.length > 0) terms.push((words.length > 0 ? t.words : t.prefixes)(list(searched)));
   return (
     <>
-      {by.length === 0 ? t.all : t.by(list(by.map((term) => (term === OWNER ? owner : quoted(plain(term))))))}
+      {terms.length === 0 ? t.all : t.by(list(terms))}
       <small>{sort ? t.sorted[order] + colon + quoted(plain(sort)) : t.orders[order]}</small>
+      {hasRanges && <small>{t.ranges}</small>}
       {isUnique && <small>{t.unique}</small>}
     </>
   );
@@ -195,6 +214,7 @@ export function DataModel(properties: Properties): VNode {
       <FileLinks {...properties} />
       <Indexes {...properties} />
       <References {...properties} />
+      <Children {...properties} />
       <Withholdings {...properties} />
       <LegalHolds {...properties} />
     </>

@@ -27,6 +27,7 @@ export function EntryDetail({ index, raw, plans, close }: { index: number; raw: 
     [t.tickets.one, entry.ticket !== undefined && <a href={linkTo("evidence", { entry: entry.ticket })}>{entry.ticket}</a>],
     [t.dataModel.indexes.index, entry.query && plain(entry.query)],
     [t.files.entries.file, entry.file && plain(entry.file)],
+    [t.files.links.label, entry.linked && words.list(entry.linked.map(plain))],
     [t.files.entries.link, entry.link !== undefined && <>{duration(entry.link)}<small>{t.files.entries.linkText}</small></>],
     [isHold ? own.hold : facts.person, entry.subject && <><code>{plain(entry.subject)}</code>{isHold && <small>{own.holdText}</small>}</>],
     [own.reference, entry.reference && <>{plain(entry.reference)}<small>{own.referenceText}</small></>],

@@ -77,6 +77,11 @@ function ofDataModel({ kind, party, to = party, flow = "", query, reference, fil
 
 /** An entry in one plain sentence. `plans`: the versions of the agreement. */
 export function sentence(entry: Entry, words: Words, plans: Plan[] = []): string {
+  const text = ofKind(entry, words, plans);
+  return entry.linked ? words.t.files.entries.withLinks(text) : text;
+}
+
+function ofKind(entry: Entry, words: Words, plans: Plan[]): string {
   const { t, number, list, term, party: nameOf } = words;
   const party = entry.party === "subject" ? capital(t.somebody) : plain(entry.party);
   const flow = plain(entry.flow ?? ""), records = entry.records ?? 0;

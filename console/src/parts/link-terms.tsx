@@ -10,5 +10,10 @@ export function LinkTerms({ plan, flow }: { plan: Plan; flow: Flow }): VNode | n
   const { t, list, duration } = useWords();
   if (!flow.links) return null;
   const names = linkedFiles(plan, flow).map(({ collection, field }) => t.dataModel.quoted(plain(`${collection}.${field}`)));
-  return <p>{t.files.links.terms(list(names), duration(flow.links.seconds))}</p>;
+  return (
+    <p>
+      {t.files.links.terms(list(names), duration(flow.links.seconds))}
+      {flow.links.cacheSeconds > 0 && ` ${t.files.links.cached(duration(flow.links.cacheSeconds))}`}
+    </p>
+  );
 }

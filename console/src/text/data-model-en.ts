@@ -19,6 +19,16 @@ export const dataModel = {
     },
   },
 
+  children: {
+    title: "Records that belong to another record",
+    text: "These records are deleted with their parent record, unless a legal hold keeps them. A party that writes, reads or counts them can tell whether the parent exists.",
+    parent: "Parent collection",
+    field: "Field that names the parent",
+    owner: "The parent’s owner",
+    same: "The same person",
+    anybody: "Any person",
+  },
+
   indexes: {
     title: "Searches across people",
     text: "An index finds the records of many people by a value, such as all comments on one video. A query returns records, and each person in them is logged. A count returns an exact number, and is logged without the people counted. The table of data above includes what both reveal.",
@@ -28,6 +38,9 @@ export const dataModel = {
     counts: "Who can count",
     all: "All records",
     by: (terms: string) => `Records that match on ${terms}`,
+    words: (fields: string) => `words in ${fields}`,
+    prefixes: (fields: string) => `the starts of words in ${fields}`,
+    ranges: "Can be limited to a range of this value",
     orders: { newest: "Newest first", oldest: "Oldest first", both: "Newest or oldest first" },
     sorted: { newest: "Highest value first", oldest: "Lowest value first", both: "Highest or lowest value first" },
     unique: "Unique: a depositor learns whether a value is taken",

@@ -20,6 +20,16 @@ export const dataModel: typeof english.dataModel = {
     },
   },
 
+  children: {
+    title: "Fiches rattachées à une autre fiche",
+    text: "Ces fiches sont supprimées avec leur fiche parente, sauf en cas de conservation légale. Une partie qui les écrit, les lit ou les compte peut savoir si la fiche parente existe.",
+    parent: "Collection parente",
+    field: "Champ qui désigne la fiche parente",
+    owner: "Titulaire de la fiche parente",
+    same: "La même personne",
+    anybody: "Toute personne",
+  },
+
   indexes: {
     title: "Recherches parmi plusieurs personnes",
     text: "Un index trouve les fiches de nombreuses personnes par une valeur, par exemple tous les commentaires d’une vidéo. Une requête renvoie des fiches, et chaque personne concernée est inscrite au journal. Un comptage renvoie un nombre exact, et il est inscrit sans les personnes comptées. Le tableau des données ci-dessus inclut ce que les deux révèlent.",
@@ -29,6 +39,9 @@ export const dataModel: typeof english.dataModel = {
     counts: "Qui peut compter",
     all: "Toutes les fiches",
     by: (terms) => `Les fiches selon ${terms}`,
+    words: (fields) => `les mots de ${fields}`,
+    prefixes: (fields) => `le début des mots de ${fields}`,
+    ranges: "Peut être limité à un intervalle de cette valeur",
     orders: { newest: "Les plus récentes d’abord", oldest: "Les plus anciennes d’abord", both: "Les plus récentes ou les plus anciennes d’abord" },
     sorted: { newest: "Par ordre décroissant", oldest: "Par ordre croissant", both: "Par ordre croissant ou décroissant" },
     unique: "Unique : un déposant apprend si une valeur est déjà prise",

@@ -220,8 +220,8 @@ export const en = {
   regions: { EU: "the EU", EEA: "the EEA" } as Record<string, string>,
   handovers: { exports: "Exports passed on", link: "Links to My data" } as Record<string, string>,
   restored: {
-    entry: "The server was restored from a backup: entries made after that backup are missing",
-    notice: (time: string) => `The server was restored from a backup on ${time}. Entries made after that backup are missing, so more may have happened than is shown.`,
+    entry: "The server was restored from a backup: entries made after that backup are missing, unless a copy of the log supplied them",
+    notice: (time: string) => `The server was restored from a backup on ${time}. Entries made after that backup are missing unless a copy of the log supplied them, so more may have happened than is shown.`,
   },
 
   /** Split entries, with and without their private parts. */
@@ -850,6 +850,8 @@ export const en = {
         destination: "Can receive any data that the app’s server holds", "published-port": "Can fetch any data that the app’s server holds",
         "workload-logs": "Can read the logs of the app’s server with approval, which may contain your data", "workload-status": "Learns whether each update of the app’s server succeeds",
         "workload-host": "Runs the app’s server and can read its output", "workload-audit": "Reads the traffic details of the app’s server, in which data could be hidden",
+        "missing-parent": "Can tell whether one of your records exists when it attaches another record to it",
+        "parent-status": "Can tell whether one of your records still exists from the records attached to it",
         mirror: "Keeps your data readable in the app’s own database",
         escrow: "Holds one share of the key to encrypted backups of your data",
         "linkable-log": "Reads the public audit log, where a pseudonym links the entries about you",

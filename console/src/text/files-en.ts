@@ -10,6 +10,7 @@ export const files = {
     label: "Links to files",
     terms: (names: string, lifetime: string) =>
       `Anybody who holds a link to ${names} can download that file, from any country. A link lasts up to ${lifetime}.`,
+    cached: (time: string) => `A browser may show its cached copy for up to ${time}, even after an erasure.`,
     short: (lifetime: string) => `Links to files, up to ${lifetime} each`,
     overview: "Some files also reach anybody who holds a link, in any country.",
     matrix: "Some files also reach anybody who holds a link. They are listed under “Files that leave by links”.",
@@ -19,6 +20,7 @@ export const files = {
   entries: {
     downloaded: (to: string, file: string, flow: string) => `${to} downloaded the file “${file}” of one person through “${flow}”`,
     linked: (to: string, file: string, flow: string) => `${to} received a link to the file “${file}” of one person through “${flow}”`,
+    withLinks: (sentence: string) => `${sentence}, with links to files`,
     file: "File",
     link: "Link lasts",
     linkText: "Anybody who held the link could download the file. The log does not record who did.",
@@ -37,6 +39,8 @@ export const files = {
     downloaded: (what: string) => `It downloaded a file: ${what}.`,
     linked: (what: string) =>
       `It received a link to a file: ${what}. Anybody who held the link could download the file, in any country. The log does not record who did.`,
+    alsoLinked: (what: string) =>
+      `It received links to files: ${what}. Anybody who held a link could download its file, in any country. The log does not record who did.`,
     holders: "Anybody who holds a link",
     holdersCan: "Can download the file that the link is for, from any country, until the link expires",
     erasure: "Links to your deleted files stop working. Copies that people have already downloaded are not deleted.",

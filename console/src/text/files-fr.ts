@@ -11,6 +11,7 @@ export const files: typeof english.files = {
     label: "Liens vers des fichiers",
     terms: (names, lifetime) =>
       `Quiconque détient un lien vers ${names} peut télécharger ce fichier, depuis tout pays. Un lien dure au plus ${lifetime}.`,
+    cached: (time) => `Un navigateur peut afficher sa copie en cache pendant ${time} au plus, même après un effacement.`,
     short: (lifetime) => `Liens vers des fichiers, au plus ${lifetime} chacun`,
     overview: "Certains fichiers parviennent aussi à quiconque détient un lien, dans tout pays.",
     matrix: "Certains fichiers parviennent aussi à quiconque détient un lien. Ils figurent sous « Fichiers transmis par lien ».",
@@ -20,6 +21,7 @@ export const files: typeof english.files = {
   entries: {
     downloaded: (to, file, flow) => `${to} a téléchargé le fichier « ${file} » d’une personne par « ${flow} »`,
     linked: (to, file, flow) => `${to} a reçu un lien vers le fichier « ${file} » d’une personne par « ${flow} »`,
+    withLinks: (sentence) => `${sentence}, avec des liens vers des fichiers`,
     file: "Fichier",
     link: "Durée du lien",
     linkText: "Quiconque détenait le lien pouvait télécharger le fichier. Le journal n’indique pas qui l’a fait.",
@@ -38,6 +40,8 @@ export const files: typeof english.files = {
     downloaded: (what) => `Ce destinataire a téléchargé un fichier : ${what}.`,
     linked: (what) =>
       `Ce destinataire a reçu un lien vers un fichier : ${what}. Quiconque détenait le lien pouvait télécharger le fichier, dans tout pays. Le journal n’indique pas qui l’a fait.`,
+    alsoLinked: (what) =>
+      `Ce destinataire a reçu des liens vers des fichiers : ${what}. Quiconque détenait un lien pouvait télécharger son fichier, dans tout pays. Le journal n’indique pas qui l’a fait.`,
     holders: "Quiconque détient un lien",
     holdersCan: "Peut télécharger le fichier visé par le lien, depuis tout pays, jusqu’à l’expiration du lien",
     erasure: "Les liens vers vos fichiers supprimés cessent de fonctionner. Les copies déjà téléchargées ne sont pas supprimées.",

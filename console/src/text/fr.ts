@@ -219,8 +219,8 @@ const texts: Texts = {
   regions: { EU: "UE", EEA: "EEE" },
   handovers: { exports: "Exports transmis", link: "Liens vers Mes données" },
   restored: {
-    entry: "Le serveur a été restauré depuis une sauvegarde : les entrées postérieures à celle-ci manquent",
-    notice: (time) => `Le serveur a été restauré depuis une sauvegarde le ${time}. Les entrées postérieures à cette sauvegarde manquent : il a pu se passer plus que ce qui est affiché.`,
+    entry: "Le serveur a été restauré depuis une sauvegarde : les entrées postérieures à celle-ci manquent, sauf si une copie du journal les a fournies",
+    notice: (time) => `Le serveur a été restauré depuis une sauvegarde le ${time}. Les entrées postérieures à cette sauvegarde manquent, sauf si une copie du journal les a fournies : il a pu se passer plus que ce qui est affiché.`,
   },
 
   partial: {
@@ -836,6 +836,8 @@ const texts: Texts = {
         destination: "Peut recevoir toute donnée que détient le serveur de l’application", "published-port": "Peut obtenir toute donnée que détient le serveur de l’application",
         "workload-logs": "Peut lire, sur approbation, les logs du serveur de l’application, où vos données peuvent figurer", "workload-status": "Apprend si chaque mise à jour du serveur de l’application réussit",
         "workload-host": "Héberge le serveur de l’application et peut lire sa sortie", "workload-audit": "Lit le détail du trafic du serveur de l’application, où des données pourraient être cachées",
+        "missing-parent": "Voit si l’une de vos fiches existe lorsqu’il y rattache une autre fiche",
+        "parent-status": "Voit si l’une de vos fiches existe encore grâce aux fiches qui y sont rattachées",
         mirror: "Garde vos données lisibles dans la base de l’application",
         escrow: "Détient une part de la clé des sauvegardes chiffrées de vos données",
         "linkable-log": "Lit les preuves publiques, où un pseudonyme relie les entrées sur vous",

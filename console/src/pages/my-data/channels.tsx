@@ -8,18 +8,19 @@ import type { Standing } from "./held";
 
 /** What parties can learn without an entry about this person. */
 export function Channels({ all, plan }: { all: Standing[]; plan: Plan }): VNode | null {
-  const { t: { myData: { channels: t }, agreement, ends, files }, countries } = useWords();
+  const { t: { myData: { channels: t }, agreement, ends, files }, countries, duration } = useWords();
   const isExpired = (one: Standing): boolean => one["in-force"] && plan.flows.some((flow) => flow.name === one.flow && hasEnded(lastDayOf(plan, flow), Date.now()));
   // An expired flow refuses every request alike. Its other channels stay listed, because they may have carried data before.
   const open = all.filter((one) => !(one.channel === "flow-errors" && isExpired(one)));
   // Several flows or indexes can give one party the same line.
-  const lineOf = (one: Standing): string => JSON.stringify([one.to, one.channel, one.channel in t.does || one.does, one.collection ?? one.flow, one["in-force"], isExpired(one)]);
+  const lineOf = (one: Standing): string => JSON.stringify([one.to, one.channel, one.channel in t.does || one.does, one.collection ?? one.flow, one["in-force"], isExpired(one), one["link-cache-seconds"]]);
   const channels = [...new Map(open.map((one) => [lineOf(one), one])).values()];
   if (channels.length === 0) return null;
   const describe = ({ channel, does, linkable, flow, collection }: Standing): VNode => {
     const known = channel === "file-link" ? files.mine.holdersCan : t.does[channel === "log" && linkable ? "linkable-log" : channel], name = collection ?? flow;
     return known ? <>{known}{name && <> (<code>{plain(name)}</code>)</>}</> : <span lang="en">{plain(does)}</span>;
   };
+  const cacheOf = ({ "link-cache-seconds": seconds }: Standing): string => (seconds ? `. ${files.links.cached(duration(seconds))}` : "");
   const whoOf = ({ channel, to, countries: codes = [], abroad }: Standing): string =>
     (to ? `${plain(to)} (${countries(codes)}${abroad ? `, ${agreement.abroad}` : ""})` : channel === "file-link" ? files.mine.holders : t.everybody);
   return (
@@ -29,7 +30,7 @@ export function Channels({ all, plan }: { all: Standing[]; plan: Plan }): VNode 
       {[...new Set(channels.map(whoOf))].map((who) => (
         <details key={who}>
           <summary>{who}</summary>
-          <ul>{channels.filter((one) => whoOf(one) === who).map((one, i) => <li key={i}>{describe(one)}{!one["in-force"] && <span class="soft"> · {t.earlier}</span>}
+          <ul>{channels.filter((one) => whoOf(one) === who).map((one, i) => <li key={i}>{describe(one)}{cacheOf(one)}{!one["in-force"] && <span class="soft"> · {t.earlier}</span>}
             {isExpired(one) && <span class="soft"> · {ends.expired(plain(one.flow ?? ""))}</span>}</li>)}</ul>
         </details>
       ))}

@@ -104,7 +104,7 @@ function Sure({ held, hasFiles, close, saveAll }: Properties & { close: () => vo
         <li>{mirrorErasure || t.app}</li>
         {told.length > 0 && <li>{t.told(list(told))}</li>}
         {receivers.length > 0 && <li>{t.stays(list(receivers))}</li>}
-        {held.recipients.some(({ channel }) => channel === "file-link") && <li>{files.mine.erasure}</li>}
+        {held.recipients.some(({ channel, linked }) => channel === "file-link" || linked) && <li>{files.mine.erasure}</li>}
         {held.workloads && !mirrorErasure && <li>{workloads.mine.erasure}</li>}
       </ul>
       {holds.length > 0 && <><h3>{mine.erase.willKeep}</h3><Holds holds={holds} keptReferences={keptReferences} /></>}

@@ -49,6 +49,8 @@ export interface Received {
   "referenced-by"?: string;
   /** Set if the recipient got this file's bytes, or with the channel "file-link" a link to them: "posts.video". */
   file?: string;
+  /** The fields to whose files it got links together with the records. */
+  linked?: string[];
   /** What it learned besides fields, in the server's words. */
   also?: string[];
   use?: string;
@@ -68,6 +70,7 @@ export interface Standing {
   countries?: string[];
   abroad?: boolean;
   linkable?: boolean;
+  "link-cache-seconds"?: number;
   flow?: string;
   collection?: string;
   "in-force": boolean;

@@ -28,7 +28,8 @@ function isOf(received: Received, entry: Entry, adoptions: Adoption[]): boolean 
     && (plan?.parties.find(({ name }) => name === received.to)?.legalName ?? "") === (received["legal-name"] ?? "")
     && plan?.flows.find(({ name }) => name === entry.flow)?.use === received.use
     && entry.query === received.query && entry.reference === received["referenced-by"]
-    && entry.file === received.file && (entry.link !== undefined) === (received.channel === "file-link")
+    && entry.file === received.file && entry.linked?.join() === received.linked?.join()
+    && (entry.link !== undefined && !entry.linked) === (received.channel === "file-link")
     && entry.lookup?.join() === received["found-by"]?.join() && spell(disclosedBy(plan, entry)) === spell(received.gives);
 }
 
@@ -117,13 +118,15 @@ export function ReceivedCard({ held, received, own, isAbroad, nameOf }: Properti
   const items = all.filter(({ name, form, isHeld }, i) => isHeld && all.findIndex((other) => other.isHeld && other.name === name && other.form === form) === i);
   // What is not kept now may have been then: entries tell what a flow may give, not what there was to give.
   const gone = [...new Set(all.map(({ name }) => name))].filter((name) => !items.some((item) => item.name === name));
+  const fileLabel = (name: string): string => name.split(".").map(called).join(" › ");
   return (
     <li class={`card ${isAbroad ? "abroad" : ""}`}>
       <h3>{plain(to)}</h3>
       <Identity legalName={received["legal-name"]} />
       {received.countries && <p class="place">{countries(received.countries)}{isAbroad && `, ${common.agreement.abroad}`}</p>}
       {!received.flow && <p>{received.channel === "link" ? t.got.link : t.got.exported}</p>}
-      {received.file && <p>{common.files.mine[received.channel === "file-link" ? "linked" : "downloaded"](received.file.split(".").map(called).join(" › "))}</p>}
+      {received.file && <p>{common.files.mine[received.channel === "file-link" ? "linked" : "downloaded"](fileLabel(received.file))}</p>}
+      {received.linked && <p>{common.files.mine.alsoLinked(list(received.linked.map(fileLabel)))}</p>}
       {foundBy.length > 0 && <p>{t.got.foundBy(list(foundBy))}</p>}
       {referring ? <p>{common.dataModel.mine.referenced(called(referring), called(role))}</p> : searched && <p>{common.dataModel.mine.queried(called(searched))}</p>}
       {use && <p><span class="soft">{t.got.for}</span> {term(use)}</p>}

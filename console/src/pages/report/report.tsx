@@ -51,7 +51,7 @@ function Source({ of, all }: { of: Trace; all: Trace[] }): VNode {
 /** The entries of these channels name no person. */
 const isUnnamed = (channel: string): boolean => channel === "count" || channel === "empty-query";
 /** The index, reference or file that ends the name of a figure, such as "count:social@1:follows.followers". */
-const detailOf = ({ figure }: Trace): string => figure.split(":").slice(2).filter((part) => part.includes(".")).join(", ");
+const detailOf = ({ figure }: Trace): string => figure.split(/[:+]/).slice(2).filter((part) => part.includes(".")).join(", ");
 
 function Disclosures({ label, all, sources }: { label: string; all: DisclosureTold[]; sources: Trace[] }): VNode {
   const { t: { report: t, partial, handovers, colon, files, dataModel: { report: { channels } } }, number, day } = useWords();
