@@ -221,7 +221,7 @@ demo: deps
 	KEEP='$(KEEP)' examples/shortvideo/demo.sh build/release
 
 demo-app: deps
-	@$(call INSTALL,$(filter-out $(NODE_PACKAGES),nodejs npm) ffmpeg $(if $(CONFINED),$(WORKLOAD_PACKAGES)))
+	@$(call INSTALL,$(filter-out $(NODE_PACKAGES),nodejs npm) ffmpeg zip $(if $(CONFINED),$(WORKLOAD_PACKAGES)))
 	$(call FIRST,release,13)
 	cmake --preset release
 	cmake --build --preset release --target holdfast holdfast-sealed-worker shortvideo_views shortvideo_modules

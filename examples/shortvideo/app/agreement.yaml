@@ -38,6 +38,8 @@ collections:
       password:  {type: text, category: user.authorization.password}      # hashed by the app
       role:      {type: text, category: user.account}                     # "moderator", or absent
       avatar:    {type: file, category: user.content.self_image}          # the page removes a file's metadata before the upload
+    indexes:
+      by-name: {prefixes: [name, handle]}
     withhold:
       - {fields: [password], reason: A copy of your password's hash would endanger your account.}
   views:                                           # many a person, under the time at which each began
@@ -63,6 +65,7 @@ collections:
     fields:
       video:   {type: text,         category: user.content.public}      # a clip of the catalogue, or
       upload:  {type: file,         category: user.content.public}      # the author's own video, without its metadata
+      stream:  {type: file, set: true, category: user.content.public}   # the same video as an HLS playlist with its segments
       caption: {type: text,         category: user.content.public}
       tags:    {type: list of text, category: user.content.public}
       at:      {type: time,         category: user.content.public}
@@ -71,17 +74,27 @@ collections:
       newest:    {sort: at}
       by-tag:    {by: [tags], sort: at}
       by-author: {by: [subject], sort: at}         # one author for a profile, many for a timeline
+      by-words:  {words: [caption], sort: at}
   comments:
     from: [app-us]
     key: id
     keep: 5y
+    parent: {collection: posts, field: post}       # comments go when the post is deleted or its author is erased
     fields:
-      post:        {type: text,    category: user.content.public}
-      post-author: {type: subject, category: user.content.public, on-erasure: remove}      # comments go with the post
-      text:        {type: text,    category: user.content.public}
-      at:          {type: time,    category: user.content.public}
+      post: {type: text, category: user.content.public}
+      text: {type: text, category: user.content.public}
+      at:   {type: time, category: user.content.public}
     indexes:
       by-post: {by: [post], sort: at}
+  post-likes:                                      # one for each person and post
+    from: [app-us]
+    key: {name: post, category: user.behavior}
+    keep: 5y
+    parent: {collection: posts, field: post}
+    fields:
+      at: {type: time, category: user.behavior}
+    indexes:
+      by-post: {by: [post]}
   follows:
     from: [app-us]
     key: id                                        # random: the followed person's id as a key would outlive them in backups
@@ -161,17 +174,27 @@ flows:
     finds: profile.handle
     limit: 100000 misses per hour
 
+  name-search:                                     # a flow of its own, so that empty searches do not spend the directory's misses
+    to: app-us
+    use: essential.service
+    basis: contract
+    gives: {profile: {handle: clear, name: clear, avatar: clear}}
+    links: 1m
+    queries: [profile.by-name]
+
   social:
     to: app-us
     use: essential.service
     basis: contract
     gives:
-      posts:    {id: clear, video: clear, upload: clear, caption: clear, tags: clear, at: clear}
-      comments: {post: clear, text: clear, at: clear}
-      follows:  {followed: clear}
+      posts:      {id: clear, video: clear, upload: clear, stream: clear, caption: clear, tags: clear, at: clear}
+      comments:   {post: clear, text: clear, at: clear}
+      post-likes: {post: clear}
+      follows:    {followed: clear}
     links: 15m                                     # whoever holds a video's link can watch it, from any country
-    queries: [posts.by-id, posts.newest, posts.by-tag, posts.by-author, comments.by-post, follows.followers, follows.following, follows.pair]
-    counts: [comments.by-post, follows.followers, follows.following]
+    queries: [posts.by-id, posts.newest, posts.by-tag, posts.by-author, posts.by-words, comments.by-post,
+              follows.followers, follows.following, follows.pair]
+    counts: [comments.by-post, post-likes.by-post, follows.followers, follows.following]
 
   messaging:                                       # the app asks only for conversations of the person who is logged in
     to: app-us

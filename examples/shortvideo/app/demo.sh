@@ -14,6 +14,7 @@ done
 node_modules/.bin/tsc -b sdk/typescript examples/shortvideo/app examples/shortvideo/app/browser # only what has changed
 cp examples/shortvideo/app/public/* build/app/public/
 cp examples/shortvideo/app/browser/node_modules/tus-js-client/dist/tus.min.js build/app/public/tus.js
+cp examples/shortvideo/app/browser/node_modules/hls.js/dist/hls.light.min.js build/app/public/hls.js
 as_root=()
 if [[ -n ${CONFINED:-} ]]; then
   copies=()

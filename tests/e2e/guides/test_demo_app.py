@@ -6,12 +6,13 @@ import pathlib
 import re
 import shutil
 import signal
+import ssl
 import subprocess
 import urllib.parse
 
 import pytest
 
-from holdfast import BINARY, HANG_SECONDS, ROOT, run
+from holdfast import BINARY, HANG_SECONDS, ROOT, Client, run
 from webdriver import CHROMEDRIVER, Browser
 
 APP = ROOT / "examples/shortvideo/app"
@@ -48,6 +49,12 @@ class Demo:
         answer.text = answer.read().decode()
         connection.close()
         return answer
+
+    def calls(self) -> int:
+        """How many API requests Holdfast has answered, without downloads from links."""
+        url = json.loads((self.holdfast / "ready.json").read_text())["url"]
+        metrics = Client(url, ssl.create_default_context(cafile=self.holdfast / "tls/ca.crt")).call("GET", "/metrics").body.decode()
+        return sum(map(int, re.findall(r'^holdfast_requests_total{.*route="/v1/(?!files/|log/).*} (\d+)$', metrics, re.M)))
 
     def ask(self):
         """The number of a ticket that the desk has just asked for."""

@@ -45,6 +45,10 @@ def test_the_confined_backend_reads_and_writes_the_vault(browser, demo):  # noqa
 def test_files_pass_through_the_confined_backend(viewer, demo, recording, photo):  # noqa: F811
     author, mira = join(demo, "filmer"), Person(demo, "/login", MEMBER)
     assert "media-src 'self';" in demo.call("GET", "/login").headers["Content-Security-Policy"]
+    assert "@ben.abara" in mira.page("/people?q=ben+ab") and "Sunset through" in mira.page("/posts/search?q=sunset")
+    viewer.visit(mira, "/post?id=post-2")  # Its HLS version needs a link, so the MP4 plays.
+    viewer.play()
+    viewer.until("document.querySelector('img.avatar').naturalWidth === 96")
     viewer.set_avatar(author, photo)
     viewer.visit(mira, viewer.post_video(author, recording, "Through the gateway"))
     viewer.play()

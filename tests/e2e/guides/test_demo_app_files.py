@@ -2,6 +2,7 @@
 import hashlib
 import io
 import json
+import re
 import subprocess
 import urllib.error
 import urllib.request
@@ -11,7 +12,7 @@ import pytest
 from PIL import Image
 
 from holdfast import HANG_SECONDS, run
-from test_demo_app import MEMBER, demo, pytestmark  # noqa: F401
+from test_demo_app import MEMBER, Demo, demo, pytestmark  # noqa: F401
 from test_demo_app_social import PASSWORD, Person
 from webdriver import Browser
 
@@ -150,7 +151,7 @@ def releases_during(site, action):
 def test_a_video_is_uploaded_watched_and_erased(viewer, demo, recording, photo):  # noqa: F811
     author, mira = join(demo, "filmer"), Person(demo, "/login", MEMBER)
     holdfast = json.loads((demo.holdfast / "ready.json").read_text())["console_url"].rstrip("/")
-    assert f"media-src 'self' {holdfast};" in demo.call("GET", "/login").headers["Content-Security-Policy"]
+    assert f"media-src 'self' {holdfast} blob:;" in demo.call("GET", "/login").headers["Content-Security-Policy"]
     viewer.requests()
     viewer.set_avatar(author, photo)
     page = viewer.post_video(author, recording, "My first film #film")
@@ -176,7 +177,7 @@ def test_a_video_is_uploaded_watched_and_erased(viewer, demo, recording, photo):
     assert "nb_streams=1" in probe and "creation_time" not in probe
     with zipfile.ZipFile(io.BytesIO(fetch(demo.app + "/me/data.zip", Cookie=author.cookie).body)) as archive:
         assert {hashlib.sha256(archive.read(name)).digest() for name in archive.namelist()} > {hashlib.sha256(video).digest()}
-    assert "work for whoever holds them" in author.page("/me/data")
+    assert re.search("work for whoever holds them: [^<]*videos you uploaded", author.page("/me/data"))
 
     # A pause ends the link for good. The player gets another one and continues where it was sent.
     for paused in ("yes", "no"):
@@ -197,6 +198,51 @@ def test_a_video_is_uploaded_watched_and_erased(viewer, demo, recording, photo):
     assert "My first film" not in mira.page("/posts")
 
 
+@pytest.mark.parametrize("path", ["/posts", "/posts/tag?tag=slow", "/posts/search?q=slow"])
+def test_a_feed_page_takes_three_calls(viewer: Viewer, demo: Demo, path: str) -> None:  # noqa: F811
+    mira = Person(demo, "/login", MEMBER)
+    before = demo.calls()
+    viewer.visit(mira, path)
+    videos = viewer.run("return document.querySelectorAll('video').length")
+    for number in range(videos):
+        viewer.run(f"document.querySelectorAll('video')[{number}].scrollIntoView()")
+        viewer.until(f"document.querySelectorAll('video')[{number}].videoWidth === 270")
+    viewer.until("document.images.length > 5 && [...document.images].every(image => image.naturalWidth === 96)")
+    assert videos >= 2 and "26 comments" in viewer.text()
+    assert demo.calls() - before == 3
+
+
+def test_people_appear_while_typing_and_captions_are_searched(viewer: Viewer, demo: Demo) -> None:  # noqa: F811
+    viewer.visit(Person(demo, "/login", MEMBER), "/posts/search")
+    viewer.type("Find people or posts", "be")
+    viewer.until("document.querySelectorAll('.people li').length === 8")
+    viewer.type("Find people or posts", "ab BE")
+    viewer.until("document.querySelector('.people').innerText.trim() === 'Ben Abara @ben.abara'")
+    viewer.type("Find people or posts", "window sunset")
+    viewer.follow("Search")
+    viewer.shows("Sunset through the bathroom window")
+    assert viewer.run("return document.querySelectorAll('.post').length") == 1
+
+
+def test_a_video_plays_as_hls_from_one_link(viewer: Viewer, demo: Demo) -> None:  # noqa: F811
+    mira = Person(demo, "/login", MEMBER)
+    viewer.requests()
+    viewer.visit(mira, "/post?id=post-2")
+    viewer.play()
+    viewer.until(f"{VIDEO}.buffered.end(0) > 11.5")
+    link, source = viewer.run(f"return [{VIDEO}.dataset.src.replace('/index.m3u8', ''), {VIDEO}.src]")
+    loaded = {each["url"] for each in viewer.requests() if each["url"].endswith((".m3u8", ".ts", ".mp4", "/post/link"))}
+    assert loaded == {f"{link}/index.m3u8", *(f"{link}/index{number}.ts" for number in range(6))}
+
+    # A pause ends the link. The player gets another one, and does not start again from the beginning.
+    viewer.run(f"{VIDEO}.pause(); {VIDEO}.currentTime = 7")
+    for paused in ("yes", "no"):
+        mira.send("/me/data", paused=paused)
+    viewer.run(f"{VIDEO}.play().catch(() => {{}})")
+    viewer.until(f"{VIDEO}.src !== '{source}' && {VIDEO}.currentTime > 7.5")
+    assert viewer.run(f"return {VIDEO}.played.start(0)") > 6
+
+
 def test_the_demo_has_videos_and_a_buffered_one_stops_with_its_post(viewer, demo):  # noqa: F811
     ben = Person(demo, "/login", {**MEMBER, "email": "ben.abara@example.com"})
     viewer.visit(Person(demo, "/login", MEMBER), "/posts")
@@ -204,7 +250,9 @@ def test_the_demo_has_videos_and_a_buffered_one_stops_with_its_post(viewer, demo
     viewer.open(demo.app + "/post?id=post-9")
     viewer.play()
     viewer.run(f"{VIDEO}.pause()")
+    playlist = viewer.run(f"return {VIDEO}.dataset.src")
     ben.send("/post/delete", id="post-9")
+    assert fetch(playlist).status == 404
     viewer.run(f"{VIDEO}.play().catch(() => {{}})")
     viewer.shows("This video is no longer available")
 

@@ -4,13 +4,15 @@ import json
 import re
 import subprocess
 import uuid
+from collections.abc import Callable
 
 import pytest
 
 from holdfast import ROOT
-from test_demo_app import MEMBER, browser, demo, pytestmark  # noqa: F401
+from test_demo_app import MEMBER, Demo, browser, demo, pytestmark  # noqa: F401
 
 PASSWORD = "a few long words"
+FEEDS = ("/posts", "/posts/following", "/posts/tag?tag=night", "/posts/search?q=night", "/posts/search?q=nowhere")
 
 
 class Person:
@@ -45,7 +47,7 @@ class Person:
 @pytest.fixture
 def join(demo):  # noqa: F811
     def one(handle):
-        profile = {"handle": handle, "email": f"{handle}@example.com", "birthdate": "1990-01-01", "language": "en", "password": PASSWORD}
+        profile = {"handle": handle, "email": f"{uuid.uuid4()}@example.com", "birthdate": "1990-01-01", "language": "en", "password": PASSWORD}
         return Person(demo, "/signup", profile)
 
     return one
@@ -109,6 +111,7 @@ def test_an_erased_person_leaves_every_page_and_the_report_stays(browser, demo, 
     traces = {
         "/posts": "fools", "/posts/following": "fools", "/posts/tag?tag=rant": "fools", post: "That is unkind",
         "/post?id=post-0": "Dullest clip ever", "/messages": "Please stop writing", "/conversation?handle=rook": "Answer me, Mira",
+        "/posts/search?q=fools": "You are all", "/people?q=roo": "@rook",
         "/person?handle=rook": "fools", "/person/followers?handle=mira.lind": "@rook", "/person/following?handle=mira.lind": "@rook"}
     for path, trace in traces.items():
         assert trace in visit(path), path
@@ -161,6 +164,8 @@ def test_a_report_outlasts_its_reporter_and_is_decided(join, moderator):
     assert re.findall("A real threat|Harmless words", moderator.page("/moderation/upheld")) == ["A real threat"]
     assert "Under the threat" not in moderator.page("/me/data.json")
     reporter.send("/posts/new", 401, video="v000001", text="Back again")
+    for path in FEEDS:
+        reporter.page(path, 401)
 
 
 def test_a_pause_hides_a_person_until_it_ends(join, moderator):
@@ -172,10 +177,38 @@ def test_a_pause_hides_a_person_until_it_ends(join, moderator):
         return "Soon hidden" in moderator.page("/posts/tag?tag=pause"), "Hidden as well" in moderator.page("/messages")
 
     quiet.send("/me/data", paused="yes")
-    assert seen() == (False, False) and "paused" in quiet.page("/posts")
+    assert seen() == (False, False) and all("Your feed is paused" in quiet.page(path) for path in FEEDS)
     moderator.page("/person?handle=quiet", 404)
     quiet.send("/me/data", paused="no")
     assert seen() == (True, True)
+
+
+def test_one_call_deletes_a_post_with_its_comments_and_likes(demo: Demo, join: Callable[[str], Person]) -> None:  # noqa: F811
+    author, fan = join("fickle"), join("fan")
+    post = author.post("Soon deleted")
+    for person, liked, shown in ((fan, "yes", "1 like<.*>Unlike<"), (fan, "yes", "1 like<"), (author, "yes", "2 likes"),
+                                 (author, "no", "1 like<.*>Like<")):
+        person.send("/post/like", id=post, liked=liked)
+        assert re.search(shown, person.page(f"/post?id={post}"))
+    fan.send("/comment", id=post, text="Keep it")
+    assert fan.page("/me/data.json").count(post) >= 2
+    before = demo.calls()
+    author.send("/post/delete", id=post)
+    assert demo.calls() - before == 1
+    assert post not in fan.page("/me/data.json")
+    fan.send("/comment", 404, id=post, text="Too late")
+    fan.send("/post/like", 404, id=post, liked="yes")
+    author.send("/posts/new", key=post, video="v000001", text="The same id again")
+    assert re.search("0 comments.*0 likes", fan.page(f"/post?id={post}"))
+
+
+def test_searches_with_unusual_text(join: Callable[[str], Person]) -> None:
+    zoe = join("Zoë")
+    zoe.post("東京のラーメン")
+    assert "@Zoë" in zoe.page("/people?q=%40zoe") and "東京のラーメン" in zoe.page("/posts/search?q=%E6%9D%B1%E4%BA%AC")
+    assert "No caption has" in zoe.page("/posts/search?q=sunset+kitchen") and "@" not in zoe.page("/people?q=z")
+    for text in ("", "%23", "%00", "a+b+c+d+e+f+g+h+i", "x" * 1001):
+        assert "one to eight words" in zoe.page(f"/posts/search?q={text}") and "@" not in zoe.page(f"/people?q={text}")
 
 
 def test_long_lists_are_paged(join, moderator):
@@ -200,7 +233,7 @@ def test_forms_count_once_and_change_only_own_records(join):
         other.send("/comment", id=post, key="same", text="Once")
         other.send("/conversation", handle="one", key="same", text="Once")
     one.send("/comment/delete", id=post, key="same")
-    other.send("/post/delete", 403, id=post)
+    other.send("/post/delete", id=post)
     assert re.search(r"1 follower\b.*1 comment\b", other.page("/person?handle=one"))
     assert one.page("/conversation?handle=other").count("Once") == 1
     for _ in range(2):

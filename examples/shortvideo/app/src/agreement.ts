@@ -49,12 +49,23 @@ export interface Flows {
     };
   };
   /** To app-us, for essential.service. */
+  "name-search": {
+    profile: {
+      handle?: string;
+      name?: string;
+      /** describes a file, whose content is uploaded and downloaded separately from the record */
+      avatar?: { id: string; name: string; type: string; size: number; sha256: string };
+    };
+  };
+  /** To app-us, for essential.service. */
   social: {
     posts: {
       id?: string;
       video?: string;
       /** describes a file, whose content is uploaded and downloaded separately from the record */
       upload?: { id: string; name: string; type: string; size: number; sha256: string };
+      /** describes a file, whose content is uploaded and downloaded separately from the record */
+      stream?: { id: string; name: string; type: string; size: number; sha256: string };
       caption?: string;
       tags?: string[];
       /** as "2026-01-31T12:00:00.000Z" */
@@ -65,6 +76,9 @@ export interface Flows {
       text?: string;
       /** as "2026-01-31T12:00:00.000Z" */
       at?: string;
+    }[];
+    "post-likes": {
+      post?: string;
     }[];
     follows: {
       /** a subject's id */
@@ -151,6 +165,8 @@ export interface Collections {
     video?: string | null;
     /** describes a file, whose content is uploaded and downloaded separately from the record */
     upload?: { id: string; name: string; type: string; size: number; sha256: string } | null;
+    /** describes a file, whose content is uploaded and downloaded separately from the record */
+    stream?: { id: string; name: string; type: string; size: number; sha256: string } | null;
     caption?: string | null;
     tags?: string[] | null;
     /** as "2026-01-31T12:00:00Z" */
@@ -158,9 +174,11 @@ export interface Collections {
   };
   comments: {
     post?: string | null;
-    /** a subject's id */
-    "post-author"?: string | null;
     text?: string | null;
+    /** as "2026-01-31T12:00:00Z" */
+    at?: Date | string | null;
+  };
+  "post-likes": {
     /** as "2026-01-31T12:00:00Z" */
     at?: Date | string | null;
   };

@@ -16,10 +16,10 @@ import { type Account, type Changes, FieldError, People, TooManyTries } from "./
 import { Secrets } from "./secrets.js";
 import { HttpError, type Reply, type Request, type Routes, redirect, serve } from "./server.js";
 import { fileRoutes } from "./social/routes/files.js";
-import type { MemberRoutes } from "./social/routes/input.js";
+import type { MemberRoutes, SessionRoutes } from "./social/routes/input.js";
 import { memberRoutes } from "./social/routes/members.js";
 import { messageRoutes } from "./social/routes/messages.js";
-import { postRoutes } from "./social/routes/posts.js";
+import { feedRoutes, postRoutes } from "./social/routes/posts.js";
 import { reportRoutes } from "./social/routes/reports.js";
 import { isRestricted, memberById } from "./social/store/members.js";
 import { troublePage } from "./troubles.js";
@@ -56,6 +56,18 @@ function social(routes: MemberRoutes): Routes {
       return viewer ? route(request, viewer) : pausedPage();
     });
   return Object.fromEntries(Object.entries(routes).map(([name, route]) => [name, withViewer(route)]));
+}
+
+/** These routes save that read, because one of their own calls checks the viewer. */
+function selfChecking(routes: SessionRoutes): Routes {
+  const orPaused = (route: SessionRoutes[string]) =>
+    member((request, subject) =>
+      route(request, subject).catch((error: unknown) => {
+        if (!isRestricted(error)) throw error;
+        return pausedPage();
+      }),
+    );
+  return Object.fromEntries(Object.entries(routes).map(([name, route]) => [name, orPaused(route)]));
 }
 
 function text(form: URLSearchParams, name: string): string {
@@ -246,6 +258,7 @@ serve({
     "GET /me/my-data": member(async (_, subject) => redirect(await people.myDataLink(subject))),
     "GET /me/delete": member(() => deletePage()),
     "POST /me/delete": member(remove),
+    ...selfChecking(feedRoutes),
     ...social({ ...postRoutes, ...fileRoutes, ...memberRoutes, ...messageRoutes, ...reportRoutes }),
   },
 });

@@ -4,14 +4,23 @@ import { type Kind, megabytesMax } from "./files.js";
 import { type Markup, html } from "./html.js";
 
 /** The picture, or else the first letter of the user name. It stands beside the name, so it has no text of its own. */
-export function avatar(handle: string, hasPicture: boolean): Markup {
-  if (hasPicture) return html`<img class="avatar" src="/avatar?handle=${encodeURIComponent(handle)}" alt="" loading="lazy" />`;
+export function avatar(handle: string, hasPicture: boolean, link?: string): Markup {
+  if (hasPicture) return html`<img class="avatar" src="${link ?? `/avatar?handle=${encodeURIComponent(handle)}`}" alt="" />`;
   return html`<span class="avatar" data-initial="${[...handle][0]}" aria-hidden="true"></span>`;
 }
 
-/** browser/video.ts fetches the link. */
-export function uploadedVideo(post: string, hasControls: boolean): Markup {
-  return html`<video data-post="${post}" preload="metadata" playsinline ${hasControls ? "controls" : "muted"}></video>
+/** browser/video.ts loads `url` when the video comes into view. Without `crossorigin`, Chromium retries an ended link for 30 seconds. */
+export function uploadedVideo(post: string, kind: "upload" | "stream", url: string, hasControls: boolean): Markup {
+  return html`<video
+      data-post="${post}"
+      data-kind="${kind}"
+      data-src="${url}"
+      preload="metadata"
+      crossorigin
+      playsinline
+      ${hasControls ? "controls" : "muted"}
+    ></video>
+    ${kind === "stream" && html`<script defer src="/hls.js"></script>`}
     <script type="module" src="/video.js"></script>`;
 }
 

@@ -1,7 +1,7 @@
 // How bytes travel between a browser and Holdfast. With APP_FILES_ORIGIN, they go directly, through links at that origin.
 // Without it, the backend passes them on as streams. A confined backend must, because its agreement can have no links.
 
-import { type Holdfast, HoldfastError, NotFound } from "holdfast";
+import { type Holdfast, HoldfastError, NotFound, type QueryResult } from "holdfast";
 
 import { hf } from "./client.js";
 import { HttpError, type Reply, type Request } from "./server.js";
@@ -63,7 +63,18 @@ function asMissingFile(error: unknown): never {
   throw error instanceof NotFound ? new HttpError(404, "There is no such file.") : error;
 }
 
-/** Undefined without links: the browser then asks the route that calls `passDownload`. */
+/** The option with which a query or a batch also returns links to the files in these fields. */
+export function withLinks(...fields: string[]): { links?: string[] } {
+  return filesOrigin ? { links: fields } : {};
+}
+
+/** The link that came with a record. Undefined without one: the browser then asks the route that calls `passDownload`. */
+export function linkTo(file: { id: string } | undefined, links: QueryResult<unknown>["links"]): string | undefined {
+  const link = file && links?.[file.id];
+  return link && `${filesOrigin}${link.path}`;
+}
+
+/** A link of its own, for a file whose record was read without one. Undefined without links. */
 export async function downloadLink({ kind, subject, key }: Place): Promise<string | undefined> {
   if (!filesOrigin) return undefined;
   const { flow, collection, field } = KINDS[kind];

@@ -1,4 +1,4 @@
-// Posts, comments, follows, messages and reports of the made-up people, so that the demo has something to show.
+// Posts, comments, likes, follows, messages and reports of the made-up people, so that the demo has something to show.
 
 import type { Row } from "holdfast";
 
@@ -57,7 +57,7 @@ const CHATS: [string, string, string][] = [
   [BEN, MIRA, "I will try that tonight. Thanks!"],
 ];
 
-type Activity = { [Name in "posts" | "comments" | "follows" | "messages" | "last-messages" | "reports"]: Row<Collections[Name]>[] };
+type Activity = { [Name in "posts" | "comments" | "post-likes" | "follows" | "messages" | "last-messages" | "reports"]: Row<Collections[Name]>[] };
 
 /** Neighbouring ids share a surname, so the active people are spread over all of them. */
 export const person = (number: number) => [MIRA, BEN][number] ?? `p-${(number * 41) % PEOPLE_COUNT}`;
@@ -78,10 +78,14 @@ function postsAndComments(): Pick<Activity, "posts" | "comments"> {
     // The newest post has more than one page of comments.
     for (const k of range(n === 0 ? 26 : (n * 3) % 5)) {
       const text = COMMENTS[(n + k) % COMMENTS.length] ?? "";
-      comments.push({ subject: person((n + k * 11) % 60), id: `${id}-${k}`, post: id, "post-author": subject, text, at: minutesAgo(age - k - 1) });
+      comments.push({ subject: person((n + k * 11) % 60), id: `${id}-${k}`, post: id, text, at: minutesAgo(age - k - 1) });
     }
   }
   return { posts, comments };
+}
+
+function likes(): Activity["post-likes"] {
+  return range(POSTS).flatMap((n) => range((n * 5 + 12) % 13).map((k) => ({ subject: person(n + k + 2), post: postId(n), at: minutesAgo(k) })));
 }
 
 function follows(): Activity["follows"] {
@@ -100,9 +104,9 @@ function messages(): Pick<Activity, "messages" | "last-messages"> {
   return { messages: rows.map((row, n) => ({ ...row, id: `message-${n}` })), "last-messages": [...last.values()] };
 }
 
-/** The rows of each collection, as `holdfast import` takes them. */
+/** The rows of each collection, as `holdfast import` takes them. Parents come before their children. */
 export function madeUpActivity(): Activity {
   const evidence = { accused: BEN, post: SPAM.id, handle: SECOND_MEMBER.handle, caption: SPAM.caption };
   const reports = [{ subject: person(3), id: "report-0", ...evidence, reason: "spam", status: "open", at: minutesAgo(300) }];
-  return { ...postsAndComments(), follows: follows(), ...messages(), reports };
+  return { ...postsAndComments(), "post-likes": likes(), follows: follows(), ...messages(), reports };
 }

@@ -1,17 +1,30 @@
 // Videos and avatars of the made-up people. ffmpeg draws them, so the project contains no media files.
 
 import { execFile } from "node:child_process";
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
 import { AUTHORS, VIDEO_POSTS, authorOf, person, postId } from "./made-up-activity.js";
 
+function run(program: "ffmpeg" | "zip", ...args: string[]): Promise<unknown> {
+  return promisify(execFile)(program, args).catch((error: NodeJS.ErrnoException) => {
+    throw error.code === "ENOENT" ? new Error(`The demo needs ${program} to make its videos. Install the package ${program}.`) : error;
+  });
+}
+
 /** One thread is enough, and `bitexact` leaves the encoder's name out of the files. */
 function ffmpeg(source: string, ...output: string[]): Promise<unknown> {
-  const input = ["-nostdin", "-v", "error", "-filter_threads", "1", "-f", "lavfi", "-i", source];
-  return promisify(execFile)("ffmpeg", [...input, "-threads", "1", "-bitexact", ...output]).catch((error: NodeJS.ErrnoException) => {
-    throw error.code === "ENOENT" ? new Error("The demo needs ffmpeg to make its videos. Install the package ffmpeg.") : error;
-  });
+  return run("ffmpeg", "-nostdin", "-v", "error", "-filter_threads", "1", "-f", "lavfi", "-i", source, "-threads", "1", "-bitexact", ...output);
+}
+
+/** Cuts a video into HLS segments in a new `folder`, and returns their archive. */
+async function hlsArchive(video: string, folder: string): Promise<string> {
+  await mkdir(folder);
+  const hls = ["-hls_time", "2", "-hls_playlist_type", "vod", join(folder, "index.m3u8")];
+  await run("ffmpeg", "-nostdin", "-v", "error", "-i", video, "-c", "copy", "-bitexact", ...hls);
+  await run("zip", "-0", "--junk-paths", "--recurse-paths", `${folder}.zip`, folder);
+  return `${folder}.zip`;
 }
 
 /** A head and shoulders, in another hue in each frame. */
@@ -29,6 +42,7 @@ export async function uploadMadeUpFiles(folder: string, put: (...args: string[])
       const file = join(folder, `video-${number}.mp4`);
       await ffmpeg(source, "-t", "12", "-c:v", "libx264", "-preset", "ultrafast", "-g", "12", "-pix_fmt", "yuv420p", "-movflags", "+faststart", file);
       await put("posts.upload", authorOf(number), file, "--record", postId(number));
+      await put("posts.stream", authorOf(number), await hlsArchive(file, join(folder, `stream-${number}`)), "--record", postId(number));
     }
   };
   await Promise.all([avatars(), videos()]);

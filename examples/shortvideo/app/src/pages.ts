@@ -18,16 +18,17 @@ const FIELDS: Record<string, string> = {
   handle: "user name", name: "name", email: "e-mail address", phone: "phone number", birthdate: "date of birth", language: "language",
   joined: "the day you joined", password: "password (scrambled)", video: "clips", watched: "how long you watched", at: "when",
   "post-author": "whose post", followed: "who follows whom", accused: "who was reported", id: "reference number",
-  avatar: "profile picture", upload: "videos you uploaded",
+  avatar: "profile picture", upload: "videos you uploaded", stream: "videos you uploaded",
 };
 const USES: Record<string, string> = {
   login: "to log you in", account: "to show you your profile", history: "to show you what you watched and liked",
   feed: "to choose your clips", train: "to learn what people like", support: "to help you on the phone",
-  directory: "to show other members who you are", social: "to show posts, comments and follows", messaging: "to deliver messages",
+  "name-search": "to let other members find you by name",
+  directory: "to show other members who you are", social: "to show posts, comments, likes and follows", messaging: "to deliver messages",
   moderation: "to review reports of abuse",
 };
 const COLLECTIONS: Record<string, [string, string]> = {
-  profile: ["profile", "profiles"], views: ["clip watched", "clips watched"], likes: ["clip liked", "clips liked"],
+  profile: ["profile", "profiles"], views: ["clip watched", "clips watched"], likes: ["clip liked", "clips liked"], "post-likes": ["post liked", "posts liked"],
   posts: ["post", "posts"], comments: ["comment", "comments"], follows: ["follow", "follows"], messages: ["message", "messages"],
   "last-messages": ["inbox preview", "inbox previews"], reports: ["report", "reports"],
 };
@@ -165,10 +166,17 @@ function recipientRow({ to, flow, channel, countries = [], gives, times, last }:
 <p class="under">${times === 1 ? "once" : `${times} times`}, last on ${day(last)}</p></li>`;
 }
 
+/** Links that came with records are part of those records' row. They are shown like any other link. */
+function withLinkRow(row: ExportRecipient): ExportRecipient[] {
+  if (!row.linked) return [row];
+  const files = Object.fromEntries(row.linked.map((field) => [field.slice(field.indexOf(".") + 1), "clear"]));
+  return [row, { ...row, channel: "file-link", gives: { files } }];
+}
+
 /** The export has a row for each index and reference. People want one for each party and purpose. */
 function byPurpose(recipients: ExportRecipient[]): ExportRecipient[] {
   const merged = new Map<string, ExportRecipient>();
-  for (const row of recipients) {
+  for (const row of recipients.flatMap(withLinkRow)) {
     const purpose = JSON.stringify([row.to, row.countries, isFileLink(row.channel) || row.flow, WITHOUT_FLOW[row.channel ?? ""]]);
     const before = merged.get(purpose) ?? { ...row, gives: {}, times: 0 };
     // The prefix keeps both forms of a field that was given in two.

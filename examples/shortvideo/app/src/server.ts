@@ -60,7 +60,9 @@ const SECURITY = {
 };
 
 function contentSecurityPolicy(filesOrigin: string | undefined): string {
-  const files = ["img-src", "media-src", "connect-src"].map((name) => `${name} 'self'${filesOrigin ? ` ${filesOrigin}` : ""}`).join("; ");
+  const sources = filesOrigin ? `'self' ${filesOrigin}` : "'self'";
+  // hls.js feeds the player through a blob: URL.
+  const files = `img-src ${sources}; media-src ${sources}${filesOrigin ? " blob:" : ""}; connect-src ${sources}`;
   return `default-src 'none'; script-src 'self'; style-src 'self'; ${files}; form-action 'self'; base-uri 'none'; frame-ancestors 'none'`;
 }
 

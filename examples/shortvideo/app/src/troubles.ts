@@ -20,6 +20,8 @@ export function troublePage(error: unknown, request: Request, brand?: string): R
     [status, title, text] = [404, "Not found", "There is no such ticket."];
   } else if (error instanceof HoldfastError && error.code === "vault.reference.unknown") {
     [status, title, text] = [404, "Not found", "This person has deleted their account."];
+  } else if (error instanceof HoldfastError && error.code === "vault.parent.unknown") {
+    [status, title, text] = [404, "Not found", "There is no such post."];
   } else if (error instanceof HoldfastError && error.code === "page.cursor") {
     [status, title, text] = [404, "Not found", "This link to a further page is not valid any more."];
   } else if (error instanceof HoldfastError && error.code === "session.off") {

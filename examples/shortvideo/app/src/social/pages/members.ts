@@ -1,5 +1,5 @@
 import { avatar } from "../../file-parts.js";
-import { html } from "../../html.js";
+import { type Markup, html } from "../../html.js";
 import type { Reply } from "../../server.js";
 import type { FollowCounts } from "../store/follows.js";
 import type { Member } from "../store/members.js";
@@ -34,6 +34,12 @@ export function personPage({ member: { handle, name, hasAvatar }, counts, posts,
       ${postList(posts, "No posts yet.", "/person", { handle }, isViewer)}
     </section>`,
   ]);
+}
+
+/** The fragment that browser/search.ts shows below the search field. */
+export function suggestions(members: Member[]): Markup {
+  const rows = members.map((member) => html`<li>${memberLink(member)}</li>`);
+  return list("people", rows, "");
 }
 
 export function followsPage(side: keyof FollowCounts, { handle, name }: Member, { items, next }: Page<Member>): Reply {

@@ -12,7 +12,9 @@ import { composer, form, list, memberLink, memberPage, nextLink, url } from "./p
 export function inboxPage(conversations: Conversation[]): Reply {
   const row = ({ partner, last }: Conversation) =>
     html`<li>
-      <a class="member" href="${url("/conversation", { handle: partner.handle })}">${avatar(partner.handle, partner.hasAvatar)}${partner.name}</a>
+      <a class="member" href="${url("/conversation", { handle: partner.handle })}"
+        >${avatar(partner.handle, partner.hasAvatar, partner.avatarLink)}${partner.name}</a
+      >
       <p>${last.isOwn && "You: "}${last.text}</p>
       <div class="details">${moment(last.at)}</div>
     </li>`;

@@ -22,8 +22,8 @@ export function counted(count: number, noun: string): string {
   return `${count.toLocaleString("en")} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-export function memberLink({ handle, name, hasAvatar }: Member): Markup {
-  return html`<a class="member" href="${url("/person", { handle })}">${avatar(handle, hasAvatar)}${name} <small>@${handle}</small></a>`;
+export function memberLink({ handle, name, hasAvatar, avatarLink }: Member): Markup {
+  return html`<a class="member" href="${url("/person", { handle })}">${avatar(handle, hasAvatar, avatarLink)}${name} <small>@${handle}</small></a>`;
 }
 
 export function list(className: string, rows: Markup[], empty: string): Markup {

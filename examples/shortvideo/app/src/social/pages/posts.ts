@@ -7,6 +7,7 @@ import { field, moment } from "../../layout.js";
 import { canvas } from "../../pages.js";
 import type { Reply } from "../../server.js";
 import type { Comment } from "../store/comments.js";
+import type { Likes } from "../store/likes.js";
 import type { Member } from "../store/members.js";
 import type { Page } from "../store/paging.js";
 import { type Post, isUnfinished } from "../store/posts.js";
@@ -21,18 +22,19 @@ function withTagLinks(caption: string): Piece {
     .map((part, index) => (index % 2 ? html`<a href="${url("/posts/tag", { tag: normalTag(part) })}">#${part}</a>` : part));
 }
 
-function preview({ id, video, hasUpload }: Post): Markup {
+function preview({ id, video, upload }: Post): Markup {
   if (video !== undefined) return html`<a href="${url("/clip", { video })}">${canvas(clipOf(video), true)}</a>`;
-  if (hasUpload) return html`<a class="preview" href="${url("/post", { id })}" aria-label="Watch the video">${uploadedVideo(id, false)}</a>`;
+  if (upload)
+    return html`<a class="preview" href="${url("/post", { id })}" aria-label="Watch the video">${uploadedVideo(id, "upload", upload, false)}</a>`;
   return html`<a class="no-video" href="${url("/post", { id })}">Upload not finished</a>`;
 }
 
 /** `actions` are given on the post's own page, which also has the full player. */
 function postCard(post: Post, actions?: Piece): Markup {
-  const { id, author, caption, at, comments } = post;
-  const hasPlayer = post.hasUpload && actions !== undefined;
+  const { id, author, caption, at, comments, upload, stream } = post;
+  const hasPlayer = upload !== undefined && actions !== undefined;
   return html`<li class="post ${hasPlayer && "playing"}">
-    ${hasPlayer ? uploadedVideo(id, true) : preview(post)}
+    ${hasPlayer ? uploadedVideo(id, stream ? "stream" : "upload", stream ?? upload, true) : preview(post)}
     <div>
       ${memberLink(author)}
       <p>${withTagLinks(caption)}</p>
@@ -47,6 +49,24 @@ export function postList({ items, next }: Page<Post>, empty: string, path: strin
   return [list("posts", cards, empty), nextLink("Older posts", path, parameters, next)];
 }
 
+function searchForm(value = ""): Markup {
+  return html`<form role="search" action="/posts/search">
+      <div class="composer">
+        ${field({ name: "q", label: "Find people or posts", type: "search", value, required: true })}${button("Search", "button quiet")}
+      </div>
+      <div id="suggestions" aria-live="polite"></div>
+    </form>
+    <script type="module" src="/search.js"></script>`;
+}
+
+/** `posts` is undefined if the text cannot be searched for. */
+export function searchPage(q: string, posts: Page<Post> | undefined): Reply {
+  const results = posts
+    ? postList(posts, "No caption has all of these words.", "/posts/search", { q })
+    : html`<p class="empty">Type one to eight words.</p>`;
+  return memberPage("Search", [html`<h1>Search</h1>`, searchForm(q), results]);
+}
+
 export function timelinePage(timeline: keyof typeof TIMELINES, posts: Page<Post>): Reply {
   const path = TIMELINES[timeline];
   const empty = timeline === "Following" ? "Follow somebody, and their posts appear here." : "No posts yet.";
@@ -54,7 +74,7 @@ export function timelinePage(timeline: keyof typeof TIMELINES, posts: Page<Post>
     <h1>Posts</h1>
     <a class="button" href="/posts/new">New post</a>
   </div>`;
-  return memberPage("Posts", [heading, tabs(TIMELINES, path), postList(posts, empty, path)]);
+  return memberPage("Posts", [heading, searchForm(), tabs(TIMELINES, path), postList(posts, empty, path)]);
 }
 
 export function tagPage(tag: string, posts: Page<Post>): Reply {
@@ -76,8 +96,9 @@ export function newPostPage(clips: Clip[]): Reply {
   return memberPage("New post", [html`<h1>New post</h1>`, form("/posts/new", { key: randomUUID() }, content)]);
 }
 
-export function postPage(post: Post, comments: Page<Comment>, viewer: Member): Reply {
+export function postPage(post: Post, comments: Page<Comment>, likes: Likes, viewer: Member): Reply {
   const { id } = post;
+  const toggle = form("/post/like", { id, liked: likes.includesViewer ? "no" : "yes" }, button(likes.includesViewer ? "Unlike" : "Like", "link"));
   const action =
     post.author.subject === viewer.subject
       ? form("/post/delete", { id }, button("Delete post", "link"))
@@ -90,7 +111,7 @@ export function postPage(post: Post, comments: Page<Comment>, viewer: Member): R
     </li>`;
   return memberPage(`Post by @${post.author.handle}`, [
     html`<h1>Post</h1>`,
-    list("posts", [postCard(post, action)], ""),
+    list("posts", [postCard(post, [html`<span>${counted(likes.count, "like")}</span>`, toggle, action])], ""),
     form("/comment", { id, key: randomUUID() }, composer("Your comment", "Comment")),
     list("entries", comments.items.map(row), "No comments yet."),
     nextLink("Older comments", "/post", { id }, comments.next),

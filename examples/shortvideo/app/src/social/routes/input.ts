@@ -1,12 +1,17 @@
 // Validates what the browser sends. Each function returns a value that is safe to use, or throws the error page.
 
+import type { QueryOptions } from "holdfast";
+
 import { HttpError, type Reply, type Request } from "../../server.js";
 import { type Member, memberByHandle } from "../store/members.js";
-import { type Post, postById } from "../store/posts.js";
+import { type Post, type PostRecord, postById, postRecord } from "../store/posts.js";
 import { TEXT_LENGTH_MAX, isValidText } from "../text.js";
 
 /** Routes for a member who is logged in and has not paused the use of their data. */
 export type MemberRoutes = Record<string, (request: Request, viewer: Member) => Promise<Reply> | Reply>;
+
+/** Routes that get only the id in the session. That person may be erased or restricted, so a route must check before it shows anything. */
+export type SessionRoutes = Record<string, (request: Request, viewer: string) => Promise<Reply>>;
 
 export function textIn(given: URLSearchParams, name = "text"): string {
   const text = (given.get(name) ?? "").trim();
@@ -19,6 +24,10 @@ export function keyIn(given: URLSearchParams, name = "key"): string {
   const key = given.get(name) ?? "";
   if (!/^[\w-]{1,40}$/.test(key)) throw new HttpError(404, "There is no such page.");
   return key;
+}
+
+export function searchIn(query: URLSearchParams): string {
+  return (query.get("q") ?? "").trim();
 }
 
 export function cursorIn(query: URLSearchParams): string | undefined {
@@ -37,8 +46,14 @@ export async function otherMemberIn(given: URLSearchParams, viewer: Member): Pro
   return member;
 }
 
-export async function postIn(given: URLSearchParams): Promise<Post> {
-  const post = await postById(keyIn(given, "id"));
-  if (!post) throw new HttpError(404, "There is no such post.");
-  return post;
+function noSuchPost(): never {
+  throw new HttpError(404, "There is no such post.");
+}
+
+export async function postIn(given: URLSearchParams, viewer: Member): Promise<Post> {
+  return (await postById(viewer.subject, keyIn(given, "id"))) ?? noSuchPost();
+}
+
+export async function postRecordIn(given: URLSearchParams, options: QueryOptions = {}): Promise<PostRecord> {
+  return (await postRecord(keyIn(given, "id"), options)) ?? noSuchPost();
 }

@@ -13,12 +13,12 @@ function moderator(route: MemberRoutes[string]): MemberRoutes[string] {
 }
 
 export const reportRoutes: MemberRoutes = {
-  "GET /report": async ({ query }) => reportPage(await postIn(query)),
+  "GET /report": async ({ query }, viewer) => reportPage(await postIn(query, viewer)),
 
   "POST /report": async ({ form }, viewer) => {
     const reason = form.get("reason") ?? "";
     if (!Object.hasOwn(REASONS, reason)) throw new HttpError(422, "Choose a reason.");
-    await addReport(viewer, await postIn(form), reason);
+    await addReport(viewer, await postIn(form, viewer), reason);
     return redirect("/report/sent");
   },
 

@@ -26,16 +26,11 @@ export async function commentCounts(posts: string[]): Promise<Map<string, number
   return new Map(posts.map((post, index) => [post, counts[index] ?? 0]));
 }
 
-export async function addComment(author: Member, key: string, post: { id: string; author: Member }, text: string): Promise<void> {
-  const fields = { post: post.id, "post-author": post.author.subject, text, at: new Date() };
-  await unlessPresent(hf.append("comments", author.subject, key, fields, { ifExists: true }));
+/** Holdfast refuses a comment on a post that does not exist. */
+export async function addComment(author: Member, key: string, post: string, text: string): Promise<void> {
+  await unlessPresent(hf.append("comments", author.subject, key, { post, text, at: new Date() }, { ifExists: true }));
 }
 
 export async function removeComment(author: string, key: string): Promise<void> {
   await unlessAbsent(hf.remove("comments", author, key));
-}
-
-/** A query skips restricted people, so their comments stay in their own data. */
-export async function removeCommentsOn(post: string): Promise<void> {
-  for await (const { subject = "", key = "" } of hf.queryAll("social", "comments.by-post", { post })) await removeComment(subject, key);
 }

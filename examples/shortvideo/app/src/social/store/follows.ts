@@ -41,7 +41,7 @@ export async function followedBy({ subject }: Member, cursor?: string): Promise<
 }
 
 /** These are one person's own records, so they need no index. */
-export async function followedIds({ subject }: Member): Promise<string[]> {
+export async function followedIds(subject: string): Promise<string[]> {
   const ids = [];
   for await (const { data } of hf.records("social", subject, "follows", { newest: FOLLOWING_MAX, pageSize: FOLLOWING_MAX })) {
     ids.push(...data.records.flatMap(({ fields }) => fields.followed ?? []));

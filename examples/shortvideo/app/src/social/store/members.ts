@@ -1,19 +1,28 @@
 // Records name people by subject id only. Names are read for each page, so no copy of them outlives a change or an erasure.
 
-import { Invalid, NotFound, Refused } from "holdfast";
+import { Invalid, NotFound, type QueryResult, Refused } from "holdfast";
 
 import type { Flows } from "../../agreement.js";
 import { hf } from "../../client.js";
+import { linkTo, withLinks } from "../../files.js";
+import { ifSearchable } from "./search.js";
+
+const SUGGESTIONS = 8;
 
 export interface Member {
   subject: string;
   handle: string;
   name: string;
   hasAvatar: boolean;
+  avatarLink: string | undefined;
 }
 
-function memberOf(subject: string, { profile: { handle = "", name = handle, avatar } }: Flows["directory"]): Member {
-  return { subject, handle, name, hasAvatar: avatar !== undefined };
+function memberOf(
+  subject: string,
+  { profile: { handle = "", name = handle, avatar } }: Flows["directory"],
+  links?: QueryResult<unknown>["links"],
+): Member {
+  return { subject, handle, name, hasAvatar: avatar !== undefined, avatarLink: linkTo(avatar, links) };
 }
 
 export function isRestricted(error: unknown): boolean {
@@ -25,14 +34,24 @@ export async function memberById(subject: string): Promise<Member> {
   return memberOf(subject, (await hf.get("directory", subject)).data);
 }
 
-/** People who are erased or restricted are absent from the result. */
-export async function membersById(subjects: (string | undefined)[]): Promise<Map<string, Member>> {
+/**
+ * People who are erased or restricted are absent from the result.
+ * @param viewer is read in the same batch, which then throws for them as `memberById` does
+ */
+export async function membersById(subjects: (string | undefined)[], viewer?: string): Promise<Map<string, Member>> {
   const members = new Map<string, Member>();
-  for await (const line of hf.batch("directory", new Set(subjects.filter((subject) => subject !== undefined)))) {
-    if (!line.error) members.set(line.subject, memberOf(line.subject, line.data));
-    else if (!(line.error instanceof NotFound || isRestricted(line.error))) throw line.error;
+  const ids = new Set([viewer, ...subjects].filter((subject) => subject !== undefined));
+  for await (const line of hf.batch("directory", ids, withLinks("profile.avatar"))) {
+    if (!line.error) members.set(line.subject, memberOf(line.subject, line.data, line.links));
+    else if (line.subject === viewer || !(line.error instanceof NotFound || isRestricted(line.error))) throw line.error;
   }
   return members;
+}
+
+/** Each typed word must begin a word of the name or the user name. */
+export async function membersNamed(search: string): Promise<Member[]> {
+  const found = await ifSearchable(hf.query("name-search", "profile.by-name", {}, { search, limit: SUGGESTIONS, ...withLinks("profile.avatar") }));
+  return (found?.records ?? []).map(({ subject = "", data, links }) => memberOf(subject, { profile: data }, links));
 }
 
 export async function memberByHandle(handle: string): Promise<Member | undefined> {

@@ -15,8 +15,9 @@ export async function withMembers<Fields, Item>(
   { records, next }: QueryPage<Fields>,
   subjectOf: (record: QueryResult<Fields>) => string | undefined,
   itemOf: (record: QueryResult<Fields>, member: Member) => Item,
+  viewer?: string,
 ): Promise<Page<Item>> {
-  const members = await membersById(records.map(subjectOf));
+  const members = await membersById(records.map(subjectOf), viewer);
   const items = records.flatMap((record) => {
     const member = members.get(subjectOf(record) ?? "");
     return member ? [itemOf(record, member)] : [];

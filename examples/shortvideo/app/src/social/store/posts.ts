@@ -1,56 +1,82 @@
-import type { QueryPage } from "holdfast";
+import type { QueryOptions, QueryResult, Where } from "holdfast";
 
 import type { Flows } from "../../agreement.js";
 import { hf } from "../../client.js";
+import { linkTo, withLinks } from "../../files.js";
 import { tagsIn } from "../text.js";
-import { commentCounts, removeCommentsOn } from "./comments.js";
+import { commentCounts } from "./comments.js";
 import type { Member } from "./members.js";
 import { PAGE_SIZE, type Page, withMembers } from "./paging.js";
 import { unlessAbsent, unlessPresent } from "./repeats.js";
+import { ifSearchable } from "./search.js";
 
-export interface Post {
+export interface PostRecord {
   id: string;
-  author: Member;
+  /** The author's id. */
+  subject: string;
   /** A clip of the catalogue. A post has either this or an upload. */
   video: string | undefined;
-  hasUpload: boolean;
+  /** The URL of the uploaded file: a link, or else the app's own route. */
+  upload: string | undefined;
+  /** The URL of its HLS playlist, which only a link can serve. */
+  stream: string | undefined;
   caption: string;
   at: string;
+}
+
+export interface Post extends PostRecord {
+  author: Member;
   comments: number;
 }
 
 /** The post's upload is still running, or was abandoned. */
-export function isUnfinished({ video, hasUpload }: Post): boolean {
-  return video === undefined && !hasUpload;
+export function isUnfinished({ video, upload }: PostRecord): boolean {
+  return video === undefined && upload === undefined;
 }
 
-/** Adds authors and comment counts with two requests, however long the page is. */
-async function postsOf(found: QueryPage<Flows["social"]["posts"][number]>): Promise<Page<Post>> {
+function recordOf({ subject = "", data, links }: QueryResult<Flows["social"]["posts"][number]>): PostRecord {
+  const { id = "", video, caption = "", at = "" } = data;
+  const upload = data.upload && (linkTo(data.upload, links) ?? `/post/video?id=${id}`);
+  const set = linkTo(data.stream, links);
+  return { id, subject, video, upload, stream: set && `${set}/index.m3u8`, caption, at };
+}
+
+/** Three calls, however long the page is: the posts with their links, the comment counts, and the authors together with the viewer. */
+async function findPosts(viewer: string, index: `posts.${string}`, where: Where, options: QueryOptions): Promise<Page<Post>> {
+  const found = await hf.query("social", index, where, { limit: PAGE_SIZE, ...withLinks("posts.upload"), ...options });
   const counts = await commentCounts(found.records.map(({ data }) => data.id ?? ""));
   return withMembers(
     found,
     ({ subject }) => subject,
-    ({ data: { id = "", video, upload, caption = "", at = "" } }, author) => {
-      return { id, author, video, hasUpload: upload !== undefined, caption, at, comments: counts.get(id) ?? 0 };
-    },
+    (record, author) => ({ ...recordOf(record), author, comments: counts.get(record.data.id ?? "") ?? 0 }),
+    viewer,
   );
 }
 
-export async function newestPosts(cursor?: string): Promise<Page<Post>> {
-  return postsOf(await hf.query("social", "posts.newest", {}, { limit: PAGE_SIZE, cursor }));
+export function newestPosts(viewer: string, cursor?: string): Promise<Page<Post>> {
+  return findPosts(viewer, "posts.newest", {}, { cursor });
 }
 
-export async function postsTagged(tag: string, cursor?: string): Promise<Page<Post>> {
-  return postsOf(await hf.query("social", "posts.by-tag", { tags: tag }, { limit: PAGE_SIZE, cursor }));
+export function postsTagged(viewer: string, tag: string, cursor?: string): Promise<Page<Post>> {
+  return findPosts(viewer, "posts.by-tag", { tags: tag }, { cursor });
 }
 
 /** Holdfast merges the posts of up to 1,000 authors, so a timeline needs no copies. */
-export async function postsBy(authors: string[], cursor?: string): Promise<Page<Post>> {
-  return postsOf(await hf.query("social", "posts.by-author", { subject: authors }, { limit: PAGE_SIZE, cursor }));
+export function postsBy(viewer: string, authors: string[], cursor?: string): Promise<Page<Post>> {
+  return findPosts(viewer, "posts.by-author", { subject: authors }, { cursor });
 }
 
-export async function postById(id: string): Promise<Post | undefined> {
-  return (await postsOf(await hf.query("social", "posts.by-id", { id }))).items[0];
+export function postsWithWords(viewer: string, search: string, cursor?: string): Promise<Page<Post> | undefined> {
+  return ifSearchable(findPosts(viewer, "posts.by-words", {}, { search, cursor }));
+}
+
+export async function postById(viewer: string, id: string): Promise<Post | undefined> {
+  return (await findPosts(viewer, "posts.by-id", { id }, withLinks("posts.upload", "posts.stream"))).items[0];
+}
+
+/** One call, for routes that do not show the post. */
+export async function postRecord(id: string, options: QueryOptions): Promise<PostRecord | undefined> {
+  return (await hf.query("social", "posts.by-id", { id }, options)).records.map(recordOf)[0];
 }
 
 /** `ifExists` keeps a late request from bringing back an author who was erased meanwhile. */
@@ -59,8 +85,7 @@ export async function addPost(author: Member, id: string, video: string | undefi
   await unlessPresent(hf.append("posts", author.subject, id, fields, { ifExists: true }));
 }
 
-/** Writes for different people are not atomic. The comments go first, so that a failure leaves a post that can be deleted again. */
+/** Its files, comments and likes go with it. */
 export async function removePost(author: string, id: string): Promise<void> {
-  await removeCommentsOn(id);
   await unlessAbsent(hf.remove("posts", author, id));
 }

@@ -12,10 +12,11 @@ export async function unlessPresent(write: Promise<unknown>): Promise<void> {
 }
 
 /** Ignores that the record, or its subject, is gone already. */
-export async function unlessAbsent(write: Promise<unknown>): Promise<void> {
+export async function unlessAbsent<Result>(call: Promise<Result>): Promise<Result | undefined> {
   try {
-    await write;
+    return await call;
   } catch (error) {
     if (!(error instanceof NotFound)) throw error;
+    return undefined;
   }
 }
