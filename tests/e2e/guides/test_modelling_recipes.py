@@ -45,13 +45,14 @@ class Scene:
 
     def __init__(self, blog):
         self.app, self.safety = App(blog, "app"), App(blog, "safety")
-        self.ann, self.bob, self.cem = (f"{name}-{uuid.uuid4().hex}" for name in ("ann", "bob", "cem"))
+        self.word = uuid.uuid4().hex
+        self.ann, self.bob, self.cem = (f"{name}-{self.word}" for name in ("ann", "bob", "cem"))
         for person in (self.ann, self.bob, self.cem):
             self.join(person, person)
-            self.app.put("articles", person, f"by-{person}", title="Hello", tags=[self.ann], created="2026-01-31T12:00:00Z")
+            self.app.put("articles", person, f"by-{person}", title=f"Hello {self.word}", tags=[self.ann], created="2026-01-31T12:00:00Z")
         for person, other in ((self.ann, self.bob), (self.bob, self.ann)):
             self.app.put("comments", person, "c-1", article=f"by-{other}", body="Nice", reply_to=other)
-            self.app.put("favorites", person, f"by-{other}", author=other)
+            self.app.put("favorites", person, f"by-{other}", created="2026-02-01T12:00:00Z")
             self.app.put("follows", person, "f-1", followed=other)
             self.app.put("blocks", person, "b-1", blocked=other)
             self.app.put("messages", person, "m-1", recipient=other, text="Hi")
@@ -69,11 +70,11 @@ class Scene:
         else:
             self.app.call("PUT" if on else "DELETE", f"/v1/subjects/{self.ann}/choices/essential.service", {"choice": "objected"} if on else None)
 
-    def records(self, index, where):
-        return self.app.query(index, where, flow="site")["records"]
+    def records(self, index, where, **more):
+        return self.app.query(index, where, flow="site", **more)["records"]
 
-    def subjects(self, index, where):
-        return sorted(each["subject"] for each in self.records(index, where))
+    def subjects(self, index, where, **more):
+        return sorted(each["subject"] for each in self.records(index, where, **more))
 
     def count(self, index, where):
         return self.app.call("POST", "/v1/flows/site/count", {"index": index, "where": where}).json()["count"]
@@ -81,6 +82,8 @@ class Scene:
     def lists(self):
         ann, bob = self.ann, self.bob
         return {"tag": self.subjects("articles.by-tag", {"tags": ann}),
+                "words": self.subjects("articles.by-words", {}, search=f"{self.word} hello"),
+                "names": self.subjects("users.by-prefix", {}, search=f"an {self.word[:12]}"),
                 "feed": self.subjects("articles.by-author", {"subject": [ann, bob]}),
                 "comments": self.subjects("comments.by-article", {"article": f"by-{bob}"}),
                 "inboxes": self.subjects("messages.inbox", {"recipient": [ann, bob]}),
@@ -97,12 +100,38 @@ def scene(blog):
 def test_lists_counts_and_replies_skip_the_person(scene, state):
     before = scene.lists()
     assert before["inboxes"] == before["followers"] == before["feed"] == [scene.ann, scene.bob] and before["counts"] == [1, 1]
+    assert before["names"] == [scene.ann] and before["words"] == [scene.ann, scene.bob, scene.cem]
+    scene.app.put("comments", scene.bob, "c-2", article=f"by-{scene.cem}", body="Nice", reply_to=scene.ann)
     scene.change_ann(state)
-    assert scene.lists() == {"tag": [scene.bob, scene.cem], "feed": [scene.bob], "comments": [], "inboxes": [], "followers": [], "counts": [0, 0]}
-    assert [each["data"] for each in scene.records("comments.by-article", {"article": f"by-{scene.ann}"})] == [{"body": "Nice"}]
+    assert scene.lists() == {"tag": [scene.bob, scene.cem], "words": [scene.bob, scene.cem], "names": [], "feed": [scene.bob], "comments": [],
+                             "inboxes": [], "followers": [], "counts": [0, 0]}
+    assert [each["data"] for each in scene.records("comments.by-article", {"article": f"by-{scene.cem}"})] == [{"body": "Nice"}]
     if state != "erased":
         scene.change_ann(state, on=False)
         assert scene.lists() == before
+
+
+@pytest.mark.parametrize("state", [*HIDDEN, "erased"])
+def test_only_the_authors_erasure_takes_an_articles_children(scene: Scene, state: str) -> None:
+    article, is_erased = {"article": f"by-{scene.ann}"}, state == "erased"
+    scene.change_ann(state)
+    assert len(scene.records("comments.by-article", article)) == scene.count("favorites.by-article", article) == (0 if is_erased else 1)
+    late = scene.app.row("PUT", "comments", scene.cem, "c-1", article, status=409 if is_erased else 201)
+    assert not is_erased or late.code == "vault.parent.unknown"
+
+
+@pytest.mark.parametrize("state", HIDDEN)
+def test_deleting_an_article_takes_a_hidden_persons_comment_and_favourite(scene: Scene, state: str) -> None:
+    scene.change_ann(state)
+    scene.app.row("DELETE", "articles", scene.bob, f"by-{scene.bob}")
+    scene.change_ann(state, on=False)
+    assert scene.app.rows("comments", scene.ann, flow="site") == scene.app.rows("favorites", scene.ann, flow="site") == []
+
+
+def test_the_articles_of_one_month(scene: Scene) -> None:
+    for author, day in ((scene.ann, "04-30"), (scene.bob, "05-01"), (scene.cem, "06-01")):
+        scene.app.put("articles", author, f"old-{author}", created=f"2020-{day}T00:00:00Z")
+    assert scene.subjects("articles.newest", {}, range={"gte": "2020-05-01T00:00:00Z", "lt": "2020-06-01T00:00:00Z"}) == [scene.bob]
 
 
 @pytest.mark.parametrize("state", HIDDEN)
@@ -195,11 +224,11 @@ def test_the_feeds_cursor_outlasts_a_change_of_the_authors(scene):
     cursor = page([scene.ann, scene.bob])["next"]
     assert titles([scene.bob, scene.ann]) == ["2", "1"]
     assert titles([scene.ann, scene.bob, scene.cem]) == ["3", "2"]
-    assert titles([scene.ann]) == ["1", "Hello"] and titles([]) == []
+    assert titles([scene.ann]) == ["1", f"Hello {scene.word}"] and titles([]) == []
     assert page(scene.ann, cursor=cursor, status=400)["code"] == "page.cursor"
     assert scene.app.query("articles.by-tag", {"tags": [scene.ann]}, flow="site", cursor=cursor, status=400)["code"] == "page.cursor"
     scene.change_ann("erased")
-    assert titles([scene.ann, scene.bob]) == ["2", "Hello"]
+    assert titles([scene.ann, scene.bob]) == ["2", f"Hello {scene.word}"]
 
 
 def test_the_log_of_all_this_verifies(blog):
