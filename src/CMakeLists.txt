@@ -35,7 +35,7 @@ holdfast_room(vault FOLDERS keys records index files lifecycle USES storage base
 holdfast_room(pkcs11 USES base LIBS PkgConfig::p11kit fmt::fmt Threads::Threads)
 # The server's root keys and log key, in files or in a token.
 holdfast_room(keys USES pkcs11 vault storage base LIBS fmt::fmt Threads::Threads)
-holdfast_room(disclosure USES agreement base LIBS OpenSSL::Crypto PkgConfig::utf8proc PkgConfig::idn2 phonenumber Boost::json fmt::fmt)
+holdfast_room(disclosure USES agreement base LIBS OpenSSL::Crypto PkgConfig::utf8proc PkgConfig::idn2 PkgConfig::icu phonenumber Boost::json fmt::fmt)
 # How people, spreadsheets and databases write values: read alike out of a file and out of a text that is held.
 holdfast_room(written DIR disclosure/written USES disclosure agreement base LIBS Boost::json fmt::fmt)
 holdfast_headers(sealed_ring DIR sealed/ring)
@@ -82,7 +82,7 @@ else()
   add_compile_options(-O0 -fno-sanitize=fuzzer-no-link)
 endif()
 holdfast_room(trustee_loops DIR trustee/loops USES sealed sealed_ring evidence evidence_formats vault storage base LIBS Boost::headers Threads::Threads)
-holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads custody USES escrow workload_manifests trustee_loops trustee_modules sealed sealed_ring sealed_formats provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base LIBS Boost::headers Boost::json csv fmt::fmt Threads::Threads)
+holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads custody USES escrow workload_manifests trustee_loops trustee_modules sealed sealed_ring sealed_formats provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base LIBS Boost::headers Boost::json csv PkgConfig::zip fmt::fmt Threads::Threads)
 # Follows an app's PostgreSQL. It uses the trustee's row parser to compare values.
 holdfast_room(mirror USES importer_postgres importer_table written trustee fetch agreement base LIBS PkgConfig::sqlite PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
 # The certificate authority and invitations, for the server and the command line.

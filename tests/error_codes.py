@@ -47,6 +47,7 @@ SAYS = {
     "certificate.library": "an OpenSSL operation failed; the message names the operation and the reason",
     "cli.draft.answer": "the answer is not valid; the message says what is expected",
     "cli.order.none": "no matching emergency, suspension or ticket exists; the message lists the existing ones",
+    "vault.parent.unknown": "the record names no parent, or its parent does not exist; nothing was changed",
     "flow.links": "the flow does not allow links, or does not allow a link with this lifetime",
     "order.open": "the flow is already open, or the order was signed before the flow's last emergency ended",
     "record.cells": "the row has a different number of cells from the header",

@@ -5,6 +5,7 @@
 #include "agreement/sections/files.h"
 #include "agreement/sections/indexes.h"
 #include "agreement/sections/legal_holds.h"
+#include "agreement/sections/parents.h"
 #include "agreement/sections/references.h"
 #include "agreement/sections/withholding.h"
 
@@ -15,7 +16,9 @@ std::vector<std::string> describe_data_model(const Collection& collection) {
   for (const Field& field : collection.fields) {
     if (field.is_reference())
       out.push_back(fmt::format("erasing the person in {} {}", field.name, describe(field.on_erasure)));
+    if (field.is_set) out.push_back(field.name + " is a set of files, which one link covers");
   }
+  if (collection.parent) out.push_back(describe_parent(collection));
   for (const Index& index : collection.indexes)
     out.push_back(fmt::format("index {}: {}", index.name, describe(collection, index)));
   for (const Withholding& each : collection.withholdings) out.push_back(describe(each));

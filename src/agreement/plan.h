@@ -132,6 +132,7 @@ struct Field {
   std::optional<FindBy> find_by{};              ///< of a collection with one record a subject
   std::shared_ptr<const Conversion> convert{};  ///< null: the types say it all
   OnErasure on_erasure = OnErasure::remove;     ///< of a reference
+  bool is_set = false;                          ///< of a file: a ZIP archive, whose members a link serves
   bool is_reference() const { return type == FieldType::subject; }
   bool is_file() const { return type == FieldType::file; }
 };
@@ -149,6 +150,18 @@ struct Index {
   std::optional<FieldIndex> sort;  ///< nothing: records are sorted by their deposit time
   bool newest_first = true, oldest_first = false;
   bool unique = false;
+  bool has_ranges = false;  ///< requests can bound the sort field
+  enum class Search : std::uint8_t { words, prefixes } search = Search::words;
+  std::vector<FieldIndex> searched;  ///< empty: this is no search index
+  std::uint32_t line = 0;
+};
+
+/// The collection whose records a collection's records belong to.
+struct Parent {
+  CollectionIndex collection = 0;
+  std::optional<FieldIndex> field;  ///< that has the parent's key; nothing: the child's own key is that key
+  std::string collection_name, field_name;
+  bool has_same_subject = false;
   std::uint32_t line = 0;
 };
 
@@ -179,6 +192,7 @@ struct Collection {
   std::vector<Index> indexes{};
   std::vector<Withholding> withholdings{};
   std::optional<LegalHold> legal_hold{};
+  std::optional<Parent> parent{};
   bool append_only() const { return key.has_value(); }
   bool has_references() const;
   bool has_files() const;
@@ -353,6 +367,7 @@ struct Flow {
   bool legal_hold = false;
   /// Set: the recipient can get links to the files that the flow gives, which last this long at most.
   std::optional<std::chrono::minutes> links{};
+  std::chrono::minutes link_cache{0};  ///< how long a browser may reuse what it loaded from a link
 
   /// Does it take only those who consented to its use?
   bool needs_consent() const { return basis == Basis::consent; }
@@ -522,6 +537,8 @@ struct Channel {
     workload_logs,    ///< a party reads a workload's output under a ticket
     workload_status,  ///< the operator learns a fixed word about a cluster's rollout, which the workload influences
     escrow,           ///< a keyholder has an encrypted backup, which enough keyholders can open together
+    missing_parent,   ///< the result of a child's write shows whether a record of `collection` exists
+    parent_status,    ///< a flow's child records show that their parents in `collection` still exist
   };
   Kind kind = Kind::fields;
   std::optional<PartyIndex> to;  ///< nothing: anybody
@@ -529,7 +546,8 @@ struct Channel {
   std::optional<CollectionIndex> collection{};
   std::uint32_t line = 0;  ///< that opens it in the document; 0: none does
   std::optional<WorkloadIndex> workload{};
-  std::uint16_t endpoint = 0;  ///< index into the workload's destinations or ports, or the flow's queries or counts
+  /// Index into the workload's destinations or ports, or the flow's queries or counts. Of missing_parent: the children.
+  std::uint16_t endpoint = 0;
 };
 
 /// The revision of the checks and of the ledger's rules that this program applies. The log records it, and each entry

@@ -69,6 +69,8 @@ std::string way_name(const Reach& reach, const Source& source) {
   if (source.channel->kind == Channel::Kind::link) return "links to subjects' My data pages";
   if (!source.has_flow()) {
     const std::string& collection = reach.plan->collections[*source.channel->collection].name;
+    if (source.channel->kind == Channel::Kind::missing_parent)
+      return fmt::format("the refusal of records without a parent in '{}'", collection);
     if (returns_own_data(*reach.plan, *source.channel)) return fmt::format("the results of writes to '{}'", collection);
     return fmt::format("what the depositors of '{}' see of each other's deposits", collection);
   }

@@ -8,6 +8,7 @@
 #include "agreement/sections/files.h"
 #include "agreement/sections/indexes.h"
 #include "agreement/sections/legal_holds.h"
+#include "agreement/sections/parents.h"
 #include "agreement/sections/references.h"
 #include "agreement/sections/withholding.h"
 #include "analysis/danger.h"
@@ -33,6 +34,19 @@ Statements index_statements(const agreement::Collection& collection) {
   for (const agreement::Index& index : collection.indexes) {
     out.emplace(fmt::format("'{}' has the index '{}', {}", collection.name, index.name, describe(collection, index)),
                 index.line);
+  }
+  return out;
+}
+
+Statements parent_statements(const agreement::Collection& collection) {
+  if (!collection.parent) return {};
+  return {{fmt::format("in '{}', {}", collection.name, describe_parent(collection)), collection.parent->line}};
+}
+
+Statements file_set_statements(const agreement::Collection& collection) {
+  Statements out;
+  for (const agreement::Field& field : collection.fields) {
+    if (field.is_set) out.emplace(fmt::format("{}.{} is a set of files", collection.name, field.name), field.line);
   }
   return out;
 }
@@ -93,8 +107,9 @@ void compare_links(const agreement::Plan& before, const agreement::Flow& old, co
     out.push_back({Change::Kind::opens, kDangerOpens + kDangerOpensAbroad + kDangerLevel * kClear, std::move(text), "",
                    flow.line, old.line});
   } else {
-    out.push_back(term(flow.links > old.links ? Change::Kind::loosens : Change::Kind::tightens, std::move(text),
-                       flow.line, old.line));
+    const bool is_longer = flow.links > old.links || flow.link_cache > old.link_cache;
+    out.push_back(
+        term(is_longer ? Change::Kind::loosens : Change::Kind::tightens, std::move(text), flow.line, old.line));
   }
 }
 
@@ -107,6 +122,11 @@ void compare_data_model(const agreement::Collection& old, const agreement::Colle
   // A new withholding limits a person's right of access, and ending one reveals the field, so neither only closes.
   compare_statements(withholding_statements(old), withholding_statements(collection), Change::Kind::alters,
                      Change::Kind::loosens, out);
+  // Without a parent, records are kept for longer.
+  compare_statements(parent_statements(old), parent_statements(collection), Change::Kind::alters, Change::Kind::loosens,
+                     out);
+  compare_statements(file_set_statements(old), file_set_statements(collection), Change::Kind::alters,
+                     Change::Kind::alters, out);
   compare_holds(old, collection, out);
   for (const agreement::Field& was : old.fields) {
     const auto now = std::ranges::find(collection.fields, was.name, &agreement::Field::name);

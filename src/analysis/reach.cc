@@ -47,6 +47,8 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::listing:
     case Channel::Kind::change_feed:
     case Channel::Kind::deposit_results:
+    case Channel::Kind::missing_parent:
+    case Channel::Kind::parent_status:
     case Channel::Kind::link:
     case Channel::Kind::shared_exports:
     case Channel::Kind::file_link:
@@ -307,6 +309,9 @@ std::string describe_source(const Plan& plan, const Source& source) {
     case Source::Kind::exports:  // told above
     case Source::Kind::sends:
       break;
+  }
+  if (source.channel->kind == Channel::Kind::parent_status) {
+    return fmt::format("{} shows by its child records that a person has a record with {}, to {}", name, field, whom);
   }
   if (source.channel->kind == Channel::Kind::references) {
     return fmt::format("{} does not give {}, but its log entries or counts reveal the referenced person, to {}", name,

@@ -80,7 +80,7 @@ class Rules {
       return fail(Code::refused, "release.reference", flow.name,
                   "the flow releases no collection with this field of type subject");
     }
-    if (released.file || released.link) HF_CHECK(file_as_declared(flow, released));
+    if (released.file || released.link || released.linked) HF_CHECK(file_as_declared(flow, released));
     if (is_partial()) return {};
     HF_CHECK(state_.may_give(flow, released.subject, released.reference.has_value()));
     HF_CHECK(state_.within_ticket(released.ticket, released.subject));
@@ -399,7 +399,11 @@ class Rules {
                 "the released fields or their forms do not match the flow's declaration");
   }
   Result<void> file_as_declared(const agreement::Flow& flow, const Released& released) const {
-    if (!find_given_file(*state_.plan, flow, released.file.value_or(""))) {
+    const auto is_given = [&](std::string_view name) { return find_given_file(*state_.plan, flow, name).has_value(); };
+    const auto& linked = released.linked;
+    if (linked && (linked->empty() || released.file || !released.link))
+      return fail(Code::refused, "release.link", flow.name, "links in bulk need fields and a lifetime, and no 'file'");
+    if (linked ? !std::ranges::all_of(*linked, is_given) : !is_given(released.file.value_or(""))) {
       return fail(Code::refused, "release.file", flow.name, "the flow releases no file of this name in the clear");
     }
     const std::chrono::seconds most = flow.links.value_or(std::chrono::minutes(0));

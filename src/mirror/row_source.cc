@@ -72,6 +72,12 @@ std::string display_row_id(std::string id) {
 
 Result<const agreement::Collection*> find_collection(const agreement::Plan& plan, const CollectionMapping& mapped) {
   const auto index = plan.find_collection(mapped.name);
+  // A parent that moves to another person is removed and created again. The mirror would not notice its lost children.
+  if (index && plan.collections[*index].parent) {
+    return fail(Code::invalid, "mirror.agreement", mapped.name,
+                "a mirrored collection cannot have a 'parent', because the database decides which rows exist; remove "
+                "it from the agreement, and use ON DELETE CASCADE");
+  }
   if (index && plan.mirrored_by && plan.collections[*index].has_depositor(plan.mirrored_by->party))
     return &plan.collections[*index];
   return fail(Code::invalid, "mirror.agreement", mapped.name,

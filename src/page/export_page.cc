@@ -124,6 +124,10 @@ std::string member_text(const json::object& said, std::string_view name) {
 /// What a recipient got. A file's bytes leave apart from its record, by a download or by a link.
 std::string received_text(const json::object& said) {
   const std::string file = member_text(said, "file");
+  if (const std::string linked = member_text(said, "linked"); !linked.empty()) {
+    return fmt::format("{}; and links to {}. Anybody who held a link could download its file, in any country",
+                       gives_text(said.at("gives")), linked);
+  }
   if (file.empty()) return gives_text(said.at("gives"));
   if (member_text(said, "channel") != "file-link") return fmt::format("downloaded the file {}", file);
   return fmt::format("got a link to the file {}. Anybody who held the link could download the file, in any country",

@@ -44,7 +44,7 @@ std::vector<std::string> besides_fields(const agreement::Plan& plan, std::size_t
   for (const agreement::Channel& channel : plan.channels) {
     const Kind kind = channel.kind;
     const bool is_listed = kind == Kind::lookup || kind == Kind::query || kind == Kind::count ||
-                           kind == Kind::references || kind == Kind::file_link;
+                           kind == Kind::references || kind == Kind::file_link || kind == Kind::parent_status;
     if (is_listed && channel.flow == flow)
       out.push_back(fmt::format("{} {}", channel.to ? "it" : "anybody", describe(plan, channel)));
   }

@@ -171,7 +171,8 @@ void Counter::count_disclosure(const Heard& heard, std::string_view channel, con
                                std::optional<std::size_t> flow) {
   auto place = disclosures_.find(figure);
   if (place == disclosures_.end()) {
-    const auto disclosed = plan_ ? ledger::disclosed_by(*plan_, heard.entry) : std::nullopt;
+    auto disclosed = plan_ && channel == "file-link" ? ledger::disclosed_by_links(*plan_, heard.entry) : std::nullopt;
+    if (plan_ && !disclosed) disclosed = ledger::disclosed_by(*plan_, heard.entry);
     if (!disclosed || disclosed->besides.empty()) return;
     if (report_.disclosures.size() == kRowsMax) {
       ++report_.not_listed;
@@ -302,10 +303,15 @@ void Counter::count(const Heard& heard, const Released& released) {
   if (!row) return;
   row->records += released.records;
   row->subjects.add(subjects_.of(released.subject));
+  if (released.linked && !released.reference) {
+    count_disclosure(heard, "file-link",
+                     fmt::format("file-link{}:{}", row->trace.figure.substr(row->trace.figure.find(':')),
+                                 fmt::join(*released.linked, "+")),
+                     static_cast<std::size_t>(row - report_.flows.data()));
+  }
   if (!released.lookup && !released.collection && !released.query && !released.reference && !released.file) return;
   const std::string_view channel = released.reference ? "reference"
-                                   : released.link    ? "file-link"
-                                   : released.file    ? "file"
+                                   : released.file    ? (released.link ? "file-link" : "file")
                                    : released.query   ? "query"
                                    : released.lookup  ? "lookup"
                                                       : "page";

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <functional>
 #include <span>
@@ -43,6 +44,8 @@ struct Held {
   std::optional<std::uint64_t> version;  ///< of a single record
   const vault::Record& record;
   std::span<const vault::Referenced> referenced{};
+  /// True if only a legal hold keeps the record.
+  bool is_on_hold() const { return std::ranges::any_of(referenced, &vault::Referenced::is_held); }
 };
 
 /// Visits what is held of `subject` in one collection and within its keep, oldest first, as_declared; none is no error.

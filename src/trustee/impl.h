@@ -42,6 +42,7 @@ struct Trustee::Impl {
   bool is_frozen = false;  ///< It was opened after the stop of a handover, so nothing writes to the vault.
   std::unique_ptr<const Signer> log_key;  ///< null at a follower
   std::unique_ptr<vault::Vault> vault;
+  Key256 link_key, query_cursor_key;  ///< derived once, because that takes as long as reading a record
   std::unique_ptr<StoredResponses> responses;
   std::unique_ptr<State> state;
   ReplicationRole role;

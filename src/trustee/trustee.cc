@@ -176,6 +176,8 @@ Result<std::unique_ptr<Trustee>> Trustee::open(storage::Store& store, vault::Roo
 
 Result<void> Trustee::Impl::open_vault() {
   HF_TRY(vault, vault::Vault::create(store, roots, clock));
+  link_key = vault->derive_secret("links to files");
+  query_cursor_key = vault->derive_secret("cursor of queries");
   responses = std::make_unique<StoredResponses>(*vault);
   state = std::make_unique<State>(store, disclosure::TokenKeys(vault->derive_secret("tokens")));
   return {};

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,6 +23,18 @@ struct ReferenceField {
   bool operator==(const ReferenceField&) const = default;
 };
 
+/// The record that a child belongs to. A parent that is created again has another deposit time.
+struct ParentLink {
+  LockerId locker;
+  Pseudonym pseudonym;
+  CollectionId collection = 0;
+  Bytes key;
+  UnixMillis deposited = 0;
+  /// Unless it is 0, the parent is gone, and a legal hold keeps the child until then.
+  UnixMillis held_until = 0;
+  bool operator==(const ParentLink&) const = default;
+};
+
 /// A subject that a record references.
 struct Referenced {
   FieldTag field = 0;
@@ -31,6 +44,11 @@ struct Referenced {
   /// Unless it is 0, the subject was erased, and a legal hold keeps the reference until then.
   UnixMillis held_until = 0;
   bool is_held() const { return held_until != 0; }
+
+  /// No field has this tag.
+  static constexpr FieldTag kParent = 0xffffffff;
+  /// Stands for the lost parent of a record that a legal hold keeps. It names nobody.
+  static Referenced lost_parent(UnixMillis until) { return {kParent, OnErasure::blank, {}, {}, until}; }
 };
 
 /// One part of an index's value.
@@ -50,19 +68,37 @@ struct RecordIndex {
   std::function<std::int64_t(const Record&)> sort{};
   bool oldest_first = false;
   bool unique = false;
+  /// Of a search index: the record's distinct terms, sorted. Each is one more part of a value.
+  std::function<std::vector<Bytes>(const Record&)> words{};
   Bytes id{};  ///< set by the vault
+};
+
+/// How a collection's records name their parents. The schema has the parents' collection too.
+struct ParentRule {
+  CollectionId collection = 0;
+  std::string key_index;  ///< the parents' unique index by key; empty: a parent has its child's subject
+  /// The parent's key, from the child's key and content. Empty if the child names none.
+  std::function<Bytes(ByteView key, const Record&)> key_of;
+  std::string name, definition;             ///< as of RecordIndex
+  std::string collection_name, field_name;  ///< for errors
+  Bytes id{};                               ///< set by the vault
 };
 
 struct CollectionSchema {
   Retention retention;
   std::vector<ReferenceField> references;
   std::vector<RecordIndex> indexes;
+  std::shared_ptr<ParentRule> parent{};
+  std::chrono::milliseconds hold{0};  ///< how long a legal hold keeps a child after its parent
 };
 
 /// Immutable. A draft that was begun under another schema is stale.
 struct Schema {
   std::vector<CollectionSchema> collections;
-  /// Null if the collection has no references, indexes or files.
+  /// Called by a commit that leaves work for Queries::maintain_records. It must not call the vault.
+  std::function<void()> on_orphans{};
+  bool has_children(CollectionId collection) const;
+  /// Null if the collection has no references, indexes, files, parent or children.
   const CollectionSchema* find(CollectionId collection) const;
 };
 
@@ -79,6 +115,7 @@ struct IndexedRecord {
   UnixMillis deposited = 0;
   bool is_new = false;  ///< it has no entries in the store yet
   std::vector<IndexEntry> entries;
+  bool ends_children = false;  ///< it is a parent, and the draft removes it or puts it under a legal hold
 };
 
 /// A value of a unique index that a draft gives to a record.

@@ -55,6 +55,11 @@ struct EntryState {
   std::atomic<bool> has_entries = false;
   /// Needs no lock.
   mutable std::atomic<UnixMillis> last_stamp = 0;
+  /// Needs no lock. The latest deposit time of a removed parent. New parents get later ones, and so inherit no
+  /// children.
+  mutable std::atomic<UnixMillis> last_removed_parent = 0;
+  /// Needs no lock. A draft that is older than the last scan for orphans checks its parents again.
+  std::atomic<std::uint64_t> orphan_scans = 0;
 };
 
 /// Which of the declared indexes are complete.
@@ -62,6 +67,10 @@ struct IndexState {
   Bytes run;                 ///< of the pass that is due; empty: there is none
   std::set<Bytes> declared;  ///< index ids
   std::set<Bytes> complete;
+  /// The ids of the parent rules, which are among `declared`.
+  std::set<Bytes> parents{};
+  /// The stored links may differ from those rules. A pass of its own fixes them, once the indexes are complete.
+  enum class Links : std::uint8_t { current, due, running } links = Links::current;
 };
 
 /// The declared references and indexes, and the progress of their maintenance.

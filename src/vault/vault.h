@@ -41,8 +41,11 @@ inline bool is_other_version(const Error& error) { return error.slug == "vault.r
 inline bool is_erased_since(const Error& error) { return error.slug == "vault.subject.erased"; }
 /// Was a value to be taken that another subject has, and that is to be unique?
 inline bool is_taken(const Error& error) { return error.slug == "vault.find.taken"; }
-/// Does a record reference a subject that does not exist?
-inline bool is_unknown_reference(const Error& error) { return error.slug == "vault.reference.unknown"; }
+inline bool is_unknown_parent(const Error& error) { return error.slug == "vault.parent.unknown"; }
+/// Does a record reference a subject or a parent that does not exist?
+inline bool is_unknown_reference(const Error& error) {
+  return error.slug == "vault.reference.unknown" || is_unknown_parent(error);
+}
 /// Do several have what one was to be found by?
 inline bool is_found_twice(const Error& error) { return error.slug == "vault.find.several"; }
 

@@ -84,6 +84,15 @@ struct KeptRecord {
   OpenedRecord opened;
 };
 
+/// Whether parents exist, by their encoded links. It serves one operation.
+using ParentCache = std::map<Bytes, bool>;
+/// How a record and its ancestors are read.
+struct ParentLookup {
+  const Draft* draft = nullptr;  ///< its subject's records are read as it would leave them
+  ParentCache* cache = nullptr;
+  int depth = 0;
+};
+
 /// Sets a flag for its lifetime, unless another thread has set it.
 class Exclusive {
  public:
@@ -233,7 +242,7 @@ struct Vault::Impl {
   // ---- references.cc
   static Key256 reference_secret(const Subject& target, CollectionId collection, FieldTag field);
   Result<std::optional<Link>> follow(CollectionId collection, const Referenced& target) const;
-  Result<OpenedRecord> open_stored(CollectionId collection, Record stored) const;
+  Result<OpenedRecord> open_stored(CollectionId collection, Record stored, const ParentLookup& lookup = {}) const;
   /// Links the references of `record`. One that `before` has with the same value keeps its link.
   Result<OpenedRecord> link_references(Draft& draft, CollectionId collection, Record record,
                                        const OpenedRecord* before) const;
@@ -243,10 +252,30 @@ struct Vault::Impl {
                                UnixMillis before_deposited) const;
   bool are_targets_alive(const Draft& draft) const;
   /// Nothing if there is no such record. It may be past its keep, or removed by a lost reference.
-  Result<std::optional<OpenedRecord>> open_named(const Subject& subject, const Draft* draft, const RecordName& name,
+  Result<std::optional<OpenedRecord>> open_named(const Subject& subject, const ParentLookup& lookup, const RecordName& name,
                                                  std::uint64_t* version = nullptr) const;
   /// Nothing if the owner is erased, or is being erased.
-  Result<std::optional<Subject>> open_owner(const record_entries::EntryPayload& entry) const;
+  Result<std::optional<Subject>> open_owner(const LockerId& locker, const Pseudonym& pseudonym) const;
+
+  // ---- parents.cc
+  Result<bool> parent_exists(const ParentLink& link, const ParentLookup& lookup) const;
+  /// False if the child is hidden. It sets `link.held_until` if the parent is gone and a legal hold keeps the child.
+  Result<bool> follow_parent(CollectionId collection, ParentLink& link, std::span<const Referenced> referenced,
+                             const ParentLookup& lookup) const;
+  Result<std::optional<ParentLink>> find_parent(const Draft& draft, const ParentRule& rule, const Bytes& key) const;
+  /// The link that `record` gets in place of `before`. conflict "vault.parent.unknown"; refused "vault.hold.parent".
+  Result<std::optional<ParentLink>> link_parent(Draft& draft, const RecordName& name, const Record& record,
+                                                const OpenedRecord* before) const;
+  bool are_parents_alive(const Draft& draft) const;
+  /// While links are being changed, removing a parent would reach only some of its children. Errors: as require_complete.
+  Result<void> require_linked_children(const Draft& draft, const RecordName& name) const;
+
+  // ---- orphans.cc
+  static void add_orphan_task(ByteView children, UnixMillis due, storage::LockerChange& change);
+  /// True if the draft needs any.
+  bool add_orphan_tasks(const Draft& draft, storage::LockerChange& change) const;
+  Result<void> delete_orphans(Drafts& writer, const std::function<bool()>& stop, const OnChanged& changed);
+  Result<void> relink_children(const LockerId& locker);
 
   // ---- record_index.cc
   /// The visitor may call the store, and returns false to stop.
@@ -291,19 +320,23 @@ struct Vault::Impl {
   /// Notes whose references must be cleaned up once these erasures have finished.
   Result<void> schedule_cleanup(std::span<const LockerId> erased, std::uint64_t number);
   Result<void> clean_references(Drafts& writer, const std::function<bool()>& stop, const OnChanged& changed);
-  /// False if it must be repeated, because a writer came first or `stop` ended it.
-  Result<bool> clean_references_to(Drafts& writer, const LockerId& target, const std::function<bool()>& stop,
-                                   const OnChanged& changed);
-  Result<void> drop_lost_references(Draft& draft, const RecordName& name) const;
+  /// Repairs the records of the back-pointers that start with `pointers`. False if it must be repeated, because writers
+  /// came first or `stop` ended it.
+  Result<bool> repair_records(Drafts& writer, ByteView pointers, const std::function<bool()>& stop, const OnChanged& changed);
+  Result<bool> repair_once(Drafts& writer, ByteView pointers, const std::function<bool()>& stop, const OnChanged& changed);
+  /// Removes or rewrites a record that has lost a reference or its parent, or whose link differs from the schema.
+  Result<void> repair_record(Draft& draft, const RecordName& name) const;
+  /// unavailable "vault.index.incomplete". The caller must not hold a pass of the gate.
+  Result<void> require_complete(const Bytes& id, std::string_view name) const;
 
   // ---- queries.cc
   class Candidates;
   /// The record that an entry names, if it is still there and `matches` accepts it.
   Result<std::optional<FoundRecord>> read_named(
       const record_entries::EntryPayload& entry,
-      const std::function<Result<bool>(const Subject&, const OpenedRecord&)>& matches) const;
+      const std::function<Result<bool>(const Subject&, const OpenedRecord&)>& matches, const ParentLookup& lookup = {}) const;
   /// The same, if the record is within its keep and still has this entry.
-  Result<std::optional<FoundRecord>> check_entry(const Schema& now, const RecordIndex& index, const storage::Item& item,
+  Result<std::optional<FoundRecord>> check_entry(const Draft& draft, const RecordIndex& index, const storage::Item& item,
                                                  const record_entries::EntryPayload& entry) const;
 
   // ---- files.cc

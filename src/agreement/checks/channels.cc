@@ -9,6 +9,7 @@
 #include "agreement/form.h"
 #include "agreement/sections/files.h"
 #include "agreement/sections/indexes.h"
+#include "agreement/sections/parents.h"
 #include "agreement/sections/references.h"
 #include "agreement/span.h"
 
@@ -282,6 +283,16 @@ std::vector<Datum> listed_data(const Plan& plan, const Channel& channel) {
   return out;
 }
 
+/// If the parent is the child's subject's, the child shows that this person has such a record (carried_by_count).
+std::vector<Datum> confirmed_by_children(const Plan& plan, const Channel& channel) {
+  std::vector<Datum> out{about_person(Datum::Kind::status, channel)};
+  if (!channel.flow) out.push_back(about_person(Datum::Kind::key, channel));
+  if (!plan.collections[channel.endpoint].parent->has_same_subject) return out;
+  for (FieldIndex field = 0; field < plan.collections[*channel.collection].fields.size(); ++field)
+    out.push_back(added_in(3, field_datum(*channel.collection, field, channel.line)));
+  return out;
+}
+
 std::string describe_log(const Plan& plan) {
   return plan.auditors.empty() ? "reads the public log, which links each person's entries by a pseudonym"
                                : "reads the public log: each entry's kind, party and time, but not whom it is about";
@@ -323,11 +334,13 @@ std::vector<Channel> list_channels(const Plan& plan) {
   if (const auto& mirror = plan.mirrored_by) out.push_back({ChannelKind::mirror, mirror->party, {}, {}, mirror->line});
   const Escrow escrow = plan.escrow.value_or(Escrow());
   for (const PartyIndex holder : escrow.keyholders) out.push_back({ChannelKind::escrow, holder, {}, {}, escrow.line});
+  list_parent_channels(plan, out);
   list_workload_channels(plan, out);
   list_log_channels(plan, out);
   return out;
 }
 
+// NOLINTNEXTLINE(readability-function-size): one switch makes the compiler demand a case for each kind
 std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
   const auto datum = [&](Datum::Kind kind) { return about_person(kind, channel); };
   switch (channel.kind) {
@@ -374,6 +387,9 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
                                has_other_depositor(plan, *channel.to) ? 1 : 3);
     case ChannelKind::request_results:
       return shown_by_requests(plan, channel);
+    case ChannelKind::missing_parent:
+    case ChannelKind::parent_status:
+      return confirmed_by_children(plan, channel);
     case ChannelKind::choices:
     case ChannelKind::notices:
       return {datum(Datum::Kind::status)};
@@ -514,6 +530,10 @@ std::string_view to_string(Channel::Kind kind) {
       return "mirror";
     case ChannelKind::escrow:
       return "escrow";
+    case ChannelKind::missing_parent:
+      return "missing-parent";
+    case ChannelKind::parent_status:
+      return "parent-status";
   }
   return {};
 }
@@ -562,6 +582,12 @@ std::string describe(const Plan& plan, const Channel& channel) {
       return fmt::format("sees whose records change in '{}', and when", collection);
     case ChannelKind::deposit_results:
       return fmt::format("sees from its deposits into '{}' whether an id, a key or a value is stored", collection);
+    case ChannelKind::missing_parent:
+      return fmt::format("sees from its deposits into '{}' whether a record of '{}' exists",
+                         plan.collections[channel.endpoint].name, collection);
+    case ChannelKind::parent_status:
+      return fmt::format("sees from the records of '{}' in flow '{}' whether their parents in '{}' still exist", plan.collections[channel.endpoint].name, flow,
+                         collection);
     case ChannelKind::exports:
       return "passes on subjects' exports, with everything in the clear";
     case ChannelKind::link:
@@ -626,8 +652,10 @@ bool closes_on_suspension(Channel::Kind kind) {
     case ChannelKind::shared_exports:
     case ChannelKind::file_link:
     case ChannelKind::references:
+    case ChannelKind::parent_status:
     case ChannelKind::escrow:  // Fetches stop, but the keyholder keeps its copy.
       return true;
+    case ChannelKind::missing_parent:
     case ChannelKind::workload_host:
     case ChannelKind::deposit_results:
     case ChannelKind::request_results:
@@ -644,7 +672,7 @@ bool closes_on_restriction(const Plan& plan, const Channel& channel) {
   if (channel.kind == ChannelKind::listing) return true;
   // A module's log keeps what it read before the restriction.
   if (!channel.flow || channel.kind == ChannelKind::flow_errors || channel.kind == ChannelKind::notices ||
-      channel.kind == ChannelKind::module_log) {
+      channel.kind == ChannelKind::module_log || channel.kind == ChannelKind::parent_status) {
     return false;
   }
   const Flow& flow = plan.flows[*channel.flow];
@@ -689,6 +717,8 @@ bool is_logged_per_subject(Channel::Kind kind) {
     case ChannelKind::workload_audit:
     case ChannelKind::workload_logs:
     case ChannelKind::workload_status:
+    case ChannelKind::missing_parent:
+    case ChannelKind::parent_status:
       return false;
   }
   return false;

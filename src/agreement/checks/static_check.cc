@@ -134,6 +134,8 @@ Judged judge(const Plan& plan, const Channel& channel, const Datum& datum) {
     case Channel::Kind::workload_logs:
     case Channel::Kind::workload_status:
     case Channel::Kind::references:
+    case Channel::Kind::missing_parent:
+    case Channel::Kind::parent_status:
       return Judged::always;
     case Channel::Kind::custody:
       return Judged::corrected;

@@ -73,6 +73,7 @@ Treatment treatment_of(Channel::Kind kind) {
     case Kind::deposit_times:
     case Kind::subject_ids:
     case Kind::flow_errors:
+    case Kind::parent_status:
     case Kind::query:
     case Kind::record_ids:
       return Treatment::with_flow;
@@ -82,6 +83,7 @@ Treatment treatment_of(Channel::Kind kind) {
     case Kind::listing:
     case Kind::change_feed:
     case Kind::deposit_results:
+    case Kind::missing_parent:
     case Kind::exports:
     case Kind::choices:
     case Kind::notices:

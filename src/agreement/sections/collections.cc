@@ -4,6 +4,7 @@
 
 #include "agreement/sections/indexes.h"
 #include "agreement/sections/legal_holds.h"
+#include "agreement/sections/parents.h"
 #include "agreement/sections/references.h"
 #include "agreement/sections/withholding.h"
 #include "agreement/syntax/spelling.h"
@@ -29,7 +30,7 @@ Field read_field(const Node::Member& member, Draft& draft) {
   Field field;
   field.name = member.key;
   field.line = member.at.line;
-  const Terms terms(member.value, "a field", {"type", "category", "convert", "on-erasure"}, findings);
+  const Terms terms(member.value, "a field", {"type", "category", "convert", "on-erasure", "set"}, findings);
   const auto types = field_type_names();
   if (const Node* node = terms.required("type", one_of(types))) {
     if (const std::string* text = text_of(*node, "a type", findings)) {
@@ -45,6 +46,10 @@ Field read_field(const Node::Member& member, Draft& draft) {
     if (const std::string* category = category_of(*node, draft)) field.category = *category;
   }
   read_on_erasure(terms, field, findings);
+  if (const Node* node = terms.optional("set")) {
+    field.is_set = boolean_of(*node, "agreement.file.set", findings);
+    if (!field.is_file()) findings.add("agreement.file.set", node->at, "'set' is only valid in a field of type file");
+  }
   if (const Node* node = terms.optional("convert")) read_conversion(*node, field, draft);
   return field;
 }
@@ -96,7 +101,7 @@ void read_collection(const Node::Member& member, std::set<std::uint32_t>& tags, 
   collection.line = member.at.line;
   collection.tag = unique_tag(member, tags, findings);
   const Terms terms(member.value, "a collection",
-                    {"from", "key", "keep", "fields", "find-by", "indexes", "withhold", "legal-hold"}, findings);
+                    {"from", "key", "keep", "fields", "find-by", "indexes", "withhold", "legal-hold", "parent"}, findings);
   if (const Node* node = terms.required("from", "the parties who may deposit, such as [app-us]")) {
     each_text(*node, "parties", false, findings, [&](const Node& item) {
       if (const auto party = resolve_party(item, draft)) collection.depositors.push_back(*party);
@@ -175,6 +180,7 @@ void read_collections(const Node& node, Draft& draft) {
     draft.fields.emplace_back();
     read_collection(member, tags, draft);
   });
+  read_parents(node, draft);
 }
 
 }  // namespace holdfast::agreement

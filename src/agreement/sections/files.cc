@@ -35,6 +35,19 @@ void check_read_files(const Plan& plan, const Flow& flow, Findings& findings) {
   }
 }
 
+void read_link_cache(const Node& node, Flow& flow, Findings& findings) {
+  constexpr std::string_view kExpected = "how long browsers may cache a file, from 1m to the flow's 'links'";
+  if (!text_of(node, kExpected, findings)) return;
+  const auto time = parse_link_lifetime(node.text);
+  if (!time || time > flow.links) return add_expected("agreement.duration.malformed", node, kExpected, findings);
+  flow.link_cache = *time;
+}
+
+std::string minutes_text(std::chrono::minutes time) {
+  const auto minutes = static_cast<std::uint64_t>(time.count());
+  return minutes % 60 == 0 ? counted(minutes / 60, "hour", "hours") : counted(minutes, "minute", "minutes");
+}
+
 }  // namespace
 
 bool Collection::has_files() const { return std::ranges::any_of(fields, &Field::is_file); }
@@ -43,8 +56,9 @@ void read_file_access(const Terms& terms, Flow& flow, Draft& draft) {
   check_read_files(draft.plan, flow, draft.findings);
   const Node* const node = terms.optional("links");
   const std::string* const text = node ? text_of(*node, kLinksExpected, draft.findings) : nullptr;
+  if (text) flow.links = parse_link_lifetime(*text);
+  if (const Node* const cache = terms.optional("link-cache")) read_link_cache(*cache, flow, draft.findings);
   if (!text) return;
-  flow.links = parse_link_lifetime(*text);
   if (!flow.links) {
     add_expected("agreement.duration.malformed", *node, kLinksExpected, draft.findings);
   } else if (given_files(draft.plan, flow).empty()) {
@@ -87,10 +101,12 @@ std::optional<Datum> find_given_file(const Plan& plan, const Flow& flow, std::st
 std::string describe_links(const Plan& plan, const Flow& flow) {
   std::vector<std::string> names;
   for (const Datum& datum : given_files(plan, flow)) names.push_back(name_of(plan, datum));
-  const auto minutes = static_cast<std::uint64_t>(flow.links.value_or(std::chrono::minutes(0)).count());
-  return fmt::format(
-      "links to {} that last up to {}", fmt::join(names, ", "),
-      minutes % 60 == 0 ? counted(minutes / 60, "hour", "hours") : counted(minutes, "minute", "minutes"));
+  std::string out = fmt::format("links to {} that last up to {}", fmt::join(names, ", "),
+                                minutes_text(flow.links.value_or(std::chrono::minutes(0))));
+  if (flow.link_cache.count() > 0)
+    out +=
+        fmt::format(" (a browser can show a cached file for {}, also after an erasure)", minutes_text(flow.link_cache));
+  return out;
 }
 
 }  // namespace holdfast::agreement

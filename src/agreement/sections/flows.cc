@@ -7,6 +7,7 @@
 #include "agreement/sections/files.h"
 #include "agreement/sections/indexes.h"
 #include "agreement/sections/legal_holds.h"
+#include "agreement/sections/parents.h"
 #include "agreement/sections/references.h"
 #include "agreement/syntax/spelling.h"
 #include "agreement/syntax/terms.h"
@@ -328,7 +329,7 @@ void read_flow(const Node::Member& member, Draft& draft) {
                      "queries",
                      "counts",
                      "legal-hold",
-                     "links"},
+                     "links", "link-cache"},
                     findings);
   const auto index = static_cast<FlowIndex>(draft.plan.flows.size());
   std::optional<PartyIndex> to;
@@ -345,6 +346,7 @@ void read_flow(const Node::Member& member, Draft& draft) {
     read_index_grants(terms, flow, draft);
     read_hold_access(terms, draft.plan, flow, findings);
     check_read_references(draft.plan, flow, findings);
+    check_read_children(draft.plan, flow, findings);
     read_file_access(terms, flow, draft);
     if (kind && to && !makes) note_outlets(*kind, flow, index, draft);  // a product stays in custody
   }

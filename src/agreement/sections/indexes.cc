@@ -62,11 +62,37 @@ void read_index_sort(const Node& node, const Collection& collection, Index& inde
   }
 }
 
+void read_index_search(const Terms& terms, const Collection& collection, Index& index, Findings& findings) {
+  const Node *const words = terms.optional("words"), *const prefixes = terms.optional("prefixes");
+  const Node* const node = prefixes ? prefixes : words;
+  if (!node) return;
+  index.search = prefixes ? Index::Search::prefixes : Index::Search::words;
+  const auto has_type = [&](const Index::Term& term, FieldType type) {
+    return term.kind == Index::Term::Kind::field && collection.fields[term.field].type == type;
+  };
+  const auto is_list = [&](const Index::Term& term) { return has_type(term, FieldType::text_list); };
+  each_text(*node, "fields, such as [caption]", true, findings, [&](const Node& item) {
+    const auto term = read_index_term(item, collection, findings);
+    if (!term) return;
+    if (is_list(*term) || has_type(*term, FieldType::text) || has_type(*term, FieldType::raw_text))
+      return index.searched.push_back(term->field);
+    findings.add("agreement.index.type", item.at,
+                 fmt::format("'{}' cannot be searched; expected a field of text, raw text or list of text", item.text));
+  });
+  const auto refuse = [&](std::string why) { findings.add("agreement.index.malformed", node->at, std::move(why)); };
+  if (words && prefixes) refuse("an index has either 'words' or 'prefixes'; declare two indexes");
+  if (index.searched.size() > kIndexTermsMax)
+    refuse(fmt::format("an index can search at most {} fields", kIndexTermsMax));
+  if (index.unique) refuse("a search index cannot be unique; declare a second index with 'by'");
+  if (std::ranges::any_of(index.by, is_list)) refuse("a search index cannot have a list in 'by'; search the list too");
+}
+
 Index read_index(const Node::Member& member, const Collection& collection, Findings& findings) {
   Index index;
   index.name = member.key;
   index.line = member.at.line;
-  const Terms terms(member.value, "an index", {"by", "sort", "order", "unique"}, findings);
+  const Terms terms(member.value, "an index", {"by", "sort", "order", "unique", "ranges", "words", "prefixes"},
+                    findings);
   const Node* by = terms.optional("by");
   if (by && !(by->kind == Node::Kind::list && by->items.empty())) read_index_terms(*by, collection, index, findings);
   if (const Node* node = terms.optional("sort")) read_index_sort(*node, collection, index, findings);
@@ -84,6 +110,12 @@ Index read_index(const Node::Member& member, const Collection& collection, Findi
       findings.add("agreement.index.malformed", node->at, "a unique index needs 'by': the fields that are unique");
     }
   }
+  if (const Node* node = terms.optional("ranges")) {
+    index.has_ranges = boolean_of(*node, "agreement.index.malformed", findings);
+    if (index.has_ranges && !terms.optional("sort"))
+      findings.add("agreement.index.malformed", node->at, "'ranges' needs 'sort': the field that requests can bound");
+  }
+  read_index_search(terms, collection, index, findings);
   return index;
 }
 
@@ -130,10 +162,10 @@ std::vector<IndexGrant> read_grants(const Node* node, const Flow& flow, Draft& d
   return out;
 }
 
-Datum indexed_datum(Datum::Kind kind, CollectionIndex collection, FieldIndex field, std::uint32_t line) {
-  Datum out{kind, collection, field};
-  out.line = line;
-  return out;
+void add_indexed(Datum::Kind kind, CollectionIndex collection, FieldIndex field, std::uint32_t line,
+                 std::vector<Datum>& out) {
+  if (std::ranges::any_of(out, [&](const Datum& known) { return known.kind == kind && known.field == field; })) return;
+  out.emplace_back(Datum{kind, collection, field}).line = line;
 }
 
 }  // namespace
@@ -153,9 +185,14 @@ std::vector<std::string> names_of(std::span<const IndexGrant> grants) {
 std::string describe(const Collection& collection, const Index& index) {
   std::string by;
   for (const Index::Term& term : index.by) by += (by.empty() ? "by " : " and ") + term.name;
+  for (const FieldIndex field : index.searched) {
+    by += fmt::format("{} the {} of {}", by.empty() ? "by" : " and",
+                      index.search == Index::Search::words ? "words" : "prefixes", collection.fields[field].name);
+  }
   const std::string_view order = !index.oldest_first ? "newest" : index.newest_first ? "newest or oldest" : "oldest";
-  return fmt::format("{}, {} first{}{}", by.empty() ? "of all records" : by, order,
-                     index.sort ? " by " + collection.fields[*index.sort].name : "", index.unique ? ", unique" : "");
+  return fmt::format("{}, {} first{}{}{}", by.empty() ? "of all records" : by, order,
+                     index.sort ? " by " + collection.fields[*index.sort].name : "",
+                     index.has_ranges ? ", with ranges" : "", index.unique ? ", unique" : "");
 }
 
 std::vector<Datum> indexed_data(CollectionIndex collection, const Index& index, std::uint32_t line) {
@@ -163,36 +200,33 @@ std::vector<Datum> indexed_data(CollectionIndex collection, const Index& index, 
   for (const Index::Term& term : index.by) {
     if (term.kind == Index::Term::Kind::subject) continue;
     const auto kind = term.kind == Index::Term::Kind::key ? Datum::Kind::key : Datum::Kind::field;
-    out.push_back(indexed_datum(kind, collection, term.field, line));
+    add_indexed(kind, collection, term.field, line, out);
   }
+  for (const FieldIndex field : index.searched) add_indexed(Datum::Kind::field, collection, field, line, out);
   return out;
 }
 
 std::vector<Datum> carried_by_query(const Plan& plan, const IndexGrant& grant) {
   const Index& index = index_of(plan, grant);
   std::vector<Datum> out = indexed_data(grant.collection, index, grant.line);
-  const auto is_sort = [&](const Datum& datum) {
-    return datum.kind == Datum::Kind::field && datum.field == index.sort;
-  };
-  if (index.sort && std::ranges::none_of(out, is_sort)) {
-    out.push_back(indexed_datum(Datum::Kind::field, grant.collection, *index.sort, grant.line));
-  }
+  if (index.sort) add_indexed(Datum::Kind::field, grant.collection, *index.sort, grant.line, out);
   return out;
 }
 
 std::vector<Datum> carried_by_count(const Plan& plan, const IndexGrant& grant) {
   const Collection& collection = plan.collections[grant.collection];
   const Index& index = index_of(plan, grant);
-  std::vector<Datum> out = indexed_data(grant.collection, index, grant.line);
+  std::vector<Datum> out =
+      index.has_ranges ? carried_by_query(plan, grant) : indexed_data(grant.collection, index, grant.line);
   const auto names_person = [&](const Index::Term& term) {
     return term.kind == Index::Term::Kind::subject ||
            (term.kind == Index::Term::Kind::field && collection.fields[term.field].is_reference());
   };
   // The count of all records changes with one person's deposit, too.
-  if (!index.by.empty() && std::ranges::none_of(index.by, names_person)) return out;
+  if ((!index.by.empty() || !index.searched.empty()) && std::ranges::none_of(index.by, names_person)) return out;
   std::erase_if(out, [](const Datum& datum) { return datum.kind == Datum::Kind::field; });
   for (std::size_t field = 0; field < collection.fields.size(); ++field) {
-    out.push_back(indexed_datum(Datum::Kind::field, grant.collection, static_cast<FieldIndex>(field), grant.line));
+    add_indexed(Datum::Kind::field, grant.collection, static_cast<FieldIndex>(field), grant.line, out);
   }
   return out;
 }

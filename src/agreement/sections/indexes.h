@@ -28,7 +28,8 @@ std::string describe(const Collection& collection, const Index& index);
 std::vector<Datum> indexed_data(CollectionIndex collection, const Index& index, std::uint32_t line);
 /// The indexed data and the sort field.
 std::vector<Datum> carried_by_query(const Plan& plan, const IndexGrant& grant);
-/// The indexed data. A count for one named person shows that they have such records, so it counts as all fields.
+/// The indexed data, and with ranges the sort field. A count for one named person shows that they have such records, so
+/// it counts as all fields.
 std::vector<Datum> carried_by_count(const Plan& plan, const IndexGrant& grant);
 
 void read_indexes(const Node& node, Collection& collection, Findings& findings);

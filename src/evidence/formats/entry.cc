@@ -184,6 +184,7 @@ void members(Json& json, E& entry, T& event) {
   json.object("gives", event.gives);
   middle(json, entry);
   json("link", event.link);
+  json("linked", event.linked);
   json("lookup", event.lookup);
   json("party", entry.party);
   json.commitment();

@@ -73,6 +73,8 @@ struct Released {  // "released": the entry behind every byte that leaves
   /// `size_bytes` is the file's size.
   std::optional<std::string> file = {};
   std::optional<std::uint64_t> link = {};  ///< set if a link to the file was given: how many seconds it lasts
+  /// Set if the records came with links to the files in these fields. `link` is then set, and `size_bytes` includes them.
+  std::optional<std::vector<std::string>> linked = {};
 };
 /// "query.answered": the recipient learned something from an index, and no record left.
 struct QueryAnswered {

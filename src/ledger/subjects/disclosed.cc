@@ -87,4 +87,15 @@ std::optional<Disclosed> disclosed_by(const agreement::Plan& plan, const evidenc
   return Disclosed{*to, channel.kind, {}, carried_by(plan, channel)};
 }
 
+std::optional<Disclosed> disclosed_by_links(const agreement::Plan& plan, const evidence::Entry& entry) {
+  const auto* const released = std::get_if<evidence::Released>(&entry.event);
+  const auto flow = released && released->linked ? plan.find_flow(released->flow) : std::nullopt;
+  if (!flow) return std::nullopt;
+  Disclosed out{plan.flows[*flow].to, Channel::Kind::file_link, flow, {}};
+  for (const std::string& name : released->linked.value_or(std::vector<std::string>())) {
+    if (const auto file = find_given_file(plan, plan.flows[*flow], name)) out.besides.push_back(*file);
+  }
+  return out;
+}
+
 }  // namespace holdfast::ledger

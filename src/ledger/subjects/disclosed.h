@@ -22,5 +22,7 @@ struct Disclosed {
 /// `plan` is the agreement that was in force at the entry. Nothing if the entry disclosed nothing about a person to a
 /// party, or names a flow or party that the plan lacks. The leaf is enough.
 std::optional<Disclosed> disclosed_by(const agreement::Plan& plan, const evidence::Entry& entry);
+/// The files whose links came with the entry's records, and so can reach anybody. Nothing if there were none.
+std::optional<Disclosed> disclosed_by_links(const agreement::Plan& plan, const evidence::Entry& entry);
 
 }  // namespace holdfast::ledger

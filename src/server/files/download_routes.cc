@@ -14,8 +14,6 @@
 namespace holdfast::server {
 namespace {
 
-constexpr std::string_view kFileLinkPrefix = "/v1/files/";
-
 /// The token is the only credential, so any page may use a link.
 const std::string& linked_file_fields() {
   static const std::string fields =
@@ -23,6 +21,16 @@ const std::string& linked_file_fields() {
       "Access-Control-Allow-Origin: *\r\nCross-Origin-Resource-Policy: cross-origin\r\n"
       "Access-Control-Expose-Headers: Accept-Ranges, Content-Disposition, Content-Range, ETag, Repr-Digest\r\n";
   return fields;
+}
+
+/// Only a response with the file may be cached, and only by the browser (RFC 9111, 5.2.2.7).
+void allow_caching(Exchange& exchange, std::chrono::seconds time) {
+  if (time.count() <= 0) return;
+  constexpr std::string_view kNoStore = "Cache-Control: no-store\r\n";
+  static const std::string fields =
+      std::string(linked_file_fields()).erase(kFileFields.find(kNoStore), kNoStore.size());
+  exchange.set_standing_fields(fields);
+  exchange.set_field("Cache-Control", fmt::format("private, max-age={}, must-revalidate", time.count()));
 }
 
 /// The flow is the first parameter. The field is the last, and a row's key stands before it.
@@ -42,10 +50,15 @@ bool may_send_range(const Exchange& exchange, std::string_view etag) {
   return exchange.has_field(HttpField::if_match) || !exchange.has_field(HttpField::if_unmodified_since);
 }
 
-Task<void> send_file(Service& service, Exchange& exchange, trustee::Download& download) {
+Task<void> send_file(Service& service, Exchange& exchange, trustee::Download& download,
+                     std::chrono::seconds cache_for = {}) {
   using HttpField = boost::beast::http::field;
   const StoredFile& file = download.file();
   const std::string etag = '"' + to_hex(file.id.view()) + '"';
+  // A 304 renews the cached response (RFC 9110, 15.4.5).
+  if (!exchange.has_field(HttpField::if_match) &&
+      matches_etag(exchange.list(HttpField::if_none_match), etag, Comparison::weak))
+    allow_caching(exchange, cache_for);
   if (answer_failed_precondition(exchange, etag)) co_return Result<void>{};
   const auto asked =
       parse_range(may_send_range(exchange, etag) ? exchange.field(HttpField::range) : "", file.size_bytes);
@@ -63,7 +76,9 @@ Task<void> send_file(Service& service, Exchange& exchange, trustee::Download& do
   const Presentation presentation = presentation_of(file.media_type);
   exchange.set_field("Accept-Ranges", "bytes");
   exchange.set_field("ETag", etag);
-  exchange.set_field("Repr-Digest", "sha-256=:" + to_base64(file.sha256.view()) + ":");  // RFC 9530, 3
+  allow_caching(exchange, cache_for);
+  if (download.has_hash())
+    exchange.set_field("Repr-Digest", "sha-256=:" + to_base64(file.sha256.view()) + ":");  // RFC 9530, 3
   exchange.set_field("Content-Disposition", content_disposition(presentation.is_inline, file.name));
   if (*asked) exchange.set_field("Content-Range", fmt::format("bytes {}-{}/{}", begin, end - 1, file.size_bytes));
   exchange.watch(download.check());
@@ -120,8 +135,12 @@ Task<void> link_own_file(Service& service, Exchange& exchange) {
 
 Task<void> download_linked(Service& service, Exchange& exchange) {
   exchange.set_standing_fields(linked_file_fields());
-  HF_CO_TRY(const auto download, co_await service.trustee.downloads().follow_link(exchange.parameter(0)));
-  co_return co_await send_file(service, exchange, *download);
+  // The first name is the file's own, and only serves the client.
+  const std::string& name = exchange.parameter(1);
+  std::string member = name.find('/') == std::string::npos ? "" : name.substr(name.find('/') + 1);
+  HF_CO_TRY(const trustee::LinkedDownload linked,
+            co_await service.trustee.downloads().follow_link(exchange.parameter(0), std::move(member)));
+  co_return co_await send_file(service, exchange, *linked.download, linked.cache_for);
 }
 
 /// A script's request with a Range field may need a preflight (WHATWG Fetch, 3.2).
@@ -136,9 +155,10 @@ Task<void> allow_ranges(Service&, Exchange& exchange) {
 }  // namespace
 
 std::vector<Operation> download_routes() {
-  const Discloses by_flow = Discloses::by(Via::fields, Via::record_keys, Via::references, Via::flow_errors);
-  const Discloses by_link =
-      Discloses::by(Via::fields, Via::file_link, Via::record_keys, Via::references, Via::flow_errors);
+  const Discloses by_flow =
+      Discloses::by(Via::fields, Via::record_keys, Via::references, Via::parent_status, Via::flow_errors);
+  const Discloses by_link = Discloses::by(Via::fields, Via::file_link, Via::record_keys, Via::references,
+                                          Via::parent_status, Via::flow_errors);
   return {
       {.route = {"GET", "/v1/flows/{flow}/subjects/{subject}/files/{collection}/{field}"},
        .discloses = by_flow,
@@ -164,6 +184,15 @@ std::vector<Operation> download_routes() {
        .audience = Audience::link,
        .handler = download_linked},
       {.route = {"OPTIONS", "/v1/files/{token}"},
+       .discloses = Discloses::nothing(),
+       .audience = Audience::link,
+       .handler = allow_ranges,
+       .guards = Guards::none},
+      {.route = {"GET", "/v1/files/{token}/{name...}"},
+       .discloses = Discloses::by(Via::file_link),
+       .audience = Audience::link,
+       .handler = download_linked},
+      {.route = {"OPTIONS", "/v1/files/{token}/{name...}"},
        .discloses = Discloses::nothing(),
        .audience = Audience::link,
        .handler = allow_ranges,

@@ -112,8 +112,14 @@ Presentation presentation_of(std::string_view media_type) {
   // A browser renders any XML type as a document (WHATWG MIME Sniffing, 4.6).
   if (is_media && !media_type.ends_with("+xml")) return {media_type, true};
   // An <img> element needs the true type of an SVG, and runs no script in it. Opened by itself, it is saved.
-  constexpr std::string_view kSaved[] = {"image/svg+xml", "application/pdf", "application/zip",
-                                         "text/plain",    "text/csv",        "text/vtt"};
+  constexpr std::string_view kSaved[] = {"image/svg+xml",
+                                         "application/pdf",
+                                         "application/zip",
+                                         "text/plain",
+                                         "text/csv",
+                                         "text/vtt",
+                                         "application/vnd.apple.mpegurl",
+                                         "application/dash+xml"};
   return {std::ranges::count(kSaved, media_type) > 0 ? media_type : kOctetStream, false};
 }
 

@@ -10,11 +10,17 @@
 
 namespace holdfast::server {
 
-std::string link_members(const Service& service, const Exchange& exchange, std::string_view path, UnixMillis expires) {
+std::string link_origin(const Service& service, const Exchange& exchange) {
   const std::string origin = service.console
                                  ? service.console->url.substr(0, service.console->url.size() - 1)
                                  : "https://" + std::string(exchange.field(boost::beast::http::field::host));
-  return fmt::format(R"("url":{},"path":"{}","expires":"{}")", json_string(origin + std::string(path)), path,
+  std::string out = json_string(origin);
+  out.pop_back();
+  return out;
+}
+
+std::string link_members(const Service& service, const Exchange& exchange, std::string_view path, UnixMillis expires) {
+  return fmt::format(R"("url":{0}{1}","path":"{1}","expires":"{2}")", link_origin(service, exchange), path,
                      to_rfc3339(expires));
 }
 

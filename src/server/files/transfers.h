@@ -12,6 +12,10 @@ inline constexpr std::string_view kFileFields =
     "Content-Security-Policy: sandbox; default-src 'none'; media-src *; style-src 'unsafe-inline'\r\n"
     "X-Content-Type-Options: nosniff\r\nReferrer-Policy: no-referrer\r\nCache-Control: no-store\r\n";
 
+inline constexpr std::string_view kFileLinkPrefix = "/v1/files/";
+
+/// What stands before the path of a link, as the start of a JSON string.
+std::string link_origin(const Service& service, const Exchange& exchange);
 /// The members "url", "path" and "expires" of a link. The URL is at the console's address if there is one, because
 /// browsers trust its certificate.
 std::string link_members(const Service& service, const Exchange& exchange, std::string_view path, UnixMillis expires);

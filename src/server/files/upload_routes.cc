@@ -240,7 +240,7 @@ Task<void> describe_tus(Service&, Exchange& exchange) {
 }  // namespace
 
 std::vector<Operation> upload_routes() {
-  const Discloses results = Discloses::by(Via::deposit_results);
+  const Discloses results = Discloses::by(Via::deposit_results, Via::missing_parent);
   std::vector<Operation> out;
   for (const std::string_view path : {"/v1/collections/{collection}/subjects/{subject}/files/{field}",
                                       "/v1/collections/{collection}/subjects/{subject}/records/{key}/files/{field}"}) {

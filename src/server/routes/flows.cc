@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "server/files/transfers.h"
 #include "server/http/problem.h"
 #include "server/http/query.h"
 #include "server/routes/batch.h"
@@ -14,6 +15,18 @@
 namespace holdfast::server {
 namespace {
 
+/// Appends the member "links", unless there are none. All links of a release expire together.
+void append_links(std::string& out, std::string_view origin, std::span<const trustee::LinkedFile> links) {
+  if (links.empty()) return;
+  const std::string expires = to_rfc3339(links.front().expires);
+  out += R"("links":{)";
+  for (const trustee::LinkedFile& link : links) {
+    out.append("\"").append(to_hex(link.id.view())).append(R"(":{"url":)").append(origin).append(kFileLinkPrefix);
+    out.append(link.path).append(R"(","path":")").append(kFileLinkPrefix).append(link.path);
+    out.append(R"(","expires":")").append(expires).append(&link == &links.back() ? R"("}},)" : R"("},)");
+  }
+}
+
 /// Ends a JSON object with the members of a release. The data stands last, where clients cut it out byte for byte.
 void append_disclosure(std::string& out, const trustee::Disclosure& disclosure) {
   if (disclosure.pseudonym) out += fmt::format(R"("pseudonym":"{}",)", to_base64url(disclosure.pseudonym->view()));
@@ -21,8 +34,8 @@ void append_disclosure(std::string& out, const trustee::Disclosure& disclosure) 
     out += &each == &disclosure.referenced.front() ? R"("referenced":[")" : R"(,")";
     out += to_base64url(each.view()) + (&each == &disclosure.referenced.back() ? R"("],)" : R"(")");
   }
-  fmt::format_to(std::back_inserter(out), R"("receipt":{},"salt":"{}","data":{}}})", disclosure.receipt,
-                 to_hex(disclosure.salt), disclosure.payload);
+  out.append(R"("receipt":)").append(fmt::format_int(disclosure.receipt).c_str()).append(R"(,"salt":")");
+  out.append(to_hex(disclosure.salt)).append(R"(","data":)").append(disclosure.payload).push_back('}');
 }
 
 using std::chrono::steady_clock;
@@ -80,9 +93,9 @@ Task<void> disclose_by_key(Service& service, Exchange& exchange) {
   return release(service, exchange, std::move(one));
 }
 
-void append_result(std::string& out, const trustee::QueryResult& result) {
+void append_result(std::string& out, std::string_view origin, const trustee::QueryResult& result) {
   const auto member = [&out](std::string_view name, std::string_view text) {
-    fmt::format_to(std::back_inserter(out), R"("{}":{},)", name, json_string(text));
+    out.append("\"").append(name).append("\":").append(json_string(text)).push_back(',');
   };
   out += out.back() == '[' ? "{" : ",{";
   if (result.subject) member("subject", *result.subject);
@@ -91,6 +104,7 @@ void append_result(std::string& out, const trustee::QueryResult& result) {
   if (result.erased_subject) member("erased_subject", *result.erased_subject);
   if (result.held_until) member("held_until", to_rfc3339(*result.held_until));
   if (result.disclosure.version) member("etag", to_etag({*result.disclosure.version, result.disclosure.view}));
+  append_links(out, origin, result.disclosure.links);
   append_disclosure(out, result.disclosure);
 }
 
@@ -104,7 +118,9 @@ Task<void> query_index(Service& service, Exchange& exchange) {
             co_await service.trustee.reads().query(exchange.caller(), flow, std::move(request), ticket));
   service.metrics.observe_flow(flow, since(start));
   std::string body = R"({"records":[)";
-  for (const trustee::QueryResult& result : page.records) append_result(body, result);
+  body.reserve(512 * page.records.size());
+  const std::string origin = link_origin(service, exchange);
+  for (const trustee::QueryResult& result : page.records) append_result(body, origin, result);
   body += page.next ? R"(],"next":")" + *page.next + "\"}" : "]}";
   exchange.set_field("Cache-Control", "no-store");
   exchange.answer(200, kJson, std::move(body));
@@ -153,9 +169,23 @@ Task<void> aggregate(Service& service, Exchange& exchange) {
   co_return Result<void>{};
 }
 
-void append_item(std::string& out, const trustee::BatchItem& item) {
+Result<trustee::LinksWanted> links_wanted(const Exchange& exchange) {
+  static constexpr std::string_view kKnown[] = {"links"};
+  HF_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
+  const std::string names = query.text("links").value_or("false");
+  trustee::LinksWanted out{names == "true", {}};
+  if (out.all || names == "false") return out;
+  for (std::size_t begin = 0, end = 0; begin <= names.size(); begin = end + 1) {
+    end = std::min(names.find(',', begin), names.size());
+    out.fields.insert(names.substr(begin, end - begin));
+  }
+  return out;
+}
+
+void append_item(std::string& out, std::string_view origin, const trustee::BatchItem& item) {
   out.append(R"({"subject":)").append(json_string(item.subject)).push_back(',');
   if (!item.disclosure) return append_error(out, item.disclosure.error());
+  append_links(out, origin, item.disclosure->links);
   append_disclosure(out, *item.disclosure);
   out.push_back('\n');
 }
@@ -173,6 +203,8 @@ const Error* common_refusal(const std::vector<trustee::BatchItem>& items) {
 
 /// Up to kBatchSubjects of a batch: asked for under one sync, answered in the order in which they came.
 Task<void> answer_lines(Service& service, Exchange& exchange, std::vector<BatchRequest> requests) {
+  HF_CO_TRY(const trustee::LinksWanted links, links_wanted(exchange));
+  const std::string origin = link_origin(service, exchange);
   std::vector<std::string> subjects;
   for (const BatchRequest& request : requests) {
     if (!request.subject) continue;
@@ -183,7 +215,7 @@ Task<void> answer_lines(Service& service, Exchange& exchange, std::vector<BatchR
   if (!subjects.empty()) {
     HF_CO_TRY(const auto ticket, ticket_of(exchange));
     items = co_await service.trustee.reads().disclose_batch(exchange.caller(), exchange.parameter(0),
-                                                            std::move(subjects), ticket);
+                                                            std::move(subjects), ticket, &links);
   }
   if (exchange.state() == Exchange::State::open) {
     if (const Error* refusal = common_refusal(items)) co_return tl::unexpected<Error>(*refusal);
@@ -196,7 +228,7 @@ Task<void> answer_lines(Service& service, Exchange& exchange, std::vector<BatchR
     if (request.subject) {
       HF_ASSERT(item != items.end());
       item->subject = *request.subject;  // as it was asked for
-      append_item(out, *item++);
+      append_item(out, origin, *item++);
     } else {
       fmt::format_to(std::back_inserter(out), R"({{"line":{},)", request.line);
       append_error(out, request.subject.error());
@@ -217,37 +249,38 @@ Task<void> batch(Service& service, Exchange& exchange) {
 std::vector<Operation> flow_routes() {
   return {
       {.route = {"GET", "/v1/flows/{flow}/subjects/{subject}"},
-       .discloses = Discloses::by(Via::fields, Via::module_output, Via::record_keys, Via::record_ids, Via::references,
+       .discloses = Discloses::by(Via::fields, Via::module_output, Via::record_keys, Via::record_ids, Via::references, Via::parent_status,
                                   Via::flow_errors),
        .handler = disclose,
        .on_followers = true},
       {.route = {"GET", "/v1/flows/{flow}/subjects/{subject}/records/{collection}", false, true},
-       .discloses = Discloses::by(Via::fields, Via::record_keys, Via::deposit_times, Via::record_ids, Via::references,
+       .discloses = Discloses::by(Via::fields, Via::record_keys, Via::deposit_times, Via::record_ids, Via::references, Via::parent_status,
                                   Via::flow_errors),
        .handler = disclose_records,
        .on_followers = true},
       {.route = {"GET", "/v1/flows/{flow}/subjects/{subject}/records/{collection}/{key}"},
-       .discloses = Discloses::by(Via::fields, Via::record_keys, Via::deposit_times, Via::record_ids, Via::references,
+       .discloses = Discloses::by(Via::fields, Via::record_keys, Via::deposit_times, Via::record_ids, Via::references, Via::parent_status,
                                   Via::flow_errors),
        .handler = disclose_by_key,
        .on_followers = true},
       {.route = {"POST", "/v1/flows/{flow}/query"},
-       .discloses = Discloses::by(Via::query, Via::fields, Via::record_keys, Via::deposit_times, Via::record_ids,
-                                  Via::references),
+       .discloses = Discloses::by(Via::query, Via::fields, Via::file_link,
+                                  Via::record_keys, Via::deposit_times, Via::record_ids,
+                                  Via::references, Via::parent_status),
        .handler = query_index,
        .guards = Guards::none},
       {.route = {"POST", "/v1/flows/{flow}/count"},
-       .discloses = Discloses::by(Via::count, Via::references),
+       .discloses = Discloses::by(Via::count, Via::references, Via::parent_status),
        .handler = count_index,
        .guards = Guards::none},
-      with_guards(Guards::none, {{"POST", "/v1/flows/{flow}/batch"},
-                                 Discloses::by(Via::fields, Via::module_output, Via::record_keys, Via::record_ids,
-                                               Via::references, Via::flow_errors),
+      with_guards(Guards::none, {{"POST", "/v1/flows/{flow}/batch", false, true},
+                                 Discloses::by(Via::fields, Via::file_link, Via::module_output, Via::record_keys, Via::record_ids,
+                                               Via::references, Via::parent_status, Via::flow_errors),
                                  Audience::certificate,
                                  batch}),
       {.route = {"POST", "/v1/flows/{flow}/find"},
        .discloses = Discloses::by(Via::lookup, Via::fields, Via::subject_ids, Via::record_keys, Via::record_ids,
-                                  Via::references, Via::flow_errors),
+                                  Via::references, Via::parent_status, Via::flow_errors),
        .handler = find,
        .on_followers = true,
        .guards = Guards::none},

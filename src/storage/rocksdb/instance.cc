@@ -30,7 +30,7 @@
 namespace holdfast::storage {
 namespace {
 
-constexpr std::size_t kMemtableBuckets = 16'384;
+constexpr std::size_t kMemtableBuckets = 16'384, kRowCacheBytes = 48u << 20;
 /// One for each database's automatic compactions, two for scrubs, and one for a shred.
 constexpr int kCompactionThreads = 6;
 constexpr int kReasonsMax = 133;  // of Linux's errno
@@ -294,6 +294,8 @@ Result<std::unique_ptr<RocksInstance>> RocksInstance::open(const std::string& pa
                                                            const std::vector<FamilySpec>& families) {
   rocksdb::DBOptions options = database_options(shared);
   if (families.front().kind == FamilyKind::blobs) write_in_steps(options, path);
+  // A page of records needs one small item from each of many blocks, so items fit a cache far better than blocks do.
+  if (families.front().kind == FamilyKind::items) options.row_cache = rocksdb::NewLRUCache(kRowCacheBytes);
   const auto all = describe(families, shared);
   const auto descriptors = without_missing(all, families, options, path);
   std::vector<rocksdb::ColumnFamilyHandle*> handles;

@@ -4,6 +4,7 @@
 
 #include "agreement/sections/files.h"
 #include "trustee/files/links.h"
+#include "trustee/files/record_links.h"
 #include "trustee/held.h"
 #include "trustee/read/referenced_people.h"
 #include "trustee/rights/export_records.h"
@@ -84,15 +85,6 @@ std::unique_ptr<Download> start_download(Trustee::Impl& self, StoredFile file, c
   return std::make_unique<Download>(self, std::move(file), without_link(permit.as_check(self)), without_link(is_held));
 }
 
-/// The permit's first person is the address's owner.
-Bytes link_target(const FileAddress& address, const StoredFileId& id, std::uint32_t agreement) {
-  Bytes out = Bytes(address.locker.view()).append(id.view());
-  put_u32(out, agreement);
-  put_u32(out, address.collection);
-  put_u32(out, address.field);
-  return out.append(address.key);
-}
-
 struct PreparedFile {
   Prepared prepared;
   StoredFile file;
@@ -115,22 +107,12 @@ struct FileRequest {
 Result<agreement::Datum> find_requested(const agreement::Plan& plan, const agreement::Flow& flow,
                                         const FileRequest& request) {
   const FilePlace& place = request.place;
-  const auto datum = find_given_file(plan, flow, place.collection + "." + place.field);
-  if (!datum) {
-    std::string names;
-    for (const agreement::Datum& each : given_files(plan, flow))
-      names += (names.empty() ? "" : ", ") + name_of(plan, each);
-    return fail(Code::refused, "flow.file", flow.name,
-                "this flow releases no file with that name (available: " + (names.empty() ? "none" : names) + ")");
-  }
-  const agreement::Collection& collection = plan.collections[datum->collection];
-  HF_CHECK(check_addressing(collection, place.key));
-  const auto given = std::ranges::find(flow.gives, datum->collection, &agreement::GivenCollection::collection);
+  HF_TRY(const agreement::Datum datum, require_given_file(plan, flow, place.collection + "." + place.field));
+  HF_CHECK(check_addressing(plan.collections[datum.collection], place.key));
+  const auto given = std::ranges::find(flow.gives, datum.collection, &agreement::GivenCollection::collection);
   if (place.key) HF_CHECK(require_known_keys(plan, flow, *given));
-  if (!request.is_link || (flow.links && request.lifetime <= flow.links)) return *datum;
-  return fail(Code::refused, "flow.links", flow.name,
-              flow.links ? "this flow makes only " + describe_links(plan, flow)
-                         : "this flow makes no links; the agreement must allow them, as with 'links: 15m'");
+  if (request.is_link) HF_CHECK(require_links(plan, flow, request.lifetime));
+  return datum;
 }
 
 /// Steps 1 to 6.
@@ -213,16 +195,15 @@ Result<Prepared> link_own_file(Trustee::Impl& self, const Caller& caller, const 
       std::ranges::find_if(files, [&](const ExportedFile& each) { return to_hex(each.file.id.view()) == id; });
   if (found == files.end()) return no_file("");
   out = {{}, {}, link_time(self, kOwnLinkLifetime), found->file.json()};
-  out.token = seal_link(self, LinkKind::file,
-                        {own_permit(self, caller, {found->address.owner, subject.pseudonym()}), out.expires,
-                         link_target(found->address, found->file.id, active->plan->version)});
+  out.token = link_to_file(self, own_permit(self, caller, {found->address.owner, subject.pseudonym()}), out.expires,
+                           found->address, found->file, active->plan->version);
   Formed formed;
   formed.payload = to_hex(found->file.sha256.view());
   const evidence::SubjectExported event{subject.pseudonym(), salt_payload(formed), found->file.size_bytes};
   return Prepared{std::move(formed), self.entry(*active, std::string(kSubjectItself), event)};
 }
 
-Result<std::unique_ptr<Download>> open_linked(Trustee::Impl& self, std::string_view token) {
+Result<LinkedDownload> open_linked(Trustee::Impl& self, std::string_view token) {
   HF_TRY(const auto active, self.active());
   HF_TRY(LinkContent link, open_link(self, LinkKind::file, token));
   ByteReader in(link.target);
@@ -238,7 +219,7 @@ Result<std::unique_ptr<Download>> open_linked(Trustee::Impl& self, std::string_v
   if (!by_flow) {
     HF_TRY(HeldFile held, read_again(self, address, id, kAnyAge));
     add_people(held.stored, link.permit);
-    return start_download(self, std::move(held.file), link.permit, std::move(address), kAnyAge);
+    return LinkedDownload{start_download(self, std::move(held.file), link.permit, std::move(address), kAnyAge)};
   }
   const agreement::Plan& plan = *active->plan;
   const auto& collection = *std::ranges::find(plan.collections, address.collection, &agreement::Collection::tag);
@@ -250,7 +231,10 @@ Result<std::unique_ptr<Download>> open_linked(Trustee::Impl& self, std::string_v
   const auto has_entry = [&](const Pseudonym& person) { return std::ranges::count(link.permit.people, person) > 0; };
   if (!people.allows(collection, held.stored.referenced) || !std::ranges::all_of(people.noted(), has_entry))
     return link_ended();
-  return start_download(self, std::move(held.file), link.permit, std::move(address), collection.keep);
+  const bool is_set = std::ranges::find(collection.fields, address.field, &agreement::Field::tag)->is_set;
+  const auto left = std::chrono::floor<std::chrono::seconds>(std::chrono::milliseconds(link.expires - link_time(self)));
+  return LinkedDownload{start_download(self, std::move(held.file), link.permit, std::move(address), collection.keep),
+                        std::min<std::chrono::seconds>(plan.flows[by_flow->flow].link_cache, left), is_set};
 }
 
 }  // namespace
@@ -263,13 +247,23 @@ Download::Download(Trustee::Impl& impl, StoredFile file, TransferCheck check, st
 
 Task<std::span<const Bytes>> Download::read(std::uint64_t offset, std::uint64_t end) {
   const auto work = [&]() -> Result<std::span<const Bytes>> {
-    auto parts = reader_.read(offset, end);
+    auto parts = set_ ? set_->read(offset, end) : reader_.read(offset, end);
     const auto now = std::chrono::steady_clock::now();
     if (parts && now - held_at_ < kRecordCheckedEvery) return parts;
     // A file that its record has lost may be freed already, which is no damage.
     HF_CHECK(is_held_());
     held_at_ = now;
     return parts;
+  };
+  co_return co_await await_long_job(impl_->role.leader().files.download_threads(), work);
+}
+
+Task<void> Download::select_member(std::string name) {
+  const auto work = [&]() -> Result<void> {
+    auto set = FileSet::open(impl_->store.files(), reader_.file());
+    if (!set) HF_CHECK(is_held_());
+    HF_TRY(set_, std::move(set));
+    return set_->select(name);
   };
   co_return co_await await_long_job(impl_->role.leader().files.download_threads(), work);
 }
@@ -291,10 +285,8 @@ Task<FileLink> Downloads::make_link(Caller caller, std::string flow, FilePlace p
   PreparedFile done;
   HF_CO_TRY(Disclosure disclosure, co_await release_file(*impl_, request, done));
   const UnixMillis expires = begun + std::chrono::milliseconds(done.lifetime).count();
-  std::string token =
-      seal_link(*impl_, LinkKind::file,
-                {done.permit, expires,
-                 link_target(done.address, done.file.id, done.permit.by_flow.value_or(Permit::ByFlow()).agreement)});
+  std::string token = link_to_file(*impl_, done.permit, expires, done.address, done.file,
+                                   done.permit.by_flow.value_or(Permit::ByFlow()).agreement);
   co_return FileLink{std::move(disclosure), std::move(token), expires, done.file.json()};
 }
 
@@ -305,9 +297,16 @@ Task<FileLink> Downloads::make_own_link(Caller caller, std::string subject, std:
   co_return out;
 }
 
-Task<std::unique_ptr<Download>> Downloads::follow_link(std::string token) {
+Task<LinkedDownload> Downloads::follow_link(std::string token, std::string member) {
   const auto work = [&] { return open_linked(*impl_, token); };
-  co_return co_await impl_->readers.run(work);
+  HF_CO_TRY(LinkedDownload out, co_await impl_->readers.run(work));
+  if (member.empty()) co_return out;
+  if (!out.is_set) {
+    co_return fail(Code::not_found, "file.set.member", "",
+                   "this link is to a single file; a set needs a flow's link to a field with 'set: true'");
+  }
+  HF_CO_CHECK(co_await out.download->select_member(std::move(member)));
+  co_return out;
 }
 
 Task<Archive> Downloads::export_archive(Caller caller, std::string subject) {

@@ -4,6 +4,7 @@
 #include <memory>
 #include <span>
 
+#include "trustee/files/file_set.h"
 #include "trustee/files/held_file.h"
 #include "trustee/files/transfer.h"
 #include "trustee/loops/task.h"
@@ -19,7 +20,10 @@ class Download {
   /// `is_held` reads the store, and fails once the record no longer has the file.
   Download(Trustee::Impl& impl, StoredFile file, TransferCheck check, std::function<Result<void>()> is_held);
 
-  const StoredFile& file() const { return reader_.file(); }
+  const StoredFile& file() const { return set_ ? set_->member() : reader_.file(); }
+  bool has_hash() const { return !set_; }
+  /// Narrows the download to one member of a file set. Errors: as FileSet::open and FileSet::select.
+  Task<void> select_member(std::string name);
   /// The caller must call it before it sends each part, and while that is on its way.
   const TransferCheck& check() const { return check_; }
   /// As FileReader::read, on a thread for files. not_found "file.link.ended" if the file has been removed.
@@ -28,6 +32,7 @@ class Download {
  private:
   Trustee::Impl* impl_;
   vault::FileReader reader_;
+  std::unique_ptr<FileSet> set_;
   TransferCheck check_;
   std::function<Result<void>()> is_held_;
   std::chrono::steady_clock::time_point held_at_ = std::chrono::steady_clock::now();
@@ -38,10 +43,16 @@ struct ReleasedFile {
   std::unique_ptr<Download> download;
 };
 
+struct LinkedDownload {
+  std::unique_ptr<Download> download;
+  std::chrono::seconds cache_for{0};  ///< by a browser
+  bool is_set = false;
+};
+
 struct FileLink {
   /// As of ReleasedFile. An archive has none, because it is logged when it is downloaded.
   std::optional<Disclosure> disclosure;
-  std::string token;
+  std::string token;  ///< of a file: followed by a slash and its name
   UnixMillis expires = 0;
   std::string file;  ///< StoredFile::json; empty for an archive
 };
@@ -66,7 +77,8 @@ class Downloads {
   /// For a subject: a link to one file of their own export, by its id in hex. not_found "file.none".
   Task<FileLink> make_own_link(Caller caller, std::string subject, std::string id);
   /// Adds no entry. not_found "file.link.ended", also if the record no longer holds the file.
-  Task<std::unique_ptr<Download>> follow_link(std::string token);
+  /// `member` is empty, or names a file of a set.
+  Task<LinkedDownload> follow_link(std::string token, std::string member);
 
   /// Errors: as Rights::export_subject.
   Task<Archive> export_archive(Caller caller, std::string subject);

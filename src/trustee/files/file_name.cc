@@ -1,10 +1,51 @@
 #include "trustee/files/file_name.h"
 
 #include <algorithm>
+#include <cctype>
 
+#include "base/bytes.h"
 #include "base/plain.h"
 
 namespace holdfast::trustee {
+namespace {
+
+struct KnownExtension {
+  std::string_view extension, media_type;
+};
+constexpr KnownExtension kKnownExtensions[] = {{".m3u8", "application/vnd.apple.mpegurl"},
+                                               {".mpd", "application/dash+xml"},
+                                               {".ts", "video/mp2t"},
+                                               {".m4s", "video/iso.segment"},
+                                               {".mp4", "video/mp4"},
+                                               {".webm", "video/webm"},
+                                               {".m4a", "audio/mp4"},
+                                               {".aac", "audio/aac"},
+                                               {".mp3", "audio/mpeg"},
+                                               {".vtt", "text/vtt"},
+                                               {".txt", "text/plain"},
+                                               {".jpg", "image/jpeg"},
+                                               {".jpeg", "image/jpeg"},
+                                               {".png", "image/png"},
+                                               {".webp", "image/webp"},
+                                               {".avif", "image/avif"},
+                                               {".gif", "image/gif"},
+                                               {".zip", "application/zip"}};
+
+}  // namespace
+
+std::string name_in_link(std::string_view name, std::string_view media_type) {
+  std::string out = percent_encode(safe_file_name(name));
+  if (!name.empty()) return out;
+  const auto* const known = std::ranges::find(kKnownExtensions, media_type, &KnownExtension::media_type);
+  return known == std::end(kKnownExtensions) ? out : out.append(known->extension);
+}
+
+std::string_view media_type_by_name(std::string_view name) {
+  std::string extension(name.substr(std::min(name.rfind('.'), name.size())));
+  for (char& c : extension) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const auto* const known = std::ranges::find(kKnownExtensions, extension, &KnownExtension::extension);
+  return known == std::end(kKnownExtensions) ? "application/octet-stream" : known->media_type;
+}
 
 std::string safe_file_name(std::string_view name) {
   constexpr std::size_t kNameBytesMax = 200, kExtensionBytesMax = 16;

@@ -3,13 +3,12 @@
 #include <algorithm>
 
 #include "ledger/governance/interruptions.h"
+#include "trustee/files/file_name.h"
 #include "trustee/read/cursor.h"
 #include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
 namespace {
-
-constexpr std::string_view kLinkKeyPurpose = "links to files";
 
 Bytes link_context(const Trustee::Impl& self, LinkKind kind) {
   Bytes out(1, static_cast<char>(kind));
@@ -76,6 +75,7 @@ std::string seal_link(const Trustee::Impl& self, LinkKind kind, const LinkConten
   const Permit& permit = content.permit;
   const Permit::ByFlow by = permit.by_flow.value_or(Permit::ByFlow());
   Bytes out;
+  out.reserve(content.target.size() + 64);
   put_u64(out, static_cast<std::uint64_t>(content.expires));
   put_u64(out, permit.since);
   for (const std::uint64_t number :
@@ -84,11 +84,21 @@ std::string seal_link(const Trustee::Impl& self, LinkKind kind, const LinkConten
   put_sized(out, kind == LinkKind::upload ? permit.party : permit.opened_by);
   put_sized(out, content.target);
   for (const Pseudonym& person : permit.people) out.append(person.view());
-  return seal_cursor(self.vault->derive_secret(kLinkKeyPurpose), link_context(self, kind), out);
+  return seal_cursor(self.link_key, link_context(self, kind), out);
+}
+
+std::string link_to_file(const Trustee::Impl& self, Permit permit, UnixMillis expires, const FileAddress& address,
+                         const StoredFile& file, std::uint32_t agreement) {
+  LinkContent link{std::move(permit), expires, {}};
+  link.target.reserve(address.key.size() + 64);
+  link.target.append(address.locker.view()).append(file.id.view());
+  for (const std::uint32_t number : {agreement, address.collection, address.field}) put_u32(link.target, number);
+  link.target.append(address.key);
+  return seal_link(self, LinkKind::file, link) + "/" + name_in_link(file.name, file.media_type);
 }
 
 Result<LinkContent> open_link(const Trustee::Impl& self, LinkKind kind, std::string_view token, const Caller& caller) {
-  const auto plaintext = unseal_cursor(self.vault->derive_secret(kLinkKeyPurpose), link_context(self, kind), token);
+  const auto plaintext = unseal_cursor(self.link_key, link_context(self, kind), token);
   if (!plaintext) return link_ended();
   ByteReader in(*plaintext);
   LinkContent out;

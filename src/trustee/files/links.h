@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "trustee/files/held_file.h"
 #include "trustee/files/transfer.h"
 #include "trustee/impl.h"
 
@@ -51,6 +52,9 @@ UnixMillis link_time(const Trustee::Impl& self, std::chrono::milliseconds later 
 /// The token is encrypted, so it tells nothing. The server keeps no list of links, and they outlast a restart or a
 /// failover. A restore ends them all, since their entries may be lost.
 std::string seal_link(const Trustee::Impl& self, LinkKind kind, const LinkContent& content);
+/// The token, a slash and the file's name. The permit's first person is the address's owner.
+std::string link_to_file(const Trustee::Impl& self, Permit permit, UnixMillis expires, const FileAddress& address,
+                         const StoredFile& file, std::uint32_t agreement);
 /// If `caller` is the permit's party, the token only names the upload, and the party is not checked. Errors: as
 /// Permit::check.
 Result<LinkContent> open_link(const Trustee::Impl& self, LinkKind kind, std::string_view token,

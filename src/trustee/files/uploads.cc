@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/json.h"
+#include "trustee/files/file_set.h"
 #include "trustee/files/links.h"
 #include "trustee/held.h"
 #include "trustee/read/release.h"
@@ -233,9 +234,22 @@ class RunningUpload final : public Upload {
     static_cast<void>(dropped);
   }
 
+  bool is_of_set() const {
+    const auto active = self_.state->active();
+    const auto collection = active->plan->find_collection(state_.wanted.place.collection);
+    if (!collection) return false;
+    const auto field = find_file_field(active->plan->collections[*collection], state_.wanted.place.field);
+    return field && (*field)->is_set;
+  }
+
   /// The write's JSON leaves out the file's id, so that a retry with the same bytes is the same request.
   Task<Deposit> attach() {
     const NewUpload& wanted = state_.wanted;
+    const auto check_set = [&]() -> Result<void> {
+      HF_TRY([[maybe_unused]] const auto set, FileSet::open(self_.store.files(), received_));
+      return {};
+    };
+    if (is_of_set()) HF_CO_CHECK(co_await await_job(work_.upload_threads(), check_set));
     StoredFile content = received_;
     content.id = {};
     std::string json = "{";
@@ -289,6 +303,18 @@ Result<std::optional<vault::StoredRecord>> stored_record(const Trustee::Impl& se
                     : self.vault->records().read(owner, retention_of(collection));
   if (!record && !vault::is_without_record(record.error())) return tl::unexpected<Error>(record.error());
   return record ? std::optional(*std::move(record)) : std::nullopt;
+}
+
+/// Drafts the record that the upload would create, so that a missing parent is refused before the bytes are sent.
+Result<void> check_parent(const Trustee::Impl& self, const agreement::Collection& collection, const FilePlace& place) {
+  HF_TRY(vault::Subject owner, self.vault->open(place.subject));
+  HF_TRY(vault::Draft draft, self.vault->drafts().begin(std::move(owner)));
+  const vault::Row row{place.key.value_or(""), {}};
+  auto appended = self.vault->drafts().append(draft, retention_of(collection), {&row, 1});
+  if (appended) return {};
+  if (vault::is_unknown_parent(appended.error()) && collection.parent && collection.parent->field)
+    appended.error().what += ". Create the record with that field, and then upload to it";
+  return tl::unexpected<Error>(std::move(appended).error());
 }
 
 /// An upload stores only version numbers, so the stored version stands in for the ETag of a recipient's read.
@@ -353,6 +379,7 @@ Task<std::unique_ptr<Upload>> Uploads::begin(Caller caller, NewUpload wanted) {
       resolve_recipient_tags(*impl_, *active, collection, *record, wanted.precondition);
     // A PUT is checked only at its end, where a retry gets the first response although the version has changed.
     if (wanted.is_resumable && !is_satisfied(wanted.precondition, version)) return vault::wrong_version();
+    if (collection.parent && !record) HF_CHECK(check_parent(*impl_, collection, wanted.place));
     const bool needs_record = wanted.place.key && version;
     const UnixMillis latest = impl_->clock.now() + std::chrono::milliseconds(agreement::kLinkLifetimeMax).count();
     UploadState state{caller.name, std::move(wanted), latest, Stage::receiving, needs_record, 0, {}};

@@ -96,8 +96,8 @@ Result<std::uint64_t> RunInput::add(const vault::Vault& vault, const TrustedCloc
   };
   for (const Source& source : sources_) {
     if (!source.table && withheld == nullptr) continue;
-    HF_CHECK(
-        read_held(vault, clock, subject, source.holding, [&](const Held& held) { return take(source, held.record); }));
+    HF_CHECK(read_held(vault, clock, subject, source.holding,
+                       [&](const Held& held) { return held.is_on_hold() || take(source, held.record); }));
     if (!added) return tl::unexpected<Error>(std::move(added).error());
   }
   return records;

@@ -35,6 +35,7 @@ Result<void> add_subject(const Trustee::Impl& self, const vault::Subject& subjec
   std::vector<ByteView> values;
   sums.begin_subject();
   const auto read = read_held(*self.vault, self.clock, subject, Holding(collection), [&](const Held& held) {
+    if (held.is_on_hold()) return true;
     values.clear();
     for (const std::uint32_t tag : sums.fields()) {
       const Bytes* stored = held.record.find(tag);

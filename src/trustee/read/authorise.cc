@@ -85,6 +85,12 @@ Result<FlowAccess> authorise(const Trustee::Impl& self, const Caller& caller, co
   // 2. plan
   HF_TRY(out.index, find_flow(out.plan(), party, flow));
   HF_CHECK(check_operation(out.flow(), operation));
+  // A follower's vault has no schema, so it cannot tell whether a parent has expired. The session forwards the request.
+  const auto has_parent = [&](const auto& given) {
+    return out.plan().collections[given.collection].parent.has_value();
+  };
+  if (!self.role.is_leader() && std::ranges::any_of(out.flow().gives, has_parent))
+    return fail(Code::refused, "cluster.entry", "", "the leader handles reads of child records");
   HF_CHECK(self.clock.known());
   HF_CHECK(check_witnesses(self, out));
 

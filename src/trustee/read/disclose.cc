@@ -2,6 +2,7 @@
 // module, the steps between reading and inspecting are in run_module.cc.
 #include "base/hash.h"
 #include "base/json.h"
+#include "trustee/files/record_links.h"
 #include "trustee/held.h"
 #include "trustee/read/devices.h"
 #include "trustee/read/reads.h"
@@ -61,21 +62,21 @@ void append_member_name(std::string& json, const agreement::Collection& collecti
 }
 
 /// Step 4 to 6 for one collection: opens, decrypts, forms and inspects; appends `"name":…`. Answers the records given.
-Result<std::uint64_t> form_collection(const Trustee::Impl& self, const vault::Subject& subject,
-                                      const agreement::Plan& plan, agreement::CollectionIndex index,
-                                      const disclosure::RecordFormer& former, UnixMillis now, Devices& devices,
-                                      ReferencedPeople& people, Formed& out) {
-  const agreement::Collection& collection = plan.collections[index];
+Result<std::uint64_t> form_collection(const Trustee::Impl& self, const Asked& asked, agreement::CollectionIndex index,
+                                      const disclosure::RecordFormer& former, Devices& devices,
+                                      ReferencedPeople& people, RecordLinks* links, Formed& out) {
+  const agreement::Collection& collection = asked.plan().collections[index];
   std::string& json = out.payload;
   const std::size_t start = json.size();
   append_member_name(json, collection);
   if (collection.append_only()) json.push_back('[');
   std::uint64_t given = 0;
   Result<void> formed;
-  HF_CHECK(read_held(*self.vault, self.clock, subject, Holding(collection), [&](const Held& held) {
+  HF_CHECK(read_held(*self.vault, self.clock, asked.subject, Holding(collection), [&](const Held& held) {
     if (!people.allows(collection, held.referenced)) return true;
     if (given++ > 0) json.push_back(',');
-    formed = people.form(json, collection, former, held.id, held.record, held.referenced, now);
+    formed = people.form(json, collection, former, held.id, held.record, held.referenced, asked.now);
+    if (links) links->add(asked, index, held.id, held.record, held.referenced);
     devices.add(index, held.record, held.id);
     out.version = held.version;
     return formed.has_value();
@@ -136,7 +137,7 @@ Result<Asked> ask(const Trustee::Impl& self, const Caller& caller, const std::st
   return Asked{std::move(access), subject_id, std::move(subject)};
 }
 
-Result<Prepared> form_release(const Trustee::Impl& self, const Caller& caller, const Asked& asked) {
+Result<Prepared> form_release(const Trustee::Impl& self, const Caller& caller, const Asked& asked, RecordLinks* links) {
   const agreement::Plan& plan = *asked.active->plan;
   const agreement::Flow& flow = asked.flow();
 
@@ -148,8 +149,8 @@ Result<Prepared> form_release(const Trustee::Impl& self, const Caller& caller, c
   ReferencedPeople people(self, flow);
   std::uint64_t records = 0;
   for (std::size_t i = 0; i < flow.gives.size(); ++i) {
-    HF_TRY(const auto given, form_collection(self, asked.subject, plan, flow.gives[i].collection,
-                                             asked.active->formers[asked.index][i], asked.now, devices, people, out));
+    HF_TRY(const auto given, form_collection(self, asked, flow.gives[i].collection,
+                                             asked.active->formers[asked.index][i], devices, people, links, out));
     records += given;
   }
   out.payload.push_back('}');
@@ -164,6 +165,7 @@ Result<Prepared> form_release(const Trustee::Impl& self, const Caller& caller, c
     if (!plan.collections[flow.gives.front().collection].has_depositor(flow.to)) out.version = version_of(out.payload);
   }
   auto prepared = with_entry(self, caller, asked, std::move(out), devices, records);
+  if (prepared && links) HF_CHECK(links->finish(flow, *prepared));
   if (prepared) HF_CHECK(people.add_entries(asked, *prepared));
   return prepared;
 }
@@ -221,9 +223,22 @@ struct InBatch {
   Result<Prepared> prepared;
 };
 
+/// Steps 1 to 6. An error about the links comes first, so that it refuses the whole batch.
+Result<Prepared> form_with_links(const Trustee::Impl& self, const Caller& caller, const std::string& flow,
+                                 const std::string& subject, std::optional<std::uint64_t> ticket,
+                                 const LinksWanted& wanted) {
+  const auto asked = ask(self, caller, flow, subject, ticket);
+  HF_TRY(const FlowAccess access,
+         asked ? Result<FlowAccess>(*asked) : authorise(self, caller, flow, FlowOperation::read, ticket));
+  HF_TRY(RecordLinks links, RecordLinks::create(self, access, wanted));
+  if (!asked) return tl::unexpected<Error>(asked.error());
+  return form_release(self, caller, *asked, &links);
+}
+
 /// Steps 1 to 6 of all. Modules run many at a time, and no more, so that a batch's records are not all in memory.
 Async<std::vector<InBatch>> prepare_batch(Trustee::Impl& self, const Caller& caller, const std::string& flow,
-                                          std::vector<std::string> subjects, std::optional<std::uint64_t> ticket) {
+                                          std::vector<std::string> subjects, std::optional<std::uint64_t> ticket,
+                                          const LinksWanted* links) {
   constexpr std::size_t kRunsAtOnce = 64;
   std::vector<InBatch> out;
   out.reserve(subjects.size());
@@ -231,6 +246,10 @@ Async<std::vector<InBatch>> prepare_batch(Trustee::Impl& self, const Caller& cal
   std::vector<std::size_t> item_of_waiting;
   const auto read = [&] {
     for (std::size_t i = out.size(); i < subjects.size() && waiting.size() < kRunsAtOnce; ++i) {
+      if (links && links->any()) {
+        out.push_back({subjects[i], form_with_links(self, caller, flow, subjects[i], ticket, *links)});
+        continue;
+      }
       auto asked = ask(self, caller, flow, subjects[i], ticket);
       out.push_back({std::move(subjects[i]), Prepared{}});
       if (runs_module(asked)) {
@@ -256,8 +275,8 @@ Async<std::vector<InBatch>> prepare_batch(Trustee::Impl& self, const Caller& cal
 }  // namespace
 
 Async<std::vector<BatchItem>> Reads::disclose_batch(Caller caller, std::string flow, std::vector<std::string> subjects,
-                                                    std::optional<std::uint64_t> ticket) {
-  auto items = co_await prepare_batch(*impl_, caller, flow, std::move(subjects), ticket);
+                                                    std::optional<std::uint64_t> ticket, const LinksWanted* links) {
+  auto items = co_await prepare_batch(*impl_, caller, flow, std::move(subjects), ticket, links);
   std::vector<Prepared*> releases;
   for (InBatch& item : items) {
     if (item.prepared) releases.push_back(&*item.prepared);
@@ -268,8 +287,14 @@ Async<std::vector<BatchItem>> Reads::disclose_batch(Caller caller, std::string f
   auto next = released.begin();
   for (InBatch& item : items) {
     Result<Disclosure> result = item.prepared ? std::move(*next++) : tl::unexpected<Error>(item.prepared.error());
-    if (!result && Attempts(*impl_, caller, "disclose", flow).should_retry(result.error())) {
-      result = co_await disclose(caller, flow, item.subject, std::nullopt, ticket);
+    for (Attempts attempts(*impl_, caller, "disclose", flow); !result && attempts.should_retry(result.error());) {
+      std::vector<std::string> one(1, item.subject);
+      auto again = co_await prepare_batch(*impl_, caller, flow, std::move(one), ticket, links);
+      if (again.front().prepared) {
+        result = co_await Exit::release(*impl_, *again.front().prepared);
+      } else {
+        result = tl::unexpected<Error>(again.front().prepared.error());
+      }
     }
     out.push_back({std::move(item.subject), std::move(result)});
   }

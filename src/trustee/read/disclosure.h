@@ -8,9 +8,16 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/stored_file.h"
 #include "trustee/read/partial_view.h"
 
 namespace holdfast::trustee {
+
+struct LinkedFile {
+  StoredFileId id;
+  std::string path;  ///< the token, a slash and the file's name
+  UnixMillis expires = 0;
+};
 
 /// What a response would contain, before it is logged.
 struct Formed {
@@ -22,6 +29,7 @@ struct Formed {
   std::optional<Pseudonym> pseudonym;    ///< of a flow with `erase-within`: how a notice will name the subject
   std::vector<Pseudonym> referenced;     ///< likewise, of the other people who have an entry for this release
   std::size_t files = 0;                 ///< of an export: how many it lists
+  std::vector<LinkedFile> links;         ///< to the files that the payload describes
 };
 
 /// What leaves for a recipient, with what proves it. Only Exit can make one, so the server cannot send data whose entry

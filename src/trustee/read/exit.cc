@@ -37,6 +37,7 @@ Task<void> await_witnesses(Trustee::Impl& self, const Active& active, std::uint6
 /// One result for each release. It has a receipt only if all of its entries were admitted.
 Async<std::vector<Result<evidence::Appended>>> record_all(Trustee::Impl& self, const std::vector<Prepared*>& releases) {
   std::vector<evidence::Entry> entries;
+  entries.reserve(releases.size());
   for (Prepared* const release : releases) {
     std::ranges::move(release->references, std::back_inserter(entries));
     entries.push_back(std::move(release->entry));

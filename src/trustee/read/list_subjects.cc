@@ -50,7 +50,7 @@ struct RecordListing {
            std::span<const vault::Referenced> referenced) {
     // As in a flow, a record is hidden with a person whom it references.
     const auto hides = [this](const vault::Referenced& person) {
-      return person.on_erasure != vault::OnErasure::blank && (person.is_held() || !self.readable(person.pseudonym));
+      return person.is_held() || (person.on_erasure != vault::OnErasure::blank && !self.readable(person.pseudonym));
     };
     if (!is_for_mirror && std::ranges::any_of(referenced, hides)) return;
     json += json.empty() ? R"({"subject":)" : R"(,{"subject":)";

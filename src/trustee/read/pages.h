@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "base/clock.h"
@@ -28,6 +29,13 @@ struct SubjectsWanted {
   std::size_t limit = kPageUsual;  ///< so many at most
   std::string cursor = {};
   bool has_records = false;  ///< also lists the key of each record
+};
+
+/// The files that records come with links to.
+struct LinksWanted {
+  bool all = false;
+  std::set<std::string> fields;  ///< "posts.video"
+  bool any() const { return all || !fields.empty(); }
 };
 
 }  // namespace holdfast::trustee

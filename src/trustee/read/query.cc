@@ -4,6 +4,7 @@
 
 #include "agreement/sections/indexes.h"
 #include "base/hash.h"
+#include "trustee/files/record_links.h"
 #include "trustee/held.h"
 #include "trustee/read/cursor.h"
 #include "trustee/read/query_request.h"
@@ -18,7 +19,8 @@ namespace {
 
 /// Counting stops here.
 constexpr std::uint64_t kCountMax = 1'000'000;
-/// A query for more values than this runs on a job thread, so that it does not delay its event loop.
+/// A query for more values than this, or for words, runs on a job thread, so that it does not delay its event
+/// loop.
 constexpr std::size_t kValuesOnLoopMax = 16;
 
 /// A query or count after steps 1 to 3.
@@ -31,7 +33,7 @@ struct IndexRead : FlowAccess {
   /// True if a depositor asks whether one subject has a record with one unique value, such as a block. A deposit of
   /// that value would tell it the same (Channel::Kind::deposit_results), so the response is never a false "no".
   bool is_existence_check() const {
-    return queried().unique && !request.has_alternatives && is_by_depositor() &&
+    return queried().unique && !request.has_alternatives && request.range == vault::SortRange() && is_by_depositor() &&
            std::ranges::count(queried().by, agreement::Index::Term::Kind::subject, &agreement::Index::Term::kind) > 0;
   }
 };
@@ -69,7 +71,8 @@ vault::Selection selection_of(const Trustee::Impl& self, const IndexRead& read,
     return self.state->ledger([&](const ledger::Ledger& ledger) { return ledger.may_use(read.flow(), owner); }) &&
            ReferencedPeople(self, read.flow(), &read.queried()).allows(read.collection(), referenced);
   };
-  return {read.request.grant->name, read.request.oldest_first, std::move(values), includes};
+  return {read.request.grant->name, read.request.oldest_first, std::move(values), includes,
+          read.request.words,       read.request.range};
 }
 
 /// Identifies a question, so that a cursor or a cached count serves no other.
@@ -78,7 +81,9 @@ Hash question_of(const IndexRead& read, std::span<const std::vector<Bytes>> valu
   for (const std::vector<Bytes>& parts : values) {
     for (const Bytes& part : parts) put_sized(text, part);
   }
-  return sha256(text);
+  const auto& [low, high] = read.request.range;
+  if (read.request.words.empty() && read.request.range == vault::SortRange()) return sha256(text);
+  return sha256({sha256(text).view(), fmt::format("{} {}\n{}", low, high, fmt::join(read.request.words, "\n"))});
 }
 
 /// What a cursor is valid for. Positions are comparable across values, so the array may change between pages, as it
@@ -133,7 +138,7 @@ Result<PreparedResult> prepare_without_fields(const Trustee::Impl& self, const C
 
 /// Steps 5 and 6 for one record.
 Result<PreparedResult> prepare_result(const Trustee::Impl& self, const Caller& caller, const IndexRead& read,
-                                      vault::FoundRecord found) {
+                                      vault::FoundRecord&& found, RecordLinks& links) {
   const agreement::Flow& flow = read.flow();
   const agreement::Collection& collection = read.collection();
   const bool is_depositor = read.is_by_depositor();
@@ -159,6 +164,7 @@ Result<PreparedResult> prepare_result(const Trustee::Impl& self, const Caller& c
   vault::Record spare;
   const vault::Record& record = as_declared(collection.fields, found.stored.record, spare);
   Formed formed;
+  formed.payload.reserve(256);
   HF_CHECK(people.form(formed.payload, collection, former, found.key, record, found.stored.referenced, read.now));
   Devices devices(read.plan(), flow, asked.subject);
   devices.add(given->collection, record, collection.key ? found.key : std::to_string(found.stored.version));
@@ -171,6 +177,8 @@ Result<PreparedResult> prepare_result(const Trustee::Impl& self, const Caller& c
   }
   HF_TRY(out.prepared, with_entry(self, caller, asked, std::move(formed), devices, 1));
   name_query(read, out.prepared);
+  links.add(asked, given->collection, found.key, record, found.stored.referenced);
+  HF_CHECK(links.finish(flow, out.prepared));
   HF_CHECK(people.add_entries(asked, out.prepared));
   return out;
 }
@@ -182,16 +190,18 @@ struct PreparedPage {
 
 /// Steps 4 to 6. A failure after the first record ends the page there, and the next page reports it.
 Result<PreparedPage> prepare_page(Trustee::Impl& self, const Caller& caller, const IndexRead& read, ByteView after) {
+  HF_TRY(RecordLinks links, RecordLinks::create(self, read, read.request.links, read.request.grant->collection));
   HF_CHECK(check_room(self, read));
   vault::Selection selection = selection_of(self, read, read.request.values);
   // prepare_result decides about referenced people then, and the log about the subject.
   if (read.is_existence_check()) selection.includes = [](const auto&, const auto&) { return true; };
   HF_TRY(vault::QueryPage page, self.vault->queries().query(selection, after, read.request.limit));
   PreparedPage out{{}, std::move(page.next)};
+  out.results.reserve(page.records.size());
   for (vault::FoundRecord& found : page.records) {
     // A record of the other shape is left over from before the collection gained or lost its key.
     if (found.key.empty() == read.collection().append_only()) continue;
-    auto prepared = prepare_result(self, caller, read, std::move(found));
+    auto prepared = prepare_result(self, caller, read, std::move(found), links);
     if (!prepared && prepared.error().code == Code::not_found) continue;
     // Such a record can never leave, and it must not block the pages behind it.
     if (!prepared && (prepared.error().slug == "limit.size" || prepared.error().slug == "release.devices.many")) {
@@ -232,6 +242,7 @@ Task<QueryResults> release_page(Trustee::Impl& self, const Caller& caller, const
   for (PreparedResult& each : page.results) releases.push_back(&each.prepared);
   auto answers = co_await Exit::release_all(self, std::move(releases));
   QueryResults out;
+  out.records.reserve(answers.size());
   for (std::size_t i = 0; i < answers.size(); ++i) {
     if (!answers[i] && is_skipped(read, answers[i].error())) continue;
     if (!answers[i] && out.records.empty()) co_return tl::unexpected<Error>(answers[i].error());
@@ -249,14 +260,14 @@ Task<QueryResults> release_page(Trustee::Impl& self, const Caller& caller, const
 }
 
 Task<QueryResults> query_once(Trustee::Impl& self, const Caller& caller, const IndexRead& read) {
-  const Key256 key = self.vault->derive_secret("cursor of queries");
+  const Key256& key = self.query_cursor_key;
   Bytes after;
   if (!read.request.cursor.empty()) {
     HF_CO_TRY(after, open_cursor(key, read));
   }
   const auto prepare = [&] { return prepare_page(self, caller, read, after); };
   Result<PreparedPage> page;
-  if (read.request.values.size() > kValuesOnLoopMax) {
+  if (read.request.values.size() > kValuesOnLoopMax || !read.request.words.empty()) {
     page = co_await await_job(self.jobs, prepare);
   } else {
     page = co_await self.readers.run(prepare);

@@ -7,6 +7,7 @@
 
 #include "agreement/sections/indexes.h"
 #include "base/json.h"
+#include "disclosure/search.h"
 #include "disclosure/value.h"
 #include "trustee/write/record_schema.h"
 #include "vault/names.h"
@@ -83,6 +84,59 @@ Result<void> read_where(const agreement::Collection& collection, const agreement
   return {};
 }
 
+Result<void> read_range(const agreement::Collection& collection, const agreement::Index& index,
+                        const boost::json::value& range, std::string_view written, QueryRequest& out) {
+  if (range.is_null()) return {};
+  if (!index.has_ranges || !index.sort)
+    return malformed_query("range", "this index has no ranges; it needs 'sort' and 'ranges: true' in the agreement");
+  const auto wrong = [] {
+    return malformed_query("range", R"(expected an object with "gte" or "gt", and "lte" or "lt")");
+  };
+  if (!range.is_object()) return wrong();
+  const agreement::Field& field = collection.fields[*index.sort];
+  const vault::SortRange all;
+  // The parser rounds a float differently from a deposit, so each bound is read from its text.
+  const std::vector<std::string_view> texts = json_member_values(written);
+  std::string sides;
+  bool is_empty = false;
+  for (const auto& [name, value] : range.get_object()) {
+    const bool is_lower = name == "gte" || name == "gt", is_open = name.size() == 2;
+    if ((!is_lower && name != "lte" && name != "lt") || sides.find(name.front()) != std::string::npos) return wrong();
+    sides += name.front();
+    auto stored = disclosure::value_from_json(field.type, value, texts[sides.size() - 1]);
+    if (!stored) return stored.error().where = "range." + std::string(name), tl::unexpected<Error>(stored.error());
+    std::int64_t bound = sort_value(field, *stored);
+    is_empty = is_empty || (is_open && bound == (is_lower ? all.high : all.low));
+    if (is_open && !is_empty) bound += is_lower ? 1 : -1;
+    (is_lower ? out.range.low : out.range.high) = bound;
+    out.range.low = std::max(out.range.low, all.low + 1);  // The lowest value stands for a missing one.
+  }
+  if (is_empty) out.range = {all.high, all.low};
+  return {};
+}
+
+Result<void> read_search(const agreement::Index& index, const boost::json::value* search, QueryRequest& out) {
+  if (index.searched.empty() && (!search || search->is_null())) return {};
+  if (index.searched.empty())
+    return malformed_query("search", "this index cannot be searched; it needs 'words' or 'prefixes' in the agreement");
+  if (!search || !search->is_string()) return malformed_query("search", "this index needs the text to search for");
+  HF_TRY(out.words, disclosure::searched_terms(index.search, search->get_string()));
+  if (out.words.size() * out.values.size() <= kQueryValuesMax) return {};
+  return fail(Code::invalid, "query.large", "search",
+              fmt::format("the number of words times the number of values can be at most {}", kQueryValuesMax));
+}
+
+Result<void> read_links(const boost::json::value* links, QueryRequest& out) {
+  if (!links || links->is_null() || links->is_bool()) {
+    out.links.all = links && *links == true;
+    return {};
+  }
+  if (!links->is_array() || !std::ranges::all_of(links->get_array(), &boost::json::value::is_string))
+    return malformed_query("links", R"(expected true, or fields such as ["posts.video"])");
+  for (const boost::json::value& name : links->get_array()) out.links.fields.emplace(name.get_string());
+  return {};
+}
+
 Result<void> read_paging(const agreement::Index& index, const boost::json::object& request, QueryRequest& out) {
   if (const auto* const order = request.if_contains("order")) {
     if (*order != "newest" && *order != "oldest") return malformed_query("order", R"(expected "newest" or "oldest")");
@@ -115,19 +169,20 @@ Result<QueryRequest> parse_query(const agreement::Plan& plan, const agreement::F
   if (!request)
     return malformed_query(
         "", R"(expected a JSON object such as {"index": "comments.by-video", "where": {"video": "v-1"}})");
-  static constexpr std::string_view kMembers[] = {"index", "where", "order", "limit", "cursor"};
-  const auto known = std::span(kMembers).first(is_count ? 2 : std::size(kMembers));
+  static constexpr std::string_view kMembers[] = {"index", "where", "range",  "search",
+                                                  "order", "limit", "cursor", "links"};
+  const auto known = std::span(kMembers).first(is_count ? 4 : std::size(kMembers));
+  std::size_t members = request->size();
   for (const auto& [name, value] : *request) {
+    if (value.is_object()) members += value.get_object().size();
     if (std::ranges::count(known, std::string_view(name)) > 0) continue;
     return malformed_query(name, fmt::format("this request takes only {}", fmt::join(known, ", ")));
   }
-  const auto* const where = request->if_contains("where");
-  const std::size_t terms = where && where->is_object() ? where->get_object().size() : 0;
   QueryRequest out;
   HF_TRY(out.grant, granted_index(flow, *request, is_count));
   const agreement::Index& index = index_of(plan, *out.grant);
   out.oldest_first = !index.newest_first;
-  HF_CHECK(read_where(plan.collections[out.grant->collection], index, where,
+  HF_CHECK(read_where(plan.collections[out.grant->collection], index, request->if_contains("where"),
                       is_count ? kCountValuesMax : kQueryValuesMax, out));
   // One request spends at most one miss, so alternatives would multiply the guesses that the agreement allows.
   if (out.values.size() > 1 && !plan.collections[out.grant->collection].has_depositor(flow.to)) {
@@ -135,9 +190,14 @@ Result<QueryRequest> parse_query(const agreement::Plan& plan, const agreement::F
                 "only a party that may deposit into this collection can select several values at once; send one "
                 "request for each value");
   }
+  HF_CHECK(read_search(index, request->if_contains("search"), out));
+  HF_CHECK(read_links(request->if_contains("links"), out));
   HF_CHECK(read_paging(index, *request, out));
-  if (json_members(body) != request->size() + terms)
-    return malformed_query(json_repeated_member(body), "a member is given twice");
+  if (json_members(body) != members) return malformed_query(json_repeated_member(body), "a member is given twice");
+  if (const auto* const range = request->find("range"); range != request->end()) {
+    const auto written = json_member_values(body)[static_cast<std::size_t>(range - request->begin())];
+    HF_CHECK(read_range(plan.collections[out.grant->collection], index, range->value(), written, out));
+  }
   return out;
 }
 

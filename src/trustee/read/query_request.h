@@ -7,6 +7,8 @@
 
 #include "agreement/plan.h"
 #include "base/result.h"
+#include "trustee/read/pages.h"
+#include "vault/index/queries.h"
 
 namespace holdfast::trustee {
 
@@ -19,6 +21,9 @@ struct QueryRequest {
   std::vector<std::vector<Bytes>> values;        ///< as vault::Selection has them
   bool has_alternatives = false;                 ///< one of the terms was given as an array
   std::vector<Bytes> single_values;              ///< of the other terms
+  std::vector<Bytes> words;                      ///< of a search
+  vault::SortRange range;
+  LinksWanted links;
   bool oldest_first = false;
   std::size_t limit = kQueryPageUsual;
   std::string cursor;

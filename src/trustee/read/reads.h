@@ -70,7 +70,8 @@ class Reads {
                             std::optional<std::uint64_t> ticket = std::nullopt);
   /// Many under one sync; an item that fails does not stop the others.
   Async<std::vector<BatchItem>> disclose_batch(Caller caller, std::string flow, std::vector<std::string> subjects,
-                                               std::optional<std::uint64_t> ticket = std::nullopt);
+                                               std::optional<std::uint64_t> ticket = std::nullopt,
+                                               const LinksWanted* links = nullptr);
 
   /// What the flow gives of the one person who has the values in `wanted`, a JSON object: {"profile.email": "…"}. A
   /// miss spends a limit and is on record, as a release is. Refusals: as disclose; flow.finds (this flow finds nobody

@@ -20,6 +20,15 @@ bool gives_field(const disclosure::RecordFormer& former, vault::FieldTag tag) {
   });
 }
 
+/// The files of the subject's other collections are not about a referenced person.
+void keep_links_of(std::string_view collection_prefix, evidence::Released& event) {
+  if (!event.linked) return;
+  std::erase_if(*event.linked, [&](const std::string& name) { return !name.starts_with(collection_prefix); });
+  if (!event.linked->empty()) return;
+  event.linked.reset();
+  event.link.reset();
+}
+
 }  // namespace
 
 bool ReferencedPeople::may_name(const vault::Referenced& person) const {
@@ -38,6 +47,7 @@ bool ReferencedPeople::depends_on(const agreement::Field* field, const vault::Re
 bool ReferencedPeople::allows(const agreement::Collection& collection,
                               std::span<const vault::Referenced> referenced) const {
   return std::ranges::all_of(referenced, [&](const vault::Referenced& person) {
+    if (person.field == vault::Referenced::kParent) return flow_.legal_hold;
     const agreement::Field* const field = field_of(collection, person);
     if (!depends_on(field, person)) return true;
     // An entry needs a declared field. If the agreement has dropped this one, another must name the same person.
@@ -59,7 +69,9 @@ Result<void> ReferencedPeople::form(std::string& json, const agreement::Collecti
     const bool is_needed = depends_on(field, person);
     if (!is_needed && !gives_field(former, person.field)) continue;
     if (field && (is_needed || may_name(person))) {
-      people_.try_emplace(person.pseudonym, collection.name + "." + field->name);
+      const auto [noted, is_new] = people_.try_emplace(person.pseudonym, collection.name + "." + field->name);
+      if (!is_new && !noted->second.starts_with(collection.name + "."))
+        in_several_collections_.insert(person.pseudonym);
       continue;
     }
     if (!changed) changed = record;
@@ -103,6 +115,7 @@ Result<void> ReferencedPeople::add_entries(const Asked& asked, Prepared& prepare
     event.reference = field;
     event.records = event.size_bytes = 0;
     event.lookup.reset();
+    if (!in_several_collections_.contains(person)) keep_links_of(field.substr(0, field.find('.') + 1), event);
     if (event.devices) event.devices = {person};  // Where a law counts devices, a person is at least one.
   }
   return {};

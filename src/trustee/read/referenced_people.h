@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <span>
 
 #include "trustee/read/release.h"
@@ -19,7 +20,7 @@ class ReferencedPeople {
       : self_(self), flow_(flow), queried_(queried) {}
 
   /// False if the flow must leave the record out, because a person in it is restricted, erased or has objected, or
-  /// could not be logged.
+  /// could not be logged, or because only a legal hold keeps it.
   bool allows(const agreement::Collection& collection, std::span<const vault::Referenced> referenced) const;
   /// Steps 5 and 6 for a record that is allowed and has its declared types. Appends it as a JSON object, with its key
   /// if the flow gives that, and without the references of people who may not be named.
@@ -42,6 +43,7 @@ class ReferencedPeople {
   const agreement::Flow& flow_;
   const agreement::Index* queried_;
   std::map<Pseudonym, std::string> people_;  ///< with the first field that names them
+  std::set<Pseudonym> in_several_collections_;
 };
 
 }  // namespace holdfast::trustee

@@ -8,6 +8,8 @@
 
 namespace holdfast::trustee {
 
+class RecordLinks;
+
 /// Steps 1 to 3: who asks by which flow for whom, and that it may be. Nothing has been read.
 struct Asked : FlowAccess {
   std::string subject_id;
@@ -35,7 +37,7 @@ Result<Prepared> form_page(const Trustee::Impl& self, const Caller& caller, cons
                            const RecordsWanted& wanted);
 /// Steps 4 to 6 of a flow that gives fields in agreed forms. Nothing has left and nothing is spent when it returns.
 /// Errors: not_found "vault.record.unknown"; refused "limit.size"; those of the vault and of what forms and inspects.
-Result<Prepared> form_release(const Trustee::Impl& self, const Caller& caller, const Asked& asked);
+Result<Prepared> form_release(const Trustee::Impl& self, const Caller& caller, const Asked& asked, RecordLinks* links = nullptr);
 
 /// True if a read of `held` by a party that cannot deposit it has this version and view. A depositor can then write on
 /// the condition that what that party saw is unchanged.

@@ -61,6 +61,7 @@ json::object describe_recipient(const Plan* plan, const evidence::Entry& entry) 
     if (released->lookup) out["found-by"] = json::value_from(*released->lookup);
     if (released->query) out["query"] = *released->query;
     if (released->reference) out["referenced-by"] = *released->reference;
+    if (released->linked) out["linked"] = json::value_from(*released->linked);
     if (released->file) {
       const std::size_t dot = released->file->find('.');
       out["file"] = *released->file;
@@ -126,12 +127,12 @@ class Recipients {
   /// All that the description of an entry depends on.
   using Shape = std::tuple<std::uint32_t, std::size_t, std::string, std::string, std::optional<std::string>,
                            std::optional<std::vector<std::string>>, std::optional<std::string>,
-                           std::optional<std::string>, std::optional<std::string>, bool>;
+                           std::optional<std::string>, std::optional<std::string>, bool, std::optional<std::vector<std::string>>>;
 
   static Shape shape_of(const evidence::Entry& entry) {
     if (const auto* released = std::get_if<evidence::Released>(&entry.event)) {
       return {entry.agreement,  entry.event.index(), entry.party,         released->flow, released->collection,
-              released->lookup, released->query,     released->reference, released->file, released->link.has_value()};
+              released->lookup, released->query,     released->reference, released->file, released->link.has_value(), released->linked};
     }
     const auto* const opened = std::get_if<evidence::SessionOpened>(&entry.event);
     return {entry.agreement,
@@ -143,7 +144,8 @@ class Recipients {
             {},
             {},
             {},
-            false};
+            false,
+            {}};
   }
 
   const Declared& declared_;
@@ -185,6 +187,8 @@ json::object describe_standing(const Plan& plan, const agreement::Channel& chann
     item["abroad"] = plan.is_abroad(*channel.to);
   } else if (channel.kind == agreement::Channel::Kind::log) {
     item["linkable"] = plan.auditors.empty();
+  } else if (channel.flow && plan.flows[*channel.flow].link_cache.count() > 0) {
+    item["link-cache-seconds"] = std::chrono::seconds(plan.flows[*channel.flow].link_cache).count();
   }
   if (channel.flow) item["flow"] = plan.flows[*channel.flow].name;
   if (channel.collection) item["collection"] = plan.collections[*channel.collection].name;

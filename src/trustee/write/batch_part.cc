@@ -192,6 +192,20 @@ class BatchPart {
     });
   }
 
+  /// True if an earlier line of another subject is still to write the parent. The child could otherwise miss its
+  /// parent, or join one that is about to be replaced.
+  bool waits_for_parent(const BatchLine& line, const RecordWrite& write) const {
+    const std::optional<agreement::Parent>& parent = write.collection().parent;
+    if (!parent) return false;
+    const Bytes key = write.parent_key();
+    const std::string& parents = parent->collection_name;
+    return std::any_of(batch_.lines.data(), &line, [&](const BatchLine& earlier) {
+      const SubjectWrite& other = earlier.request;
+      return earlier.is_pending && !other.erases && other.write.collection == parents && other.write.key == key &&
+             other.subject != line.request.subject;
+    });
+  }
+
   /// Returns true if any write succeeded. If a failed one may have left traces in the draft, the others start again.
   Result<bool> fill(SubjectStep& step, Result<vault::Draft>& draft) const {
     bool has_writes = false, is_spoilt = false;
@@ -204,6 +218,13 @@ class BatchPart {
         draft = std::move(begin_drafts({&step, 1}).front());
         HF_CHECK(skip_applied(step, draft));
         if (step.writes.empty()) return false;
+      }
+      // Under a search index, a line's entries can be far larger than the line.
+      const bool is_full = has_writes && i % 128 == 0 && draft && draft->size_bytes() >= kDraftedBytesMax;
+      if (is_full || waits_for_parent(line, *step.writes[i])) {
+        line.deferrals += is_full ? 0 : 1;
+        while (step.writes.size() > i) step.writes.pop_back();
+        break;
       }
       line.outcome = apply(*step.writes[i], draft);
       has_writes = has_writes || line.outcome;

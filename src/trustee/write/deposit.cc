@@ -8,6 +8,7 @@
 #include "agreement/sections/deposits.h"
 #include "base/hash.h"
 #include "base/near.h"
+#include "trustee/write/record_schema.h"
 #include "trustee/write/record_write.h"
 #include "vault/lifecycle/lifecycle.h"
 #include "vault/records/answers.h"
@@ -32,7 +33,8 @@ Result<agreement::CollectionIndex> find_depositable(const Trustee::Impl& self, c
   HF_CHECK(agreement::require_depositor(plan, plan.collections[*found], party));
   // Until the vault knows the agreement, it would store a reference unprotected, and free a file that is needed.
   const agreement::Collection& collection = plan.collections[*found];
-  if (self.schema_version != plan.version && (collection.has_references() || collection.has_files())) {
+  if (self.schema_version != plan.version &&
+      (collection.has_references() || collection.has_files() || is_parent_or_child(plan, collection))) {
     return fail(Code::unavailable, "agreement.adopting", name, "a new agreement is taking effect; try again", 1);
   }
   HF_CHECK(self.clock.known());  // its keep would begin at any time

@@ -1,7 +1,9 @@
 #include "trustee/write/findable.h"
 
 #include "disclosure/lookup.h"
+#include "disclosure/search.h"
 #include "disclosure/value.h"
+#include "trustee/write/record_schema.h"
 
 namespace holdfast::trustee {
 
@@ -15,6 +17,14 @@ std::vector<Error> unfindable(const agreement::Collection& collection, const vau
     if (auto findable = disclosure::check_findable(*field.find_by, *text); !findable) {
       findable.error().where = collection.name + "." + field.name;
       out.push_back(std::move(findable).error());
+    }
+  }
+  for (const agreement::Index& index : collection.indexes) {
+    for (const agreement::FieldIndex field : index.searched) {
+      auto counted = disclosure::check_word_count(index.search, searched_text(collection.fields[field], received));
+      if (counted) continue;
+      counted.error().where = collection.name + "." + collection.fields[field].name;
+      out.push_back(std::move(counted).error());
     }
   }
   return out;

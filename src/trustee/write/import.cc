@@ -259,7 +259,7 @@ class ImportStream final : public Import {
                     "the server is stopping and accepted only part of this import; send all of it again", 5);
       }
       const std::size_t count = std::min(rest.size(), kDepositSubjects);
-      HF_CHECK(declares ? declare(rest.first(count)) : deposit(rest.first(count)));
+      HF_CHECK(declares ? declare(rest.first(count)) : deposit_in_slices(rest.first(count)));
       rest = rest.subspan(count);
     }
     HF_CHECK(deposit_rivals());
@@ -456,6 +456,26 @@ class ImportStream final : public Import {
     std::size_t bytes = 0;
     bool compared = false;  ///< a row with what is held: whoever sends guesses learns from the answer
   };
+
+  /// Under a search index, a row's entries can be 200 times as large as the row. Many rows of one subject then take
+  /// several commits.
+  Result<void> deposit_in_slices(std::span<const Group> groups) {
+    constexpr std::size_t kSliceBytes = 128u << 10;
+    const auto is_search = [](const agreement::Index& index) { return !index.searched.empty(); };
+    if (!collection_.key || std::ranges::none_of(collection_.indexes, is_search)) return deposit(groups);
+    std::vector<Group> rests(groups.begin(), groups.end());
+    for (Group& rest : rests) {
+      for (std::size_t count = 1, bytes = 0; count < rest.rows.size(); ++count) {
+        bytes += parts_of(rest.rows[count - 1]).record.size();
+        if (bytes < kSliceBytes) continue;
+        const Group slice{rest.subject, rest.locker, rest.rows.first(count)};
+        HF_CHECK(deposit({&slice, 1}));
+        rest.rows = rest.rows.subspan(count);
+        count = bytes = 0;
+      }
+    }
+    return deposit(rests);
+  }
 
   /// So many subjects that the syncs do not take much time. In parts, since a few rows may have much written anew.
   Result<void> deposit(std::span<const Group> groups) {
@@ -692,7 +712,7 @@ class ImportStream final : public Import {
         if (updated) continue;
         // As for a new row, these refusals leave the draft untouched, so the subject's other rows are stored.
         if (!vault::is_taken(updated.error()) && !vault::is_unknown_reference(updated.error()) &&
-            updated.error().slug != "vault.hold.reference") {
+            !updated.error().slug.starts_with("vault.hold.")) {
           return tl::unexpected(std::move(updated).error());
         }
         filled.refused.emplace_back(group.rows[i], std::move(updated).error());

@@ -1,10 +1,14 @@
 #include "trustee/write/record_schema.h"
 
+#include <fmt/format.h>
+
 #include <bit>
 #include <boost/json.hpp>
 #include <limits>
 
+#include "agreement/sections/parents.h"
 #include "base/priority.h"
+#include "disclosure/search.h"
 #include "disclosure/value.h"
 #include "disclosure/written/convert.h"
 #include "trustee/held.h"
@@ -27,23 +31,35 @@ vault::OnErasure stored_policy(agreement::OnErasure policy) {
   return vault::OnErasure::remove;
 }
 
-/// A record without a value sorts before all others.
-std::int64_t sort_value(const agreement::Field& field, const vault::Record& record) {
-  constexpr std::int64_t kLowest = std::numeric_limits<std::int64_t>::min();
+ByteView stored_value(const agreement::Field& field, const vault::Record& record) {
   const Bytes* const stored = record.find(field.tag);
-  const Bytes value = stored ? written::convert(field, *stored).value_or(Bytes()) : Bytes();
-  if (const auto number = disclosure::float_of(value)) {
-    // The bits of a negative float ascend with its magnitude.
-    const auto bits = std::bit_cast<std::int64_t>(*number);
-    return bits < 0 ? kLowest - bits : bits;
-  }
-  if (const auto days = disclosure::days_of(value)) return *days;
-  return disclosure::time_of(value).value_or(disclosure::integer_of(value).value_or(kLowest));
+  return stored ? ByteView(*stored) : ByteView();
+}
+
+Bytes converted_value(const agreement::Field& field, ByteView stored) {
+  return stored.empty() ? Bytes() : written::convert(field, stored).value_or(Bytes());
 }
 
 std::string definition_of(const agreement::Field& field) {
   return field.name + " " + std::string(to_string(field.type)) + (field.convert ? " " + field.convert->text() : "") +
          "\n";
+}
+
+void add_search(const agreement::Collection& collection, const agreement::Index& index, vault::RecordIndex& out) {
+  out.definition +=
+      disclosure::search_version() + (index.search == agreement::Index::Search::words ? " words\n" : " prefixes\n");
+  std::vector<agreement::Field> fields;
+  fields.reserve(index.searched.size());
+  for (const agreement::FieldIndex field : index.searched)
+    out.definition += definition_of(fields.emplace_back(collection.fields[field]));
+  out.words = [fields = std::move(fields), kind = index.search](const vault::Record& record) {
+    std::vector<Bytes> terms;
+    for (const agreement::Field& field : fields)
+      std::ranges::move(disclosure::indexed_terms(kind, searched_text(field, record)), std::back_inserter(terms));
+    std::ranges::sort(terms);
+    terms.erase(std::unique(terms.begin(), terms.end()), terms.end());
+    return terms;
+  };
 }
 
 vault::RecordIndex record_index(const agreement::Collection& collection, const agreement::Index& index) {
@@ -65,15 +81,59 @@ vault::RecordIndex record_index(const agreement::Collection& collection, const a
   if (index.sort) {
     const agreement::Field& field = collection.fields[*index.sort];
     out.definition += "sorted by " + definition_of(field);
-    out.sort = [field](const vault::Record& record) { return sort_value(field, record); };
+    out.sort = [field](const vault::Record& record) { return sort_value(field, stored_value(field, record)); };
+  }
+  if (!index.searched.empty()) add_search(collection, index, out);
+  return out;
+}
+
+vault::ParentRule rule_for_parent(const agreement::Plan& plan, const agreement::Collection& children,
+                                  const agreement::Parent& parent) {
+  const agreement::Collection& parents = plan.collections[parent.collection];
+  vault::ParentRule out;
+  out.collection = parents.tag;
+  out.name = "parent links of " + children.name;
+  out.definition = parents.name + (parent.has_same_subject ? " of the same subject\n" : "\n");
+  out.collection_name = parents.name;
+  out.field_name = parent.field_name;
+  if (!parent.has_same_subject) out.key_index = parents.name + "." + find_key_index(parents)->name;
+  out.key_of = [](ByteView key, const vault::Record&) { return Bytes(key); };
+  if (parent.field) {
+    const agreement::Field& field = children.fields[*parent.field];
+    out.definition += definition_of(field);
+    out.key_of = [field](ByteView, const vault::Record& record) { return parent_key_in(field, record); };
   }
   return out;
 }
 
 }  // namespace
 
+std::int64_t sort_value(const agreement::Field& field, ByteView stored) {
+  constexpr std::int64_t kLowest = std::numeric_limits<std::int64_t>::min();
+  const Bytes value = converted_value(field, stored);
+  if (const auto number = disclosure::float_of(value)) {
+    // The bits of a negative float ascend with its magnitude.
+    const auto bits = std::bit_cast<std::int64_t>(*number);
+    return bits < 0 ? kLowest - bits : bits;
+  }
+  if (const auto days = disclosure::days_of(value)) return *days;
+  return disclosure::time_of(value).value_or(disclosure::integer_of(value).value_or(kLowest));
+}
+
+std::string searched_text(const agreement::Field& field, const vault::Record& record) {
+  const Bytes value = converted_value(field, stored_value(field, record));
+  if (const auto items = disclosure::list_of(value)) return fmt::format("{}", fmt::join(*items, "\n"));
+  return value.empty() ? std::string() : value.substr(1);  // The first byte is the type.
+}
+
+Bytes parent_key_in(const agreement::Field& field, const vault::Record& record) {
+  const Bytes value = converted_value(field, stored_value(field, record));
+  if (const auto number = disclosure::integer_of(value)) return std::to_string(*number);
+  return value.empty() ? Bytes() : value.substr(1);
+}
+
 std::vector<Bytes> index_values(const agreement::Field& field, ByteView stored) {
-  const Bytes value = written::convert(field, stored).value_or(Bytes());
+  const Bytes value = converted_value(field, stored);
   if (value.empty()) return {};
   const auto items = disclosure::list_of(value);
   if (!items) return {disclosure::comparable(field.type, value)};
@@ -82,6 +142,12 @@ std::vector<Bytes> index_values(const agreement::Field& field, ByteView stored) 
   for (const std::string_view item : *items)
     out.push_back(disclosure::comparable(agreement::FieldType::text, disclosure::key_as_value(item)));
   return out;
+}
+
+bool is_parent_or_child(const agreement::Plan& plan, const agreement::Collection& collection) {
+  return collection.parent || std::ranges::any_of(plan.collections, [&](const agreement::Collection& other) {
+           return other.parent && other.parent->collection_name == collection.name;
+         });
 }
 
 vault::Schema schema_of(const agreement::Plan& plan) {
@@ -98,7 +164,11 @@ vault::Schema schema_of(const agreement::Plan& plan) {
       first.unique = index.unique;  // One direction is enough to check.
       schema.indexes.push_back(std::move(first));
     }
-    if (!schema.references.empty() || !schema.indexes.empty() || collection.has_files())
+    if (const auto& parent = collection.parent)
+      schema.parent = std::make_shared<vault::ParentRule>(rule_for_parent(plan, collection, *parent));
+    if (const auto& hold = collection.legal_hold) schema.hold = hold->duration;
+    if (!schema.references.empty() || !schema.indexes.empty() || collection.has_files() ||
+        is_parent_or_child(plan, collection))
       out.collections.push_back(std::move(schema));
   }
   return out;
@@ -116,7 +186,9 @@ boost::json::array indexes_json(const vault::RecordIndexStatus& status) {
 }
 
 Result<void> Trustee::Impl::refresh_schema(const agreement::Plan& plan) {
-  HF_CHECK(vault->queries().set_schema(schema_of(plan)));
+  vault::Schema schema = schema_of(plan);
+  schema.on_orphans = [this] { maintain_records(); };
+  HF_CHECK(vault->queries().set_schema(std::move(schema)));
   schema_version = plan.version;
   maintain_records();
   return {};

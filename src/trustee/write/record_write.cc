@@ -8,6 +8,7 @@
 #include "trustee/write/findable.h"
 #include "trustee/write/increment.h"
 #include "trustee/write/merge.h"
+#include "trustee/write/record_schema.h"
 #include "trustee/write/rows.h"
 #include "vault/records/drafts.h"
 #include "vault/records/records.h"
@@ -176,6 +177,12 @@ std::vector<std::string_view> RecordWrite::referenced_ids() const {
   return out;
 }
 
+Bytes RecordWrite::parent_key() const {
+  const std::optional<agreement::Parent>& parent = collection().parent;
+  if (!parent) return {};
+  return parent->field ? parent_key_in(collection().fields[*parent->field], received_) : write_->key.value_or("");
+}
+
 bool RecordWrite::is_deposit() const {
   return write_->op != WriteOp::remove && !(write_->op == WriteOp::merge && write_->key);
 }
@@ -238,6 +245,13 @@ Result<Deposit> RecordWrite::apply_to_row(const vault::Vault& vault, vault::Draf
   if (!held && needs_row) {
     if (write_->precondition.expect.kind == Expected::version) return vault::wrong_version();
     return fail(Code::not_found, "vault.record.unknown", "", "this subject has no record with this key");
+  }
+  // The writer may mean a new parent with the old key, and would take a success for a visible record.
+  if (held && !needs_row &&
+      std::ranges::count(held->referenced, vault::Referenced::kParent, &vault::Referenced::field) > 0) {
+    return fail(Code::refused, "vault.hold.parent", "",
+                "a legal hold keeps the record with this key, whose parent is gone; use a new key, or correct the "
+                "record with PATCH");
   }
   HF_TRY(vault::Record record, changed(held, shown));
   if (!held) {

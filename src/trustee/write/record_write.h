@@ -36,6 +36,8 @@ class RecordWrite {
   std::optional<Pseudonym> owner() const;
   /// The ids in its fields of type `subject`.
   std::vector<std::string_view> referenced_ids() const;
+  /// The key of the parent that it names; empty if it names none.
+  Bytes parent_key() const;
   /// False for the correction or removal of a keyed record, which the log distinguishes from a deposit.
   bool is_deposit() const;
   evidence::Event event(const Pseudonym& subject) const;

@@ -1,7 +1,7 @@
 // Reads the record index: pages of records, counts, and the records that reference a subject.
 #include <algorithm>
-#include <map>
 
+#include "vault/index/postings.h"
 #include "vault/vault_impl.h"
 
 namespace holdfast::vault {
@@ -18,16 +18,13 @@ constexpr std::size_t kEntriesPerRound = 4096;
 class Vault::Impl::Candidates {
  public:
   struct Candidate {
-    Bytes position;
-    storage::Item item;
+    Posting posting;
     record_entries::EntryPayload entry;
   };
 
   /// Borrows both.
   static Result<Candidates> create(const Vault::Impl& vault, const Selection& selection, ByteView after) {
-    Candidates out(vault, selection, after);
-    const std::lock_guard lock(vault.schema_state.mutex);
-    out.schema_ = vault.schema_state.current.load();
+    Candidates out(vault, selection);
     for (std::size_t i = 0; out.schema_ && i < out.schema_->collections.size(); ++i) {
       for (const RecordIndex& index : out.schema_->collections[i].indexes) {
         if (index.name != selection.index || index.oldest_first != selection.oldest_first) continue;
@@ -35,83 +32,76 @@ class Vault::Impl::Candidates {
         out.expired_ = vault.expired_until(out.schema_->collections[i].retention.keep);
       }
     }
-    if (!out.index_ || !vault.schema_state.indexes || !vault.schema_state.indexes->complete.contains(out.index_->id)) {
-      return fail(Code::unavailable, "vault.index.incomplete", std::string(selection.index),
-                  "this index is still being built for the existing records; try again later. 'holdfast status' shows "
-                  "the progress",
-                  5);
-    }
-    for (std::vector<Bytes> parts : selection.values) {
-      if (parts.size() != out.index_->by.size()) return stale_draft();  // The agreement changed just now.
+    HF_CHECK(vault.require_complete(out.index_ ? out.index_->id : Bytes(), selection.index));
+    // The checks for a stale draft fail only if the agreement changed just now.
+    if (!out.index_ || selection.words.empty() != !out.index_->words) return stale_draft();
+    const RecordIndex& index = *out.index_;
+    std::vector<PostingList> lists(std::max<std::size_t>(selection.words.size(), 1), PostingList(vault.store));
+    for (std::vector<Bytes>& parts : out.values_) {
+      if (parts.size() != index.by.size()) return stale_draft();
       for (std::size_t i = 0; i < parts.size(); ++i) {
-        const IndexTerm::Kind kind = out.index_->by[i].kind;
-        if (kind == IndexTerm::Kind::subject || kind == IndexTerm::Kind::reference)
+        if (index.by[i].kind == IndexTerm::Kind::subject || index.by[i].kind == IndexTerm::Kind::reference)
           parts[i] = vault.locker_of(parts[i]).view();
       }
-      out.ranges_.emplace_back(vault.index_key, *out.index_, parts);
+      for (std::size_t word = 0; word < lists.size(); ++word) {
+        if (index.words) parts.push_back(selection.words[word]);
+        lists[word].add({vault.index_key, index, parts});
+        parts.resize(index.by.size());
+      }
+    }
+    Bytes first = record_entries::order_of(index, selection.range.low);
+    Bytes last = record_entries::order_of(index, selection.range.high);
+    if (!index.oldest_first) std::swap(first, last);
+    out.postings_ = Postings(std::move(lists), std::max(first, Bytes(after)), std::move(last));
+    return out;
+  }
+
+  bool is_exhausted() const { return postings_.is_exhausted(); }
+  /// Of the last entry that was examined.
+  const Bytes& position() const { return postings_.position(); }
+  std::size_t examined() const { return examined_; }
+
+  /// Examines up to `count` more entries.
+  Result<std::vector<Candidate>> next(std::size_t count) {
+    HF_TRY(auto postings, postings_.next(count));
+    examined_ += postings.size();
+    std::vector<Candidate> out;
+    out.reserve(postings.size());
+    for (Posting& posting : postings) {
+      HF_TRY(auto entry, record_entries::EntryPayload::open(vault_->index_key, posting.item));
+      HF_TRY(const bool passes, includes(entry));
+      if (passes) out.push_back({std::move(posting), std::move(entry)});
     }
     return out;
   }
 
-  const Schema& schema() const { return *schema_; }
-  const RecordIndex& index() const { return *index_; }
-  bool is_exhausted() const { return ranges_.empty(); }
-  /// Of the last entry that was examined.
-  const Bytes& position() const { return position_; }
-  std::size_t examined() const { return examined_; }
-
-  /// Examines the next `count` entries.
-  Result<std::vector<Candidate>> next(std::size_t count) {
-    HF_TRY(auto merged, read(count));
-    std::vector<Candidate> out;
-    for (auto& [position, item] : merged) {
-      ++examined_;
-      position_ = position;
-      HF_TRY(auto entry, record_entries::EntryPayload::open(vault_->index_key, item));
-      HF_TRY(const bool passes, includes(entry));
-      if (passes) out.push_back({position, std::move(item), std::move(entry)});
-    }
-    return out;
+  /// The candidate's record, if it still has the entry's values.
+  Result<std::optional<FoundRecord>> read(const Candidate& candidate) {
+    const record_entries::Claim claim{values_[candidate.posting.value], selection_->words, candidate.posting.position};
+    const auto has_values = [&](const Subject& subject, const OpenedRecord& opened) -> Result<bool> {
+      HF_TRY(const Owner owner, vault_->owner_of(subject));
+      return record_entries::matches(*index_, claim, owner, candidate.entry.name(), opened);
+    };
+    return vault_->read_named(candidate.entry, std::cref(has_values), {nullptr, &parents_});
   }
 
  private:
-  Candidates(const Vault::Impl& vault, const Selection& selection, ByteView after)
-      : vault_(&vault), selection_(&selection), position_(after) {}
+  Candidates(const Vault::Impl& vault, const Selection& selection)
+      : vault_(&vault), selection_(&selection), schema_(vault.schema_state.current), values_(selection.values) {}
 
-  /// A record that is under several of the values has the same position under each, and is returned once.
-  Result<std::map<Bytes, storage::Item>> read(std::size_t count) {
-    std::vector<storage::LockerRead> reads;
-    reads.reserve(ranges_.size());
-    for (const record_entries::ValueRange& range : ranges_) {
-      reads.push_back(
-          {kIndexLocker, std::nullopt, range.prefix(), count, position_.empty() ? Bytes() : range.key_at(position_)});
-    }
-    auto pages = vault_->store.fetch(storage::Shelf::records, reads);
-    std::map<Bytes, storage::Item> merged;
-    std::vector<Bytes> ends(ranges_.size());  // of the ranges that have no more entries
-    for (std::size_t i = 0; i < pages.size(); ++i) {
-      HF_CHECK(pages[i]);
-      for (storage::Item& item : pages[i]->items) {
-        ends[i] = ranges_[i].position_of(item.key);
-        if (merged.size() < count || ends[i] < merged.rbegin()->first) merged.emplace(ends[i], std::move(item));
-        if (merged.size() > count) merged.erase(std::prev(merged.end()));
-      }
-    }
-    std::vector<record_entries::ValueRange> open;
-    for (std::size_t i = 0; i < pages.size() && !merged.empty(); ++i) {
-      if (pages[i]->items.size() == count || ends[i] > merged.rbegin()->first) open.push_back(std::move(ranges_[i]));
-    }
-    ranges_ = std::move(open);
-    return merged;
-  }
-
-  Result<bool> includes(record_entries::EntryPayload& entry) const {
+  Result<bool> includes(record_entries::EntryPayload& entry) {
     if (entry.deposited <= expired_ || (entry.not_after != 0 && entry.not_after <= vault_->clock.now())) return false;
     for (Referenced& each : entry.referenced) {
       if (each.on_erasure != OnErasure::keep) continue;
       HF_TRY(const auto link, vault_->follow(entry.collection, each));
       if (!link) return false;
       each = link->current;
+    }
+    if (std::optional<ParentLink> link = entry.parent) {
+      HF_TRY(const bool is_kept,
+             vault_->follow_parent(entry.collection, *link, entry.referenced, {nullptr, &parents_}));
+      if (!is_kept) return false;
+      if (link->held_until != 0) entry.referenced.push_back(Referenced::lost_parent(link->held_until));
     }
     return selection_->includes(entry.pseudonym, entry.referenced);
   }
@@ -121,18 +111,19 @@ class Vault::Impl::Candidates {
   std::shared_ptr<const Schema> schema_;
   const RecordIndex* index_ = nullptr;
   UnixMillis expired_ = 0;
-  std::vector<record_entries::ValueRange> ranges_;  ///< that may have more entries
-  Bytes position_;
+  std::vector<std::vector<Bytes>> values_;  ///< with lockers in place of subject ids
+  Postings postings_{{}, {}, {}};
+  ParentCache parents_;
   std::size_t examined_ = 0;
 };
 
 Result<std::optional<FoundRecord>> Vault::Impl::read_named(
     const record_entries::EntryPayload& entry,
-    const std::function<Result<bool>(const Subject&, const OpenedRecord&)>& matches) const {
-  HF_TRY(auto subject, open_owner(entry));
+    const std::function<Result<bool>(const Subject&, const OpenedRecord&)>& matches, const ParentLookup& lookup) const {
+  HF_TRY(auto subject, open_owner(entry.locker, entry.pseudonym));
   if (!subject) return std::optional<FoundRecord>();
   std::uint64_t version = 0;
-  auto opened = open_named(*subject, nullptr, entry.name(), &version);
+  auto opened = open_named(*subject, lookup, entry.name(), &version);
   if (!opened && !is_erased_since(opened.error())) return tl::unexpected<Error>(opened.error());
   std::optional<OpenedRecord> record = opened ? *std::move(opened) : std::nullopt;
   if (!record || record->is_removed) return std::optional<FoundRecord>();
@@ -155,20 +146,22 @@ Result<std::optional<FoundRecord>> Vault::Impl::read_named(
                                    {version, entry.deposited, std::move(record->record), std::move(referenced)}});
 }
 
-Result<std::optional<FoundRecord>> Vault::Impl::check_entry(const Schema& now, const RecordIndex& index,
+Result<std::optional<FoundRecord>> Vault::Impl::check_entry(const Draft& draft, const RecordIndex& index,
                                                             const storage::Item& item,
                                                             const record_entries::EntryPayload& entry) const {
-  const CollectionSchema* const declared = now.find(entry.collection);
+  const CollectionSchema* const declared = draft.schema_->find(entry.collection);
   if (!declared || entry.deposited <= expired_until(declared->retention.keep)) return std::optional<FoundRecord>();
-  return read_named(entry, [&](const Subject& subject, const OpenedRecord& opened) -> Result<bool> {
+  const auto has_entry = [&](const Subject& subject, const OpenedRecord& opened) -> Result<bool> {
     HF_TRY(const Owner owner, owner_of(subject));
     return std::ranges::count(record_entries::index_keys(index_key, index, owner, entry.name(), opened), item.key) > 0;
-  });
+  };
+  return read_named(entry, has_entry, {&draft});
 }
 
 Result<QueryPage> Queries::query(const Selection& selection, ByteView after, std::size_t limit) const {
   HF_TRY(Vault::Impl::Candidates candidates, Vault::Impl::Candidates::create(*impl_, selection, after));
   QueryPage out;
+  out.records.reserve(limit);
   const std::size_t most = std::max(limit + 1, kEntriesPerRound / std::max<std::size_t>(selection.values.size(), 1));
   std::size_t count = limit + 1;  // One more shows whether another page follows.
   for (std::size_t round = 0; !candidates.is_exhausted(); ++round, count = std::min(2 * count, most)) {
@@ -177,14 +170,14 @@ Result<QueryPage> Queries::query(const Selection& selection, ByteView after, std
       break;
     }
     HF_TRY(const auto next, candidates.next(count));
-    for (const auto& [position, item, entry] : next) {
+    for (const auto& candidate : next) {
       if (out.records.size() == limit) {
         out.next = out.records.back().position;
         return out;
       }
-      HF_TRY(auto found, impl_->check_entry(candidates.schema(), candidates.index(), item, entry));
+      HF_TRY(auto found, candidates.read(candidate));
       if (!found || !selection.includes(found->subject.pseudonym(), found->stored.referenced)) continue;
-      found->position = position;
+      found->position = candidate.posting.position;
       out.records.push_back(*std::move(found));
     }
   }

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <optional>
 #include <span>
 #include <string>
@@ -15,6 +16,12 @@
 
 namespace holdfast::vault {
 
+/// Sort values, both included.
+struct SortRange {
+  std::int64_t low = std::numeric_limits<std::int64_t>::min(), high = std::numeric_limits<std::int64_t>::max();
+  bool operator==(const SortRange&) const = default;
+};
+
 /// Which records of an index are wanted.
 struct Selection {
   std::string_view index;
@@ -23,6 +30,8 @@ struct Selection {
   std::vector<std::vector<Bytes>> values;
   /// Decides by pseudonyms alone whether a record is included, before it is read. It must not call the vault.
   std::function<bool(const Pseudonym& owner, std::span<const Referenced> referenced)> includes;
+  std::vector<Bytes> words{};  ///< of a search index: all of these, sorted
+  SortRange range{};
 };
 
 /// A record that an index led to.
@@ -54,7 +63,7 @@ class Queries {
   // ---- references and indexes across subjects: see README.md
   /// Applies to every later draft. Existing records are indexed by maintain_records; in a small vault, on return.
   Result<void> set_schema(Schema schema);
-  /// Builds and drops indexes, and removes what erasures have left in other subjects' records, unless another thread
+  /// Builds and drops indexes, and removes orphans and what erasures have left in others' records, unless another thread
   /// does. `changed` gets each subject whose records it changes. Long; a failure appears in record_index_status.
   using OnChanged = std::function<void(CollectionId, const Subject&)>;
   void maintain_records(const std::function<bool()>& stop, const OnChanged& changed);

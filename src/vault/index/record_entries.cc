@@ -58,6 +58,7 @@ Bytes payload_of(const Owner& owner, const RecordName& name, const OpenedRecord&
   put_sized(out, name.key);
   put_varint(out, static_cast<std::uint64_t>(name.deposited));
   for (const Link& link : opened.links) put_referenced(out, link.stored);
+  if (opened.parent) put_parent(out, *opened.parent);
   return out;
 }
 
@@ -73,7 +74,10 @@ Result<EntryPayload> EntryPayload::open(const Key256& key, const storage::Item& 
   out.collection = in.u32();
   out.key = in.sized();
   out.deposited = static_cast<UnixMillis>(in.varint());
-  while (in.ok() && in.left() > 0) out.referenced.push_back(take_referenced(in));
+  while (in.ok() && in.left() > 0) {
+    out.parent = take_parent(in);
+    if (!out.parent) out.referenced.push_back(take_referenced(in));
+  }
   return out;
 }
 
@@ -91,6 +95,17 @@ Bytes pointer_prefix(const Key256& key, const LockerId& target) { return "r" + m
 
 Bytes pointer_prefix(const Key256& key, const LockerId& target, CollectionId collection) {
   return pointer_prefix(key, target) + mac(key, 'D', {target.view(), collection_bytes(collection)}, 4);
+}
+
+Bytes children_prefix(const Key256& key, const LockerId& owner) { return "t" + mac(key, 'A', {owner.view()}); }
+
+Bytes children_prefix(const Key256& key, const LockerId& owner, const RecordName& name) {
+  return children_prefix(key, owner) + mac(key, 'N', {identity_of(owner, name)}, kShortHashBytes);
+}
+
+Bytes child_pointer(const Key256& key, const ParentLink& parent, const LockerId& owner, const RecordName& name) {
+  return children_prefix(key, parent.locker, {parent.collection, parent.key, parent.deposited}) +
+         mac(key, 'L', {identity_of(owner, name)}, 12);
 }
 
 ValueRange::ValueRange(const Key256& key, const RecordIndex& index, std::span<const Bytes> parts) {
@@ -119,21 +134,36 @@ Bytes ValueRange::position_of(ByteView item_key) const {
   return out.append(in.take(in.left()));
 }
 
+Bytes order_of(const RecordIndex& index, std::int64_t sort_value) {
+  const std::uint64_t ascending = static_cast<std::uint64_t>(sort_value) ^ (std::uint64_t{1} << 63);
+  Bytes out;
+  put_u64(out, index.oldest_first ? ascending : ~ascending);
+  return out;
+}
+
+bool matches(const RecordIndex& index, const Claim& claim, const Owner& owner, const RecordName& name,
+             const OpenedRecord& opened) {
+  for (std::size_t i = 0; i < index.by.size(); ++i) {
+    if (std::ranges::count(values_of(index.by[i], owner, name, opened), claim.parts[i]) == 0) return false;
+  }
+  return claim.position.starts_with(order_of(index, index.sort ? index.sort(opened.record) : name.deposited)) &&
+         (!index.words || std::ranges::includes(index.words(opened.record), claim.words));
+}
+
 std::vector<Bytes> index_keys(const Key256& key, const RecordIndex& index, const Owner& owner, const RecordName& name,
                               const OpenedRecord& opened) {
-  if (opened.is_removed) return {};
+  if (opened.is_removed && !opened.is_orphan) return {};
   std::vector<std::vector<Bytes>> combinations(1);
-  for (const IndexTerm& term : index.by) {
+  const auto extend = [&combinations](const std::vector<Bytes>& values) {
     std::vector<std::vector<Bytes>> longer;
-    for (const Bytes& value : values_of(term, owner, name, opened)) {
+    for (const Bytes& value : values) {
       for (const std::vector<Bytes>& parts : combinations) longer.emplace_back(parts).push_back(value);
     }
     combinations = std::move(longer);
-  }
-  const std::uint64_t ascending =
-      static_cast<std::uint64_t>(index.sort ? index.sort(opened.record) : name.deposited) ^ (std::uint64_t{1} << 63);
-  Bytes position;
-  put_u64(position, index.oldest_first ? ascending : ~ascending);
+  };
+  for (const IndexTerm& term : index.by) extend(values_of(term, owner, name, opened));
+  if (index.words) extend(index.words(opened.record));
+  Bytes position = order_of(index, index.sort ? index.sort(opened.record) : name.deposited);
   position += mac(key, 'P', {index.id, identity_of(owner.locker, name)}, kShortHashBytes);
   std::vector<Bytes> out;
   out.reserve(combinations.size());
@@ -158,6 +188,7 @@ std::vector<IndexEntry> entries_of(const Key256& key, const CollectionSchema* sc
   for (const Link& link : opened.links) point_back(link.stored.locker);
   // The cleanup after an erasure finds the record only by these.
   for (const Referenced& lost : opened.lost) point_back(lost.locker);
+  if (opened.parent) out.push_back({child_pointer(key, *opened.parent, owner.locker, name), payload});
   for (const FieldValue& each : opened.record.values) {
     const auto file = StoredFile::decode(each.value);
     if (!file) continue;

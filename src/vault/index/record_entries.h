@@ -1,11 +1,10 @@
 // The items of the record index. They share the lookup index's locker (index_items.h), and every hash is keyed.
 //   'q' index id, value, order, record   an entry of a declared index; holds an EntryPayload
 //   'r' referenced subject, collection, record   a back-pointer; holds an EntryPayload
-//   'p' owner, collection, record, entry  names one of the two above, so that a record's or a subject's entries are
-//   found 'w'                                   the owners whose entries a crash may have left wrong 'e' erasure a
-//   subject whose back-pointers are still to be followed 'x', 'y'                              which indexes are
-//   complete, and the cursor of the pass that builds the others
+//   't' parent's subject, parent, record   a back-pointer from a parent to its child; holds an EntryPayload
 //   'k' file, record   the record holds this file (files.cc)
+//   'p' owner, collection, record, entry   names one of the above, so that a record's or a subject's entries are found
+// README.md lists the items that track maintenance.
 // A record is identified by its owner, collection, key and deposit time, so its entries follow from its content alone.
 #pragma once
 
@@ -41,6 +40,7 @@ struct EntryPayload {
   Bytes key;
   UnixMillis deposited = 0;
   std::vector<Referenced> referenced;
+  std::optional<ParentLink> parent;
 
   RecordName name() const { return {collection, key, deposited}; }
   /// corrupt "vault.sealed.damaged".
@@ -52,6 +52,10 @@ Bytes owned_prefix(const Key256& key, const LockerId& owner, CollectionId collec
 Bytes owned_prefix(const Key256& key, const LockerId& owner, const RecordName& name);
 Bytes pointer_prefix(const Key256& key, const LockerId& target);
 Bytes pointer_prefix(const Key256& key, const LockerId& target, CollectionId collection);
+/// Of the back-pointers to the children of all of a subject's records, or of one.
+Bytes children_prefix(const Key256& key, const LockerId& owner);
+Bytes children_prefix(const Key256& key, const LockerId& owner, const RecordName& name);
+Bytes child_pointer(const Key256& key, const ParentLink& parent, const LockerId& owner, const RecordName& name);
 
 /// The entries of one value of an index, in the index's order.
 class ValueRange {
@@ -69,6 +73,16 @@ class ValueRange {
                 offset_low_ = 0;  ///< added to each order, so that the disk does not show the sort value
 };
 
+/// The start of the positions that have this sort value.
+Bytes order_of(const RecordIndex& index, std::int64_t sort_value);
+/// What an entry claims of its record. `words` are sorted.
+struct Claim {
+  std::span<const Bytes> parts, words;
+  ByteView position;
+};
+/// True if the record has these values. It is cheaper than comparing with index_keys, because it hashes nothing.
+bool matches(const RecordIndex& index, const Claim& claim, const Owner& owner, const RecordName& name,
+             const OpenedRecord& opened);
 /// The entries of one record in one index.
 std::vector<Bytes> index_keys(const Key256& key, const RecordIndex& index, const Owner& owner, const RecordName& name,
                               const OpenedRecord& opened);

@@ -96,7 +96,8 @@ Result<void> Vault::Impl::note_entries(Draft& draft, const RecordName& name, con
   if (before) earlier = record_entries::entries_of(index_key, declared, owner, name, *before);
   const Bytes prefix = record_entries::owned_prefix(index_key, owner.locker, name);
   const auto noted = draft.indexed_.find(prefix);
-  if (noted == draft.indexed_.end() && (is_new ? entries.empty() : entries == earlier)) return {};
+  const bool is_held = before && !before->can_have_children();
+  if (!is_held && noted == draft.indexed_.end() && (is_new ? entries.empty() : entries == earlier)) return {};
 
   std::vector<std::pair<Bytes, const RecordIndex*>> claims;
   for (std::size_t i = 0; declared && !draft.subject().is_hold() && i < declared->indexes.size(); ++i) {
@@ -116,14 +117,24 @@ Result<void> Vault::Impl::note_entries(Draft& draft, const RecordName& name, con
   }
   for (auto& [value, index] : claims) draft.claims_[std::move(value)] = {index, prefix};
   const bool has_none_stored = noted == draft.indexed_.end() ? is_new : noted->second.is_new;
-  draft.indexed_[prefix] = {name.collection, Bytes(name.key), name.deposited, has_none_stored, std::move(entries)};
+  draft.indexed_[prefix] = {name.collection,    Bytes(name.key),
+                            name.deposited,     has_none_stored,
+                            std::move(entries), is_held && declared && draft.schema_->has_children(name.collection)};
+  if (const std::optional<ParentLink>& parent = after.parent; parent && parent->held_until != 0)
+    draft.held_orphans_[record_entries::child_pointer(index_key, *parent, owner.locker, name)] = parent->held_until;
   return {};
 }
 
 void Vault::Impl::note_removal(Draft& draft, const RecordName& name) const {
   const Bytes prefix = record_entries::owned_prefix(index_key, draft.subject().locker(), name);
-  draft.indexed_.try_emplace(prefix, IndexedRecord{name.collection, Bytes(name.key), name.deposited, false, {}})
-      .first->second.entries.clear();
+  IndexedRecord& record =
+      draft.indexed_.try_emplace(prefix, IndexedRecord{name.collection, Bytes(name.key), name.deposited, false, {}})
+          .first->second;
+  record.entries.clear();
+  record.ends_children = draft.schema_ && draft.schema_->has_children(name.collection);
+  for (UnixMillis last = entry_state.last_removed_parent; record.ends_children && last < name.deposited;) {
+    if (entry_state.last_removed_parent.compare_exchange_weak(last, name.deposited)) break;
+  }
 }
 
 Result<bool> Vault::Impl::may_have_entries(const Draft& draft, CollectionId collection) const {
@@ -151,7 +162,7 @@ Result<bool> Vault::Impl::is_value_taken(const Draft& draft, const RecordIndex& 
           if (other == record || (changed != draft.indexed_.end() && !has_value(changed->second.entries, prefix)))
             return true;
         }
-        HF_TRY(const auto found, check_entry(*draft.schema_, index, item, entry));
+        HF_TRY(const auto found, check_entry(draft, index, item, entry));
         is_taken = found.has_value();
         return !is_taken;
       }));
@@ -206,11 +217,13 @@ void Vault::Impl::write_new_entries(std::span<const Draft> drafts, std::span<con
     owners.insert(entry_state.unsettled.begin(), entry_state.unsettled.end());
   }
   entry_state.has_entries = true;
+  const Schema* orphaning = nullptr;
   const auto write = [&]() -> Result<void> {
     storage::LockerChange change = index_items::index_change();
     change.puts.push_back(unsettled_item(index_key, owners, slot));
     for (const std::size_t i : which) {
       if (!out[i]) continue;
+      if (add_orphan_tasks(drafts[i], change)) orphaning = drafts[i].schema_.get();
       for (const auto& [prefix, record] : drafts[i].indexed_) {
         for (const IndexEntry& entry : record.entries) record_entries::put_entry(index_key, prefix, entry, change);
         HF_CHECK(write_if_full(store, change));
@@ -219,6 +232,7 @@ void Vault::Impl::write_new_entries(std::span<const Draft> drafts, std::span<con
     return index_items::write_entries(store, std::move(change));
   };
   const Result<void> written = write();
+  if (orphaning && orphaning->on_orphans) orphaning->on_orphans();  // The scan waits for this commit.
   if (written) return;
   for (const std::size_t i : which) out[i] = written;
   note_unsettled(drafts, which);
@@ -229,7 +243,7 @@ Result<void> Vault::Impl::undo_entries(const Draft& draft, storage::LockerChange
   if (!owner && !is_unknown(owner.error())) return tl::unexpected<Error>(owner.error());
   for (const auto& [prefix, record] : draft.indexed_) {
     const RecordName name{record.collection, record.key, record.deposited};
-    HF_TRY(const auto stored, open_named(draft.subject(), nullptr, name));
+    HF_TRY(const auto stored, open_named(draft.subject(), {}, name));
     const CollectionSchema* const declared = draft.schema_ ? draft.schema_->find(name.collection) : nullptr;
     WantedEntries wanted;
     if (stored && owner)

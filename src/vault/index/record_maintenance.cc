@@ -12,6 +12,7 @@ namespace {
 constexpr std::string_view kIndexStateItem = "x";
 constexpr std::size_t kPassIdBytes = 8, kPointersPerCommit = 256;
 constexpr int kCleanupPassesMax = 8;
+constexpr unsigned kComplete = 1, kOfParent = 2;
 
 bool is_same_schema(const Schema& a, const Schema& b) {
   const auto is_same_index = [](const RecordIndex& x, const RecordIndex& y) {
@@ -19,15 +20,20 @@ bool is_same_schema(const Schema& a, const Schema& b) {
   };
   return std::ranges::equal(a.collections, b.collections, [&](const CollectionSchema& x, const CollectionSchema& y) {
     return x.retention.collection == y.retention.collection && x.retention.keep == y.retention.keep &&
+           x.hold == y.hold && (x.parent ? x.parent->id : Bytes()) == (y.parent ? y.parent->id : Bytes()) &&
            x.references == y.references && std::ranges::equal(x.indexes, y.indexes, is_same_index);
   });
 }
 
-/// The id of the pass, sized; then each declared index's id, and 1 if it is complete.
+/// The id of the pass, sized; then each declared id with its flags; then, unless they are current, the state of the
+/// links.
 storage::Item state_of_indexes(const IndexState& state) {
   Bytes out;
   put_sized(out, state.run);
-  for (const Bytes& id : state.declared) out.append(id).push_back(state.complete.contains(id) ? '\1' : '\0');
+  for (const Bytes& id : state.declared)
+    out.append(id).push_back(
+        static_cast<char>(state.complete.count(id) * kComplete | state.parents.count(id) * kOfParent));
+  if (state.links != IndexState::Links::current) out.push_back(static_cast<char>(state.links));
   return {Bytes(kIndexStateItem), std::move(out)};
 }
 
@@ -38,21 +44,40 @@ IndexState parse_state_of_indexes(ByteView item) {
   while (in.ok() && in.left() > record_entries::kIndexIdBytes) {
     const Bytes id(in.take(record_entries::kIndexIdBytes));
     out.declared.insert(id);
-    if (in.u8() == 1) out.complete.insert(id);
+    const unsigned flags = in.u8();
+    if ((flags & kComplete) != 0) out.complete.insert(id);
+    if ((flags & kOfParent) != 0) out.parents.insert(id);
   }
+  if (in.left() == 1) out.links = static_cast<IndexState::Links>(in.u8());
   return out;
+}
+
+IndexState after_pass(IndexState state) {
+  const bool links_next = state.links == IndexState::Links::due;
+  for (const Bytes& id : state.declared) {
+    if (!links_next || !state.parents.contains(id)) state.complete.insert(id);
+  }
+  state.run = links_next ? random_bytes(kPassIdBytes) : Bytes();
+  state.links = links_next ? IndexState::Links::running : IndexState::Links::current;
+  return state;
 }
 
 }  // namespace
 
 Result<void> Queries::set_schema(Schema schema) {
-  std::set<Bytes> declared;
+  std::set<Bytes> declared, parents;
   for (CollectionSchema& collection : schema.collections) {
     for (RecordIndex& index : collection.indexes) {
       index.id =
           index_items::mac(impl_->index_key, 'I', {index.oldest_first ? "+" : "-", index.name, "\n", index.definition},
                            record_entries::kIndexIdBytes);
       declared.insert(index.id);
+    }
+    if (ParentRule* const rule = collection.parent.get()) {
+      rule->id = index_items::mac(impl_->index_key, 'I', {"^", rule->name, "\n", rule->definition},
+                                  record_entries::kIndexIdBytes);
+      declared.insert(rule->id);
+      parents.insert(rule->id);
     }
   }
   bool is_changed = false;
@@ -66,7 +91,8 @@ Result<void> Queries::set_schema(Schema schema) {
     }
     if (const auto state = impl_->schema_state.indexes.value_or(IndexState()); state.declared != declared) {
       // An index that is no longer kept up must be marked so on disk before anything is written without it.
-      IndexState next{random_bytes(kPassIdBytes), declared, {}};
+      IndexState next{random_bytes(kPassIdBytes), declared, {}, parents};
+      if (state.links != IndexState::Links::current || state.parents != parents) next.links = IndexState::Links::due;
       std::ranges::set_intersection(state.complete, declared, std::inserter(next.complete, next.complete.end()));
       storage::LockerChange change = index_items::index_change();
       change.puts.push_back(state_of_indexes(next));
@@ -110,22 +136,26 @@ Result<void> Vault::Impl::sync_owners(std::span<const LockerId> lockers) {
 }
 
 Result<void> Vault::Impl::build_indexes(const std::function<bool()>& stop) {
-  const auto due_run = [this] {
+  bool relinks = false;
+  const auto due_run = [&] {
     const std::lock_guard lock(schema_state.mutex);
+    relinks = schema_state.indexes && schema_state.indexes->links == IndexState::Links::running;
     return schema_state.indexes ? schema_state.indexes->run : Bytes();
+  };
+  const auto visit = [&](std::span<const LockerId> lockers, storage::LockerChange& change) -> Result<void> {
+    index_items::add_bounds(change);
+    if (!relinks) return sync_owners(lockers);
+    for (const LockerId& locker : lockers) HF_CHECK(relink_children(locker));
+    return {};
   };
   // The thread that is at work checks again after it has let go, so it also serves a schema that changed meanwhile.
   for (Bytes run = due_run(); !run.empty() && !stop(); run = due_run()) {
     const Exclusive turn(schema_state.building);
     if (!turn.owns()) break;
-    HF_TRY(const bool more, schema_state.migration.step_batch(
-                                run, [this](std::span<const LockerId> lockers, storage::LockerChange& change) {
-                                  index_items::add_bounds(change);
-                                  return sync_owners(lockers);
-                                }));
+    HF_TRY(const bool more, schema_state.migration.step_batch(run, visit));
     const std::lock_guard lock(schema_state.mutex);
     if (more || !schema_state.indexes || schema_state.indexes->run != run) continue;
-    IndexState done{{}, schema_state.indexes->declared, schema_state.indexes->declared};
+    IndexState done = after_pass(*schema_state.indexes);
     storage::LockerChange change = index_items::index_change();
     schema_state.migration.finish(change);
     change.puts.push_back(state_of_indexes(done));
@@ -135,12 +165,27 @@ Result<void> Vault::Impl::build_indexes(const std::function<bool()>& stop) {
   return {};
 }
 
+Result<void> Vault::Impl::require_complete(const Bytes& id, std::string_view name) const {
+  const std::lock_guard lock(schema_state.mutex);
+  if (schema_state.indexes && schema_state.indexes->complete.contains(id)) return {};
+  return fail(Code::unavailable, "vault.index.incomplete", std::string(name),
+              "this index is still being built for the existing records; try again later. 'holdfast status' shows "
+              "the progress",
+              5);
+}
+
 // ---- After an erasure
 
 Result<void> Vault::Impl::schedule_cleanup(std::span<const LockerId> erased, std::uint64_t number) {
   if (!entry_state.has_entries) return {};
   storage::LockerChange change = index_items::index_change();
+  // A draft that has found a parent among these subjects is written now, or will be stale.
+  ++entry_state.orphan_scans;
+  gate.drain();
   for (const LockerId& locker : erased) {
+    const Bytes children = record_entries::children_prefix(index_key, locker);
+    HF_TRY(const bool has_children, has_index_item(children));
+    if (has_children) add_orphan_task(children, 0, change);
     LockerId target = locker;
     if (is_hold_locker(locker)) {
       const auto hold = open(locker);
@@ -159,8 +204,8 @@ Result<void> Vault::Impl::schedule_cleanup(std::span<const LockerId> erased, std
   return index_items::write_entries(store, std::move(change));
 }
 
-Result<bool> Vault::Impl::clean_references_to(Drafts& writer, const LockerId& target, const std::function<bool()>& stop,
-                                              const OnChanged& changed) {
+Result<bool> Vault::Impl::repair_once(Drafts& writer, ByteView pointers, const std::function<bool()>& stop,
+                                      const OnChanged& changed) {
   bool is_complete = true;
   std::map<LockerId, Draft> drafts;
   // A record whose reference is kept is not rewritten, but it has changed for the flows that can no longer give it.
@@ -184,24 +229,32 @@ Result<bool> Vault::Impl::clean_references_to(Drafts& writer, const LockerId& ta
     return {};
   };
   std::size_t seen = 0;
-  HF_CHECK(visit_entries(record_entries::pointer_prefix(index_key, target),
-                         [&](const storage::Item&, const record_entries::EntryPayload& entry) -> Result<bool> {
-                           yield_now_and_then();
-                           if (++seen % kPointersPerCommit == 0) HF_CHECK(commit_all());
-                           if (stop()) return is_complete = false;
-                           if (!drafts.contains(entry.locker)) {
-                             HF_TRY(auto subject, open_owner(entry));
-                             if (!subject) return true;
-                             HF_TRY(Draft draft, writer.begin(*std::move(subject)));
-                             drafts.emplace(entry.locker, std::move(draft));
-                           }
-                           affected[entry.locker].insert(entry.collection);
-                           const auto dropped = drop_lost_references(drafts.at(entry.locker), entry.name());
-                           if (!dropped && !is_erased_since(dropped.error()))
-                             return tl::unexpected<Error>(dropped.error());
-                           return true;
-                         }));
+  HF_CHECK(
+      visit_entries(pointers, [&](const storage::Item&, const record_entries::EntryPayload& entry) -> Result<bool> {
+        yield_now_and_then();
+        if (++seen % kPointersPerCommit == 0) HF_CHECK(commit_all());
+        if (stop()) return is_complete = false;
+        if (!drafts.contains(entry.locker)) {
+          HF_TRY(auto subject, open_owner(entry.locker, entry.pseudonym));
+          if (!subject) return true;
+          HF_TRY(Draft draft, writer.begin(*std::move(subject)));
+          drafts.emplace(entry.locker, std::move(draft));
+        }
+        affected[entry.locker].insert(entry.collection);
+        const auto dropped = repair_record(drafts.at(entry.locker), entry.name());
+        if (!dropped && !is_erased_since(dropped.error())) return tl::unexpected<Error>(dropped.error());
+        return true;
+      }));
   HF_CHECK(commit_all());
+  return is_complete;
+}
+
+Result<bool> Vault::Impl::repair_records(Drafts& writer, ByteView pointers, const std::function<bool()>& stop,
+                                         const OnChanged& changed) {
+  bool is_complete = false;
+  for (int pass = 0; pass < kCleanupPassesMax && !is_complete && !stop(); ++pass) {
+    HF_TRY(is_complete, repair_once(writer, pointers, stop, changed));
+  }
   return is_complete;
 }
 
@@ -215,10 +268,8 @@ Result<void> Vault::Impl::clean_references(Drafts& writer, const std::function<b
     // While the key still exists, its references look alive. The end of the erasure calls for another cleanup.
     if (is_erasing(LockerId::from(lockers.substr(0, LockerId::kSize)).value_or(LockerId()))) continue;
     const LockerId target = LockerId::from(lockers.substr(LockerId::kSize)).value_or(LockerId());
-    bool is_complete = false;
-    for (int pass = 0; pass < kCleanupPassesMax && !is_complete && !stop(); ++pass) {
-      HF_TRY(is_complete, clean_references_to(writer, target, stop, changed));
-    }
+    HF_TRY(const bool is_complete,
+           repair_records(writer, record_entries::pointer_prefix(index_key, target), stop, changed));
     if (is_complete) done.deletes.push_back(item_key);
   }
   if (done.deletes.empty()) return {};
@@ -237,6 +288,7 @@ void Queries::maintain_records(const std::function<bool()>& stop, const OnChange
     if (!turn.owns()) break;
     impl_->schema_state.cleanup_due = false;
     if (auto cleaned = impl_->clean_references(writer, stop, changed); !cleaned) outcome = std::move(cleaned);
+    if (auto deleted = impl_->delete_orphans(writer, stop, changed); !deleted) outcome = std::move(deleted);
   }
   if (auto built = impl_->build_indexes(stop); !built) outcome = std::move(built);
   const std::lock_guard lock(impl_->schema_state.mutex);
@@ -247,12 +299,13 @@ RecordIndexStatus Queries::record_index_status() const {
   const std::lock_guard lock(impl_->schema_state.mutex);
   RecordIndexStatus out{{}, impl_->schema_state.migration.percent_done(), impl_->schema_state.problem};
   const auto now = impl_->schema_state.current.load();
-  if (!now || !impl_->schema_state.indexes) return out;
-  const std::set<Bytes> complete = impl_->schema_state.indexes.value_or(IndexState()).complete;
+  const IndexState state = impl_->schema_state.indexes.value_or(IndexState());
+  if (state.links != IndexState::Links::current) out.indexes.emplace_back("parent links", false);
+  if (!now) return out;
   for (const CollectionSchema& collection : now->collections) {
     for (const RecordIndex& index : collection.indexes) {
       if (out.indexes.empty() || out.indexes.back().first != index.name) out.indexes.emplace_back(index.name, true);
-      out.indexes.back().second = out.indexes.back().second && complete.contains(index.id);
+      out.indexes.back().second = out.indexes.back().second && state.complete.contains(index.id);
     }
   }
   return out;

@@ -131,6 +131,8 @@ Result<std::vector<KeptRecord>> Vault::Impl::records_to_keep(const Subject& subj
     if (name.collection != retention.collection || name.deposited <= expired) return true;
     HF_TRY(OpenedRecord opened, open_stored(name.collection, stored));
     opened.lost.clear();
+    // The hold decides how long its records last. Their parent may be a record of the same person.
+    opened.parent.reset();
     if (!opened.is_removed) out.push_back({Bytes(name.key), name.deposited, std::move(opened)});
     return true;
   }));

@@ -113,6 +113,8 @@ Result<std::vector<AppendOutcome>> Drafts::append_encoded(Draft& draft, const Re
   const bool has_schema = draft.schema_ && draft.schema_->find(collection);
   // A clock that went back must not make rows look older than those before them: retention drops the oldest chunks.
   UnixMillis now = std::max(impl_->clock.now(), appender.tail().header().last);
+  if (has_schema && draft.schema_->has_children(collection))
+    now = std::max(now, impl_->entry_state.last_removed_parent + 1);
   std::unordered_map<ByteView, ByteView> added;
   for (std::size_t i = 0; i < rows.size(); ++i) {
     if (outcomes[i] != AppendOutcome::appended) continue;
@@ -156,12 +158,13 @@ Result<void> Vault::Impl::find_known(Draft& draft, const Retention& retention, s
   }
   std::set<Bytes> removed;
   const auto compare = [&](ByteView key, Record stored) -> Result<void> {
-    HF_TRY(const OpenedRecord opened, open_stored(collection, std::move(stored)));
+    HF_TRY(const OpenedRecord opened, open_stored(collection, std::move(stored), {&draft}));
     if (opened.is_removed) return removed.emplace(key), Result<void>();
     Bytes held;
     HF_CHECK(encode_record(opened.record, held));
     for (auto [at, end] = wanted.equal_range(key); at != end; ++at) {
-      outcomes[at->second] = rows[at->second].record == held ? AppendOutcome::unchanged : AppendOutcome::exists;
+      outcomes[at->second] =
+          !opened.is_orphan && rows[at->second].record == held ? AppendOutcome::unchanged : AppendOutcome::exists;
     }
     return {};
   };

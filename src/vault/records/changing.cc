@@ -48,10 +48,11 @@ Result<RowOutcome> Drafts::change_row(Draft& draft, const Retention& retention, 
   HF_TRY(const auto row,
          impl_->locate_row(draft.subject(), &draft, collection, key, {impl_->expired_until(retention.keep) + 1}));
   if (!row) return unknown();
-  HF_TRY(const OpenedRecord held, impl_->open_stored(collection, row->stored));
+  HF_TRY(const OpenedRecord held, impl_->open_stored(collection, row->stored, {&draft}));
   if (held.is_removed) return unknown();
   HF_TRY(std::optional<Record> changed, change(held.record));
   if (!changed) {
+    HF_CHECK(impl_->require_linked_children(draft, {collection, key, row->deposited}));
     HF_CHECK(impl_->replace_row(draft, collection, *row, key, std::nullopt));
     return RowOutcome::removed;
   }
@@ -111,10 +112,16 @@ Result<void> Drafts::rewrite(Draft& draft, CollectionId collection,
   }
 }
 
-Result<void> Vault::Impl::drop_lost_references(Draft& draft, const RecordName& name) const {
+Result<void> Vault::Impl::repair_record(Draft& draft, const RecordName& name) const {
   const Subject& subject = draft.subject();
-  HF_TRY(const auto held, open_named(subject, &draft, name));
-  if (!held || held->lost.empty()) return {};
+  HF_TRY(const auto held, open_named(subject, {&draft}, name));
+  if (!held) return {};
+  const bool is_held_parent =
+      !held->can_have_children() && draft.schema_ && draft.schema_->has_children(name.collection);
+  if (held->lost.empty() && !held->is_orphan && !is_held_parent) {
+    HF_TRY(const auto link, link_parent(draft, name, held->record, &*held));
+    if (link == held->parent) return {};
+  }
   std::optional<Bytes> stored;
   if (!held->is_removed) {
     HF_TRY(stored, prepare_record(draft, name, held->record, &*held, name.deposited));

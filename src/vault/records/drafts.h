@@ -86,6 +86,9 @@ class Draft {
   std::map<Bytes, IndexedRecord> indexed_;  ///< by the prefix of the record's items in the index
   std::map<Bytes, UniqueClaim> claims_;     ///< by the prefix of the value's entries
   std::vector<Referenced> targets_;         ///< of new references; they must still exist at the commit
+  std::vector<ParentLink> parents_;         ///< likewise, of other subjects
+  std::uint64_t orphan_scans_ = 0;          ///< EntryState::orphan_scans when it was begun
+  std::map<Bytes, UnixMillis> held_orphans_;  ///< back-pointers to lost parents, and when their holds end
 };
 
 /// What drafts are about to change, so that the items that they need are read together.

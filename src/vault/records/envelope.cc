@@ -9,6 +9,8 @@ namespace holdfast::vault {
 namespace {
 
 constexpr std::string_view kValueContext = "reference", kFieldsContext = "referencing record";
+/// Earlier builds take this for a reference with an unknown policy and fail, so they cannot show an orphan.
+constexpr std::string_view kParentMark = "\xff\xff\xff\xff\3";
 
 tl::unexpected<Error> malformed_envelope() {
   return fail(Code::corrupt, "vault.envelope.malformed", "", "a record's references are damaged; restore a backup");
@@ -47,6 +49,27 @@ Referenced take_referenced(ByteReader& in) {
   return out;
 }
 
+void put_parent(Bytes& out, const ParentLink& link) {
+  out.append(kParentMark).append(link.locker.view()).append(link.pseudonym.view());
+  put_u32(out, link.collection);
+  put_sized(out, link.key);
+  put_varint(out, static_cast<std::uint64_t>(link.deposited));
+  put_varint(out, static_cast<std::uint64_t>(link.held_until));
+}
+
+std::optional<ParentLink> take_parent(ByteReader& in) {
+  if (ByteReader(in).take(kParentMark.size()) != kParentMark) return std::nullopt;
+  in.take(kParentMark.size());
+  ParentLink out;
+  out.locker = LockerId::from(in.take(LockerId::kSize)).value_or(LockerId());
+  out.pseudonym = Pseudonym::from(in.take(Pseudonym::kSize)).value_or(Pseudonym());
+  out.collection = in.u32();
+  out.key = in.sized();
+  out.deposited = static_cast<UnixMillis>(in.varint());
+  out.held_until = static_cast<UnixMillis>(in.varint());
+  return out;
+}
+
 Bytes Envelope::encode() const {
   Bytes out;
   put_sized(out, sealed_fields);
@@ -54,6 +77,7 @@ Bytes Envelope::encode() const {
     put_referenced(out, reference.target);
     put_sized(out, reference.sealed_value);
   }
+  if (parent) put_parent(out, *parent);
   return out;
 }
 
@@ -62,17 +86,24 @@ Result<Envelope> Envelope::decode(ByteView encoded) {
   Envelope out;
   out.sealed_fields = in.sized();
   while (in.ok() && in.left() > 0) {
+    out.parent = take_parent(in);
+    if (out.parent) break;
     const Referenced target = take_referenced(in);
     out.references.push_back({target, Bytes(in.sized())});
   }
-  if (!in.done() || out.references.empty()) return malformed_envelope();
+  if (!in.done() || (out.references.empty() && !out.parent)) return malformed_envelope();
   return out;
+}
+
+bool OpenedRecord::can_have_children() const {
+  return !is_removed && !is_orphan && std::ranges::none_of(links, &Referenced::is_held, &Link::current);
 }
 
 std::vector<Referenced> OpenedRecord::referenced() const {
   std::vector<Referenced> out;
   out.reserve(links.size());
   for (const Link& link : links) out.push_back(link.current);
+  if (is_orphan && parent) out.push_back(Referenced::lost_parent(parent->held_until));
   return out;
 }
 
@@ -105,7 +136,8 @@ Result<Bytes> seal_references(const OpenedRecord& opened) {
     wipe(out);
     stored.values.clear();
   }
-  if (!opened.links.empty()) stored.set(kEnvelopeTag, envelope.encode());
+  envelope.parent = opened.parent;
+  if (!opened.links.empty() || opened.parent) stored.set(kEnvelopeTag, envelope.encode());
   HF_CHECK(encode_record(stored, out));
   return out;
 }
@@ -118,6 +150,7 @@ Result<OpenedRecord> open_references(Record stored, const FollowReference& follo
   }
   HF_TRY(const Envelope envelope, Envelope::decode(stored.values.back().value));
   stored.values.pop_back();
+  out.parent = envelope.parent;
   std::vector<FieldValue> values;
   for (const Envelope::Reference& reference : envelope.references) {
     HF_TRY(std::optional<Link> link, follow(reference.target));

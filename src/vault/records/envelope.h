@@ -3,7 +3,7 @@
 // Such a record has one more field, the envelope. It holds each reference, encrypted under a secret that derives from
 // the referenced subject's key. Unless all references are only to be blanked, the other fields are in the envelope too,
 // encrypted under all of those secrets together. The whole is then encrypted under the owner's key like any record, so
-// that destroying either subject's key makes it unreadable.
+// that destroying either subject's key makes it unreadable. The envelope of a child also has the link to its parent.
 #pragma once
 
 #include <vector>
@@ -27,6 +27,7 @@ struct Envelope {
   };
   std::vector<Reference> references;
   Bytes sealed_fields;  ///< empty if the fields lie beside the envelope
+  std::optional<ParentLink> parent;
 
   Bytes encode() const;
   /// corrupt "vault.envelope.malformed".
@@ -36,6 +37,9 @@ struct Envelope {
 /// Field, policy, locker and pseudonym. The index stores references in this form too.
 void put_referenced(Bytes& out, const Referenced& referenced);
 Referenced take_referenced(ByteReader& in);
+/// A parent follows the references. take_parent reads nothing if a reference comes next.
+void put_parent(Bytes& out, const ParentLink& link);
+std::optional<ParentLink> take_parent(ByteReader& in);
 
 /// A reference whose secret is known.
 struct Link {
@@ -50,7 +54,12 @@ struct OpenedRecord {
   std::vector<Link> links;
   std::vector<Referenced> lost;  ///< references to erased subjects
   bool is_removed = false;       ///< a lost reference took the record with it; `record` is then empty
+  std::optional<ParentLink> parent{};
+  /// Its parent is gone. Without a legal hold it `is_removed`, but keeps its content and entries until it is deleted,
+  /// because a longer `keep` can bring back a parent that has expired.
+  bool is_orphan = false;
 
+  bool can_have_children() const;
   std::vector<Referenced> referenced() const;
 };
 

@@ -58,10 +58,18 @@ Result<std::optional<Link>> Vault::Impl::follow(CollectionId collection, const R
   return std::optional<Link>();
 }
 
-Result<OpenedRecord> Vault::Impl::open_stored(CollectionId collection, Record stored) const {
+Result<OpenedRecord> Vault::Impl::open_stored(CollectionId collection, Record stored,
+                                              const ParentLookup& lookup) const {
   HF_TRY(OpenedRecord out,
          open_references(std::move(stored), [&](const Referenced& target) { return follow(collection, target); }));
-  if (out.lost.empty() || out.is_removed) return out;
+  if (out.is_removed) return out;
+  if (std::optional<ParentLink> link = out.parent) {
+    HF_TRY(const bool is_kept, follow_parent(collection, *link, out.referenced(), lookup));
+    out.is_removed = !is_kept;
+    out.is_orphan = !is_kept || link->held_until != 0;
+    out.parent = std::move(link);
+  }
+  if (out.lost.empty()) return out;
   // A stricter policy applies from its adoption, also to a record that has not been rewritten with it yet.
   const auto now = schema_state.current.load();
   const CollectionSchema* const declared = now ? now->find(collection) : nullptr;
@@ -103,10 +111,11 @@ Result<OpenedRecord> Vault::Impl::link_references(Draft& draft, CollectionId col
 
 Result<Bytes> Vault::Impl::prepare_record(Draft& draft, const RecordName& name, Record record,
                                           const OpenedRecord* before, UnixMillis before_deposited) const {
-  HF_TRY(const OpenedRecord after, link_references(draft, name.collection, std::move(record), before));
+  HF_TRY(OpenedRecord after, link_references(draft, name.collection, std::move(record), before));
+  HF_TRY(after.parent, link_parent(draft, name, after.record, before));
   HF_TRY(Bytes stored, seal_references(after));
   const bool is_same_record = before && before_deposited == name.deposited;
-  const bool had_links = before && !(before->links.empty() && before->lost.empty());
+  const bool had_links = before && (!before->links.empty() || !before->lost.empty() || before->parent);
   const bool had_files = before && record_entries::holds_files(before->record);
   if (after.links.empty() && !had_links && !had_files && !(draft.schema_ && draft.schema_->find(name.collection)))
     return stored;
@@ -124,8 +133,10 @@ bool Vault::Impl::are_targets_alive(const Draft& draft) const {
   });
 }
 
-Result<std::optional<OpenedRecord>> Vault::Impl::open_named(const Subject& subject, const Draft* draft,
+Result<std::optional<OpenedRecord>> Vault::Impl::open_named(const Subject& subject, const ParentLookup& lookup,
                                                             const RecordName& name, std::uint64_t* version) const {
+  const Draft* const draft =
+      lookup.draft && lookup.draft->subject().locker() == subject.locker() ? lookup.draft : nullptr;
   Record stored;
   if (name.key.empty()) {
     const Bytes item_key = record_item(name.collection);
@@ -141,16 +152,16 @@ Result<std::optional<OpenedRecord>> Vault::Impl::open_named(const Subject& subje
     if (!row) return std::optional<OpenedRecord>();
     stored = std::move(row->stored);
   }
-  HF_TRY(OpenedRecord opened, open_stored(name.collection, std::move(stored)));
+  HF_TRY(OpenedRecord opened, open_stored(name.collection, std::move(stored), lookup));
   if (version && !name.key.empty())
     *version = Records::row_version(subject, name.collection, name.key, name.deposited, opened.record);
   return std::optional(std::move(opened));
 }
 
-Result<std::optional<Subject>> Vault::Impl::open_owner(const record_entries::EntryPayload& entry) const {
-  auto subject = open(entry.locker);
+Result<std::optional<Subject>> Vault::Impl::open_owner(const LockerId& locker, const Pseudonym& pseudonym) const {
+  auto subject = open(locker);
   if (!subject && !is_unknown(subject.error())) return tl::unexpected<Error>(subject.error());
-  if (!subject || subject->pseudonym() != entry.pseudonym || is_erasing(entry.locker)) return std::optional<Subject>();
+  if (!subject || subject->pseudonym() != pseudonym || is_erasing(locker)) return std::optional<Subject>();
   return std::optional(*std::move(subject));
 }
 

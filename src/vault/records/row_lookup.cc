@@ -36,15 +36,16 @@ Bytes directory_item(const Key256& subject_key, CollectionId collection, ByteVie
 
 std::uint32_t size_in(const std::optional<Bytes>& item) { return item ? ByteReader(*item).u32() : 0; }
 
-Result<std::optional<LocatedRow>> row_in(const LockerId& locker, const Bytes& item_key, const Chunk& chunk,
-                                         ByteView key, DepositSpan span) {
+Result<std::optional<LocatedRow>> row_in(const LockerId& locker, const Bytes& item_key, Chunk chunk, ByteView key,
+                                         DepositSpan span) {
   if (!chunk.covers(key, key)) return std::optional<LocatedRow>();
   RowReader row(chunk);
   for (std::uint32_t number = 0; row.next(); ++number) {
     if (row.key() != key || row.deposited() < span.first || row.deposited() > span.last) continue;
-    std::optional<LocatedRow> out = LocatedRow{item_key, chunk, number, row.deposited(), {}};
-    row.copy_to(out->stored);
-    return out;
+    Record stored;
+    row.copy_to(stored);
+    const UnixMillis deposited = row.deposited();
+    return std::optional(LocatedRow{item_key, std::move(chunk), number, deposited, std::move(stored)});
   }
   if (!row.ok()) return rows_malformed(locker, chunk);
   return std::optional<LocatedRow>();
@@ -59,9 +60,9 @@ Result<std::optional<LocatedRow>> Vault::Impl::locate_row(const Subject& subject
   std::optional<LocatedRow> found;
   bool is_above = false;  // the key is above all keys up to the chunk that was searched last
   const auto search = [&]() -> Result<void> {
-    HF_TRY(const Chunk chunk, chunks.open());
+    HF_TRY(Chunk chunk, chunks.open());
     is_above = key_less(chunk.running_max(), key);
-    HF_TRY(found, row_in(subject.locker(), chunks.item_key(), chunk, key, span));
+    HF_TRY(found, row_in(subject.locker(), chunks.item_key(), std::move(chunk), key, span));
     return {};
   };
   HF_TRY(const bool any, chunks.next());
@@ -110,7 +111,7 @@ Result<StoredRecord> Vault::Impl::kept_row(const Subject& subject, const Draft* 
   HF_CHECK(check_row_key(key));
   HF_TRY(auto row, locate_row(subject, draft, retention.collection, key, {expired_until(retention.keep) + 1}));
   if (!row) return unknown_record();
-  HF_TRY(OpenedRecord opened, open_stored(retention.collection, std::move(row->stored)));
+  HF_TRY(OpenedRecord opened, open_stored(retention.collection, std::move(row->stored), {draft}));
   if (opened.is_removed) return unknown_record();
   const std::uint64_t version = Records::row_version(subject, retention.collection, key, row->deposited, opened.record);
   auto referenced = opened.referenced();
@@ -127,7 +128,9 @@ Result<StoredRecord> Drafts::read_row(const Draft& draft, const Retention& reten
 
 std::uint64_t Records::row_version(const Subject& subject, CollectionId collection, ByteView key, UnixMillis deposited,
                                    const Record& record) {
-  Bytes message = "holdfast vault row version";
+  Bytes message;
+  message.reserve(256);
+  message = "holdfast vault row version";
   put_u32(message, collection);
   put_sized(message, key);
   put_u64(message, static_cast<std::uint64_t>(deposited));

@@ -70,6 +70,7 @@ Draft Vault::Impl::new_draft(Subject subject, storage::Version version) const {
   draft.change_.expected = version;
   draft.lookups_ = lookup_state.current;
   draft.schema_ = schema_state.current;
+  draft.orphan_scans_ = entry_state.orphan_scans;
   return draft;
 }
 
@@ -230,7 +231,7 @@ std::vector<Result<void>> Drafts::commit(std::vector<Draft> drafts) {
     }
     // Drawn up when people were found by other fields: the index would lack it.
     if (!impl_->still_stands(subject) || drafts[i].lookups_ != lookups || drafts[i].schema_ != schema ||
-        !impl_->are_targets_alive(drafts[i])) {
+        !impl_->are_targets_alive(drafts[i]) || !impl_->are_parents_alive(drafts[i])) {
       out[i] = stale_draft();
       continue;
     }

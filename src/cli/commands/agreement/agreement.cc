@@ -339,6 +339,11 @@ void add_data_model(const agreement::Collection& collection, json::object& out) 
   json::object indexes;
   for (const agreement::Index& index : collection.indexes) indexes[index.name] = describe(collection, index);
   if (!indexes.empty()) out["indexes"] = std::move(indexes);
+  if (const auto& parent = collection.parent) {
+    out["parent"] = json::object{{"collection", parent->collection_name},
+                                 {"field", parent->field_name},
+                                 {"same_subject", parent->has_same_subject}};
+  }
   json::array withheld;
   for (const agreement::Withholding& each : collection.withholdings) {
     withheld.push_back(json::object{
@@ -363,6 +368,7 @@ json::array collections_as_json(const Plan& plan) {
         told["find_by"] = std::move(by);
       }
       if (field.is_reference()) told["on_erasure"] = to_string(field.on_erasure);
+      if (field.is_set) told["set"] = true;
       if (field.convert) told["convert"] = field.convert->text();
       fields[field.name] = std::move(told);
     }
@@ -431,6 +437,7 @@ void show_as_json(const Plan& plan, const std::vector<std::string>& signers) {
     if (!flow.counts.empty()) one["counts"] = json::value_from(agreement::names_of(flow.counts));
     if (flow.legal_hold) one["legal_hold"] = true;
     if (flow.links) one["links_s"] = std::chrono::seconds(*flow.links).count();
+    if (flow.link_cache.count() > 0) one["link_cache_s"] = std::chrono::seconds(flow.link_cache).count();
     flows.push_back(std::move(one));
   }
   json::object out{{"agreement", plan.agreement},        {"version", plan.version},

@@ -13,6 +13,7 @@ namespace {
 
 /// A forged log can name any number of flows and fields.
 constexpr std::size_t kDisclosureRowsMax = 16'384;
+constexpr const char* kByLink = ", by a link that anybody who has it can use";
 
 /// Equal for the entries of one party that disclose the same. Empty for an entry that cannot disclose more than
 /// `gives`.
@@ -20,9 +21,9 @@ std::string disclosure_shape(const evidence::Entry& entry) {
   if (const auto* released = std::get_if<evidence::Released>(&entry.event)) {
     if (!released->lookup && !released->collection && !released->query && !released->reference && !released->file)
       return {};
-    return fmt::format("{} {} {} {} {} {} {}", released->flow, released->file.value_or(""), released->link.has_value(),
-                       released->collection.value_or(""), released->query.value_or(""),
-                       released->reference.value_or(""),
+    return fmt::format("{} {} {} {} {} {} {}", released->flow, released->file.value_or(""),
+                       released->file && released->link, released->collection.value_or(""),
+                       released->query.value_or(""), released->reference.value_or(""),
                        fmt::join(released->lookup.value_or(std::vector<std::string>()), ","));
   }
   if (const auto* answered = std::get_if<evidence::QueryAnswered>(&entry.event)) {
@@ -38,9 +39,7 @@ std::string occasion_of(const evidence::Entry& entry) {
     return (answered->result == "count" ? ", count of " : ", empty result of ") + answered->query;
   const auto* released = std::get_if<evidence::Released>(&entry.event);
   if (!released) return {};
-  const std::string file = released->link   ? ", by a link that anybody who has it can use"
-                           : released->file ? ", the file itself"
-                                            : "";
+  const std::string file = !released->file ? "" : released->link ? kByLink : ", the file itself";
   return file + (released->query ? ", query " + *released->query : "") +
          (released->reference ? ", the person in " + *released->reference : "");
 }
@@ -48,9 +47,16 @@ std::string occasion_of(const evidence::Entry& entry) {
 }  // namespace
 
 void OtherDisclosures::on_entry(std::uint64_t /*index*/, const evidence::Entry& entry, const ledger::Ledger& before) {
-  std::string shape = disclosure_shape(entry);
-  if (shape.empty() || !before.plan()) return;
-  const agreement::Plan& plan = *before.plan();
+  if (!before.plan()) return;
+  if (std::string shape = disclosure_shape(entry); !shape.empty())
+    count(*before.plan(), entry, std::move(shape), false);
+  const auto* const released = std::get_if<evidence::Released>(&entry.event);
+  if (released && released->linked && !released->reference)
+    count(*before.plan(), entry, fmt::format("{}:{}", released->flow, fmt::join(*released->linked, ",")), true);
+}
+
+void OtherDisclosures::count(const agreement::Plan& plan, const evidence::Entry& entry, std::string shape,
+                             bool is_of_links) {
   Key key(plan.version, entry.party, std::move(shape));
   if (const auto known = rows_.find(key); known != rows_.end()) {
     ++known->second.times;
@@ -58,12 +64,12 @@ void OtherDisclosures::on_entry(std::uint64_t /*index*/, const evidence::Entry& 
   }
   if (rows_.size() == kDisclosureRowsMax) return;
   Row& row = rows_[std::move(key)];
-  const auto disclosed = ledger::disclosed_by(plan, entry);
+  const auto disclosed = is_of_links ? ledger::disclosed_by_links(plan, entry) : ledger::disclosed_by(plan, entry);
   if (!disclosed) return;
   row.to = plan.parties[disclosed->to].name;
   row.channel = to_string(disclosed->channel);
   if (disclosed->flow) row.flow = plan.flows[*disclosed->flow].name;
-  row.occasion = occasion_of(entry);
+  row.occasion = is_of_links ? kByLink : occasion_of(entry);
   row.agreement = plan.version;
   for (const agreement::Datum& datum : disclosed->besides) row.learned.push_back(name_of(plan, datum));
   row.times = 1;

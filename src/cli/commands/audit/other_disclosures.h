@@ -23,6 +23,8 @@ class OtherDisclosures final : public verify::Listener {
   void print() const;
 
  private:
+  void count(const agreement::Plan& plan, const evidence::Entry& entry, std::string shape, bool is_of_links);
+
   struct Row {
     std::string to, channel, flow, occasion;
     std::uint32_t agreement = 0;

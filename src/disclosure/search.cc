@@ -1,0 +1,175 @@
+#include "disclosure/search.h"
+
+#include <fmt/format.h>
+#include <unicode/brkiter.h>
+#include <unicode/normalizer2.h>
+#include <unicode/uchar.h>
+#include <unicode/uscript.h>
+
+#include <algorithm>
+#include <memory>
+#include <set>
+
+namespace holdfast::disclosure {
+namespace {
+
+using SearchKind = agreement::Index::Search;
+
+constexpr std::size_t kIndexedWordsMax = 1000, kPrefixedWordsMax = 64, kSearchedWordsMax = 8, kSearchBytesMax = 1000;
+constexpr int kPrefixLengthMax = 20;
+/// Normalising a run of marks takes quadratic time. UAX #15, section 13, has the same bound.
+constexpr int kMarksInRowMax = 30;
+
+icu::UnicodeString normalised(const icu::Normalizer2* (*instance)(UErrorCode&), const icu::UnicodeString& text) {
+  UErrorCode status = U_ZERO_ERROR;
+  const icu::Normalizer2* const form = instance(status);
+  HF_ASSERT(U_SUCCESS(status));
+  return form->normalize(text, status);
+}
+
+icu::UnicodeString with_bounded_marks(const icu::UnicodeString& text) {
+  icu::UnicodeString out;
+  for (int i = 0, marks = 0; i < text.length(); i = text.moveIndex32(i, 1)) {
+    UChar32 c = text.char32At(i);
+    // These separate words, but folding drops a zero width space and turns ™ into letters.
+    if (c == 0x200b || u_hasBinaryProperty(c, UCHAR_EXTENDED_PICTOGRAPHIC)) c = ' ';
+    const bool is_mark = (U_GET_GC_MASK(c) & U_GC_M_MASK) != 0 || u_hasBinaryProperty(c, UCHAR_GRAPHEME_EXTEND) ||
+                         u_hasBinaryProperty(c, UCHAR_DEFAULT_IGNORABLE_CODE_POINT);
+    marks = is_mark ? marks + 1 : 0;
+    if (marks <= kMarksInRowMax) out.append(c);
+  }
+  return out;
+}
+
+/// Without case, width, and the accents of Latin and Greek letters. In other scripts, a mark makes another letter.
+icu::UnicodeString folded_for_search(std::string_view utf8) {
+  auto text = icu::UnicodeString::fromUTF8({utf8.data(), static_cast<std::int32_t>(utf8.size())});
+  if (static_cast<std::size_t>(text.length()) == utf8.size()) {
+    text.foldCase();
+  } else {
+    const icu::UnicodeString decomposed =
+        normalised(icu::Normalizer2::getNFDInstance,
+                   normalised(icu::Normalizer2::getNFKCCasefoldInstance, with_bounded_marks(text)));
+    text.remove();
+    bool drops_accents = false;
+    for (int i = 0; i < decomposed.length(); i = decomposed.moveIndex32(i, 1)) {
+      const UChar32 c = decomposed.char32At(i);
+      if (drops_accents && u_charType(c) == U_NON_SPACING_MARK) continue;
+      drops_accents = uscript_hasScript(c, USCRIPT_LATIN) || uscript_hasScript(c, USCRIPT_GREEK);
+      text.append(c == u'ı' ? 'i' : c == u'’' ? '\'' : c);  // The capital of the Turkish ı is I.
+    }
+    text = normalised(icu::Normalizer2::getNFCInstance, text);
+  }
+  // ICU 72 takes @ for a letter, so "anna" would not find "@anna".
+  return text.findAndReplace(u'@', u' ');
+}
+
+struct WordSpan {
+  int begin = 0, end = 0;
+  int run_end = 0;  ///< of the words that follow without a separator, as in Chinese
+};
+
+std::vector<WordSpan> find_words(const icu::UnicodeString& text) {
+  static const icu::UnicodeString nothing;
+  UErrorCode status = U_ZERO_ERROR;
+  thread_local const std::unique_ptr<icu::BreakIterator> breaks(
+      icu::BreakIterator::createWordInstance(icu::Locale::getRoot(), status));
+  HF_ASSERT(breaks);
+  breaks->setText(text);
+  std::vector<WordSpan> out;
+  for (int begin = breaks->first(), end = 0; (end = breaks->next()) != icu::BreakIterator::DONE; begin = end) {
+    if (breaks->getRuleStatus() >= UBRK_WORD_NONE_LIMIT || u_isalnum(text.char32At(begin)))
+      out.push_back({begin, end, end});
+  }
+  breaks->setText(nothing);
+  for (std::size_t i = out.size(); i-- > 1;) {
+    if (out[i - 1].end == out[i].begin) out[i - 1].run_end = out[i].run_end;
+  }
+  return out;
+}
+
+std::string utf8_between(const icu::UnicodeString& text, int begin, int end) {
+  std::string out;
+  text.tempSubStringBetween(begin, end).toUTF8String(out);
+  return out;
+}
+
+/// The first `most` different ones.
+std::vector<std::string> distinct_words(const icu::UnicodeString& text, std::size_t most) {
+  std::set<std::string> out;
+  for (const WordSpan& word : find_words(text)) {
+    if (out.size() < most) out.insert(utf8_between(text, word.begin, word.end));
+  }
+  return {out.begin(), out.end()};
+}
+
+/// A prefix continues into the adjoining words, because a dictionary splits a half-typed name differently.
+int longest_prefix_end(const icu::UnicodeString& text, const WordSpan& word) {
+  return std::min(word.run_end, text.moveIndex32(word.begin, kPrefixLengthMax));
+}
+
+/// Empty unless one of them is long enough.
+std::vector<std::string> searched_prefixes(const icu::UnicodeString& text) {
+  std::set<std::string> out;
+  bool is_long_enough = false;
+  int done = 0;
+  for (const WordSpan& word : find_words(text)) {
+    if (word.begin < std::exchange(done, word.run_end)) continue;
+    out.insert(utf8_between(text, word.begin, longest_prefix_end(text, word)));
+    is_long_enough = is_long_enough || text.moveIndex32(word.begin, 1) < word.run_end ||
+                     u_getIntPropertyValue(text.char32At(word.begin), UCHAR_EAST_ASIAN_WIDTH) == U_EA_WIDE;
+  }
+  if (!is_long_enough) out.clear();
+  return {out.begin(), out.end()};
+}
+
+}  // namespace
+
+std::string search_version() {
+  UVersionInfo version;
+  u_getVersion(version);
+  return fmt::format("search 1, ICU {}", fmt::join(version, "."));
+}
+
+std::vector<std::string> indexed_terms(SearchKind kind, std::string_view text) {
+  const icu::UnicodeString folded = folded_for_search(text);
+  if (kind == SearchKind::words) return distinct_words(folded, kIndexedWordsMax);
+  std::vector<WordSpan> words = find_words(folded);
+  words.resize(std::min(words.size(), kPrefixedWordsMax));
+  std::vector<std::string> out;
+  for (const WordSpan& word : words) {
+    for (int end = longest_prefix_end(folded, word); end > word.begin; end = folded.moveIndex32(end, -1))
+      out.push_back(utf8_between(folded, word.begin, end));
+  }
+  return out;
+}
+
+Result<void> check_word_count(SearchKind kind, std::string_view text) {
+  const bool is_of_words = kind == SearchKind::words;
+  const std::size_t most = is_of_words ? kIndexedWordsMax : kPrefixedWordsMax;
+  if (2 * text.size() <= most) return {};  // Even a ligature has fewer than two words per byte.
+  const icu::UnicodeString folded = folded_for_search(text);
+  if ((is_of_words ? distinct_words(folded, most + 1).size() : find_words(folded).size()) <= most) return {};
+  return fail(Code::invalid, "record.words.many", "",
+              fmt::format("this field has a search index, so it can have at most {} {}words; shorten the text, or "
+                          "index a field with an excerpt",
+                          most, is_of_words ? "different " : ""));
+}
+
+Result<std::vector<std::string>> searched_terms(SearchKind kind, std::string_view text) {
+  std::vector<std::string> out;
+  if (text.size() <= kSearchBytesMax) {
+    const icu::UnicodeString folded = folded_for_search(text);
+    out = kind == SearchKind::words ? distinct_words(folded, kSearchedWordsMax + 1) : searched_prefixes(folded);
+  }
+  if (text.size() > kSearchBytesMax || out.size() > kSearchedWordsMax) {
+    return fail(Code::invalid, "query.large", "search",
+                fmt::format("a search can have at most {} words and {} bytes", kSearchedWordsMax, kSearchBytesMax));
+  }
+  if (!out.empty()) return out;
+  return fail(Code::invalid, "query.search.short", "search",
+              fmt::format("a search needs a word{}; punctuation and emoji are not words",
+                          kind == SearchKind::words ? "" : " of two or more characters"));
+}
+
+}  // namespace holdfast::disclosure
