@@ -4038,6 +4038,7 @@ components:
             type: object
             required: [fields, reason]
             properties: {fields: {type: array, items: {type: string}}, reason: {type: string}}
+        parent: {type: string, description: The collection whose records these belong to and are removed with}
         legal-hold:
           type: object
           description: The terms under which the records would outlast an erasure

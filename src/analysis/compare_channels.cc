@@ -48,6 +48,11 @@ bool gives_keys_of_others(const Plan& plan, const Channel& channel) {
   return channel.kind == Channel::Kind::record_keys && !returns_own_data(plan, channel);
 }
 
+bool shows_parents_of_others(const Plan& plan, const Channel& channel) {
+  return (channel.kind == Channel::Kind::missing_parent || channel.kind == Channel::Kind::parent_status) &&
+         !returns_own_data(plan, channel);
+}
+
 void compare_auditors(const Plan& before, const Plan& after, std::vector<Change>& out) {
   if (before.auditors.empty() == after.auditors.empty()) {
     compare_selected(before, after, is_audit, Level::token, out);
@@ -136,6 +141,7 @@ void compare_mirrors(const Plan& before, const Plan& after, std::vector<Change>&
 void compare_channels(const Plan& before, const Plan& after, std::vector<Change>& out) {
   compare_auditors(before, after, out);
   compare_selected(before, after, gives_keys_of_others, Level::clear, out);
+  compare_selected(before, after, shows_parents_of_others, Level::clear, out);
   compare_category("subject ids", before.id_category, after.id_category, 0, 0, out);
   for (const Collection& collection : after.collections) {
     const auto index = before.find_collection(collection.name);

@@ -25,6 +25,7 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::subject_ids:
     case Channel::Kind::record_ids:
     case Channel::Kind::references:
+    case Channel::Kind::parent_status:
       return Source::Kind::gives;
     case Channel::Kind::lookup:
     case Channel::Kind::query:
@@ -48,7 +49,6 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::change_feed:
     case Channel::Kind::deposit_results:
     case Channel::Kind::missing_parent:
-    case Channel::Kind::parent_status:
     case Channel::Kind::link:
     case Channel::Kind::shared_exports:
     case Channel::Kind::file_link:
@@ -311,7 +311,7 @@ std::string describe_source(const Plan& plan, const Source& source) {
       break;
   }
   if (source.channel->kind == Channel::Kind::parent_status) {
-    return fmt::format("{} shows by its child records that a person has a record with {}, to {}", name, field, whom);
+    return fmt::format("{} shows by its child records that a person has a record with {}, though not its value, to {}", name, field, whom);
   }
   if (source.channel->kind == Channel::Kind::references) {
     return fmt::format("{} does not give {}, but its log entries or counts reveal the referenced person, to {}", name,

@@ -1,6 +1,6 @@
 #include "base/clock.h"
 
-#include <fmt/format.h>
+#include <fmt/compile.h>
 
 namespace holdfast {
 namespace {
@@ -63,7 +63,7 @@ UnixMillis SystemClock::now() const {
 
 std::string date_from_days(std::int32_t days) {
   const year_month_day date{std::chrono::sys_days(std::chrono::days(days))};
-  return fmt::format("{:04}-{:02}-{:02}", static_cast<int>(date.year()), static_cast<unsigned>(date.month()),
+  return fmt::format(FMT_COMPILE("{:04}-{:02}-{:02}"), static_cast<int>(date.year()), static_cast<unsigned>(date.month()),
                      static_cast<unsigned>(date.day()));
 }
 
@@ -71,7 +71,7 @@ std::string to_rfc3339(UnixMillis at) {
   constexpr UnixMillis day = 86'400'000;
   const UnixMillis days = at >= 0 ? at / day : (at - day + 1) / day;
   const UnixMillis rest = at - days * day;
-  return fmt::format("{}T{:02}:{:02}:{:02}.{:03}Z", date_from_days(static_cast<std::int32_t>(days)), rest / 3'600'000,
+  return fmt::format(FMT_COMPILE("{}T{:02}:{:02}:{:02}.{:03}Z"), date_from_days(static_cast<std::int32_t>(days)), rest / 3'600'000,
                      rest / 60'000 % 60, rest / 1000 % 60, rest % 1000);
 }
 

@@ -15,7 +15,7 @@ namespace {
 
 using SearchKind = agreement::Index::Search;
 
-constexpr std::size_t kIndexedWordsMax = 1000, kPrefixedWordsMax = 64, kSearchedWordsMax = 8, kSearchBytesMax = 1000;
+constexpr std::size_t kIndexedWordsMax = 1000, kPrefixedWordsMax = 64, kSearchedWordsMax = 16, kSearchBytesMax = 1000;
 constexpr int kPrefixLengthMax = 20;
 /// Normalising a run of marks takes quadratic time. UAX #15, section 13, has the same bound.
 constexpr int kMarksInRowMax = 30;
@@ -41,6 +41,13 @@ icu::UnicodeString with_bounded_marks(const icu::UnicodeString& text) {
   return out;
 }
 
+/// Unicode does not decompose a letter with a stroke. The capital of the Turkish ı is I.
+UChar32 plain_letter(UChar32 c) {
+  constexpr std::u32string_view kMarked = U"łøđħı’", kPlain = U"lodhi'";
+  const std::size_t at = kMarked.find(static_cast<char32_t>(c));
+  return at == std::u32string_view::npos ? c : static_cast<UChar32>(kPlain[at]);
+}
+
 /// Without case, width, and the accents of Latin and Greek letters. In other scripts, a mark makes another letter.
 icu::UnicodeString folded_for_search(std::string_view utf8) {
   auto text = icu::UnicodeString::fromUTF8({utf8.data(), static_cast<std::int32_t>(utf8.size())});
@@ -56,12 +63,12 @@ icu::UnicodeString folded_for_search(std::string_view utf8) {
       const UChar32 c = decomposed.char32At(i);
       if (drops_accents && u_charType(c) == U_NON_SPACING_MARK) continue;
       drops_accents = uscript_hasScript(c, USCRIPT_LATIN) || uscript_hasScript(c, USCRIPT_GREEK);
-      text.append(c == u'ı' ? 'i' : c == u'’' ? '\'' : c);  // The capital of the Turkish ı is I.
+      text.append(plain_letter(c));
     }
     text = normalised(icu::Normalizer2::getNFCInstance, text);
   }
-  // ICU 72 takes @ for a letter, so "anna" would not find "@anna".
-  return text.findAndReplace(u'@', u' ');
+  // ICU 72 keeps these within a word, so "anna" would find neither "@anna" nor "Anna's".
+  return text.findAndReplace(u'@', u' ').findAndReplace(u'\'', u' ');
 }
 
 struct WordSpan {

@@ -99,11 +99,16 @@ json::object many_records(const json::array& records, const json::object& catego
   for (const json::value& record : records) {
     for (const auto& field : record.at("fields").as_object()) add(std::string_view(field.key()));
   }
+  // A key can be all that a record says, as that of a like does.
+  const bool has_keys = std::ranges::any_of(records, [](const json::value& each) { return each.as_object().contains("key"); });
   json::array columns, rows;
+  if (has_keys) columns.push_back(json::object{{"name", "Key"}});
   for (const std::string& name : names) columns.push_back(json::object{{"name", name}});
   for (const json::value& record : records) {
     const json::value* const deposited = record.as_object().if_contains("deposited");
+    const json::value* const key = record.as_object().if_contains("key");
     json::array cells;
+    if (has_keys) cells.push_back(json::object{{"value", key ? value_text(*key) : ""}});
     for (const std::string& name : names) {
       const json::value* value = record.at("fields").as_object().if_contains(name);
       cells.push_back(json::object{{"value", value ? value_text(*value) : ""}});
@@ -199,6 +204,11 @@ json::array collection_notes(const json::object& collection) {
           fmt::format("Not shown: {}. {}", value_text(each.at("fields")), value_text(each.at("reason")));
       out.push_back(json::object{{"text", text}});
     }
+  }
+  if (const json::value* const parent = collection.if_contains("parent")) {
+    const std::string text = fmt::format("Each of these records belongs to a record in {}, and is removed {}.", value_text(*parent),
+                                         collection.contains("legal-hold") ? "after it, once the time below has passed" : "with it");
+    out.push_back(json::object{{"text", text}});
   }
   if (const json::value* const hold = collection.if_contains("legal-hold")) {
     const std::string text = fmt::format("After an erasure, these records are kept for up to {} (basis: {}). {}",

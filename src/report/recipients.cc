@@ -60,7 +60,8 @@ std::vector<Reached> categories_of(const Report& report, const Recipient& recipi
     for (const Disclosure::Learned& learned : disclosure.learned) {
       Reached& reached = found[learned.item.category];
       add_form(reached.forms, learned.item.form);
-      const bool is_counted = disclosure.flow && std::ranges::binary_search(reached.flows, *disclosure.flow);
+      const bool is_release = disclosure.channel != "count" && disclosure.channel != "empty-query";
+      const bool is_counted = is_release && disclosure.flow && std::ranges::binary_search(reached.flows, *disclosure.flow);
       if (add_row(reached.disclosures, i) && !is_counted) reached.releases += disclosure.trace.entries.count();
     }
   }

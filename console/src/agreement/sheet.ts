@@ -1,6 +1,6 @@
 import { carried, tellsId } from "./carried";
 import { findSpread } from "./control";
-import { carriedByCount, carriedByQuery, categoryOf, givesRecordIds, isKey, revealedKeys } from "./data-model";
+import { carriedByCount, carriedByQuery, categoryOf, givesRecordIds, isKey, revealedKeys, shownByChildren } from "./data-model";
 import { hasEnded, lastDayOf } from "./ends";
 import { holdingsOf } from "./holdings";
 import type { By, Field, Flow, Party, Plan } from "./plan";
@@ -97,6 +97,12 @@ function sourcesOf(plan: Plan, at: number): Source[] {
     addIds(givesRecordIds(plan, flow));
     for (const grant of flow.queries) addAll(carriedByQuery(plan, grant), { index: { name: grant.name, access: "query" } });
     for (const grant of flow.counts) addAll(carriedByCount(plan, grant), { index: { name: grant.name, access: "count" } });
+  }
+  for (const flow of plan.flows) {
+    for (const { collection, field } of shownByChildren(plan, flow)) {
+      const isOfOthers = plan.collections.some(({ name, from }) => name === collection && from.some((party) => party !== flow.to));
+      if (isOfOthers) add(flow.to, flow, `${collection}.${field}`, "clear", "clear", flow.line);
+    }
   }
   return [...out, ...sourcesOfWorkloads(plan, at)];
 }

@@ -263,7 +263,8 @@ function categoriesOf(flows: FlowRow[], disclosures: DisclosureRow[]): Recipient
   return [...new Set(items.map(({ category }) => category))].sort(order).map((category) => {
     const isIt = (item: { category: string }): boolean => item.category === category;
     const giving = flows.filter(({ told }) => told.gives.some(isIt)), telling = disclosures.filter(({ told }) => told.learned.some(isIt));
-    const besides = telling.filter(({ flow }) => !flow || !giving.includes(flow)).reduce((all, { trace }) => all + trace.entries, 0);
+    const isOwnEntry = ({ flow, told }: DisclosureRow): boolean => !flow || !giving.includes(flow) || ["count", "empty-query"].includes(told.channel);
+    const besides = telling.filter(isOwnEntry).reduce((all, { trace }) => all + trace.entries, 0);
     return { category, forms: [...new Set(items.filter(isIt).map(({ form }) => form))].sort((a, b) => level(b) - level(a)),
              subjects: union([...giving, ...telling]), releases: sum(giving, "releases") + besides, figures: figures([...giving, ...telling]) };
   });

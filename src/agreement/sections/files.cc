@@ -38,6 +38,7 @@ void check_read_files(const Plan& plan, const Flow& flow, Findings& findings) {
 void read_link_cache(const Node& node, Flow& flow, Findings& findings) {
   constexpr std::string_view kExpected = "how long browsers may cache a file, from 1m to the flow's 'links'";
   if (!text_of(node, kExpected, findings)) return;
+  if (!flow.links) return findings.add("agreement.links.needless", node.at, "'link-cache' needs 'links' in this flow");
   const auto time = parse_link_lifetime(node.text);
   if (!time || time > flow.links) return add_expected("agreement.duration.malformed", node, kExpected, findings);
   flow.link_cache = *time;

@@ -10,7 +10,7 @@
 namespace holdfast::agreement {
 namespace {
 
-constexpr int kAncestorsMax = 3;
+constexpr std::size_t kAncestorsMax = 3;
 
 /// False after a finding.
 bool read_parent_field(const Node& node, CollectionIndex child, Parent& out, Draft& draft) {
@@ -60,17 +60,21 @@ std::optional<Parent> read_parent(const Node& node, CollectionIndex child, Draft
 }
 
 void check_ancestors(const Plan& plan, const Collection& collection, Findings& findings) {
-  std::string chain = collection.name;
+  std::vector<std::string_view> chain{collection.name};
   std::optional<Parent> parent = collection.parent;
-  const std::uint32_t line = parent ? parent->line : 0;
-  for (int level = 1; parent; ++level) {
+  const Position at{parent ? parent->line : 0, 1};
+  while (parent) {
     const Collection& above = plan.collections[parent->collection];
-    chain += " → " + above.name;
-    if (&above == &collection || level > kAncestorsMax) {
-      return findings.add("agreement.parent.depth", {line, 1},
-                          fmt::format("a collection can have {} levels of other collections above it, but this is {}; "
-                                      "make the topmost record the parent, as a post is of all its replies",
-                                      kAncestorsMax, chain));
+    const bool is_cycle = std::ranges::count(chain, above.name) > 0;
+    if (is_cycle && &above != &collection) return;  // The collections in the cycle report it.
+    chain.emplace_back(above.name);
+    if (is_cycle || chain.size() > kAncestorsMax + 1) {
+      return findings.add(
+          "agreement.parent.depth", at,
+          fmt::format("a collection {}, but this is {}; make the topmost record the parent, as a post "
+                      "is of all its replies",
+                      is_cycle ? "cannot be its own ancestor" : "can have 3 levels of other collections above it",
+                      fmt::join(chain, " → ")));
     }
     parent = above.parent;
   }

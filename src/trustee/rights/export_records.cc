@@ -120,6 +120,7 @@ class ExportedCollection {
     }
     boost::json::object out{{"categories", std::move(categories)}, {"kept-for-seconds", collection_->keep.count()}};
     if (!on_erasure.empty()) out["on-erasure"] = std::move(on_erasure);
+    if (const auto& parent = collection_->parent) out["parent"] = parent->collection_name;
     boost::json::array withheld;
     for (const agreement::Withholding& each : collection_->withholdings) {
       if (std::ranges::none_of(roles_, [&](const std::string& role) { return applies_to(each, role); })) continue;

@@ -402,6 +402,8 @@ Result<int> import(ImportOptions& options, bool as_json) {
     sum.read.remarks.notes.emplace_back(
         "a dry run does not check unique indexes or whether referenced people exist, so the import can reject more rows");
   }
+  if (options.dry_run && collection.parent)
+    sum.read.remarks.notes.emplace_back("a dry run does not check whether parents exist; import them first");
   // What came before a break is in custody, and is told as if the file had ended there; then the break.
   const bool begun = sum.read.broken || sum.rows > 0 || sum.cut_off;
   if (!transferred && !begun) return tl::unexpected<Error>(transferred.error());

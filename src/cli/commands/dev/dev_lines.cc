@@ -157,10 +157,11 @@ std::string DevLines::index_calls(const agreement::Plan& plan, const agreement::
   for (const auto& [verb, grants] : {std::pair("query", &flow.queries), {"count", &flow.counts}}) {
     for (const agreement::IndexGrant& grant : *grants) {
       const json::object where = made_up(plan.collections[grant.collection], index_of(plan, grant), subject);
-      out += fmt::format("\n  {0}       {1} {0} {2} {3}{4} --as {5} --dir {6}{7}", verb, program_word(), flow.name,
+      out += fmt::format("\n  {0}       {1} {0} {2} {3}{4}{8} --as {5} --dir {6}{7}", verb, program_word(), flow.name,
                          grant.name, where.empty() ? "" : " --where " + shell_word(json::serialize(where)),
                          plan.parties[flow.to].name, shell_word(folder_.dir().path()),
-                         flow.request ? " --ticket $TICKET" : "");
+                         flow.request ? " --ticket $TICKET" : "",
+                         index_of(plan, grant).searched.empty() ? "" : " --search example");
     }
   }
   return out;
