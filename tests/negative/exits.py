@@ -36,6 +36,7 @@ KINDS = {
     "aggregate": ("GET", "/v1/flows/sums/aggregate"),
     "download": ("GET", download_path("clips.video", "ana", "1")),
     "link": ("POST", download_path("clips.video", "ana", "1") + "/link"),
+    "batch with links": ("POST", "/v1/flows/watch/batch?links=true", '"ana"\n', {"Content-Type": "application/x-ndjson"}),
     "export": ("GET", "/v1/subjects/ana/export"),
     "listing": ("GET", "/v1/collections/profile/subjects"),
     "gateway": None,
@@ -88,7 +89,7 @@ def responds_without_disk(original, folder, binary, kind):
         assert checkpoint.status == 200
         server.control.arm(campaign.SYNC, 1, campaign.FAIL_FOREVER, errno.EIO)
         answer = gateway.connect(1000) if kind == "gateway" else client.call(*KINDS.get(kind, ESCROW))
-        if kind == "batch" and answer.status == 200:
+        if kind.startswith("batch") and answer.status == 200:
             return "data" in answer.lines()[0]
         assert answer.status >= 500 or answer.status in (200, 201) or kind == "missed lookup", answer.body
         return answer.status < 500

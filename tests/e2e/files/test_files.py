@@ -145,7 +145,7 @@ def test_mistakes_are_named(server, app):
         (app.call("POST", download_path("complaints.screenshot", "erring", "k", "review") + "/link", status=403), "flow.links"),
         (app.call("POST", upload_path("members.avatar", "erring"), headers={"Upload-Length": "1"}, status=412), "file.upload.version"),
         (app.call("PUT", "/v1/collections/members/subjects/erring", {"avatar": "aGk="}, status=400), "disclosure.value.file"),
-        (app.browser.call("GET", app.link("members.avatar", "erring")["path"][:-4] + "AAAA"), "file.link.ended"),
+        (app.browser.call("GET", app.link("members.avatar", "erring")["path"].removesuffix("/clip.mp4")[:-4] + "AAAA"), "file.link.ended"),
         (app.browser.call("GET", app.create_upload("members.avatar", "erring", 1).replace("uploads", "files")), "file.link.ended"),
     ]:
         assert response.code == code, response.body

@@ -40,14 +40,16 @@ def agreement(text: str) -> str:
 class Site(Holdfast):
     """`app` is always a client of the running server."""
 
-    def __init__(self, folder: pathlib.Path) -> None:
+    app_type = Media
+
+    def __init__(self, folder: pathlib.Path, edit: Callable[[str], str] = agreement) -> None:
         super().__init__(folder)
         self.clients: list[Client] = []
-        self.start().adopt(edit=agreement)
+        self.start().adopt(edit=edit)
 
     def start(self, adopt: bool = False) -> "Site":
         super().start(adopt)
-        self.app = Media(self)
+        self.app = self.app_type(self)
         return self
 
     def client(self, profile: str | None = None) -> Client:
@@ -62,13 +64,13 @@ class Site(Holdfast):
 
     def order(self, *words: object, signer: str = "treasury") -> None:
         run(*words, "--key", self.folder / f"{signer}.key", "--dir", self.dir)
-        self.app = Media(self)
+        self.app = self.app_type(self)
 
     def renew_certificate(self) -> None:
         for ending in ("crt", "key"):
             (self.dir / f"clients/app-us.{ending}").unlink()
         run("key", "certificate", "--party", "app-us", "--dir", self.dir)
-        self.app = Media(self)
+        self.app = self.app_type(self)
 
     def works(self, link: str) -> bool:
         response = self.app.browser.call("GET", link, headers={"Range": "bytes=0-0"})
@@ -95,8 +97,7 @@ class Site(Holdfast):
         return path, upload, made
 
 
-def serve(folder: pathlib.Path) -> Iterator[Site]:
-    one = Site(folder)
+def serve(one: Site) -> Iterator[Site]:
     yield one
     verdict = one.verify()
     one.stop()
@@ -106,12 +107,12 @@ def serve(folder: pathlib.Path) -> Iterator[Site]:
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     """Each test has subjects of its own, and lifts what it has ordered."""
-    yield from serve(tmp_path_factory.mktemp("site"))
+    yield from serve(Site(tmp_path_factory.mktemp("site")))
 
 
 @pytest.fixture
 def own_site(tmp_path: pathlib.Path) -> Iterator[Site]:
-    yield from serve(tmp_path)
+    yield from serve(Site(tmp_path))
 
 
 # ---- links

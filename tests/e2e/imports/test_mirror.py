@@ -69,6 +69,13 @@ def test_changes_arrive_through_joins_keys_and_swaps(shop):
     assert all(re.search(r"holdfast_\w+", alert["expr"])[0] + "{" in (shop.state / "metrics.prom").read_text() for alert in alerts)
 
 
+def test_a_collection_with_a_parent_is_refused(shop):
+    parent = "  lines: {parent: {collection: orders, field: amount, same-subject: true}, from"
+    shop.server.adopt(2, edit=lambda text: with_shop(text).replace("  lines: {from", parent))
+    refused = shop.server.cli("mirror", "run", shop.mapping, check=False)
+    assert refused.returncode == 2 and "ON DELETE CASCADE" in refused.stderr and shop.read(1) == 404
+
+
 def test_a_bad_row_is_listed_without_its_value_and_stops_nothing(shop):
     shop.sql("UPDATE lines SET amount = 'secret' WHERE order_id = 1; UPDATE orders SET at = 'infinity' WHERE id = 2")
     shop.start().wait()

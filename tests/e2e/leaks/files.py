@@ -15,7 +15,7 @@ from .world import FILES, KEYS, OUTSIDER, PREFIX, Marker, spellings
 LINK_CHANNEL = "file-link"
 #: Only a subject gets these links, so `Files.follow_own_links` searches their responses.
 FOR_SUBJECTS = {"linkOwnFile", "linkArchive", "downloadLinkedArchive"}
-NEED_LINKS = {"linkFile", "linkRecordFile", "downloadLinkedFile"}
+NEED_LINKS = {"linkFile", "linkRecordFile", "downloadLinkedFile", "downloadNamedFile"}
 #: Journals are filled with zeros in advance, which need no search.
 EMPTY_BLOCK = bytes(4096)
 CHUNK = {**TUS, "Content-Type": "application/offset+octet-stream", "Upload-Offset": "0"}
@@ -84,7 +84,7 @@ class Files:
         self.unfinished_token = self.take_token(path)
 
     def take_token(self, path: str) -> str:
-        token = path.rsplit("/", 1)[1]
+        token = path.split("/")[3]
         self.tokens.add(token)
         return token
 
@@ -93,6 +93,12 @@ class Files:
         path = self.search.answer.json()["path"]
         self.links[str(parameters)] = self.take_token(path)
         return self.search.fetch_anonymously(path)
+
+    def take_links_in_bulk(self) -> bytes:
+        results = [each for line in self.search.answer.lines() for each in line.get("records", [line])]
+        paths = {file: link["path"] for each in results for file, link in each.get("links", {}).items()}
+        self.links.update({file: self.take_token(path) for file, path in paths.items()})
+        return b"".join(map(self.search.fetch_anonymously, paths.values()))
 
     def note(self, party: str, received: bytes) -> None:
         is_metadata = self.search.operation == "uploadOffset"  # tus returns an upload's metadata to whoever has its link.

@@ -11,6 +11,8 @@ KEYS = {"messages": ("message", "user.device.cookie_id"), "reports": ("case", "u
 REFERENCES = {"messages": ("sender", "remove"), "reports": ("accused", "keep")}
 #: The field of each collection's index `by-value`. That of messages is unique.
 INDEXED = {"messages": "topic", "reports": "place"}
+#: By collection and index: the field that a search or a range confirms.
+SEARCHED = {"messages": {"by-word": "body", "by-score": "score"}, "reports": {"by-prefix": "complaint"}}
 WITHHELD_FROM_ALL, WITHHELD_FROM_ACCUSED = "extra", ("complaint", "case", "evidence")
 HOLD_FLOW, INDEX_FLOWS = "moderation", ("timeline", "partner", "moderation")
 #: A float cannot spell the prefix of the other markers.
@@ -43,6 +45,8 @@ def make_collections(chance: random.Random, depositors: tuple[str, ...]) -> dict
             "indexes": {"all": {}, "by-value": {"by": [INDEXED[name]], "unique": name == "messages"}, "by-person": {"by": [reference]}}}
     messages, reports = out["messages"], out["reports"]
     messages["fields"]["cc"] = {"type": "subject", "category": "user.social", "on-erasure": "blank"}
+    messages["indexes"].update({"by-word": {"words": ["body"]}, "by-score": {"sort": "score", "ranges": True}})
+    reports["indexes"]["by-prefix"] = {"prefixes": ["complaint"]}
     messages["withhold"] = [{"fields": [WITHHELD_FROM_ALL], "reason": "It is a secret."}]
     reports["withhold"] = [{"fields": ["subject", *WITHHELD_FROM_ACCUSED], "from": ["accused"], "reason": "This protects the reporter."}]
     reports["legal-hold"] = {"basis": "legal claims", "for": "180d", "reason": "Reports are evidence."}

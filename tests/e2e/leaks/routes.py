@@ -9,7 +9,7 @@ from media import TUS
 
 from . import linked
 from .files import CHUNK, LINK_CHANNEL
-from .world import FIELDS, FILES, KEYS, MODULE, PEOPLE, SPARE, USE, WORKLOAD
+from .world import CHILDREN, FIELDS, FILES, KEYS, MODULE, PEOPLE, SPARE, USE, WORKLOAD
 
 JSON, NDJSON, TEXT = ({"Content-Type": media} for media in ("application/json", "application/x-ndjson", "text/plain"))
 #: The people whom the routes read. The leaver is left out because each erasure also ends their history.
@@ -33,6 +33,8 @@ class Request(NamedTuple):
     #: (status, marker): a response with this status tells the caller that its guess of the marker is right. A query or a count
     #: must also have found something.
     confirms: tuple = ()
+    #: Set if it differs from the operation's channel.
+    channel: str = ""
 
 
 def documented_operations():
@@ -96,21 +98,27 @@ def read_by_key(search, party):
 def ask_index(search, party):
     world = search.world
     for flow, collection in linked_grants(world):
-        def request(index, where, **options):
-            return Request({"flow": flow}, json.dumps({"index": f"{collection}.{index}", "where": where}), JSON, **options)
+        def request(index, where, confirms=(), **terms):
+            return Request({"flow": flow}, json.dumps({"index": f"{collection}.{index}", "where": where, **terms}), JSON, confirms=confirms)
 
         yield request("all", {})
+        if search.operation == "query":
+            yield request("all", {}, links=True)
         if flow in linked.INDEX_FLOWS:
             people = ids_to_read(world)
             for wanted in guesses(search, party, flow, [people, *people]):
                 yield request("by-person", {linked.REFERENCES[collection][0]: wanted})
             values = [world.linked_marker(record, linked.INDEXED[collection]) for record in linked.RECORDS if record.collection == collection]
             yield from (request("by-value", {value.field: value.text}, confirms=(200, value)) for value in guesses(search, party, flow, values))
+            for index, field in linked.SEARCHED[collection].items():
+                for value in guesses(search, party, flow, [world.linked_marker(each.record, field) for each in values]):
+                    terms = {"range": dict.fromkeys(("gte", "lte"), float(value.text))} if field == "score" else {"search": value.text}
+                    yield request(index, {}, confirms=(200, value), **terms)
 
 
 @route("discloseBatch", channel="flow")
 def read_batch(search, party):
-    return (Request({"flow": flow}, lines(ids_to_read(search.world)), NDJSON) for flow in search.world.flows)
+    return (Request({"flow": flow}, lines(ids_to_read(search.world)), NDJSON, query) for flow in search.world.flows for query in ("", "?links=true"))
 
 
 @route("find", channel="flow")
@@ -176,6 +184,10 @@ def write_linked_record(search, party):
         else:
             headers = JSON if fields else {**JSON, "If-None-Match": "*"}
             yield Request({"collection": "messages", "subject": subject, "key": name}, json.dumps(fields), headers, confirms=confirms)
+    if CHILDREN in world.collections and not is_list:
+        for parent in (world.key(person, "invites") for person in READ):
+            yield Request({"collection": CHILDREN, "subject": "scratch", "key": "scratch"}, json.dumps({"invite": parent.text}), JSON,
+                          confirms=(200, parent), channel="missing-parent")
 
 
 @route("writeMany", channel="deposit-results")
@@ -219,9 +231,9 @@ def read_file(search, party):
             yield Request(place.parameters(flow=flow), confirms=(200, place.key) if is_keyed else ())
 
 
-@route("downloadLinkedFile", channel=LINK_CHANNEL)
+@route("downloadLinkedFile", "downloadNamedFile", channel=LINK_CHANNEL)
 def follow_link(search, party):
-    return (Request({"token": token}) for token in (UNKNOWN, *search.files.links.values()))
+    return (Request({"token": token, "name": "any.png"}) for token in (UNKNOWN, *search.files.links.values()))
 
 
 @route("uploadFile", "uploadRecordFile", "createUpload", "createRecordUpload", channel="deposit-results")
@@ -248,11 +260,11 @@ def use_upload(search, party):
         yield Request({"token": search.files.unfinished_token}, body, headers)
 
 
-@route("linkOwnFile", "linkArchive", "downloadLinkedArchive", "allowRanges")
+@route("linkOwnFile", "linkArchive", "downloadLinkedArchive", "allowRanges", "allowNamedRanges")
 def ask_for_subject_s_link(search, party):
     """No party gets these links, and no other link's token opens an archive."""
     token = next(iter(search.files.links.values()), search.files.unfinished_token)
-    yield Request({"subject": search.world.id("plain"), "id": search.known["file"], "token": token})
+    yield Request({"subject": search.world.id("plain"), "id": search.known["file"], "token": token, "name": "any.png"})
 
 
 # ---- people's rights

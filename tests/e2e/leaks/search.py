@@ -16,13 +16,13 @@ from .activity import GATEWAY, Activity
 from .files import FOR_SUBJECTS, LINK_CHANNEL, NEED_LINKS, Files, unpacked
 from .routes import ALWAYS_REFUSED, JSON, NEED_AUDITORS, NEED_ESCROW, NEED_WORKLOAD, ROUTES, TEXT, Request, documented_operations
 from .views import Views
-from .world import CLEAR, FIELDS, KEYS, MODULE, OUTSIDER, OVERSEER, PARTIES, PEOPLE, SPARE, TRUSTEE, USE, Marker, World
+from .world import CHILDREN, CLEAR, FIELDS, KEYS, MODULE, OUTSIDER, OVERSEER, PARTIES, PEOPLE, SPARE, TRUSTEE, USE, Marker, World
 
 ANONYMOUS = "anonymous"
 OPEN, SPENT, SUSPENDED = "open", "spent", "suspended"
 STATES_AND_CALLERS = [(state, party) for state in (OPEN, SPENT, SUSPENDED) for party in PARTIES] + [(OPEN, ANONYMOUS), (SPENT, ANONYMOUS)]
 #: A suspended party may still deposit, so a refused deposit still confirms a guess. Nothing can close the trustee's custody.
-OPEN_WHILE_SUSPENDED = {"deposit-results", "custody"}
+OPEN_WHILE_SUSPENDED = {"deposit-results", "missing-parent", "custody"}
 #: They return no marker, but they would let a suspended party read or weaken a person's protections.
 REFUSED_WHILE_SUSPENDED = {"unrestrict", "withdrawChoice", "showChoices", "privatePart", "privateBundle", "workloadActivity", "workloadRollout",
                            *NEED_ESCROW}
@@ -133,6 +133,9 @@ class Search:
             self.must(world.collections[record.collection]["from"][0], "PUT", path, json.dumps(world.linked_fields(record)), JSON)
         for person in PEOPLE:
             self.files.plant(person, in_linked_records=True)
+        if CHILDREN in world.collections:
+            child = json.dumps({"invite": world.key("plain", "invites").text})
+            self.must(TRUSTEE, "PUT", f"/v1/collections/{CHILDREN}/subjects/scratch/records/scratch", child, JSON)
         self.files.begin_upload()
         self.known["file"] = re.search(r'"id": "([0-9a-f]{16,})", "name"', json.dumps(self.export("plain")))[1]
         refused = self.clients[TRUSTEE].call("POST", "/v1/agreement", self.known["retyping version"], TEXT)
@@ -213,7 +216,7 @@ class Search:
         self.spent_refusals = {}
         for self.operation, (channel, requests) in ROUTES.items():
             for request in requests(self, party):
-                self.call(party, channel, request)
+                self.call(party, request.channel or channel, request)
         for operation, refusals in self.spent_refusals.items():
             if len(refusals) > 1:
                 self.faults.append(f"ticket: {operation} with a spent ticket lets {party} tell people apart: {sorted(refusals)}")
@@ -269,6 +272,8 @@ class Search:
             self.public_log.add(self.answer.body)
         if self.operation in ("linkFile", "linkRecordFile"):
             return self.files.take_link(request.parameters)
+        if self.operation in ("query", "discloseBatch"):
+            return self.files.take_links_in_bulk()
         return self.open_link(request.parameters["subject"]) if self.operation == "linkSubject" else b""
 
     def open_link(self, subject):
@@ -301,11 +306,12 @@ class Search:
         excused |= FOR_SUBJECTS | (set() if self.world.has_links else NEED_LINKS)
         for operation in ROUTES.keys() - self.succeeded - excused:
             yield f"coverage: {operation} succeeded for nobody, so its response was not searched"
-        for channel in CARRYING - {each.channel for each in self.sightings}:
+        carrying = CARRYING | ({"missing-parent"} if CHILDREN in self.world.collections else set())
+        for channel in carrying - {each.channel for each in self.sightings}:
             yield f"coverage: no marker was seen on the channel {channel}, which must carry some"
         for field in linked.FIELDS["messages"].keys() - {each.marker.field for each in self.sightings if each.flow}:
             yield f"coverage: no flow returned the marker of messages.{field}"
-        for operation in ("downloadFile", "downloadRecordFile", "exportArchive"):
+        for operation in ("downloadFile", "downloadRecordFile", "exportArchive", *("query", "discloseBatch") * self.world.has_links):
             if not {body for body, _ in self.world.files} & {each.marker for each in self.sightings if each.operation == operation}:
                 yield f"coverage: {operation} returned the bytes of no file"
         if not any(each.marker.kind == "id" and each.channel == "query" for each in self.sightings):

@@ -23,6 +23,8 @@ FILES = {"profile": ("portrait", "user.content.self_image"), "invites": ("scan",
 ID_CATEGORY = "user.unique_id"
 #: Each collection has this field without a marker, so that the search can write without destroying one.
 SPARE = "spare"
+#: Its records belong to invites. They have no markers of their own.
+CHILDREN = "answers"
 
 #: Tickets are spent on `counted`. `erased` is erased before the search. The routes that change a person's rights act on `leaver`.
 PEOPLE = ("counted", "plain", "restricted", "objector", "erased", "leaver")
@@ -69,6 +71,8 @@ class World:
         self.markers = [marker for person in PEOPLE for marker in self.make_markers(person)]
         self.add_linked_records()
         self.add_files()
+        if seed % 3 == 2:  # In the other seeds, this channel cannot hide a gap in another one that gives keys.
+            self.add_children()
         self.prefixes = spellings(PREFIX) | spellings(linked.FLOAT_PREFIX)
         self.spellings = {marker: spellings(marker.text) for marker in self.markers}
 
@@ -135,6 +139,11 @@ class World:
                 fields[FILES[collection][0]] = "clear" if is_clear else "redacted"
             if self.has_links and name in ("pages", "desk", "timeline"):
                 flow["links"] = "1h"
+
+    def add_children(self):
+        self.collections["invites"]["indexes"] = {"by-key": {"by": [KEYS["invites"][0]], "unique": True}}
+        self.collections[CHILDREN] = {"from": list(RECIPIENTS[:3]), "keep": "1y", "key": "id", "parent": {"collection": "invites", "field": "invite"},
+                                      "fields": {"invite": {"type": "text", "category": "user.account.settings"}}}
 
     def make_collection(self, name):
         fields = {field: {"type": "text", "category": category} for field, category in {**FIELDS[name], SPARE: "user.account.settings"}.items()}

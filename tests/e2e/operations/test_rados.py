@@ -24,6 +24,7 @@ from test_private_log import PRIVATE, commits_to
 from test_runs import built
 from test_service import manager, notification, send_until  # noqa: F401
 from transfers import LARGE_BYTES, StalledDownload
+from videos import LEVELS, Videos, archive_of, wait_for_indexes, with_videos
 from witnesses import Witness, have_shown, witnessed
 
 sys.path.insert(0, str(ROOT / "tests/rados"))
@@ -335,6 +336,37 @@ def test_references_indexes_and_holds_agree_with_the_model_on_every_server_and_a
         circle.apply(there, circle.choose_change(erasures=2))
     circle.check(there)
     assert leader.verify().returncode == 0
+
+
+def test_search_children_and_file_sets_work_through_a_follower_and_after_a_failover(servers, ceph, tmp_path):
+    del servers[2]
+    leader, follower = servers.settle()
+    leader.adopt(2, edit=with_videos)
+    wait_for_indexes(leader)
+    there, here, segment, keys = Videos(leader), Videos(follower), content(5 << 20), ("removed", "erased", "interrupted")
+    for rank, key in enumerate(keys):
+        here.write_thread(key)
+        here.put("posts", f"{key}-posts", key, topic="food", tags=["東京のラーメン"], rank=rank)
+        here.upload("likes.sticker", f"{key}-likes", b"sticker", key)
+    for index, search in (("posts.by-words", "ラーメン 東京"), ("posts.by-prefixes", "東")):
+        terms = {"where": {"topic": "food"}, "search": search, "range": {"lt": 2}}
+        assert [key for _, key in here.found(index, limit=1, **terms)] == ["erased", "removed"] and here.total(index, **terms) == 2
+    here.upload("posts.stream", "removed-posts", archive_of({"720p/0.ts": segment}), "removed")
+    [sticker] = here.batch("removed-likes", query="?links=true")[0]["links"].values()
+    links = [here.link_of("posts.stream", "removed") + "/720p/0.ts", sticker["path"]]
+    assert [here.browser.call("GET", each).body for each in links] == [segment, b"sticker"]
+    assert [here.thread(key) for key in keys] == [LEVELS] * 3
+
+    for key, path in (("removed", "/v1/collections/posts/subjects/removed-posts/records/removed"), ("erased", "/v1/subjects/erased-posts")):
+        there.call("DELETE", path)
+        assert disclose(here.client, "social", f"{key}-likes").code == "vault.record.unknown" and here.thread(key) == ()
+    assert [here.browser.call("GET", each).status for each in links] == [404, 404]
+    there.join("una")
+    there.row("DELETE", "posts", "interrupted-posts", "interrupted")
+    read_after_kill(leader, follower, "/v1/flows/social/subjects/una")
+    assert Videos(follower).thread("interrupted") == ()
+    follower.wait_for(lambda: not any(name.startswith("file/") for name in ceph.rados("-N", tmp_path.name, "ls").split()))
+    assert follower.verify().returncode == 0
 
 
 def test_no_request_for_stored_data_blocks_an_event_loop(tmp_path, ceph):

@@ -15,7 +15,7 @@ from worlds.pair import Pair
 
 FIRST, IS_FULL = int(os.environ.get("HOLDFAST_SEED", "0")), bool(os.environ.get("HOLDFAST_FULL"))
 SEEDS = range(FIRST, FIRST + (200 if IS_FULL else 12))
-KINDS_OF_SECRET = {"value", "reference", "key", "time", "record", "status", "id", "existence"}
+KINDS_OF_SECRET = {"value", "reference", "key", "time", "record", "status", "id", "existence", "parent"}
 
 
 @pytest.fixture(scope="module")

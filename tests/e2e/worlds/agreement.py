@@ -23,6 +23,10 @@ INDEXES = {"profile": {"by-age": {"by": ["age"]}, "by-friend": {"by": ["friend"]
 FORMS = {"text": ("clear", "token", "first 3", "redacted"), "integer": ("clear", "token", "range of 10", "redacted"),
          "date": ("clear", "token", "year", "redacted"), "file": ("clear", "redacted")}
 TICKET_FLOW = "desk"
+#: Only `extend` adds these.
+CHILDREN = "stamps"
+SEARCHES = {"profile": {"by-prefix": {"prefixes": ["name"]}}, "messages": {"by-word": {"words": ["topic"]}},
+            "wallets": {"ranged": {"by": ["note"], "sort": "balance", "ranges": True}, "unranged": {"by": ["note"], "sort": "balance"}}}
 
 
 def kind_of(field):
@@ -129,6 +133,29 @@ def make_versions(chance, template, state):
     document["collections"] = make_collections(chance)
     grant_access(chance, document, state)
     return [document, amend(chance, document)] if state == AMENDED else [document]
+
+
+def extend(chance, versions, turn):
+    """Adds search, ranges and child records. The party cannot remove a parent, because a cascade runs at no fixed time."""
+    parent, is_same_subject = chance.choice(KEYED), chance.random() < 0.5
+    for document in versions:
+        collections, access = document["collections"], ("writes", "none", "reads")[turn % 3]
+        for name, indexes in SEARCHES.items():
+            collections[name]["indexes"].update(copy.deepcopy(indexes))
+        collections[parent]["from"] = [DEPOSITOR]
+        collections[parent]["indexes"]["by-key"] = {"by": [KEY], "unique": True}
+        collections[CHILDREN] = {"from": [DEPOSITOR, *[PARTY] * (access == "writes")], "keep": "1y", "key": KEY,
+                                 "fields": {"target": make_field("text"), "label": make_field("text")}, "indexes": {"by-label": {"by": ["label"]}},
+                                 "parent": {"collection": parent, "field": "target", "same-subject": is_same_subject}}
+        # The flow gives no searched or sorted field, so only the grant of an index can predict what that shows.
+        gives = {"profile": {"photo": "clear"}, "messages": {"scan": "redacted"}, "wallets": {"note": "redacted"}}
+        gives.pop(parent, None)
+        indexes = [f"{name}.{chance.choice(sorted(SEARCHES[name]))}" for name in gives]
+        if access == "reads":
+            gives[CHILDREN] = {"label": "clear"}
+            indexes.append(f"{CHILDREN}.by-label")
+        document["flows"]["explore"] = {"to": PARTY, "use": USE, "gives": gives, chance.choice(("queries", "counts")): indexes,
+                                        "links": "1h", "limit": "1000 misses per hour"}
 
 
 def text_of(document):

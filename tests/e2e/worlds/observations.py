@@ -66,6 +66,8 @@ class Normaliser:
     def normalise(self, value, name=""):
         if name in ("referenced", "holdfast-referenced"):
             value = self.in_known_order(value.split(", ") if isinstance(value, str) else value)
+        if name == "links" and isinstance(value, dict):  # Its keys are the random ids of files.
+            value = [list(each) for each in value.items()]
         if isinstance(value, dict):
             return {key: self.normalise(each, key) for key, each in value.items() if key not in SKIPPED_MEMBERS}
         if isinstance(value, list):

@@ -11,7 +11,7 @@ from holdfast import BINARY, ROOT, SIGNERS, run
 from leaks.routes import documented_operations
 from reconnecting import ReconnectingClient
 
-from .agreement import DEPOSITOR, FIELDS, OVERSEER, PARTY, SPENT, STATES, SUSPENDED, TICKET_FLOW, TRUSTEE, USE, make_versions, text_of
+from .agreement import DEPOSITOR, FIELDS, OVERSEER, PARTY, SPENT, STATES, SUSPENDED, TICKET_FLOW, TRUSTEE, USE, extend, make_versions, text_of
 from .observations import Normaliser, count_refusals, describe, find_difference
 from .requests import JSON, Requests
 from .secrets import BYSTANDERS, ERASED, RESTRICTED, VICTIMS, WAVERER, Record, Secrets, ordinary_record
@@ -62,7 +62,7 @@ class World(campaign.Server):
     def put(self, record):
         path = f"/v1/collections/{record.collection}/subjects/{record.subject}" + (f"/records/{record.key}" if record.key else "")
         values = {field: value for field, value in record.fields.items() if value is not None}
-        files = {field: values.pop(field) for field, kind in FIELDS[record.collection].items() if kind == "file" and field in values}
+        files = {field: values.pop(field) for field, kind in FIELDS.get(record.collection, {}).items() if kind == "file" and field in values}
         self.must(DEPOSITOR, "PUT", path, json.dumps(values), JSON)
         for field, text in files.items():
             self.must(DEPOSITOR, "PUT", f"{path}/files/{field}?name={urllib.parse.quote(text)}", text.encode(), {"Content-Type": "text/plain"})
@@ -115,6 +115,8 @@ class Pair:
         self.installation, self.folder, self.seed, self.binary = installation, folder, seed, binary
         self.state, self.chance = STATES[seed % len(STATES)], random.Random(seed)
         self.versions = make_versions(self.chance, installation.agreement(), self.state)
+        if seed % 3 == 2:  # More channels leave fewer secrets, so most seeds go without these.
+            extend(self.chance, self.versions, seed // 3)
         self.is_ben_restricted = self.chance.random() < 0.5
         # The frozen clock is ahead of the real one, because a timed wait for a moment in the past would spin.
         self.start_ms = (int(time.time()) // 86_400 + 2) * 86_400 * SECOND_MS
@@ -154,7 +156,8 @@ class Pair:
             for _ in range(10):
                 base.must(DEPOSITOR, "POST", f"/v1/subjects/{WAVERER}/writes", json.dumps({"writes": [padding] * 100}), JSON)
             records = [Record("profile", person, "", {"name": "new"}) for person in (*BYSTANDERS, *VICTIMS, WAVERER)]
-            for record in records + [ordinary_record(collection, person) for person in (*BYSTANDERS, WAVERER) for collection in FIELDS]:
+            records += [ordinary_record(collection, person) for person in (*BYSTANDERS, WAVERER) for collection in FIELDS]
+            for record in records + self.secrets.family:
                 base.tick()
                 base.put(record)
         return base
@@ -168,6 +171,8 @@ class Pair:
         for person in [WAVERER] * (self.secrets.has_waverer and side == 0) + [RESTRICTED] + ["ben"] * self.is_ben_restricted:
             world.must(TRUSTEE, "PUT", f"/v1/subjects/{person}/restriction")
         world.must(TRUSTEE, "PUT", f"/v1/subjects/ben/choices/{USE}", '{"choice": "objected"}', JSON)
+        if self.secrets.loses_parent and side == 1:
+            world.must(DEPOSITOR, "DELETE", "/v1/collections/{}/subjects/{}/records/{}".format(*self.secrets.family[0]))
         self.erase(world)
         headers = {}
         if TICKET_FLOW in flows:

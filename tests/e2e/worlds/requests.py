@@ -1,8 +1,8 @@
 """What the party sends. Both worlds get the same seed, and later requests use the ETags, cursors and ids of earlier responses."""
 import json
 
-from .agreement import FIELDS, KEY, KEYED, OWN, OWN_FIELDS, PARTY, REFERENCES, USE, kind_of
-from .secrets import BYSTANDERS, LARGEST, PEOPLE, VICTIMS, ordinary_value
+from .agreement import CHILDREN, FIELDS, KEY, KEYED, OWN, OWN_FIELDS, PARTY, REFERENCES, USE, kind_of
+from .secrets import BYSTANDERS, LARGEST, PEOPLE, PLAIN, VICTIMS, ordinary_value
 
 JSON, NDJSON = {"Content-Type": "application/json"}, {"Content-Type": "application/x-ndjson"}
 NEWCOMER = "newcomer"
@@ -34,6 +34,9 @@ class Requests:
                 steps += [(self.ask_index, operation, flow, index) for index in terms.get(term, ()) for _ in range(8)]
         for collection, terms in self.collections.items():
             is_depositor = PARTY in terms["from"]
+            if collection == CHILDREN:
+                steps += [(self.write_child, person) for person in (PEOPLE if is_depositor else VICTIMS[:1])]
+                continue
             steps += [(step, collection) for step in (self.list_subjects, self.follow, self.send_import) for _ in range(1 + is_depositor)]
             steps += [(self.write, collection) for _ in range(30 if is_depositor else 1)]
         steps += [(self.act_for, person) for person in (PEOPLE if self.serves else VICTIMS[:1])]
@@ -96,6 +99,12 @@ class Requests:
 
     def read_batch(self, flow):
         self.call("discloseBatch", {"flow": flow}, lines(self.chance.sample(self.people, len(self.people))), NDJSON)
+        if "links" in self.flows[flow]:
+            self.follow_links(self.call("discloseBatch", {"flow": flow}, lines(PEOPLE), NDJSON, {"links": "true"}).lines())
+
+    def follow_links(self, results):
+        for link in (link for each in results for link in each.get("links", {}).values()):
+            self.call("downloadNamedFile", {"token": link["path"].split("/")[3], "name": "any.txt"})
 
     def read_records(self, flow, collection, person):
         place = {"flow": flow, "subject": person, "collection": collection, "key": self.key(collection, person)}
@@ -105,27 +114,35 @@ class Requests:
             answer = self.call("discloseRecord", place)
             if "ETag" in answer.headers:
                 self.etags[collection, person, place["key"]] = answer.headers["ETag"]
-        for field in (name for name, kind in FIELDS[collection].items() if kind == "file"):
+        for field in (name for name, kind in FIELDS.get(collection, {}).items() if kind == "file"):
             part = "Record" if collection in KEYED else ""
             self.call(f"download{part}File", {**place, "field": field}, headers=self.chance.choice(({}, {"Range": "bytes=12-"})))
             link = self.call(f"link{part}File", {**place, "field": field})
             if link.status < 300:
-                self.call("downloadLinkedFile", {"token": link.json()["path"].rsplit("/", 1)[1]})
+                self.call("downloadLinkedFile", {"token": link.json()["path"].split("/")[3]})
 
     def find(self, flow, value):
         self.call("find", {"flow": flow}, json.dumps({"profile.email": value}), JSON)
 
     def ask_index(self, operation, flow, index):
         collection, name = index.split(".")
-        terms = self.collections[collection]["indexes"][name].get("by", ())
+        declared = self.collections[collection]["indexes"][name]
+        terms = declared.get("by", ())
         body = {"index": index, "where": {term: self.chance.choice(self.values(collection, term)) for term in terms}}
         if terms and self.chance.random() < 0.2:
             body["where"][terms[0]] = self.chance.sample(self.values(collection, terms[0]), 3)
+        for field in declared.get("words", declared.get("prefixes", ())):
+            body["search"] = self.chance.choice(self.values(collection, field))[:self.chance.choice((2, 99, 99))]
+        if terms and "sort" in declared:  # Without `ranges`, this must be refused.
+            body["where"] = {terms[0]: ordinary_value("text", terms[0], PLAIN)}
+            body["range"] = {self.chance.choice(("gt", "gte", "lt", "lte")): ordinary_value("integer", declared["sort"], PLAIN)}
         if operation == "count":
             self.call("count", {"flow": flow}, json.dumps(body), JSON)
             return
         body["limit"] = self.chance.choice((1, 2, 200))
         self.pages(lambda cursor: self.call("query", {"flow": flow}, json.dumps({**body, "cursor": cursor}), JSON))
+        if "links" in self.flows[flow]:
+            self.follow_links(self.call("query", {"flow": flow}, json.dumps({**body, "links": True}), JSON).json().get("records", ()))
 
     def read_notices(self):
         answer = self.call("notices", {})
@@ -181,6 +198,11 @@ class Requests:
         if "ETag" in answer.headers:
             self.etags[collection, person, key] = answer.headers["ETag"]
 
+    def write_child(self, person):
+        for key in (f"{person}-1", f"{person}-other", "parent"):
+            for subject in (person, "ana"):
+                self.call("putKeyedRecord", {"collection": CHILDREN, "subject": subject, "key": key}, json.dumps({"target": key}), JSON)
+
     def write_list(self, place, fields):
         """A last write that fails undoes the others, so that the party can probe without destroying what it looks for."""
         collection, chance = place["collection"], self.chance
@@ -198,7 +220,7 @@ class Requests:
 
     def write_many(self):
         chance, writes = self.chance, []
-        for collection in chance.choices(sorted(self.collections), k=40):
+        for collection in chance.choices(sorted(self.collections.keys() - {CHILDREN}), k=40):
             person, op = self.person(), chance.choice(("create", "put", "merge", "merge", "remove"))
             key = self.key(collection, person)
             condition = chance.choice(({}, {}, {"if_match": self.etags.get((collection, person, key), "*")}, {"if_none_match": "*"}))

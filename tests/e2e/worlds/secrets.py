@@ -1,7 +1,7 @@
 """The records of both worlds. Every difference between them is derived from the answer of `ask`."""
 from typing import NamedTuple
 
-from .agreement import FIELDS, HELD, KEY, KEYED, REFERENCES, SPENT, SUSPENDED
+from .agreement import CHILDREN, FIELDS, HELD, KEY, KEYED, REFERENCES, SPENT, SUSPENDED
 
 #: They are the same in both worlds. Tickets are spent on `counted`, `ben` is restricted or has objected, and the party may erase `leaver`.
 BYSTANDERS = ("ana", "ben", "counted", "leaver")
@@ -70,6 +70,14 @@ class Secrets:
         anybody = Knowledge(self.ways, state, STRANGER)
         self.pairs += self.make_stranger(anybody)
         self.has_waverer = not anybody.has(STATUS) and self.note("status", WAVERER)
+        #: A parent and its child. The second world can lose the parent.
+        self.family, self.loses_parent = [], False
+        if CHILDREN in self.last["collections"]:
+            parent = self.last["collections"][CHILDREN]["parent"]["collection"]
+            self.family = [Record(parent, PLAIN, "parent", {field: "a parent" for field, kind in FIELDS[parent].items() if kind == "text"}),
+                           Record(CHILDREN, PLAIN, "child", {"target": "parent", "label": ordinary_value("text", "label", "ana")})]
+            is_shown = any(item["channel"] == "parent-status" for item in anybody.items) or anybody.has_any_of(parent) or anybody.has(ACTIVITY)
+            self.loses_parent = not is_shown and self.note("parent", PLAIN, parent)
 
     def note(self, kind, *place):
         self.found.append((kind, " ".join(place)))
