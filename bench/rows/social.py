@@ -7,6 +7,7 @@ import time
 from collections.abc import Iterable
 from typing import Any
 
+from machine import cpu_seconds
 from ours import WRITER
 from peers import postgres_comments
 
@@ -20,6 +21,8 @@ MANY_KEYS, FEW_KEYS = COMMENTS // 5, 100
 COMMENTS_PER_VIDEO = 100
 # Both stores serve the pages of the same number of videos, so that only the amount of stored data differs.
 ASKED_VIDEOS = COMMENTS // 10 // COMMENTS_PER_VIDEO
+# Each store needs this long to have served nearly all of those pages once.
+WARM_UP_SECONDS = 10
 TEXT = "A comment of an ordinary length, number"
 PAGE = '{"index":"comments.by-video","where":{"video":"v{i}"},"limit":20}'
 
@@ -45,6 +48,15 @@ def with_comments(bench: Any, count: int) -> tuple[Any, float]:
     return ours, count / took
 
 
+def wait_until_idle(bench: Any, ours: Any) -> None:
+    """An import's flushes and compactions would delay one side of a comparison."""
+    for _ in range(300):
+        before = cpu_seconds(ours.pid)
+        bench.sleep(1)
+        if cpu_seconds(ours.pid) - before < 0.05:
+            return
+
+
 def pages(ours: Any, connections: int, seconds: float) -> Any:
     return ours.load(ours.holdfast.url, "/v1/flows/social/query", connections, "--method", "POST", "--body", PAGE, "--range", "0",
                      str(ASKED_VIDEOS - 1), "--seconds", str(seconds), profile=WRITER)
@@ -55,7 +67,9 @@ def measure_pages(bench: Any, large: Any, small: Any) -> None:
     postgres_comments.fill(postgres, COMMENTS, COMMENTS // COMMENTS_PER_VIDEO, PEOPLE, TEXT)
     of_large, of_small, rates, peer_rates = [], [], [], []
     for ours in (large, small):
-        pages(ours, bench.connections, 2)
+        wait_until_idle(bench, ours)
+        pages(ours, bench.connections, WARM_UP_SECONDS)
+    postgres_comments.pages_per_second(postgres, ASKED_VIDEOS, bench.connections, WARM_UP_SECONDS)
     for _ in bench.rounds("pages of 20 comments"):
         of_large.append(pages(large, 1, bench.seconds)["p50_us"])
         of_small.append(pages(small, 1, bench.seconds)["p50_us"])

@@ -67,38 +67,61 @@ Result<Posting*> PostingList::first_after(ByteView position, std::size_t batch) 
   return buffer_.empty() ? nullptr : &buffer_.front();
 }
 
+// A lookup uses the engine's filters, where a seek visits every level. It cannot skip ahead, so some seeks remain.
+Result<bool> PostingList::lacks(const Bytes& position) {
+  constexpr std::size_t kLookupsPerSeek = 32;
+  const bool is_buffered = !buffer_.empty() && buffer_.back().position >= position;
+  if (is_buffered || batch_ != kBatchMin || uses_ > 1 || ranges_.size() != 1 || ++lookups_ % kLookupsPerSeek == 0)
+    return false;
+  cost_ += kSeekCost / 2;
+  Bytes key = ranges_.front().first.key_at(position);
+  HF_TRY(std::optional<Bytes> value, store_->get(storage::Shelf::records, kIndexLocker, key));
+  if (!value) return true;
+  buffer_.push_back({position, {std::move(key), *std::move(value)}, ranges_.front().second});
+  uses_ = 0;
+  return false;
+}
+
 std::size_t Postings::cost() const {
   std::size_t out = 0;
   for (const PostingList& list : lists_) out += list.cost();
   return out;
 }
 
-// This is a leapfrog join: each list in turn skips to the furthest position so far, until all are at the same one.
+// This is a leapfrog join. The first list proposes a position, and each other list confirms it or skips past it.
 Result<std::vector<Posting>> Postings::next(std::size_t count) {
   std::vector<Posting> out;
   out.reserve(count);
   const std::size_t cost_max = cost() + kCostPerCall;
-  Bytes candidate;
-  std::size_t agreeing = 0;
-  for (std::size_t i = 0; out.size() < count; i = (i + 1) % lists_.size()) {
-    HF_TRY(Posting* const first, lists_[i].first_after(position_, count));
-    is_exhausted_ = !first || first->position.compare(0, last_order_.size(), last_order_) > 0;
-    if (!first || is_exhausted_) break;
-    if (agreeing > 0 && first->position != candidate) {
-      agreeing = 0;
-      position_ = position_before(first->position);
-      if (cost() > cost_max) break;
-    }
-    if (++agreeing < lists_.size()) {
-      candidate = first->position;
-      position_ = position_before(candidate);
+  while (out.size() < count && !is_exhausted_) {
+    HF_TRY(Posting* const candidate, lists_.front().first_after(position_, count));
+    is_exhausted_ = !candidate || candidate->position.compare(0, last_order_.size(), last_order_) > 0;
+    if (!candidate || is_exhausted_) break;
+    position_ = candidate->position;
+    HF_TRY(const bool is_in_all, confirm(count));
+    if (is_in_all) {
+      out.push_back({position_, std::move(candidate->item), candidate->value});
       continue;
     }
-    agreeing = 0;
-    position_ = first->position;
-    out.push_back({position_, std::move(first->item), first->value});
+    if (cost() > cost_max) break;
+    // The list that has been cheapest to read is that of the rarest word, and so proposes the fewest positions.
+    const auto rarest = std::ranges::min_element(lists_, {}, &PostingList::cost);
+    if (rarest->cost() > 0 && 2 * rarest->cost() < lists_.front().cost()) std::swap(*rarest, lists_.front());
   }
   return out;
+}
+
+Result<bool> Postings::confirm(std::size_t batch) {
+  for (PostingList& list : std::span(lists_).subspan(1)) {
+    HF_TRY(const bool is_absent, list.lacks(position_));
+    if (is_absent) return false;
+    HF_TRY(const Posting* const first, list.first_after(position_before(position_), batch));
+    if (first && first->position == position_) continue;
+    is_exhausted_ = !first;
+    if (first) position_ = position_before(first->position);
+    return false;
+  }
+  return true;
 }
 
 }  // namespace holdfast::vault

@@ -23,6 +23,8 @@ class PostingList {
   /// The first entry after `position`, or null. Positions must not decrease from call to call. The first read of the
   /// store takes `batch` entries of each value.
   Result<Posting*> first_after(ByteView position, std::size_t batch);
+  /// True if a lookup by key has shown that `position` is not in the list. False says nothing.
+  Result<bool> lacks(const Bytes& position);
   /// The entries that were read, plus a charge for each seek.
   std::size_t cost() const { return cost_; }
 
@@ -32,7 +34,7 @@ class PostingList {
   const storage::Store* store_;
   std::vector<std::pair<record_entries::ValueRange, std::size_t>> ranges_;  ///< that may have more entries
   std::deque<Posting> buffer_;
-  std::size_t batch_ = 0, cost_ = 0;
+  std::size_t batch_ = 0, cost_ = 0, lookups_ = 0;
   std::size_t uses_ = 0;  ///< of the buffer since it was filled
 };
 
@@ -51,6 +53,8 @@ class Postings {
 
  private:
   std::size_t cost() const;
+  /// True if the lists after the first have `position_`. Otherwise it may advance that.
+  Result<bool> confirm(std::size_t batch);
 
   std::vector<PostingList> lists_;
   Bytes position_, last_order_;
