@@ -41,6 +41,7 @@ std::string what_leaves(const Plan& plan, const Source& source) {
     case Source::Kind::sends:
       break;
   }
+  if (source.channel->kind == Channel::Kind::parent_status) return "whether a person has a record with " + field;
   return field + " " + as_form(source);
 }
 

@@ -57,6 +57,7 @@ Cell cell_of(const Sheet& sheet, const analysis::Cell& found) {
     cell.form = fmt::format("what {} may write to its log", reach.plan->flows[source.flow].module);
   if (source.kind == analysis::Source::Kind::finds) cell.form = "to find people by";
   if (source.channel->kind == agreement::Channel::Kind::count) cell.form = "exact counts";
+  if (source.channel->kind == agreement::Channel::Kind::parent_status) cell.form = "that such a record exists";
   if (source.kind == analysis::Source::Kind::exports) cell.form = "at the subject's request";
   cell.needs_opening = source.needs_opening;
   if (source.has_flow()) cell.flow = source.flow;

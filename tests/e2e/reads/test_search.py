@@ -113,6 +113,18 @@ def test_a_range_is_exact_for_each_type_and_leaves_out_records_without_the_field
             assert keys(site.app, f"by-{field}", field, range={name: value}) == expected, (name, value)
 
 
+def test_a_rare_word_is_joined_with_frequent_ones_whichever_sorts_first(site: VideoSite) -> None:
+    """The frequent word's entries are then looked up by key."""
+    chance, shares = random.Random(1), {"a": 0.6, "m": 0.03, "z": 0.6}
+    captions = [{word for word, share in shares.items() if chance.random() < share} for _ in range(2000)]
+    site.app.stream([{"subject": f"joined-{rank % 9}", "op": "create", "collection": "posts", "key": f"joined-{rank}",
+                      "fields": {"topic": "joined", "rank": rank, "caption": " ".join(own)}} for rank, own in enumerate(captions)])
+    for search in ("a m", "m z", "a m z"):
+        expected = [f"joined-{rank}" for rank, own in enumerate(captions) if own.issuperset(search.split())]
+        assert keys(site.app, "by-words", "joined", search=search) == expected[::-1] != []
+        assert [key for _, key in site.app.found("posts.by-words", {"topic": "joined"}, search=search, order="oldest", limit=3)] == expected
+
+
 def test_texts_and_searches_are_bounded(site: VideoSite) -> None:
     app = site.app
     app.put("posts", "wordy", "long", topic="bounds", caption=f"{words(1000)} W0", tags=words(64).split())

@@ -368,3 +368,10 @@ def test_ask_check_and_diff_show_what_children_disclose_about_their_parents(site
     edits = deposits("comments"), ("prohibitions:\n", "prohibitions:\n  - {never: user.device.cookie_id, to: {country: CN}}\n")
     assert "agreement.prohibition.broken" in run("agreement", "check", site.draft(*edits), "--json", check=False).stdout
     run("agreement", "check", site.draft(*edits, NO_PARENT))
+
+
+def test_the_export_page_shows_a_childs_key_and_its_parent(site: VideoSite) -> None:
+    site.app.write_thread("page")
+    site.cli("export", "page-likes", "--html", "-o", site.folder / "export.html", profile="app-us")
+    page = (site.folder / "export.html").read_text()
+    assert "<td>page</td>" in page and f"belongs to a record in {LEVELS[2]}, and is removed with it" in page
