@@ -1,4 +1,5 @@
 """A Holdfast of one's own for a test: a working directory, four parties, a running server, and clients over real mTLS."""
+import atexit
 import base64
 import copy
 import hashlib
@@ -72,8 +73,14 @@ class Client:
 
 
 def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return listener.getsockname()[1]
+    """Reserves a port until this process ends. Without that, Linux could give it to an outgoing connection before the server starts.
+
+    A server can still bind it with SO_REUSEADDR, because the reserving socket does not listen: see socket(7)."""
+    reservation = socket.socket()
+    atexit.register(reservation.close)
+    reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reservation.bind(("127.0.0.1", 0))
+    return reservation.getsockname()[1]
 
 
 def run(*arguments, check=True, timeout=HANG_SECONDS, **options):

@@ -11,7 +11,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from holdfast import BINARY, HANG_SECONDS, ROOT, TRUST_DOMAIN, Holdfast, bring_in, disclose, run
+from holdfast import BINARY, HANG_SECONDS, ROOT, TRUST_DOMAIN, Holdfast, bring_in, disclose, free_port, run
 from media import Media, content, stored_files, with_media
 from mirroring import SETTINGS, Shop
 from postgres import Postgres
@@ -28,7 +28,7 @@ from videos import LEVELS, Videos, archive_of, wait_for_indexes, with_videos
 from witnesses import Witness, have_shown, witnessed
 
 sys.path.insert(0, str(ROOT / "tests/rados"))
-from cluster import POOL, Cluster, free_port  # noqa: E402
+from cluster import POOL, Cluster  # noqa: E402
 from failover import OF_SERVERS, Failover  # noqa: E402
 from servers import Servers, listed, read_after_kill, use  # noqa: E402
 
