@@ -3992,7 +3992,7 @@ components:
         lt: {type: [string, number]}
     Search:
       type: string
-      description: 'Required by an index with `words` or `prefixes`: the text as it was typed, with 1 to 8 words in at most 1,000 bytes. All words must match.'
+      description: 'Required by an index with `words` or `prefixes`: the text as it was typed, with 1 to 16 words in at most 1,000 bytes. All words must match.'
     QueryResult:
       type: object
       description: Only a depositor of the collection gets `subject`, `key`, `deposited`, `erased_subject` and `etag`.

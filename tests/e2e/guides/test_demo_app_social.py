@@ -207,8 +207,8 @@ def test_searches_with_unusual_text(join: Callable[[str], Person]) -> None:
     zoe.post("東京のラーメン")
     assert "@Zoë" in zoe.page("/people?q=%40zoe") and "東京のラーメン" in zoe.page("/posts/search?q=%E6%9D%B1%E4%BA%AC")
     assert "No caption has" in zoe.page("/posts/search?q=sunset+kitchen") and "@" not in zoe.page("/people?q=z")
-    for text in ("", "%23", "%00", "a+b+c+d+e+f+g+h+i", "x" * 1001):
-        assert "one to eight words" in zoe.page(f"/posts/search?q={text}") and "@" not in zoe.page(f"/people?q={text}")
+    for text in ("", "%23", "%00", "+".join("abcdefghijklmnopq"), "x" * 1001):
+        assert "1 to 16 words" in zoe.page(f"/posts/search?q={text}") and "@" not in zoe.page(f"/people?q={text}")
 
 
 def test_long_lists_are_paged(join, moderator):

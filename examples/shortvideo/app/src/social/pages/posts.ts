@@ -63,7 +63,7 @@ function searchForm(value = ""): Markup {
 export function searchPage(q: string, posts: Page<Post> | undefined): Reply {
   const results = posts
     ? postList(posts, "No caption has all of these words.", "/posts/search", { q })
-    : html`<p class="empty">Type one to eight words.</p>`;
+    : html`<p class="empty">Type 1 to 16 words.</p>`;
   return memberPage("Search", [html`<h1>Search</h1>`, searchForm(q), results]);
 }
 
