@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "mirror/row_source.h"
 
@@ -144,14 +145,11 @@ json::array pending_erasures(State& state, const Mapping& mapping) {
 }
 
 std::int64_t number_in(const json::object& object, std::string_view name) {
-  const json::value* const value = object.if_contains(name);
-  return value && value->is_int64() ? std::max<std::int64_t>(value->get_int64(), 0) : 0;
+  return static_cast<std::int64_t>(json_count(object, name));
 }
 
-std::int64_t paused_count(json::object status, const std::string& pause) {
-  boost::system::error_code wrong;
-  const json::value* const found = status["pauses"].find_pointer("/" + pause, wrong);
-  return found && found->is_object() ? number_in(found->get_object(), "count") : 0;
+std::int64_t paused_count(const json::object& status, const std::string& pause) {
+  return number_in(json_object(json_object(status, "pauses"), pause), "count");
 }
 
 }  // namespace

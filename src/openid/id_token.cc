@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "base/json_access.h"
 
 namespace holdfast::openid {
 namespace {
@@ -41,11 +42,6 @@ Owned<BIGNUM> number(ByteView bytes) {
   return Owned<BIGNUM>(BN_bin2bn(raw(bytes), static_cast<int>(bytes.size()), nullptr));
 }
 
-std::string_view text_of(const json::object& from, std::string_view name) {
-  const json::value* const value = from.if_contains(name);
-  return value && value->is_string() ? std::string_view(value->get_string()) : std::string_view();
-}
-
 Owned<EVP_PKEY> make_key(const char* type, OSSL_PARAM_BLD* parts) {
   const Owned<OSSL_PARAM> parameters(OSSL_PARAM_BLD_to_param(parts));
   const Owned<EVP_PKEY_CTX> context(EVP_PKEY_CTX_new_from_name(nullptr, type, nullptr));
@@ -57,7 +53,7 @@ Owned<EVP_PKEY> make_key(const char* type, OSSL_PARAM_BLD* parts) {
 
 /// RFC 7518 §6.3: RSA, of 2048 bits at least (§3.3).
 Owned<EVP_PKEY> rsa_key(const json::object& jwk) {
-  const auto n = from_base64url(text_of(jwk, "n")), e = from_base64url(text_of(jwk, "e"));
+  const auto n = from_base64url(json_string(jwk, "n")), e = from_base64url(json_string(jwk, "e"));
   const Owned<OSSL_PARAM_BLD> parts(OSSL_PARAM_BLD_new());
   if (!n || !e || !parts) return nullptr;
   const auto modulus = number(*n), exponent = number(*e);
@@ -71,9 +67,9 @@ Owned<EVP_PKEY> rsa_key(const json::object& jwk) {
 
 /// RFC 7518 §6.2: a point on P-256.
 Owned<EVP_PKEY> ec_key(const json::object& jwk) {
-  const auto x = from_base64url(text_of(jwk, "x")), y = from_base64url(text_of(jwk, "y"));
+  const auto x = from_base64url(json_string(jwk, "x")), y = from_base64url(json_string(jwk, "y"));
   const Owned<OSSL_PARAM_BLD> parts(OSSL_PARAM_BLD_new());
-  if (text_of(jwk, "crv") != "P-256" || !x || !y || x->size() != 32 || y->size() != 32 || !parts) return nullptr;
+  if (json_string(jwk, "crv") != "P-256" || !x || !y || x->size() != 32 || y->size() != 32 || !parts) return nullptr;
   const std::string point = "\x04" + *x + *y;
   if (OSSL_PARAM_BLD_push_utf8_string(parts.get(), OSSL_PKEY_PARAM_GROUP_NAME, "P-256", 0) != 1 ||
       OSSL_PARAM_BLD_push_octet_string(parts.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(), point.size()) != 1) {
@@ -115,7 +111,7 @@ std::optional<json::object> parse_part(std::string_view part) {
 /// Did a key of the set sign it? A header without a key's name may mean any.
 Result<void> check_signature(const json::object& header, ByteView signed_text, ByteView signature,
                              const json::object& keys) {
-  const std::string_view algorithm = text_of(header, "alg"), name = text_of(header, "kid");
+  const std::string algorithm = json_string(header, "alg"), name = json_string(header, "kid");
   const bool is_rsa = algorithm == "RS256";
   if (!is_rsa && algorithm != "ES256") return wrong("it is signed with neither RS256 nor ES256");
   if (header.contains("crit")) return wrong("its header requires unsupported extensions");
@@ -124,8 +120,8 @@ Result<void> check_signature(const json::object& header, ByteView signed_text, B
   bool found = false;
   for (const json::value& each : list && list->is_array() ? list->get_array() : json::array()) {
     const json::object* const jwk = each.if_object();
-    if (!jwk || text_of(*jwk, "kty") != (is_rsa ? "RSA" : "EC") || text_of(*jwk, "use") == "enc") continue;
-    if (!name.empty() && text_of(*jwk, "kid") != name) continue;
+    if (!jwk || json_string(*jwk, "kty") != (is_rsa ? "RSA" : "EC") || json_string(*jwk, "use") == "enc") continue;
+    if (!name.empty() && json_string(*jwk, "kid") != name) continue;
     const auto key = is_rsa ? rsa_key(*jwk) : ec_key(*jwk);
     if (!key) continue;
     found = true;
@@ -138,7 +134,7 @@ Result<void> check_signature(const json::object& header, ByteView signed_text, B
 bool is_for(const json::object& claims, std::string_view client_id) {
   const json::value* const audience = claims.if_contains("aud");
   if (!audience) return false;
-  const std::string_view by = text_of(claims, "azp");
+  const std::string by = json_string(claims, "azp");
   if (claims.contains("azp") && by != client_id) return false;
   if (audience->is_string()) return std::string_view(audience->get_string()) == client_id;
   if (!audience->is_array()) return false;
@@ -169,7 +165,7 @@ Result<json::object> check_id_token(std::string_view token, const json::object& 
   const auto signature = from_base64url(token.substr(second + 1));
   if (!header || !claims || !signature) return wrong("it is not a signed token");
   HF_CHECK(check_signature(*header, token.substr(0, second), *signature, keys));
-  const std::string_view issuer = text_of(*claims, "iss");
+  const std::string issuer = json_string(*claims, "iss");
   // Google documents both spellings (Core §15.6.2).
   const bool is_google =
       expected.issuer == "https://accounts.google.com" && "https://" + std::string(issuer) == expected.issuer;
@@ -179,7 +175,7 @@ Result<json::object> check_id_token(std::string_view token, const json::object& 
   if (!end || *end * 1000 + kSkewMillis <= static_cast<double>(expected.now)) {
     return wrong("it has expired; check the clocks of this server and the issuer");
   }
-  if (expected.nonce.empty() || text_of(*claims, "nonce") != expected.nonce)
+  if (expected.nonce.empty() || json_string(*claims, "nonce") != expected.nonce)
     return wrong("it belongs to another sign-in");
   return std::move(*claims);
 }
