@@ -72,8 +72,7 @@ void add_index_calls(CLI::App& program, Session& session) {
   };
   CLI::App* const query = add("query", "Read one page of records across subjects, by an index",
                               "  holdfast query social comments.by-video --where '{\"video\": \"v-1\"}' --as app-us\n"
-                              "  holdfast query social posts.by-caption --search 'tokyo ramen' --links --as app-us\n"
-                              "  holdfast query moderation reports.queue --limit 50 --as app-us | jq .records");
+                              "  holdfast query social posts.by-caption --search 'tokyo ramen' --links --as app-us");
   query->add_option("--order", options->order, "newest or oldest (default: the index's order)")
       ->check(CLI::IsMember({"newest", "oldest"}));
   query->add_option("--limit", options->limit, "Records per page, at most 200 (default: 20)");
