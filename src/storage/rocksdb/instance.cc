@@ -30,7 +30,7 @@
 namespace holdfast::storage {
 namespace {
 
-constexpr std::size_t kMemtableBuckets = 16'384, kRowCacheBytes = 48u << 20;
+constexpr std::size_t kMemtableBuckets = 16'384;
 /// One for each database's automatic compactions, two for scrubs, and one for a shred.
 constexpr int kCompactionThreads = 6;
 constexpr int kReasonsMax = 133;  // of Linux's errno
@@ -295,7 +295,7 @@ Result<std::unique_ptr<RocksInstance>> RocksInstance::open(const std::string& pa
   rocksdb::DBOptions options = database_options(shared);
   if (families.front().kind == FamilyKind::blobs) write_in_steps(options, path);
   // A page of records needs one small item from each of many blocks, so items fit a cache far better than blocks do.
-  if (families.front().kind == FamilyKind::items) options.row_cache = rocksdb::NewLRUCache(kRowCacheBytes);
+  if (families.front().kind == FamilyKind::items) options.row_cache = shared.cache;
   const auto all = describe(families, shared);
   const auto descriptors = without_missing(all, families, options, path);
   std::vector<rocksdb::ColumnFamilyHandle*> handles;

@@ -20,7 +20,7 @@ struct Notice {
 };
 
 struct RocksOptions {
-  std::size_t cache_bytes = 64u << 20;         ///< blocks of all instances together, indexes and filters included
+  std::size_t cache_bytes = 88u << 20;         ///< of all instances together: items, blocks, indexes and filters
   std::size_t write_buffer_bytes = 48u << 20;  ///< memtables of all instances together
   /// Times leases; the system's when null. Borrowed.
   const Clock* clock = nullptr;
