@@ -121,6 +121,9 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
     add_custom_command(TARGET holdfast POST_BUILD
       COMMAND ${CMAKE_OBJCOPY} --only-keep-debug $<TARGET_FILE:holdfast> ${CMAKE_BINARY_DIR}/holdfast.debug
       COMMAND ${CMAKE_OBJCOPY} --strip-debug $<TARGET_FILE:holdfast> VERBATIM)
+  elseif(HOLDFAST_FUZZ)
+    # The sanitizers add 40 MB of relocations, which each start of a position-independent program would apply.
+    target_link_options(holdfast PRIVATE -no-pie LINKER:--compress-debug-sections=zlib)
   endif()
 endif()
 # No read or deposit spends time in these libraries, and g++ optimises for size in less time than for speed.
