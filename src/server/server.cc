@@ -200,7 +200,8 @@ void Server::Impl::stop() {
     if (console) console->close(ignored);
     if (peers) peers->close(ignored);
     reminder->cancel();
-    shared.accepting = false;
+    // An accepted connection may still be in this loop's queue, and its core must not end before it is counted.
+    asio::post(cores.front()->io(), [this] { shared.accepting = false; });
     for (const auto& core : cores) core->stop();
   });
 }

@@ -295,6 +295,8 @@ def main():
         except Exception:  # A run that cannot continue is a finding too.
             failures += 1
             print(f"FOUND with --seed {given.seed} --first {number}; kept: {folder}\n{traceback.format_exc()}", flush=True)
+            for log in folder.glob("**/server.log"):  # CI keeps only the output.
+                print(f"{log} ends with:", *log.read_text().splitlines()[-5:], sep="\n  ")
     print(f"{given.runs} handovers in {time.monotonic() - begun:.0f} s; seed {given.seed}; findings: {failures or 'none'}")
     return 1 if failures else 0
 

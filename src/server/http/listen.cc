@@ -21,7 +21,11 @@ void raise_file_limit(std::uint32_t connections) {
   setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-Result<Tcp::acceptor> listen_on(asio::io_context& io, const Endpoint& endpoint) {
+namespace {
+
+enum class Use : std::uint8_t { reserve, listen };
+
+Result<Tcp::acceptor> bind_to(asio::io_context& io, const Endpoint& endpoint, Use use) {
   const std::string where = fmt::format("{}:{}", endpoint.host, endpoint.port);
   error_code error;
   Tcp::resolver resolver(io);
@@ -35,11 +39,27 @@ Result<Tcp::acceptor> listen_on(asio::io_context& io, const Endpoint& endpoint) 
   acceptor.open(at.protocol(), error);
   if (!error) acceptor.set_option(Tcp::acceptor::reuse_address(true), error);
   if (!error) acceptor.bind(at, error);
-  if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);
+  if (!error && use == Use::listen) acceptor.listen(asio::socket_base::max_listen_connections, error);
   if (!error) return acceptor;
   return fail(Code::unavailable, "server.listen", where,
               "cannot listen here: " + error.message() +
                   "; stop the process that uses this port, or set another port in holdfast.yaml");
+}
+
+}  // namespace
+
+Result<Tcp::acceptor> listen_on(asio::io_context& io, const Endpoint& endpoint) {
+  return bind_to(io, endpoint, Use::listen);
+}
+
+// With SO_REUSEADDR, a socket that does not listen shares its port with one that does: see socket(7).
+Result<Descriptor> reserve_port(Endpoint& endpoint) {
+  if (endpoint.port != 0) return Descriptor();
+  asio::io_context io;
+  HF_TRY(Tcp::acceptor socket, bind_to(io, endpoint, Use::reserve));
+  error_code ignored;
+  endpoint.port = socket.local_endpoint(ignored).port();
+  return Descriptor(::fcntl(socket.native_handle(), F_DUPFD_CLOEXEC, 0));
 }
 
 Result<Tcp::acceptor> listen_with(asio::io_context& io, int socket) {

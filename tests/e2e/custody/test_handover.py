@@ -1,11 +1,14 @@
 """The planned handover of a running service."""
+import contextlib
 import http.client
 import itertools
 import json
-from concurrent.futures import ThreadPoolExecutor
+import socket
+from concurrent.futures import ThreadPoolExecutor, wait
+from urllib.parse import urlsplit
 
 from custody.people import audit, export_log, observe, outcome, use_rights_and_limits
-from custody.rig import error_code
+from custody.rig import Incumbent, error_code
 from enrolling import invite
 from holdfast import SIGNERS, disclose, run
 from social import App
@@ -193,3 +196,17 @@ def test_both_trustees_have_their_keys_in_a_token(old, tmp_path, monkeypatch):
     new.cli("key", "rotate-root", profile="newco")
     assert [place.partition(":")[0] for place in new.status()["keys"].values()] == ["pkcs11", "pkcs11"]
     assert outcome(new, "ana", "support", "bytedance") == 200 and audit(new).returncode == 0
+
+
+def test_no_other_socket_gets_a_port_that_the_old_server_chose(tmp_path):
+    with Incumbent(tmp_path) as old, socket.socket() as other, ThreadPoolExecutor(1) as pool:
+        new = old.start().successor()
+        new.sign()
+        new.take_over()
+        confirmation = pool.submit(new.start().take_over, "--confirm")
+        while not wait([confirmation], 0.005).done:
+            with contextlib.suppress(OSError):
+                other.bind(("127.0.0.1", urlsplit(old.evidence_url).port))
+        confirmation.result()
+        assert other.getsockname()[1] == 0
+        assert_moved(old, new)

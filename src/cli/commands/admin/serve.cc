@@ -32,6 +32,7 @@
 #include "sealed/pool.h"
 #include "sealed/worker_process.h"
 #include "server/access_log.h"
+#include "server/http/listen.h"
 #include "server/http/tls.h"
 #include "server/server.h"
 #include "server/signals.h"
@@ -249,6 +250,7 @@ class Serving {
     HF_TRY(keys_, open_server_keys(config_, log_));
     HF_CHECK(find_store(config_));
     HF_CHECK(require_owner(config_.data, "holdfast serve …"));
+    HF_CHECK(reserve_ports());
     return config_.rados ? among_others() : alone();
   }
 
@@ -258,7 +260,6 @@ class Serving {
     options.moved_to = successor_address(config_);
     log_.event(server::LogLevel::warn, "handover.done",
                "this server has destroyed its keys; delete its backups, and any keys in a token");
-    keep_ports();
     config_.root_keys = config_.log_key = "";
     const auto store = storage::open_memory();
     TemporaryRootKeys roots;
@@ -269,11 +270,12 @@ class Serving {
     return server->run();
   }
 
-  /// Callers must find the server again after a step of a handover, also if it chose its own ports.
-  void keep_ports() {
-    if (!is_announced_) return;
-    config_.listen.port = ports_.main;
-    if (config_.evidence_listen) config_.evidence_listen->port = ports_.evidence.value_or(0);
+  /// The server closes its sockets between the steps of a handover, and callers must find it again afterwards.
+  Result<void> reserve_ports() {
+    HF_TRY(main_port_, server::reserve_port(config_.listen));
+    if (!config_.evidence_listen) return {};
+    HF_TRY(evidence_port_, server::reserve_port(*config_.evidence_listen));
+    return {};
   }
 
   Result<void> alone() {
@@ -281,7 +283,6 @@ class Serving {
     HF_CHECK(require_files_disk(*store, config_.data));
     HF_TRY(trustee_options_, trustee_options_of(config_, log_, clock_, running_, as_json_));
     do {
-      keep_ports();
       HF_CHECK(lead(*store, nullptr));
     } while (!is_retired() && !signals_.stop_token().stop_requested());
     return {};
@@ -382,7 +383,6 @@ class Serving {
     HF_CHECK(write_ready(ready_file_, ready));  // to a pipe, once somebody reads it
     signals_.defer_stop();
     ::sd_notify(0, "READY=1");
-    ports_ = ports;
     is_announced_ = true;
     return {};
   }
@@ -400,7 +400,7 @@ class Serving {
   const bool as_json_;
   const server::AccessLog& log_;
   std::unique_ptr<keys::ServerKeys> keys_;
-  server::Server::Ports ports_;
+  Descriptor main_port_, evidence_port_;
   SystemClock clock_;
   RunningTime running_;
   storage::RocksOptions store_options_;
