@@ -115,10 +115,9 @@ Result<void> check_signature(const json::object& header, ByteView signed_text, B
   const bool is_rsa = algorithm == "RS256";
   if (!is_rsa && algorithm != "ES256") return wrong("it is signed with neither RS256 nor ES256");
   if (header.contains("crit")) return wrong("its header requires unsupported extensions");
-  const json::value* const list = keys.if_contains("keys");
   const std::string der = is_rsa ? std::string() : der_of(signature);
   bool found = false;
-  for (const json::value& each : list && list->is_array() ? list->get_array() : json::array()) {
+  for (const json::value& each : json_items(keys, "keys")) {
     const json::object* const jwk = each.if_object();
     if (!jwk || json_string(*jwk, "kty") != (is_rsa ? "RSA" : "EC") || json_string(*jwk, "use") == "enc") continue;
     if (!name.empty() && json_string(*jwk, "kid") != name) continue;

@@ -4,10 +4,10 @@
 
 #include "agreement/syntax/spelling.h"
 #include "base/hash.h"
+#include "base/json_strict.h"
 #include "base/plain.h"
 #include "pki/armour.h"
 #include "pki/certificates.h"
-#include "pki/json_members.h"
 
 namespace holdfast::pki {
 namespace {
@@ -57,15 +57,15 @@ Result<Invitation> Invitation::parse(std::string_view text) {
     return fail(Code::invalid, "invitation.malformed", "",
                 "expected exactly one complete invitation; copy all of it, with its BEGIN and END lines");
   }
-  JsonMembers members(json);
+  StrictMembers members(json);
   Invitation out;
-  const bool is_known = members.number("version") == 1;
+  const bool is_known = members.signed_number("version") == 1;
   out.invitee = {members.text("party"), members.flag("gateway"), members.flag("signs")};
   out.server = members.text("server");
   out.authority = members.text("authority");
   out.log_key = members.text("log-key");
   out.secret = from_base64url(members.text("secret")).value_or("");
-  out.expires = members.number("expires");
+  out.expires = members.signed_number("expires");
   if (is_known && members.done() && is_usable(out)) return out;
   return fail(Code::invalid, "invitation.malformed", "",
               "this version of Holdfast cannot read the invitation; install the version that the trustee runs");
@@ -95,7 +95,7 @@ std::string EnrolmentRequest::encode() const {
 }
 
 Result<EnrolmentRequest> EnrolmentRequest::parse(std::string_view json) {
-  JsonMembers members(json);
+  StrictMembers members(json);
   EnrolmentRequest out;
   out.secret = from_base64url(members.text("secret")).value_or("");
   out.signing_request = members.text("signing-request");

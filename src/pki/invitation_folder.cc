@@ -10,8 +10,8 @@
 #include "agreement/syntax/spelling.h"
 #include "base/errors.h"
 #include "base/file.h"
+#include "base/json_strict.h"
 #include "base/secret.h"
-#include "pki/json_members.h"
 
 namespace holdfast::pki {
 namespace {
@@ -25,8 +25,8 @@ Result<std::optional<InvitationOutcome>> read_outcome(const std::string& path) {
   const auto text = read_file(path, kInvitationBytesMax);
   if (!text && is_missing_file(text.error())) return std::nullopt;
   HF_CHECK(text);
-  JsonMembers members(*text);
-  InvitationOutcome out{members.number("at"), members.text("certificate"), members.text("signing-key"),
+  StrictMembers members(*text);
+  InvitationOutcome out{members.signed_number("at"), members.text("certificate"), members.text("signing-key"),
                         members.text("fingerprint")};
   if (!members.done()) return damaged_record(path);
   return out;
@@ -59,13 +59,13 @@ Result<std::optional<InvitationRecord>> InvitationFolder::find(const std::string
   const auto text = read_file(base + ".json", kInvitationBytesMax);
   if (!text && is_missing_file(text.error())) return std::nullopt;
   HF_CHECK(text);
-  JsonMembers members(*text);
+  StrictMembers members(*text);
   InvitationRecord out{id,
                        {members.text("party"), members.flag("gateway"), members.flag("signs")},
                        members.text("authority"),
-                       members.number("created"),
-                       members.number("expires")};
-  const std::int64_t days = members.number("days");
+                       members.signed_number("created"),
+                       members.signed_number("expires")};
+  const std::int64_t days = members.signed_number("days");
   if (!members.done() || days < 1 || days > 3650 || !agreement::is_name(out.invitee.party)) {
     return damaged_record(base + ".json");
   }

@@ -4,7 +4,7 @@
 #include <filesystem>
 
 #include "base/file.h"
-#include "pki/json_members.h"
+#include "base/json_strict.h"
 
 namespace holdfast::cli {
 
@@ -20,7 +20,7 @@ Result<std::optional<Profile>> read_profile(const WorkDir& dir) {
   std::error_code unknown;
   if (!std::filesystem::exists(dir.profile(), unknown)) return std::nullopt;
   HF_TRY(const std::string text, read_file(dir.profile(), 64u << 10));
-  pki::JsonMembers members(text);
+  StrictMembers members(text);
   const auto optional = [&members](std::string_view name) { return members.has(name) ? members.text(name) : ""; };
   Profile out{members.text("name"), optional("server"), optional("signing-key"), optional("invitation")};
   if (members.done() && !out.name.empty()) return out;

@@ -1,6 +1,6 @@
 #include <boost/json.hpp>
 
-#include "sealed/provenance/json_members.h"
+#include "base/json_strict.h"
 #include "sealed/provenance/source.h"
 
 namespace holdfast::sealed {
@@ -14,12 +14,12 @@ constexpr std::size_t kOpeningBytesMax = 64u << 10;
 
 std::string to_json(const SourceOpening& opening) {
   json::array proof;
-  for (const Hash& hash : opening.proof) proof.emplace_back(hex(hash));
+  for (const Hash& hash : opening.proof) proof.emplace_back(to_hex(hash.view()));
   return json::serialize(json::object{{"algorithm", std::string(kSourceAlgorithm)},
                                       {"path", opening.file.path},
                                       {"kind", std::string(1, static_cast<char>(opening.file.kind))},
-                                      {"sha256", hex(opening.file.content)},
-                                      {"salt", hex(opening.salt)},
+                                      {"sha256", to_hex(opening.file.content.view())},
+                                      {"salt", to_hex(opening.salt.view())},
                                       {"index", opening.index},
                                       {"files", opening.files},
                                       {"proof", std::move(proof)}});
@@ -31,9 +31,9 @@ Result<SourceOpening> parse_opening(std::string_view text) {
                 "expected what 'holdfast module open-file' writes: {algorithm, path, kind, sha256, salt, index, files, "
                 "proof}");
   };
-  const auto document = text.size() <= kOpeningBytesMax ? parse_json(text) : std::nullopt;
+  const auto document = text.size() <= kOpeningBytesMax ? parse_shallow_json(text) : std::nullopt;
   if (!document) return bad();
-  Members top(&*document);
+  StrictMembers top(&*document);
   SourceOpening out;
   const bool algorithm = top.text("algorithm") == kSourceAlgorithm;
   out.file.path = top.text("path");

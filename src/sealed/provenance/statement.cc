@@ -6,8 +6,8 @@
 #include <boost/json.hpp>
 #include <limits>
 
+#include "base/json_strict.h"
 #include "base/plain.h"
-#include "sealed/provenance/json_members.h"
 
 namespace holdfast::sealed {
 namespace {
@@ -61,7 +61,7 @@ std::string_view predicate_type_of(const ModuleStatement& statement) {
   return statement.workload->cluster ? kClusterPredicate : kWorkloadPredicate;
 }
 
-Result<WorkloadSpec> read_workload_predicate(Members& predicate, bool is_cluster) {
+Result<WorkloadSpec> read_workload_predicate(StrictMembers& predicate, bool is_cluster) {
   if (!is_cluster) {
     const json::array* containers = predicate.list("containers");
     if (!predicate.done()) return bad_statement("predicate", "expected {version, containers}");
@@ -83,12 +83,13 @@ json::object predicate_of(const ModuleStatement& statement) {
     const ClusterSpec& cluster = *statement.cluster();
     json::array images;
     for (const Hash& image : cluster.images) images.emplace_back(image_digest_text(image));
-    return {{"version", statement.version}, {"manifests", hex(cluster.manifests)}, {"images", std::move(images)}};
+    return {
+        {"version", statement.version}, {"manifests", to_hex(cluster.manifests.view())}, {"images", std::move(images)}};
   }
   if (statement.workload) return {{"version", statement.version}, {"containers", spec_to_json(*statement.workload)}};
   return {{"version", statement.version},
           {"source", json::object{{"algorithm", std::string(kSourceAlgorithm)},
-                                  {"root", hex(statement.source.root)},
+                                  {"root", to_hex(statement.source.root.view())},
                                   {"files", statement.source.files}}},
           {"builder", statement.builder},
           {"compiler", statement.compiler},
@@ -109,12 +110,12 @@ std::string key_id_of(const VerifierKey& key) { return fmt::format("{}+{:08x}", 
 
 Result<std::string> to_json(const ModuleStatement& statement) {
   HF_CHECK(check(statement));
-  return json::serialize(
-      json::object{{"_type", "https://in-toto.io/Statement/v1"},
-                   {"subject", json::array{json::object{{"name", statement.name},
-                                                        {"digest", json::object{{"sha256", hex(statement.module)}}}}}},
-                   {"predicateType", std::string(predicate_type_of(statement))},
-                   {"predicate", predicate_of(statement)}});
+  return json::serialize(json::object{
+      {"_type", "https://in-toto.io/Statement/v1"},
+      {"subject", json::array{json::object{{"name", statement.name},
+                                           {"digest", json::object{{"sha256", to_hex(statement.module.view())}}}}}},
+      {"predicateType", std::string(predicate_type_of(statement))},
+      {"predicate", predicate_of(statement)}});
 }
 
 ModuleStatement workload_statement(std::string name, std::uint32_t version, WorkloadSpec spec) {
@@ -127,23 +128,23 @@ ModuleStatement workload_statement(std::string name, std::uint32_t version, Work
 }
 
 Result<ModuleStatement> parse_statement(std::string_view text) {
-  const auto document = text.size() <= kEnvelopeBytesMax ? parse_json(text) : std::nullopt;
+  const auto document = text.size() <= kEnvelopeBytesMax ? parse_shallow_json(text) : std::nullopt;
   if (!document) return bad_statement("", "the statement is not JSON, or is too long");
   ModuleStatement out;
-  Members top(&*document);
+  StrictMembers top(&*document);
   const std::string predicate_type = top.text("predicateType");
   const bool types = top.text("_type") == "https://in-toto.io/Statement/v1" &&
                      (predicate_type == kStatementPredicate || predicate_type == kWorkloadPredicate ||
                       predicate_type == kClusterPredicate);
   const json::array* subjects = top.list("subject");
-  Members predicate(top.at("predicate"));
+  StrictMembers predicate(top.at("predicate"));
   if (!types || !top.done() || subjects->size() != 1) {
     return bad_statement(
         "", fmt::format("expected an in-toto statement v1 of one subject with predicate {}", kStatementPredicate));
   }
-  Members subject(&subjects->front());
+  StrictMembers subject(&subjects->front());
   out.name = subject.text("name");
-  Members digest(subject.at("digest"));
+  StrictMembers digest(subject.at("digest"));
   out.module = digest.hash("sha256");
   if (!subject.done() || !digest.done()) return bad_statement("subject", "expected {name, digest: {sha256}}");
   const std::uint64_t version = predicate.number("version");
@@ -153,7 +154,7 @@ Result<ModuleStatement> parse_statement(std::string_view text) {
     HF_CHECK(check(out));
     return out;
   }
-  Members source(predicate.at("source"));
+  StrictMembers source(predicate.at("source"));
   const bool algorithm = source.text("algorithm") == kSourceAlgorithm;
   out.source.root = source.hash("root");
   out.source.files = source.number("files");
@@ -174,9 +175,9 @@ Result<ModuleStatement> parse_statement(std::string_view text) {
 
 Result<Envelope> Envelope::parse(std::string_view text) {
   if (text.size() > kEnvelopeBytesMax) return bad_envelope("the envelope has more than 256 KiB");
-  const auto document = parse_json(text);
+  const auto document = parse_shallow_json(text);
   if (!document) return bad_envelope("the envelope is not JSON");
-  Members top(&*document);
+  StrictMembers top(&*document);
   const std::string type = top.text("payloadType"), payload = top.text("payload");
   const json::array* signatures = top.list("signatures");
   if (!top.good()) return bad_envelope("expected {payloadType, payload, signatures}");
@@ -187,7 +188,7 @@ Result<Envelope> Envelope::parse(std::string_view text) {
   if (signatures->size() > kEnvelopeSignaturesMax) return bad_envelope("more than 64 signatures");
   Envelope out{std::move(*raw), {}};
   for (const json::value& each : *signatures) {
-    Members members(&each);
+    StrictMembers members(&each);
     std::string key_id = members.has("keyid") && !members.at("keyid")->is_null() ? members.text("keyid") : "";
     auto signature = from_any_base64(members.text("sig"));
     if (!members.good() || !signature || !(key_id.empty() || is_plain(key_id))) {

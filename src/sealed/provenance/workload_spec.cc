@@ -4,8 +4,8 @@
 #include <boost/json.hpp>
 #include <set>
 
+#include "base/json_strict.h"
 #include "base/plain.h"
-#include "sealed/provenance/json_members.h"
 
 namespace holdfast::sealed {
 namespace {
@@ -128,7 +128,7 @@ bool is_release_name(std::string_view name) {
          std::ranges::all_of(name, [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-'; });
 }
 
-std::string image_digest_text(const Hash& image) { return std::string(kDigestPrefix) + hex(image); }
+std::string image_digest_text(const Hash& image) { return std::string(kDigestPrefix) + to_hex(image.view()); }
 
 std::optional<Hash> parse_image_digest(std::string_view text) {
   const auto raw = text.starts_with(kDigestPrefix) ? from_hex(text.substr(kDigestPrefix.size())) : std::nullopt;
@@ -213,7 +213,7 @@ boost::json::array spec_to_json(const WorkloadSpec& spec) {
 Result<WorkloadSpec> spec_from_json(const boost::json::array& containers) {
   WorkloadSpec out;
   for (const boost::json::value& each : containers) {
-    Members members(&each);
+    StrictMembers members(&each);
     ContainerSpec& container = out.containers.emplace_back();
     container.name = members.text("name");
     const auto image = parse_image_digest(members.text("image"));

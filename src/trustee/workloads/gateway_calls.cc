@@ -3,9 +3,9 @@
 #include <charconv>
 #include <sstream>
 
+#include "base/json_strict.h"
 #include "ledger/limits/window.h"
 #include "ledger/modules/workloads.h"
-#include "sealed/provenance/json_members.h"
 #include "sealed/provenance/workload_spec.h"
 #include "trustee/read/exit.h"
 #include "trustee/workloads/requests.h"
@@ -96,16 +96,16 @@ struct ReserveRequest {
 };
 
 Result<ReserveRequest> parse_reserve_request(const std::string& request) {
-  const auto parsed = sealed::parse_json(request);
-  sealed::Members members(parsed ? &*parsed : nullptr);
+  const auto parsed = parse_shallow_json(request);
+  StrictMembers members(parsed ? &*parsed : nullptr);
   ReserveRequest out{members.text("destination"), members.number("agreement"), members.number("bytes")};
   if (!members.done()) return malformed_workload_request("{destination, agreement, bytes}");
   return out;
 }
 
 Result<evidence::Event> parse_start(const std::string& workload, const std::string& request) {
-  const auto parsed = sealed::parse_json(request);
-  sealed::Members members(parsed ? &*parsed : nullptr);
+  const auto parsed = parse_shallow_json(request);
+  StrictMembers members(parsed ? &*parsed : nullptr);
   const std::uint64_t version = members.number("version");
   evidence::WorkloadStarted out{
       workload, static_cast<std::uint32_t>(version), members.hash("hash"), {}, members.text("machine")};
@@ -122,22 +122,22 @@ Result<evidence::Event> parse_start(const std::string& workload, const std::stri
 
 Result<std::vector<evidence::Event>> parse_report(const Workloads::InstanceId& id, const std::string& request) {
   const auto malformed = [] { return malformed_workload_request("{traffic: […], blocked: […]}"); };
-  const auto parsed = sealed::parse_json(request);
-  sealed::Members members(parsed ? &*parsed : nullptr);
+  const auto parsed = parse_shallow_json(request);
+  StrictMembers members(parsed ? &*parsed : nullptr);
   const json::array* traffic = members.list("traffic");
   const json::array* blocked = members.list("blocked");
   if (!members.done() || traffic->size() > kTotalsPerReportMax) return malformed();
   std::vector<evidence::Event> out;
   evidence::WorkloadBlocked attempts{id.workload, id.index, {}, {}};
   for (const json::value& each : *blocked) {
-    sealed::Members item(&each);
+    StrictMembers item(&each);
     attempts.attempts.push_back(item.text("attempt"));
     attempts.counts.push_back(item.number("count"));
     if (!item.done()) return malformed();
   }
   if (!blocked->empty()) out.emplace_back(std::move(attempts));
   for (const json::value& each : *traffic) {
-    sealed::Members item(&each);
+    StrictMembers item(&each);
     out.emplace_back(evidence::WorkloadTraffic{id.workload, id.index, item.text("name"), item.number("connections"),
                                                item.number("sent_bytes"), item.number("received_bytes"),
                                                item.number("returned_bytes")});
@@ -197,7 +197,7 @@ Task<std::string> Workloads::policy(Caller caller, InstanceId id, PolicyRequest 
     const auto read = [&](const ledger::Ledger& ledger) { return policy_of(ledger, id, request, now); };
     HF_CO_TRY(json::object current, impl_->state->ledger(read));
     note_contact(id.index, containers, request.rollout);
-    const std::string tag = sealed::hex(sha256(json::serialize(current))).substr(0, 32);
+    const std::string tag = to_hex(sha256(json::serialize(current)).view()).substr(0, 32);
     if (reads.empty()) reads = take_reads(id.workload, request.machine);
     if (tag != request.seen || !reads.empty() || std::chrono::steady_clock::now() >= until) {
       current["tag"] = tag;

@@ -4,8 +4,8 @@
 
 #include "base/address.h"
 #include "base/json_access.h"
+#include "base/json_strict.h"
 #include "ledger/modules/workloads.h"
-#include "sealed/provenance/json_members.h"
 #include "trustee/read/exit.h"
 #include "trustee/workloads/requests.h"
 #include "trustee/workloads/workloads.h"
@@ -21,7 +21,7 @@ constexpr std::chrono::seconds kOutputWithin{25}, kCanaryWithin{150};
 constexpr std::chrono::milliseconds kOutputCheckEvery{50};
 
 bool is_canary(const json::value& canary) {
-  sealed::Members members(&canary);
+  StrictMembers members(&canary);
   const std::uint64_t port = members.number("port");
   return IpAddress::parse(members.text("address")) && port > 0 && port <= 65535 &&
          workload::is_object_name(members.text("token")) && members.done();
@@ -35,7 +35,7 @@ Result<json::object> parse_output_request(const std::string& request) {
     if (key == "lines") return each.value().is_int64() && each.value().get_int64() >= 0;
     return key == "previous" ? each.value().is_bool() : key == "canary" && is_canary(each.value());
   };
-  const auto parsed = sealed::parse_json(request);
+  const auto parsed = parse_shallow_json(request);
   if (parsed && parsed->is_object() && std::ranges::all_of(parsed->get_object(), is_valid)) return parsed->get_object();
   return malformed_workload_request(
       "any of {pod, container, machine, lines, previous, canary}, with names of a-z, 0-9, '-' and '.'");
@@ -99,7 +99,7 @@ Result<void> Workloads::deliver_output(const Caller& caller, const std::string& 
                                        const std::string& request) {
   HF_TRY(const auto active, impl_->active());
   HF_CHECK(own_workload(*active->plan, caller, workload));
-  const json::value parsed = sealed::parse_json(request).value_or(nullptr);
+  const json::value parsed = parse_shallow_json(request).value_or(nullptr);
   if (!json_member(parsed, "output").is_string() || !json_member(parsed, "failed").is_bool())
     return malformed_workload_request("{output, failed}");
   const std::lock_guard lock(contact_mutex_);
@@ -147,8 +147,8 @@ Task<Disclosure> Workloads::read_output(Caller caller, std::string workload, std
 
 Task<std::uint64_t> Workloads::record_check(Caller caller, std::string workload, std::string request) {
   HF_CO_CHECK(impl_->require_trustee(caller, "workload"));
-  const auto parsed = sealed::parse_json(request);
-  sealed::Members members(parsed ? &*parsed : nullptr);
+  const auto parsed = parse_shallow_json(request);
+  StrictMembers members(parsed ? &*parsed : nullptr);
   const std::string listener = members.text("listener");
   const json::array* const findings = members.list("findings");
   if (!members.done() || !std::ranges::all_of(*findings, &json::value::is_string))

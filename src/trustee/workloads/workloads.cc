@@ -1,9 +1,9 @@
 // What parties see of workloads and do to them.
 #include "trustee/workloads/workloads.h"
 
+#include "base/json_strict.h"
 #include "ledger/limits/window.h"
 #include "ledger/modules/workloads.h"
-#include "sealed/provenance/json_members.h"
 #include "trustee/workloads/requests.h"
 
 namespace holdfast::trustee {
@@ -66,8 +66,8 @@ json::object describe_workload(const ledger::Ledger& ledger, const agreement::Wo
   out["party"] = ledger.plan()->parties[workload.party].name;
   if (const auto* release = ledger.released_module(workload.name)) {
     out["release"] = json::object{{"version", release->version},
-                                  {"hash", sealed::hex(release->hash)},
-                                  {"statement", sealed::hex(release->statement)},
+                                  {"hash", to_hex(release->hash.view())},
+                                  {"statement", to_hex(release->statement.view())},
                                   {"released", to_rfc3339(release->at)}};
   }
   return out;
@@ -251,8 +251,8 @@ Task<std::uint64_t> Workloads::stop(Caller caller, InstanceId id) {
 
 Task<std::uint64_t> Workloads::record_log_read(Caller caller, std::string workload, std::string request) {
   HF_CO_CHECK(impl_->require_trustee(caller, "workload"));
-  const auto parsed = sealed::parse_json(request);
-  sealed::Members members(parsed ? &*parsed : nullptr);
+  const auto parsed = parse_shallow_json(request);
+  StrictMembers members(parsed ? &*parsed : nullptr);
   evidence::Event event =
       evidence::WorkloadLogRead{std::move(workload), members.hash("digest"), members.number("size_bytes")};
   if (!members.done()) co_return malformed_workload_request("{digest, size_bytes}");

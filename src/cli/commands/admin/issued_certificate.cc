@@ -1,12 +1,12 @@
 #include "cli/commands/admin/issued_certificate.h"
 
+#include "base/json_strict.h"
 #include "pki/certificates.h"
-#include "pki/json_members.h"
 
 namespace holdfast::cli {
 
 Result<IssuedCertificate> read_issued(std::string_view body, ByteView public_key, std::string_view authority) {
-  pki::JsonMembers members(body);
+  StrictMembers members(body);
   IssuedCertificate out{members.text("certificate"),
                         members.has("authority") ? members.text("authority") : std::string(authority)};
   const auto facts = pki::read_certificate(out.certificate);
