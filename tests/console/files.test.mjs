@@ -90,6 +90,7 @@ test("a person sees, plays and saves their files, and each is fetched only on a 
       await shoot(page, "my-data-phone", false);
       await button(page, "Delete my data …").click();
       await page.getByRole("dialog").getByText("Copies that people have already downloaded are not deleted").waitFor();
+      assert.match(await page.getByText("other people attached to your records").textContent(), /: Likes\.$/);
       await button(page.getByRole("dialog"), "Download all (ZIP)").waitFor();
       await shoot(page, "erase-phone", false);
     },

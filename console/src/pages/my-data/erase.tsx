@@ -10,7 +10,7 @@ import type { Refusal } from "../../session/api";
 import { callJson, leave, refusalOf, signOut } from "../../session/session";
 import { Shared } from "../../shared";
 import { refresh, useLog, useWords } from "../../state";
-import { forecastErasure, type Hold } from "./erasure";
+import { attachedByOthers, forecastErasure, type Hold } from "./erasure";
 import type { Held } from "./held";
 import { Holds } from "./holds";
 import { SaveArchive } from "./save-archive";
@@ -80,7 +80,8 @@ function Sure({ held, hasFiles, close, saveAll }: Properties & { close: () => vo
   const log = useLog(), flows = log.phase === "open" ? log.adoptions.flatMap(({ plan }) => plan.flows) : [];
   // The page promises a notice only where every version of the flow had one.
   const isTold = ({ flow }: Held["recipients"][number]): boolean => flows.some(({ name }) => name === flow) && flows.every(({ name, eraseHours }) => name !== flow || eraseHours > 0);
-  const mirror = log.phase === "open" ? log.adoptions[0]?.plan.mirror.party : "";
+  const inForce = log.phase === "open" ? log.adoptions[0]?.plan : undefined, mirror = inForce?.mirror.party;
+  const attached = inForce ? attachedByOthers(inForce, deleted) : [];
   const partiesOf = (some: Held["recipients"]): string[] => [...new Set(some.filter(({ to }) => to !== mirror).map(({ to }) => plain(to)))];
   const receivers = partiesOf(held.recipients.filter((one) => !isTold(one))), told = partiesOf(held.recipients).filter((party) => !receivers.includes(party));
   const erase = async (): Promise<void> => {
@@ -100,6 +101,7 @@ function Sure({ held, hasFiles, close, saveAll }: Properties & { close: () => vo
       <ul class="warnings">
         {deleted.length > 0 && <li>{t.gone(list(deleted.map(called)))}</li>}
         {removed.length > 0 && <li>{mine.erase.removed(list(removed.map(called)))}</li>}
+        {attached.length > 0 && <li>{mine.erase.attached(list(attached.map(called)))}</li>}
         {blanked.length > 0 && <li>{mine.erase.blanked(list(blanked.map(called)))}</li>}
         <li>{mirrorErasure || t.app}</li>
         {told.length > 0 && <li>{t.told(list(told))}</li>}

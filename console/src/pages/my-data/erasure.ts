@@ -1,5 +1,6 @@
 // What an erasure will do to the records in a person's export.
 import type { OnErasure } from "../../agreement/collections";
+import type { Plan } from "../../agreement/plan";
 import { type Collection, type Held, rolesIn } from "./held";
 
 /** An item of `kept` in the response to an erasure. */
@@ -28,6 +29,14 @@ export interface Forecast {
 function effectOn(roles: string[], collection: Collection): OnErasure | undefined {
   const effects = roles.map((role) => collection["on-erasure"]?.[role]);
   return (["remove", "keep", "blank"] as const).find((effect) => effects.includes(effect));
+}
+
+/** The collections in which other people's records can descend from the person's records in `erased`. An export does not show such records. */
+export function attachedByOthers({ collections }: Plan, erased: string[]): string[] {
+  const found = new Set(collections.filter(({ parent }) => parent && !parent.isSameSubject && erased.includes(parent.collection)));
+  // The loop also visits the collections that it adds.
+  for (const { name } of found) for (const child of collections) if (child.parent?.collection === name) found.add(child);
+  return [...found].map(({ name }) => name);
 }
 
 /** `now` is the time of the erasure, in milliseconds. */
