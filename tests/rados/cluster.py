@@ -5,6 +5,7 @@
 The daemons lie on a disk, for BlueStore wants direct access. They need Debian's ceph-mon, ceph-osd and ceph-common.
 """
 import argparse
+import atexit
 import os
 import pathlib
 import shutil
@@ -53,9 +54,12 @@ osd crush chooseleaf type = 0
 
 
 def free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
+    """Stays reserved for the monitor, which binds it seconds later with SO_REUSEADDR."""
+    reservation = socket.socket()
+    atexit.register(reservation.close)
+    reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reservation.bind(("127.0.0.1", 0))
+    return int(reservation.getsockname()[1])
 
 
 class Cluster:
