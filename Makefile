@@ -135,8 +135,9 @@ build/slow_sync.so: tests/fault/slow_sync.cc
 	mkdir -p build
 	g++ -std=c++20 -O1 -shared -fPIC -o $@ $<
 
+# With one test for each core, the cores are idle for about 30 % of the time.
 test-release: deps-test everything $(SLOW_SYNC)
-	MAKEFLAGS= $(SLOWLY) ctest --preset release -LE unit -j $(JOBS)
+	MAKEFLAGS= $(SLOWLY) ctest --preset release -LE unit -j $$(( (3 * $(JOBS) + 1) / 2 ))
 
 test-sanitized: deps-test $(SLOW_SYNC)
 	$(call FIRST,fuzz,25)

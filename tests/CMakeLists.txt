@@ -79,6 +79,7 @@ endif()
 holdfast_pytest(package packaging ON_DISK)
 # The long ones begin first, so that no core is idle at the end.
 set_tests_properties(package console clients e2e_rados PROPERTIES COST 200)
+set_tests_properties(released PROPERTIES COST 100)
 add_test(NAME demo_succession COMMAND ${CMAKE_SOURCE_DIR}/examples/succession/demo.sh ${CMAKE_BINARY_DIR})
 holdfast_pytest(checks test_checks.py)
 add_test(NAME includes COMMAND ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/includes.py)

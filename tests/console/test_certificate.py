@@ -14,7 +14,7 @@ import pytest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path += [str(ROOT / "tests/e2e"), str(pathlib.Path(__file__).parent)]
 import packages  # noqa: E402
-from browser import CHROMIUM, needs_browser  # noqa: E402
+from browser import FULL_CHROMIUM, needs_browser  # noqa: E402
 from holdfast import Holdfast  # noqa: E402
 
 POLICIES = pathlib.Path("/etc/chromium")
@@ -79,7 +79,7 @@ def test_a_certificate_is_enough(tmp_path):
         (policies / "policies/managed").mkdir(parents=True, exist_ok=True)
         choice = json.dumps({"pattern": holdfast.url, "filter": {}})
         (policies / "policies/managed/certificate.json").write_text(json.dumps({"AutoSelectCertificateForUrls": [choice]}))
-        given = {"chromium": CHROMIUM, "url": f"{holdfast.url}/", "home": str(home), "profile": str(tmp_path / "profile")}
+        given = {"chromium": FULL_CHROMIUM, "url": f"{holdfast.url}/", "home": str(home), "profile": str(tmp_path / "profile")}
         # The mount is seen by these processes alone, and goes with them.
         command = 'mount --bind "$1" /etc/chromium && shift && exec "$@"'
         done = subprocess.run(["unshare", "--mount", "sh", "-c", command, "sh", str(policies), "node", "--test", "--test-reporter=spec",

@@ -1,5 +1,6 @@
 """What a browser makes of the pages, where there is one."""
 import html
+import os
 import shutil
 import subprocess
 
@@ -7,7 +8,9 @@ import pytest
 
 from holdfast import HANG_SECONDS
 
-CHROMIUM = shutil.which("chromium")
+FULL_CHROMIUM = shutil.which("chromium")
+# The headless shell has the same engine, and opens a page with a third less processor time. `make test-full` uses the full browser.
+CHROMIUM = FULL_CHROMIUM if os.environ.get("HOLDFAST_FULL") else shutil.which("chromium-headless-shell") or FULL_CHROMIUM
 PHONE = 390  # dots wide; a browser's own window would not be made as narrow, so the page is put into a frame
 needs_browser = pytest.mark.skipif(CHROMIUM is None, reason="there is no chromium here")
 

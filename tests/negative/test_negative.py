@@ -20,6 +20,12 @@ LEAKS = {"record-keys-bypass-prohibitions": {"ask", "check", "report"}, "export-
 LEAK_SEED = 0
 #: The bugs that the two-world test must find, each with a seed whose agreement has that channel.
 DIFFERENCES = {"hidden-reference-not-a-channel": 40, "writes-confirm-only-unique-values": 9}
+#: These take longest, and `make test` runs another bug against the same search or step.
+SLOW = {"retention-skipped", "export-not-a-disclosure", "writes-confirm-only-unique-values"}
+
+
+def for_each(names):
+    return pytest.mark.parametrize("name", [pytest.param(name, marks=[pytest.mark.full] if name in SLOW else []) for name in names])
 
 
 @pytest.fixture(scope="session")
@@ -34,14 +40,14 @@ def test_nothing_is_found_in_the_true_binary(template, tmp_path):
     assert not findings, f"seed {SEED}, step {step}: {findings}"
 
 
-@pytest.mark.parametrize("name", [name for name in NAMES if name not in {**LEAKS, **DIFFERENCES}])
+@for_each(name for name in NAMES if name not in {**LEAKS, **DIFFERENCES})
 def test_a_bug_is_found(template, tmp_path, name):
     step, findings = drill.drill(template, tmp_path, FOLDER / f"holdfast_{name}", SEED)
     print(f"seed {SEED}, found by {step}: {findings[:3]}")
     assert findings, f"seed {SEED}: the drill does not see {name}"
 
 
-@pytest.mark.parametrize("name", LEAKS)
+@for_each(LEAKS)
 def test_a_leak_is_found(tmp_path, monkeypatch, name):
     """These bugs are in the analysis and the report too, so every command is the mutant's. It looks for its worker beside itself."""
     shutil.copy(FOLDER / f"holdfast_{name}", tmp_path / "holdfast")
@@ -52,7 +58,7 @@ def test_a_leak_is_found(tmp_path, monkeypatch, name):
     assert {fault.split(":")[0] for fault in faults} == LEAKS[name], faults[:20]
 
 
-@pytest.mark.parametrize("name", DIFFERENCES)
+@for_each(DIFFERENCES)
 def test_a_difference_between_two_worlds_is_found(tmp_path, name):
     for folder in ("installation", "true", "bug"):
         (tmp_path / folder).mkdir()

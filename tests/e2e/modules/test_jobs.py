@@ -98,6 +98,7 @@ def kinds(one, since):
     return out
 
 
+@pytest.mark.full
 def test_a_large_function_is_admitted_and_runs_in_jobs_and_flows(one, tmp_path):
     one.release_module(with_large_function(tmp_path, "trainer"), name="feed-trainer")
     one.release_module(with_large_function(tmp_path, "ranker"), name="feed-ranker")

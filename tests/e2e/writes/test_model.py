@@ -10,7 +10,7 @@ import pytest
 
 from scenario import JSON, NDJSON
 
-FIRST, _, LAST = os.environ.get("HOLDFAST_MODEL_SEEDS", "1-3").partition("-")
+FIRST, _, LAST = os.environ.get("HOLDFAST_MODEL_SEEDS", "1-3" if os.environ.get("HOLDFAST_FULL") else "1").partition("-")
 STEPS = 150
 IDS = ["ana", "ben", "eve", "kim"]
 ADDRESSES = [f"box{number}@example.org" for number in range(4)]

@@ -9,7 +9,7 @@ import pytest
 from social import App, start_social
 from social_model import FLOWS, Change, Circle, caller
 
-FIRST, _, LAST = os.environ.get("HOLDFAST_MODEL_SEEDS", "1-2").partition("-")
+FIRST, _, LAST = os.environ.get("HOLDFAST_MODEL_SEEDS", "1-2" if os.environ.get("HOLDFAST_FULL") else "1").partition("-")
 STEPS, CRASH_EVERY = 120, 50
 
 
