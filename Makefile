@@ -142,7 +142,7 @@ test-release: deps-test everything $(SLOW_SYNC)
 test-sanitized: deps-test $(SLOW_SYNC)
 	$(call FIRST,fuzz,25)
 	$(BUILD_SANITIZED)
-	$(SLOWLY) HOLDFAST_FUZZ_SECONDS=$(FUZZ_SECONDS) ctest --test-dir build/fuzz --output-on-failure -j $$(( 2 * $(JOBS) ))
+	$(SLOWLY) HOLDFAST_FUZZ_SECONDS=$(FUZZ_SECONDS) ctest --test-dir build/fuzz $(if $(HOLDFAST_FULL),,-LE full) --output-on-failure -j $$(( 2 * $(JOBS) ))
 
 # These files are not named test_*.py, so that ctest does not run them with the rest of their folder.
 PYTEST := $(PYTHON) -B -m pytest -q -p no:cacheprovider

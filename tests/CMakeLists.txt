@@ -25,6 +25,8 @@ if(HOLDFAST_FUZZ)
     get_filename_component(name ${test} NAME)
     holdfast_pytest(e2e_${name} e2e/${file}.py)
   endforeach()
+  set_property(TEST e2e_mirror e2e_succession APPEND PROPERTY LABELS full)
+  set_tests_properties(e2e_workload_gateway e2e_write_stream e2e_enrolment PROPERTIES COST 200)
   return()
 endif()
 
