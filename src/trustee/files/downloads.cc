@@ -245,6 +245,10 @@ Download::Download(Trustee::Impl& impl, StoredFile file, TransferCheck check, st
       check_(std::move(check)),
       is_held_(std::move(is_held)) {}
 
+Download::~Download() {
+  if (set_) set_cache_->release(reader_.file().id, std::move(set_), std::chrono::steady_clock::now());
+}
+
 Task<std::span<const Bytes>> Download::read(std::uint64_t offset, std::uint64_t end) {
   const auto work = [&]() -> Result<std::span<const Bytes>> {
     auto parts = set_ ? set_->read(offset, end) : reader_.read(offset, end);
@@ -259,8 +263,9 @@ Task<std::span<const Bytes>> Download::read(std::uint64_t offset, std::uint64_t 
 }
 
 Task<void> Download::select_member(std::string name) {
+  set_cache_ = impl_->role.leader().files.file_sets();
   const auto work = [&]() -> Result<void> {
-    auto set = FileSet::open(impl_->store.files(), reader_.file());
+    auto set = set_cache_->acquire(impl_->store.files(), reader_.file());
     if (!set) HF_CHECK(is_held_());
     HF_TRY(set_, std::move(set));
     return set_->select(name);

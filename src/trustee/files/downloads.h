@@ -4,7 +4,7 @@
 #include <memory>
 #include <span>
 
-#include "trustee/files/file_set.h"
+#include "trustee/files/file_set_cache.h"
 #include "trustee/files/held_file.h"
 #include "trustee/files/transfer.h"
 #include "trustee/loops/task.h"
@@ -19,6 +19,9 @@ class Download {
  public:
   /// `is_held` reads the store, and fails once the record no longer has the file.
   Download(Trustee::Impl& impl, StoredFile file, TransferCheck check, std::function<Result<void>()> is_held);
+  Download(const Download&) = delete;
+  Download& operator=(const Download&) = delete;
+  ~Download();
 
   const StoredFile& file() const { return set_ ? set_->member() : reader_.file(); }
   bool has_hash() const { return !set_; }
@@ -33,6 +36,7 @@ class Download {
   Trustee::Impl* impl_;
   vault::FileReader reader_;
   std::unique_ptr<FileSet> set_;
+  std::shared_ptr<FileSetCache> set_cache_;  ///< where `set_` came from
   TransferCheck check_;
   std::function<Result<void>()> is_held_;
   std::chrono::steady_clock::time_point held_at_ = std::chrono::steady_clock::now();

@@ -17,6 +17,7 @@ namespace {
 constexpr std::uint64_t kSetEntriesMax = 10'000, kDirectoryBytesMax = 8u << 20, kMemberPartBytes = 256u << 10;
 /// A range of a compressed member is found by inflating everything before it.
 constexpr std::uint64_t kCompressedBytesMax = 64u << 20;
+constexpr std::uint64_t kEntryOverheadBytes = 400;
 
 tl::unexpected<Error> malformed_set(const std::string& why) {
   return fail(Code::invalid, "file.set.malformed", "",
@@ -41,12 +42,21 @@ std::string member_name(std::string_view written) {
 /// Gives libzip the archive's plaintext.
 class FileSet::Source {
  public:
-  Source(const storage::FileStore& store, StoredFile archive) : reader_(store, std::move(archive)) {}
+  void attach(const storage::FileStore& store, StoredFile archive) {
+    reader_ = std::make_unique<vault::FileReader>(store, std::move(archive));
+  }
+  void detach() {
+    segment_ = {};
+    reader_.reset();
+  }
 
-  const StoredFile& archive() const { return reader_.file(); }
+  const StoredFile& archive() const { return reader_->file(); }
   /// Why a read failed, which libzip cannot pass on.
   const Result<void>& status() const { return status_; }
-  void lift_limit() { bytes_left_ = std::numeric_limits<std::uint64_t>::max(); }
+  /// Returns how many bytes were read under the limit.
+  std::uint64_t lift_limit() {
+    return kDirectoryBytesMax - std::exchange(bytes_left_, std::numeric_limits<std::uint64_t>::max());
+  }
 
   /// libzip allocates for as many entries as a ZIP64 end record claims (APPNOTE 6.3.10, 4.3.14 to 4.3.16).
   Result<void> check_claimed_entries() {
@@ -103,7 +113,7 @@ class FileSet::Source {
     if (bytes_left_ < vault::kSegmentBytes) return large_set();
     bytes_left_ -= vault::kSegmentBytes;
     segment_at_ = position_ - position_ % vault::kSegmentBytes;
-    HF_TRY(const auto parts, reader_.read(segment_at_, std::min(size(), segment_at_ + vault::kSegmentBytes)));
+    HF_TRY(const auto parts, reader_->read(segment_at_, std::min(size(), segment_at_ + vault::kSegmentBytes)));
     segment_ = parts.front();
     return {};
   }
@@ -121,7 +131,7 @@ class FileSet::Source {
     return -1;
   }
 
-  vault::FileReader reader_;
+  std::unique_ptr<vault::FileReader> reader_;
   ByteView segment_;  ///< in the reader's memory
   std::uint64_t segment_at_ = 0, position_ = 0, bytes_left_ = kDirectoryBytesMax;
   Result<void> status_;
@@ -135,7 +145,8 @@ void FileSet::Close::operator()(zip_file* file) const { zip_fclose(file); }
 
 Result<std::unique_ptr<FileSet>> FileSet::open(const storage::FileStore& store, StoredFile archive) {
   std::unique_ptr<FileSet> out(new FileSet);
-  out->source_ = std::make_unique<Source>(store, std::move(archive));
+  out->source_ = std::make_unique<Source>();
+  out->source_->attach(store, std::move(archive));
   HF_CHECK(out->source_->check_claimed_entries());
   zip_error_t ignored{};
   zip_source_t* const source = zip_source_function_create(Source::serve, out->source_.get(), &ignored);
@@ -144,8 +155,23 @@ Result<std::unique_ptr<FileSet>> FileSet::open(const storage::FileStore& store, 
   HF_CHECK(out->source_->status());
   if (!out->archive_) return malformed_set("this is not a complete ZIP archive");
   HF_CHECK(out->read_directory());
-  out->source_->lift_limit();
+  // libzip and `numbers_` each keep the names.
+  const auto entries = static_cast<std::uint64_t>(zip_get_num_entries(out->archive_.get(), 0));
+  out->directory_bytes_ = 2 * out->source_->lift_limit() + entries * kEntryOverheadBytes;
   return out;
+}
+
+bool FileSet::suspend() {
+  file_.reset();
+  source_->detach();
+  member_ = {};
+  position_ = 0;
+  Bytes().swap(part_);
+  return source_->status().has_value();
+}
+
+void FileSet::resume(const storage::FileStore& store, StoredFile archive) {
+  source_->attach(store, std::move(archive));
 }
 
 Result<void> FileSet::read_directory() {

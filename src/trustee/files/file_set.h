@@ -29,6 +29,14 @@ class FileSet {
   /// As FileReader::read, of the selected member. Offsets must not decrease.
   Result<std::span<const Bytes>> read(std::uint64_t offset, std::uint64_t end);
 
+  /// Drops the key, the selected member and all plaintext except the directory. False if a read of the store has
+  /// failed, so that the set cannot be resumed.
+  bool suspend();
+  /// `archive` must be the file that was opened.
+  void resume(const storage::FileStore& store, StoredFile archive);
+  /// An estimate of the memory that a suspended set uses.
+  std::size_t directory_bytes() const { return directory_bytes_; }
+
  private:
   class Source;
   struct Close {
@@ -43,6 +51,7 @@ class FileSet {
   std::unique_ptr<zip, Close> archive_;
   std::unique_ptr<zip_file, Close> file_;
   std::map<std::string, std::uint64_t> numbers_;  ///< of the members, by their names in NFC
+  std::size_t directory_bytes_ = 0;
   StoredFile member_;
   bool is_compressed_ = false;
   std::uint64_t position_ = 0;

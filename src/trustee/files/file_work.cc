@@ -76,6 +76,7 @@ void FileWork::collect(const std::stop_token& stop) {
   steady_clock::time_point next_check;
   std::string last_failure;
   while (pause_for(kCollectEvery, stop)) {
+    file_sets_->expire(steady_clock::now());
     if (!has_files_) continue;
     Result<void> done;
     const auto begun = steady_clock::now();

@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "base/stored_file.h"
+#include "trustee/files/file_set_cache.h"
 #include "trustee/trustee.h"
 #include "trustee/write/subject_turns.h"
 
@@ -22,6 +23,8 @@ class FileWork {
   /// that records are served first. Those of uploads take locks that deposits wait for, and keep the usual one.
   boost::asio::thread_pool& download_threads() { return download_threads_; }
   boost::asio::thread_pool& upload_threads() { return upload_threads_; }
+  /// It is shared, because a download returns its set when the connection ends.
+  const std::shared_ptr<FileSetCache>& file_sets() const { return file_sets_; }
   /// One request at a time works on an upload.
   SubjectTurns& turns() { return turns_; }
   static LockerId turn_of(const StoredFileId& upload) { return {upload.bytes}; }
@@ -34,6 +37,7 @@ class FileWork {
 
   Trustee::Impl& self_;
   SubjectTurns turns_;
+  std::shared_ptr<FileSetCache> file_sets_ = std::make_shared<FileSetCache>();
   boost::asio::thread_pool download_threads_, upload_threads_;
   std::atomic<bool> has_files_ = false;
   std::atomic<UnixMillis> uploads_due_ = 0;  ///< the earliest time at which an upload may have ended
