@@ -37,6 +37,18 @@ std::string member_name(std::string_view written) {
   return out;
 }
 
+/// The Finder and Explorer zip a folder with its name, and the Finder adds __MACOSX. Empty unless one folder has all.
+std::string only_folder(const std::map<std::string, std::uint64_t>& members) {
+  std::string out;
+  for (const auto& [name, number] : members) {
+    const std::string_view folder = std::string_view(name).substr(0, name.find('/') + 1);
+    if (folder == "__MACOSX/") continue;
+    if (folder.empty() || (!out.empty() && folder != out)) return {};
+    out = folder;
+  }
+  return out;
+}
+
 }  // namespace
 
 /// Gives libzip the archive's plaintext.
@@ -197,11 +209,13 @@ Result<void> FileSet::read_directory() {
     bytes_left -= entry.size;
     if (!numbers_.emplace(std::move(name), number).second) return refuse(" repeats a name");
   }
+  folder_ = only_folder(numbers_);
   return numbers_.empty() ? malformed_set("the archive has no files") : Result<void>();
 }
 
 Result<void> FileSet::select(std::string_view name) {
-  const auto found = numbers_.find(member_name(name));
+  auto found = numbers_.find(member_name(name));
+  if (found == numbers_.end()) found = numbers_.find(folder_ + member_name(name));
   if (found == numbers_.end()) {
     return fail(Code::not_found, "file.set.member", "",
                 "the set has no file of this name; a name includes its folders, as 'unzip -l' lists them");

@@ -51,6 +51,7 @@ class FileSet {
   std::unique_ptr<zip, Close> archive_;
   std::unique_ptr<zip_file, Close> file_;
   std::map<std::string, std::uint64_t> numbers_;  ///< of the members, by their names in NFC
+  std::string folder_;  ///< with its slash, if it has all members; their names may then omit it
   std::size_t directory_bytes_ = 0;
   StoredFile member_;
   bool is_compressed_ = false;

@@ -117,6 +117,13 @@ def test_one_link_serves_every_file_of_a_set(site: VideoSite, tmp_path: pathlib.
     assert [app.download("posts.stream", "streamer", "set", "social").body] == exported_files(app, "streamer") == [archive]
 
 
+def test_the_name_of_a_zipped_folder_is_optional(site: VideoSite) -> None:
+    for files, statuses in ((("hls/720p/0.ts", "__MACOSX/hls/._a"), [200, 200, 404]), (("hls/720p/0.ts", "other/a"), [404, 200, 404])):
+        site.app.upload("posts.stream", "finder", archive_of(dict.fromkeys(files, b"x")), "folder")
+        link = site.app.link_of("posts.stream", "folder")
+        assert [site.app.browser.call("GET", f"{link}/{name}").status for name in ("720p/0.ts", "hls/720p/0.ts", "0.ts")] == statuses
+
+
 def with_sizes(count: int, size: int) -> bytes:
     """An archive of deflated files that each claim this unpacked size."""
     return archive_of({f"{number}.ts": bytes(54321) for number in range(count)}, zipfile.ZIP_DEFLATED).replace(
