@@ -3623,7 +3623,7 @@ components:
       description: One effect of an agreement on the stored data
       required: [kind, name, count, held, destroys, text]
       properties:
-        kind: {enum: [expired, removed, replaced, hidden, tokens, unfindable, shared]}
+        kind: {enum: [expired, orphaned, removed, replaced, hidden, tokens, unfindable, shared, truncated]}
         name: {type: string, description: 'A collection, or a field such as `profile.email`'}
         count: {type: integer, description: 'The number of records, values or people affected'}
         held: {type: integer, description: The total number stored}

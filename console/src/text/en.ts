@@ -991,6 +991,8 @@ export const en = {
       text: "The new version removes or overwrites stored data. This cannot be undone:",
       kinds: {
         expired: (some: string, held: string, count: number) => `${some} of ${n(held, "record")} ${s(count, "is", "are")} older than the new retention period, and will be removed`,
+        orphaned: (some: string, held: string, count: number) => `${some} of ${n(held, "record")} ${s(count, "belongs", "belong")} to a parent that does not exist, and will be removed with any child records`,
+        truncated: (some: string, held: string, count: number) => `${some} of ${n(held, "value")} ${s(count, "is", "are")} too long for the search index, so a search finds only the first words`,
         replaced: (some: string, held: string, count: number) => `${some} of ${n(held, "value")} cannot be converted, and ${s(count, "is", "are")} overwritten`,
         hidden: (some: string, held: string) => `${some} of ${n(held, "record")} will become unreadable to flows, and must be deposited again`,
         tokens: (some: string, held: string) => `tokens will change for ${some} of ${n(held, "value")}, so recipients cannot match them to the tokens they have`,

@@ -975,6 +975,8 @@ const texts: Texts = {
       text: "La nouvelle version supprime ou remplace des données conservées. Cela ne peut pas être annulé :",
       kinds: {
         expired: (some, held, count) => `${some} sur ${n(held, "enregistrement")} ${s(count, "dépasse la nouvelle durée de conservation et sera supprimé", "dépassent la nouvelle durée de conservation et seront supprimés")}`,
+        orphaned: (some, held, count) => `${some} sur ${n(held, "enregistrement")} ${s(count, "dépend d’un parent inexistant et sera supprimé avec ses enfants", "dépendent d’un parent inexistant et seront supprimés avec leurs enfants")}`,
+        truncated: (some, held, count) => `${some} sur ${n(held, "valeur")} ${s(count, "est trop longue", "sont trop longues")} pour l’index, et une recherche ne trouve que les premiers mots`,
         replaced: (some, held, count) => `${some} sur ${n(held, "valeur")} ${s(count, "ne peut pas être convertie et sera remplacée", "ne peuvent pas être converties et seront remplacées")}`,
         hidden: (some, held) => `aucun flux ne peut plus lire ${some} sur ${n(held, "enregistrement")}, qu’il faut déposer à nouveau`,
         tokens: (some, held) => `les jetons de ${some} sur ${n(held, "valeur")} changent, et les destinataires ne peuvent plus les rapprocher des leurs`,

@@ -11,9 +11,12 @@
 #include "analysis/compare.h"
 #include "base/plain.h"
 #include "disclosure/lookup.h"
+#include "disclosure/search.h"
 #include "disclosure/value.h"
+#include "trustee/governance/orphan_tally.h"
 #include "trustee/held.h"
 #include "trustee/impl.h"
+#include "trustee/write/record_schema.h"
 #include "vault/records/records.h"
 
 namespace holdfast::trustee {
@@ -54,6 +57,27 @@ struct LookupTally {
   }
 };
 
+/// A field that a search index covers for the first time.
+struct SearchTally {
+  const agreement::Field* field = nullptr;
+  agreement::Index::Search kind{};
+  std::uint64_t held = 0, truncated = 0;
+
+  void add(const vault::Record& stored) {
+    const std::string text = searched_text(*field, stored);
+    held += text.empty() ? 0 : 1;
+    truncated += disclosure::check_word_count(kind, text) ? 0 : 1;
+  }
+};
+
+bool is_searched(const agreement::Collection& collection, vault::FieldTag tag, agreement::Index::Search kind) {
+  return std::ranges::any_of(collection.indexes, [&](const agreement::Index& index) {
+    return index.search == kind && std::ranges::any_of(index.searched, [&](agreement::FieldIndex field) {
+             return collection.fields[field].tag == tag;
+           });
+  });
+}
+
 /// Counts what a new version does to the records of one collection.
 class CollectionTally {
  public:
@@ -61,6 +85,9 @@ class CollectionTally {
   CollectionTally(const agreement::Collection& old, const agreement::Collection& next, UnixMillis now)
       : old_(old), next_(next), now_(now) {
     for (const agreement::Field& field : next.fields) {
+      for (const auto kind : {agreement::Index::Search::words, agreement::Index::Search::prefixes}) {
+        if (is_searched(next, field.tag, kind) && !is_searched(old, field.tag, kind)) searches_.push_back({&field, kind});
+      }
       const auto was = std::ranges::find(old.fields, field.tag, &agreement::Field::tag);
       if (!field.find_by || was == old.fields.end()) continue;
       if (!was->find_by || was->find_by->text() != field.find_by->text()) lookups_.push_back({&field});
@@ -69,13 +96,16 @@ class CollectionTally {
 
   vault::CollectionId tag() const { return next_.tag; }
   void watch_tokens(const analysis::TokenChange& change) { tokens_.push_back({change, &next_.fields[change.field]}); }
-  bool has_work() const { return next_.keep < old_.keep || changes_shape() || !tokens_.empty() || !lookups_.empty(); }
+  bool has_work() const {
+    return next_.keep < old_.keep || changes_shape() || !tokens_.empty() || !lookups_.empty() || !searches_.empty();
+  }
 
   void add(UnixMillis deposited, const vault::Record& stored, bool is_row) {
     if (is_older(deposited, old_.keep)) return;
     ++held_;
     if (is_older(deposited, next_.keep)) return void(++expired_);
     if (is_row != next_.append_only()) return void(++hidden_);
+    for (SearchTally& each : searches_) each.add(stored);
     if (tokens_.empty() && lookups_.empty()) return;
     const vault::Record& record = as_declared(next_.fields, stored, spare_);
     for (TokenTally& each : tokens_) each.held += record.find(each.field->tag) != nullptr ? 1 : 0;
@@ -103,6 +133,12 @@ class CollectionTally {
                        counted(each.held, "value", "values"), name_of(*each.field), each.change.flow,
                        each.change.recipient)});
     }
+    for (const SearchTally& each : searches_) {
+      add_if_any({ConsequenceKind::truncated, name_of(*each.field), each.truncated, each.held,
+                  fmt::format("indexes only the first words of {} of {} in {}, since they are too long; a search "
+                              "misses the other words",
+                              with_commas(each.truncated), counted(each.held, "value", "values"), name_of(*each.field))});
+    }
     for (LookupTally& each : lookups_) {
       const std::string name = name_of(*each.field), people = counted(each.held, "person", "people");
       const std::string advice = "'holdfast agreement unfit " + next_.name + "' lists them once it is in force";
@@ -129,6 +165,7 @@ class CollectionTally {
   std::uint64_t held_ = 0, expired_ = 0, hidden_ = 0;
   std::vector<TokenTally> tokens_;
   std::vector<LookupTally> lookups_;
+  std::vector<SearchTally> searches_;
   vault::Record spare_;
 };
 
@@ -170,6 +207,7 @@ Result<Consequences> count_consequences(const Trustee::Impl& self, const agreeme
   if (declared->unread) return tl::unexpected<Error>(*declared->unread);
   std::vector<CollectionTally> tallies = tallies_for(*declared, now, next, self.clock.now());
   RetypedCounter retyped(*declared, next);
+  OrphanTally orphans(now, next, self.clock.now());
   const auto count = [&](vault::CollectionId id, const auto& stored) {
     retyped.add(id, stored.record);
     for (CollectionTally& tally : tallies) {
@@ -178,14 +216,18 @@ Result<Consequences> count_consequences(const Trustee::Impl& self, const agreeme
     }
     return true;
   };
-  if (!tallies.empty() || retyped.has_work()) {
+  if (!tallies.empty() || retyped.has_work() || orphans.has_work()) {
     HF_CHECK(visit_subjects(*self.vault, self.stopping, [&](const vault::Subject& subject) {
-      return self.vault->records().read_all(subject, count, count);
+      return self.vault->records().read_all(subject, count, [&](vault::CollectionId id, const vault::StoredRow& row) {
+        if (!subject.is_hold()) orphans.add(subject.locker(), id, row);
+        return count(id, row);
+      });
     }));
   }
   Consequences out{retyped.fields(), {}};
   report_conversions(out.converted, out.all);
   for (CollectionTally& tally : tallies) tally.report(out.all);
+  orphans.report(out.all);
   std::vector<Consequence> warnings;
   std::ranges::remove_copy_if(out.all, std::back_inserter(warnings), &Consequence::destroys);
   std::erase_if(out.all, [](const Consequence& each) { return !each.destroys(); });
@@ -207,8 +249,8 @@ Result<void> require_harmless(const Consequences& consequences) {
 }
 
 std::string consequences_json(const Consequences& consequences) {
-  static constexpr std::array<std::string_view, 7> kKindNames{"expired", "removed",    "replaced", "hidden",
-                                                              "tokens",  "unfindable", "shared"};
+  static constexpr std::array<std::string_view, 9> kKindNames{
+      "expired", "orphaned", "removed", "replaced", "hidden", "tokens", "unfindable", "shared", "truncated"};
   boost::json::array converted, all;
   for (const HeldField& each : consequences.converted) {
     converted.push_back(boost::json::object{{"field", each.field},

@@ -12,12 +12,14 @@ namespace holdfast::trustee {
 struct Consequence {
   enum class Kind : std::uint8_t {
     expired,     ///< records that are older than a shorter `keep`
+    orphaned,    ///< records whose parent is missing when the collection gains a `parent`
     removed,     ///< values that a conversion removes
     replaced,    ///< values that a conversion replaces with what `else` says
     hidden,      ///< records of a collection that gains or loses its `key`, which no flow can read then
     tokens,      ///< values whose token changes
     unfindable,  ///< people who cannot be found by a value that `find-by` now covers
     shared,      ///< people who share a value that is now unique
+    truncated,   ///< values with more words than a new search index takes
   };
   Kind kind = Kind::expired;
   std::string name;  ///< of the collection or the field: "profile.email"

@@ -120,7 +120,8 @@ Result<void> Vault::Impl::note_entries(Draft& draft, const RecordName& name, con
   draft.indexed_[prefix] = {name.collection,    Bytes(name.key),
                             name.deposited,     has_none_stored,
                             std::move(entries), is_held && declared && draft.schema_->has_children(name.collection)};
-  if (const std::optional<ParentLink>& parent = after.parent; parent && parent->held_until != 0)
+  if (const std::optional<ParentLink>& parent = after.parent;
+      parent && (parent->held_until != 0 || parent->deposited == 0))
     draft.held_orphans_[record_entries::child_pointer(index_key, *parent, owner.locker, name)] = parent->held_until;
   return {};
 }

@@ -109,10 +109,13 @@ Result<std::optional<ParentLink>> Vault::Impl::link_parent(Draft& draft, const R
   }
   const bool is_current = earlier && earlier->collection == rule->collection && earlier->key == key &&
                           (!rule->key_index.empty() || earlier->locker == draft.subject().locker());
-  // A record from before the agreement declared the parent may have none, and a later parent must not inherit it.
+  // A record from before the agreement declared the parent may name none.
   if (is_held || is_current || (is_unchanged && !earlier && require_complete(rule->id, rule->name))) return earlier;
   HF_TRY(std::optional<ParentLink> found, find_parent(draft, *rule, key));
   if (!found && !is_unchanged) return unknown_parent(*rule, !key.empty());
+  // No parent has the deposit time 0, so a stored record whose parent is missing becomes an orphan like any other.
+  if (!found && !key.empty())
+    found = ParentLink{draft.subject().locker(), draft.subject().pseudonym(), rule->collection, key, 0};
   if (found && found->locker != draft.subject().locker()) draft.parents_.push_back(*found);
   return found;
 }
@@ -134,8 +137,8 @@ Result<void> Vault::Impl::require_linked_children(const Draft& draft, const Reco
          has_index_item(record_entries::children_prefix(index_key, draft.subject().locker(), name)));
   if (!has_links && !(draft.schema_ && draft.schema_->has_children(name.collection))) return {};
   return fail(Code::unavailable, "vault.index.incomplete", "parent links",
-              "stored records are still being linked to their parents, so nothing was removed; try again later. "
-              "'holdfast status' shows the progress",
+              "a new agreement changed a 'parent' and the stored records are still being updated, so nothing was "
+              "removed; try again later. 'holdfast status' shows the progress",
               5);
 }
 

@@ -20,6 +20,8 @@ import judge  # noqa: E402
 
 UNKNOWN, DAY_MS = "vault.parent.unknown", 24 * campaign.HOUR_MS
 NO_PARENT = ("    parent: {collection: posts, field: post}\n", "")
+DRAFTS_PARENT = "    parent: {collection: posts, field: number, same-subject: true}\n"
+PLAIN = {"Content-Type": "text/plain"}
 
 
 def remove(app: Videos, key: str, collection: str = "posts") -> None:
@@ -329,27 +331,57 @@ def test_new_versions_unlink_link_and_move_stored_records(own_site: VideoSite) -
     attach(app, "linked")
     assert app.thread("unlinked") == LEVELS[1:]
     site.amend()
+    assert app.thread("unlinked") == () and app.thread("linked") == LEVELS
     remove(app, "linked")
     assert app.thread("linked") == ()
     site.wait_for(lambda: not stored_files(site))
     app.row("PATCH", "comments", "moved-comments", "moved", {"text": "target"})
     site.amend(("posts, field: post}", "posts, field: text}"))
     remove(app, "moved")
-    assert app.thread("moved") == app.thread("unlinked") == LEVELS[1:]
+    assert app.thread("moved") == LEVELS[1:]
     remove(app, "target")
     assert app.thread("moved") == ()
 
 
+def test_a_new_parent_deletes_the_records_that_name_a_missing_one_after_a_confirmation(own_site: VideoSite) -> None:
+    site, app = own_site, own_site.app
+    site.amend(NO_PARENT, ("    parent: {field: post, collection: posts}\n", ""), (DRAFTS_PARENT, ""))
+    for key in ("kept", "lost"):
+        app.write_thread(key)
+        app.put("flags", "ana", key, post=key)
+        app.put("drafts", f"{key}-posts", "draft", number=7)
+    app.put("posts", "kept-posts", "7", caption="of one drafter")
+    app.put("comments", "ben", "nameless", text="no post")
+    attach(app, "lost")
+    remove(app, "lost")
+    note, trustee = site.signed(3, edit=with_videos).read_bytes(), Videos(site, "oracle")
+    counted = trustee.call("POST", "/v1/drafts/check", note, PLAIN).json()["consequences"]
+    assert [(each["kind"], each["name"], each["count"], each["held"]) for each in counted] == [
+        ("orphaned", "comments", 1, 3), ("orphaned", "drafts", 1, 2), ("orphaned", "flags", 1, 2)]
+    assert trustee.call("POST", "/v1/agreement", note, PLAIN, status=409).code == "agreement.unconfirmed"
+    assert app.thread("lost") == LEVELS[1:]
+    site.amend()
+    app.put("posts", "newcomer", "lost", caption="inherits nothing")
+    assert (app.thread("kept"), app.total("comments.by-post", {"post": "lost"})) == (LEVELS, 0)
+    assert [len(app.rows(*each)) for each in (("comments", "ben"), ("drafts", "kept-posts"), ("drafts", "lost-posts"))] == [1, 1, 0]
+    assert [app.found("flags.by-id", {"id": "lost"}, flow=flow) for flow in ("social", "review")] == [[], [("ana", "lost")]]
+    site.wait_for(lambda: not stored_files(site))
+
+
 @pytest.mark.full
-def test_no_parent_is_removed_before_its_stored_children_are_linked(own_site: VideoSite) -> None:
+@pytest.mark.parametrize("end", ["removed", "erased"])
+def test_a_parent_that_ends_while_its_children_are_being_linked_leaves_none(own_site: VideoSite, end: str) -> None:
     site, app = own_site, own_site.app
     site.amend(NO_PARENT)
     app.write_thread("busy")
     bring_in(app.client, "comments", [{"subject": f"fan-{number}", "id": str(number), "post": "busy"} for number in range(9000)])
-    Videos(site, "oracle").call("POST", "/v1/agreement", site.signed(3, edit=with_videos).read_bytes(), {"Content-Type": "text/plain"})
+    Videos(site, "oracle").call("POST", "/v1/agreement", site.signed(3, edit=with_videos).read_bytes(), PLAIN)
     assert app.row("DELETE", "posts", "busy-posts", "busy", status=503).code == "vault.index.incomplete"
+    if end == "erased":
+        app.erase("busy-posts")
     wait_for_indexes(site)
-    remove(app, "busy")
+    if end == "removed":
+        remove(app, "busy")
     assert app.total("comments.by-post", {"post": "busy"}) == 0 and app.thread("busy") == ()
 
 

@@ -21,7 +21,7 @@ export interface Converted {
 }
 /** One effect of a version on the data that is held; counted at the same time. */
 export interface Consequence {
-  kind: "expired" | "removed" | "replaced" | "hidden" | "tokens" | "unfindable" | "shared";
+  kind: "expired" | "orphaned" | "removed" | "replaced" | "hidden" | "tokens" | "unfindable" | "shared" | "truncated";
   /** A collection, or a field: "profile.email". */
   name: string;
   count: number;
