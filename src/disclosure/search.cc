@@ -17,6 +17,7 @@ using SearchKind = agreement::Index::Search;
 
 constexpr std::size_t kIndexedWordsMax = 1000, kPrefixedWordsMax = 64, kSearchedWordsMax = 16, kSearchBytesMax = 1000;
 constexpr int kPrefixLengthMax = 20;
+constexpr UChar32 kDiaeresis = 0x308;
 /// Normalising a run of marks takes quadratic time. UAX #15, section 13, has the same bound.
 constexpr int kMarksInRowMax = 30;
 
@@ -62,6 +63,7 @@ icu::UnicodeString folded_for_search(std::string_view utf8) {
     for (int i = 0; i < decomposed.length(); i = decomposed.moveIndex32(i, 1)) {
       const UChar32 c = decomposed.char32At(i);
       if (drops_accents && u_charType(c) == U_NON_SPACING_MARK) continue;
+      if (c == kDiaeresis && text.endsWith(u"е", 1)) continue;  // Russian is mostly typed with е for ё.
       drops_accents = uscript_hasScript(c, USCRIPT_LATIN) || uscript_hasScript(c, USCRIPT_GREEK);
       text.append(plain_letter(c));
     }
@@ -135,7 +137,7 @@ std::vector<std::string> searched_prefixes(const icu::UnicodeString& text) {
 std::string search_version() {
   UVersionInfo version;
   u_getVersion(version);
-  return fmt::format("search 1, ICU {}", fmt::join(version, "."));
+  return fmt::format("search 2, ICU {}", fmt::join(version, "."));
 }
 
 std::vector<std::string> indexed_terms(SearchKind kind, std::string_view text) {

@@ -293,6 +293,16 @@ std::vector<Datum> confirmed_by_children(const Plan& plan, const Channel& channe
   return out;
 }
 
+/// An index's name does not tell a reader that a search reaches fields which the flow does not give.
+std::string describe_grant(const Plan& plan, const IndexGrant& grant, const std::string& flow) {
+  std::string searched;
+  for (const FieldIndex field : index_of(plan, grant).searched) {
+    searched += searched.empty() ? ", and can test for any word in " : " and ";
+    searched += plan.collections[grant.collection].fields[field].name;
+  }
+  return fmt::format("{} by flow '{}'{}", grant.name, flow, searched);
+}
+
 std::string describe_log(const Plan& plan) {
   return plan.auditors.empty() ? "reads the public log, which links each person's entries by a pseudonym"
                                : "reads the public log: each entry's kind, party and time, but not whom it is about";
@@ -548,10 +558,9 @@ std::string describe(const Plan& plan, const Channel& channel) {
     case ChannelKind::lookup:
       return fmt::format("finds people by flow '{}'", flow);
     case ChannelKind::query:
-      return fmt::format("queries {} by flow '{}'", plan.flows[*channel.flow].queries[channel.endpoint].name, flow);
+      return "queries " + describe_grant(plan, plan.flows[*channel.flow].queries[channel.endpoint], flow);
     case ChannelKind::count:
-      return fmt::format("receives exact counts of {} by flow '{}'",
-                         plan.flows[*channel.flow].counts[channel.endpoint].name, flow);
+      return "receives exact counts of " + describe_grant(plan, plan.flows[*channel.flow].counts[channel.endpoint], flow);
     case ChannelKind::record_ids:
       return fmt::format("receives the ids of the people in the records of flow '{}'", flow);
     case ChannelKind::references:

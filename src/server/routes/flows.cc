@@ -177,7 +177,8 @@ Result<trustee::LinksWanted> links_wanted(const Exchange& exchange) {
   if (out.all || names == "false") return out;
   for (std::size_t begin = 0, end = 0; begin <= names.size(); begin = end + 1) {
     end = std::min(names.find(',', begin), names.size());
-    out.fields.insert(names.substr(begin, end - begin));
+    if (out.fields.insert(names.substr(begin, end - begin)).first->find('.') == std::string::npos)
+      return fail(Code::invalid, "request.query", "links", "expected true, or file fields such as posts.video,posts.poster");
   }
   return out;
 }

@@ -126,14 +126,20 @@ Result<void> read_search(const agreement::Index& index, const boost::json::value
               fmt::format("the number of words times the number of values can be at most {}", kQueryValuesMax));
 }
 
-Result<void> read_links(const boost::json::value* links, QueryRequest& out) {
+Result<void> read_links(const agreement::Collection& collection, const boost::json::value* links, QueryRequest& out) {
   if (!links || links->is_null() || links->is_bool()) {
     out.links.all = links && *links == true;
     return {};
   }
   if (!links->is_array() || !std::ranges::all_of(links->get_array(), &boost::json::value::is_string))
     return malformed_query("links", R"(expected true, or fields such as ["posts.video"])");
-  for (const boost::json::value& name : links->get_array()) out.links.fields.emplace(name.get_string());
+  for (const boost::json::value& name : links->get_array()) {
+    if (!name.get_string().starts_with(collection.name + ".")) {
+      return malformed_query(
+          "links", fmt::format(R"(expected file fields of the index's collection, as in "{}.FIELD")", collection.name));
+    }
+    out.links.fields.emplace(name.get_string());
+  }
   return {};
 }
 
@@ -191,9 +197,13 @@ Result<QueryRequest> parse_query(const agreement::Plan& plan, const agreement::F
                 "request for each value");
   }
   HF_CHECK(read_search(index, request->if_contains("search"), out));
-  HF_CHECK(read_links(request->if_contains("links"), out));
+  HF_CHECK(read_links(plan.collections[out.grant->collection], request->if_contains("links"), out));
   HF_CHECK(read_paging(index, *request, out));
-  if (json_members(body) != members) return malformed_query(json_repeated_member(body), "a member is given twice");
+  // `members` leaves out deeper objects, which read_range refuses.
+  if (const std::size_t written = json_members(body);
+      written != members && written != json_members(boost::json::serialize(parsed))) {
+    return malformed_query(json_repeated_member(body), "a member is given twice");
+  }
   if (const auto* const range = request->find("range"); range != request->end()) {
     const auto written = json_member_values(body)[static_cast<std::size_t>(range - request->begin())];
     HF_CHECK(read_range(plan.collections[out.grant->collection], index, range->value(), written, out));

@@ -54,6 +54,8 @@ def test_links_need_the_term_a_clear_file_the_records_key_and_room_in_the_releas
     for field in ("posts.poster", "posts.stream", "posts.caption", "posts.none", "video"):
         app.query("posts.by-id", {"id": "1"}, "cached", (400, 403, 404), links=[field])
         app.batch("ana", query=f"?links={field}", flow="cached", status=(400, 403, 404))
+    assert app.query("posts.by-id", {"id": "1"}, status=400, links=["members.avatar"])["code"] == "query.malformed"
+    assert app.batch("ana", query="?links=1", status=400)[0]["code"] == "request.query"
     for key, limit, is_linked in (("token", "8KiB", False), ("clear", "8KiB", True), ("clear", "4KiB", False)):
         site.amend(with_flow(f"gives: {{posts: {{id: {key}, video: clear}}}}, queries: [posts.by-rank], links: 1m, limit: {limit} per release"))
         assert "data" in partner.batch("ana", flow="partner")[0]

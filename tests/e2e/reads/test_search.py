@@ -7,8 +7,9 @@ from typing import Any
 
 import pytest
 
+from holdfast import run
 from test_social_lifecycle import back_up, restore
-from videos import Videos, VideoSite, separate_site, shared_site, wait_for_indexes, with_flow  # noqa: F401
+from videos import Videos, VideoSite, separate_site, shared_site, wait_for_indexes, with_flow, with_videos  # noqa: F401
 
 BOUNDS = {"gte": operator.ge, "gt": operator.gt, "lte": operator.le, "lt": operator.lt}
 WORDS = ("sun", "sunny", "sunset", "sea", "seal", "ramen", "rain", "tokyo")
@@ -84,7 +85,7 @@ def test_queries_and_counts_agree_with_a_model(site: VideoSite, seed: int) -> No
     ("by-words", "ฉันชอบกินข้าว", ["ชอบ", "ข้าว"], ["ขาว"]),
     ("by-words", "İstanbul ırmak", ["istanbul", "ISTANBUL", "İSTANBUL", "IRMAK"], ["stanbul"]),
     ("by-words", unicodedata.normalize("NFD", "Zoë Việt 한국"), ["zoe", "ZOË", "Ｚｏｅ", "viet", "한국"], ["zo"]),
-    ("by-words", "Straße Οδός мой Łódź", ["lodz", "STRASSE", "ΟΔΟΣ", "МОЙ"], ["мои"]),
+    ("by-words", "Straße Οδός мой Łódź Ёлка", ["елка", "ёлка", "lodz", "STRASSE", "ΟΔΟΣ", "МОЙ"], ["мои"]),
     ("by-words", "anna_b, example.com: don't🍜#cats", ["anna_b", "example.com", "don't", "don’t", "don", "cats! 🎉"], ["anna", "example", "cat"]),
     ("by-prefixes", "Zoë Miller", ["zo", "MIL zoe", "zoe m"], ["iller", "zoey", "zoe x"]),
     ("by-prefixes", "王小明 김민수 さくら", ["王", "王小明", "김", "김민", "さ"], ["李"]),
@@ -144,6 +145,16 @@ def test_texts_and_searches_are_bounded(site: VideoSite) -> None:
             body = {"index": f"posts.{index}", "where": {"topic": "bounds"}, **terms}
             answer = app.call("POST", f"/v1/flows/social/{operation}", body, status=(200, 400, 413))
             assert answer.status != 200 and answer.code.startswith(code), (body, answer.body)
+    assert '"gte"' in app.total("posts.by-rank", {"topic": "t"}, 400, range={"rank": {"gte": 1}})["detail"]
+
+
+def test_an_adoption_warns_of_texts_that_are_too_long_for_a_new_index(own_site: VideoSite) -> None:
+    site = own_site
+    site.amend(("words: [caption, tags]", "words: [tags]"))
+    for key, caption in (("long", words(1001)), ("short", words(1000))):
+        site.app.put("posts", "ana", key, caption=caption)
+    adopted = site.cli("agreement", "adopt", site.signed(3, edit=with_videos), profile="oracle")
+    assert "only the first words of 1 of 2 values in posts.caption" in adopted.stdout + adopted.stderr
 
 
 def test_the_command_searches_the_fields_of_a_record_without_a_key(site: VideoSite) -> None:
@@ -156,6 +167,7 @@ def test_the_command_searches_the_fields_of_a_record_without_a_key(site: VideoSi
 def test_a_count_discloses_the_searched_fields_and_with_ranges_the_sort_field(site: VideoSite) -> None:
     flow = with_flow("gives: {posts: {day: year}}, counts: [posts.by-words]")
     searched = {("count", f"posts.{field}") for field in ("topic", "caption", "tags")}
+    assert "can test for any word in caption and tags" in run("agreement", "show", site.draft(flow)).stdout
     without_ranges = site.learned(flow, (", ranges: true", ""))
     assert searched <= without_ranges and site.learned(flow) - without_ranges == {("count", "posts.rank")}
 
