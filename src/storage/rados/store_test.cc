@@ -108,9 +108,13 @@ TEST(RadosErasure, keys_lie_nowhere_in_clear_and_the_key_that_opened_them_is_des
   EXPECT_NE(after, before);
   EXPECT_TRUE(grep(scratch / "keys", server_key).empty());
   store.reset();
-  // Twice: BlueStore may have the newest in its log only, or in its tables; the file has both.
-  EXPECT_TRUE(holds(TestCluster::home() + "/osd0/block", record)) << "the search finds what lies there";
-  EXPECT_FALSE(holds(TestCluster::home() + "/osd0/block", secret));
+  // A block boundary in BlueStore's log can split a value, but only one of its halves.
+  const auto is_on_disk = [disk = TestCluster::home() + "/osd0/block"](const Bytes& value) {
+    return holds(disk, value.substr(0, value.size() / 2)) || holds(disk, value.substr(value.size() / 2));
+  };
+  // The OSD keeps running, so a compaction can move a value past one search.
+  EXPECT_TRUE(eventually([&] { return is_on_disk(record); })) << "the search finds what lies there";
+  EXPECT_FALSE(is_on_disk(secret));
   EXPECT_TRUE(fails(open_here(options, keys).value()->shred(Shelf::records, {&erased, 1}), Code::unsupported,
                     "storage.shred.unsupported"));
 }
