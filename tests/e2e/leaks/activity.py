@@ -25,7 +25,7 @@ class Activity:
         serving.serve_reads(lambda: self.markers["output"])
         wanted = json.dumps({"flow": WORKLOAD, "purpose": "errors", "engineer": "employee 1"})
         ticket = str(search.must(LOG_READER, "POST", "/v1/tickets", wanted, JSON).json()["ticket"])
-        search.order("ticket", "approve", ticket, signer=TRUSTEE)
+        search.order("ticket", "approve", ticket, signer=OVERSEER)
         first = self.gateway.start(release).json()["receipt"]
         assert self.gateway.connect(self.markers["reserved"]).status == 201
         totals = {"sent_bytes": self.markers["sent"], "received_bytes": self.markers["received"]}

@@ -106,7 +106,8 @@ class World:
     def add_workload(self, document):
         document["parties"].update({name: {"role": "recipient", "country": "US"} for name in (WORKLOAD_PARTY, "mailer")})
         mail = {"host": "mail.example.com", "port": 465, "party": "mailer", "use": USE, "limit": "1000GiB per day"}
-        logs = {"to": [LOG_READER], "use": USE, "approved-by": "trustee", "for-at-most": "4h"}
+        # In some seeds the trustee operates the reader of the logs, and cannot approve its tickets.
+        logs = {"to": [LOG_READER], "use": USE, "approved-by": "overseer", "for-at-most": "4h"}
         document["workloads"] = {WORKLOAD: {"runs-as": WORKLOAD_PARTY, "runs-on": "kubernetes", "collects": [COLLECTED],
                                             "destinations": {"mail": mail}, "logs": logs}}
 

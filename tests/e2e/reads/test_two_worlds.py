@@ -58,6 +58,8 @@ def test_random_values_are_compared_by_length_and_equality():
     assert find_difference(normalised(one, two, one), normalised(one, two, two))
     assert find_difference(normalised(one), normalised(one + "a"))
     assert find_difference(normalised({"etag": '"7"'}), normalised({"etag": '"8"'}))
+    assert normalised({"digests": {"photo": "a" * 12}}) == normalised({"digests": {"photo": "b" * 12}})
+    assert normalised({"digests": {"name": "a" * 12}}) != normalised({"digests": {"name": "b" * 12}})
 
 
 def test_referenced_people_are_compared_in_the_order_of_their_pseudonyms_only():

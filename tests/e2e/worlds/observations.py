@@ -11,6 +11,8 @@ import math
 import re
 import zipfile
 
+from .agreement import FIELDS
+
 RANDOM = re.compile(r"[\w-]{22,}", re.ASCII)
 INDEX_MEMBERS = {"receipt", "first_receipt", "last_receipt", "notice", "through", "ticket", "asked", "done", "index", "holdfast-receipt"}
 INDEX_IN_TEXT = re.compile(r"\b(entry|ticket|notice) (\d+)")
@@ -20,6 +22,8 @@ NESTED_MEMBERS = {"entry", "private"}
 SKIPPED_MEMBERS = {"date", "content-length", "proof"}
 #: A version this large is a hash. A smaller one is a counter, and must be equal.
 HASHED_VERSION = re.compile(r"\b\d{9,}\b")
+#: The stored value of a file includes its random id and key, so the mirror's digest of it is random. Other digests must be equal.
+FILE_FIELDS = {field for fields in FIELDS.values() for field, kind in fields.items() if kind == "file"}
 PORT = re.compile(r"(?<=//127\.0\.0\.1):\d+")
 
 
@@ -68,6 +72,8 @@ class Normaliser:
             value = self.in_known_order(value.split(", ") if isinstance(value, str) else value)
         if name == "links" and isinstance(value, dict):  # Its keys are the random ids of files.
             value = [list(each) for each in value.items()]
+        if name == "digests":
+            return {field: f"<digest, number {self.number(each)}>" if field in FILE_FIELDS else each for field, each in value.items()}
         if isinstance(value, dict):
             return {key: self.normalise(each, key) for key, each in value.items() if key not in SKIPPED_MEMBERS}
         if isinstance(value, list):
