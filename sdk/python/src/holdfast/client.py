@@ -162,7 +162,7 @@ def _made(kind: Type[Kind], answer: Answer) -> Kind:
 
 def _made_of(kind: Type[Kind], said: Record) -> Kind:
     """Of the members that this version knows: a newer server may send more."""
-    known = {one.name for one in fields(kind)}
+    known = {one.name for one in fields(cast(Any, kind))}
     return kind(**{name: value for name, value in said.items() if name in known})
 
 
