@@ -168,7 +168,9 @@ void read_aggregate(const Node& node, Flow& flow, Draft& draft) {
   const Node* by = terms.required("by", "the fields to group by; [] for one total");
   const Node* measure = terms.required("measure", "what is measured, such as {views: count}");
   const std::string* name = from ? text_of(*from, "the name of a collection", findings) : nullptr;
-  const auto collection = name ? resolve_collection(*name, from->at, draft) : std::nullopt;
+  // With a conditional expression here, g++ 14 warns that the value may be uninitialised.
+  std::optional<CollectionIndex> collection;
+  if (name) collection = resolve_collection(*name, from->at, draft);
   Aggregate& aggregate = flow.aggregate.emplace();
   if (const Node* privacy = terms.required("privacy", "{epsilon, delta, per, contributions}")) {
     read_privacy(*privacy, aggregate, draft);
