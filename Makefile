@@ -136,8 +136,10 @@ build/slow_sync.so: tests/fault/slow_sync.cc
 	g++ -std=c++20 -O1 -shared -fPIC -o $@ $<
 
 # With one test for each core, the cores are idle for about 30 % of the time.
+TEST_JOBS := $(shell echo $$(( (3 * $(JOBS) + 1) / 2 )))
+
 test-release: deps-test everything $(SLOW_SYNC)
-	MAKEFLAGS= $(SLOWLY) ctest --preset release -LE unit -j $$(( (3 * $(JOBS) + 1) / 2 ))
+	MAKEFLAGS= $(SLOWLY) ctest --preset release -LE unit -j $(TEST_JOBS)
 
 test-sanitized: deps-test $(SLOW_SYNC)
 	$(call FIRST,fuzz,25)
@@ -173,7 +175,7 @@ test-reproducible: deps
 test-debian13:
 	@$(call INSTALL,debootstrap)
 	tests/packaging/in_debian.sh trixie build/debian13 'make deps-test everything; cmake --build --preset release --target unit_tests; \
-	  ctest --preset release -R "$(or $(ONLY),.)" -E "^(package|fault_campaign)$$" -j $(JOBS)'
+	  ctest --preset release -R "$(or $(ONLY),.)" -E "^(package|fault_campaign)$$" -j $(TEST_JOBS)'
 
 # The system is new each time, because a package that an earlier run installed would hide one that the lists lack.
 test-readme:
