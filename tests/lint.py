@@ -17,7 +17,8 @@ import pathlib
 import re
 import subprocess
 import sys
-from concurrent.futures import ThreadPoolExecutor
+import tempfile
+from concurrent.futures import ThreadPoolExecutor, as_completed
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 sys.path.append(str(ROOT / "tests/node"))
@@ -63,11 +64,17 @@ def tidy_command(name: str, build: str, is_basic: bool, *options: str) -> list[s
 
 
 def suspects(names: list[str], build: str, basic: set[str]) -> list[str]:
-    """Checks the files as one translation unit, and returns those with a finding. If they do not compile together, it returns all."""
-    included = [f"--extra-arg=-include{ROOT / name}" for name in names[1:]]
+    """Checks the files as one translation unit, and returns those with a finding. If they do not compile together, it returns all.
+
+    The checks for unused using-declarations and namespace aliases look at the first file only.
+    """
     shown = "--header-filter=(" + "|".join(map(re.escape, names)) + ")$"
-    command = tidy_command(names[0], build, basic.issuperset(names), shown, "--extra-arg=-w", *included)
-    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+    # bugprone-suspicious-include reports a .cc file in an -include option, but not in a header that the filter hides.
+    with tempfile.NamedTemporaryFile("w", suffix=".h") as joined:
+        joined.writelines(f'#include "{ROOT / name}"\n' for name in names[1:])
+        joined.flush()
+        command = tidy_command(names[0], build, basic.issuperset(names), shown, "--extra-arg=-w", f"--extra-arg=-include{joined.name}")
+        done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
     findings = [(found["path"], found["check"]) for found in FINDING.finditer(done.stdout)]
     if (done.returncode != 0 and not findings) or done.returncode < 0 or any(check == "clang-diagnostic-error" for _, check in findings):
         return names
@@ -93,7 +100,10 @@ def tidy(sources: list[str], build: str, basic: set[str], check_all: bool) -> li
 
     results: list[bool] = []
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        for names, good in zip(groups.values(), pool.map(check, groups.values())):
+        started = {pool.submit(check, names): folder for folder, names in groups.items()}
+        for count, finished in enumerate(as_completed(started), 1):
+            names, good = groups[started[finished]], finished.result()
+            print(f"[{count}/{len(groups)}] clang-tidy {started[finished]}", flush=True)
             results += good
             clean.update(name for name, is_good in zip(names, good) if is_good)
             # An interrupted run keeps what it has found.
