@@ -59,6 +59,11 @@ class Browser:
 
     def open(self, url):
         self.call("POST", "/url", {"url": url})
+        self.wait(self.is_loaded, f"{url} should load")
+
+    def is_loaded(self):
+        """On a busy machine, chromedriver 150 can end a navigation while the page is only partly parsed."""
+        return self.run("return document.readyState") == "complete"
 
     def run(self, script, *arguments):
         return self.call("POST", "/execute/sync", {"script": script, "args": list(arguments)})
@@ -100,7 +105,7 @@ class Browser:
         return self.run("return document.body.innerText")
 
     def shows(self, text):
-        self.wait(lambda: text in self.text(), f"the page should show {text!r}")
+        self.wait(lambda: text in self.text() and self.is_loaded(), f"the page should show {text!r}")
 
     def picture(self, path):
         path.write_bytes(base64.b64decode(self.call("GET", "/screenshot")))
