@@ -11,6 +11,7 @@ import os
 import pathlib
 import random
 import shutil
+import signal
 import ssl
 import subprocess
 import sys
@@ -21,7 +22,7 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
-from campaign import FIRED, KILL_AFTER, KILL_BEFORE, LIBRARY, LOADED, SYNC, Control, e2e
+from campaign import KILL_AFTER, KILL_BEFORE, LIBRARY, LOADED, SYNC, Control, e2e
 from custody.rig import Incumbent
 from judge import CUT
 from power import PowerCut
@@ -211,9 +212,11 @@ class Run:
             # In some steps the command retries for a minute. Its user gives up sooner.
             with contextlib.suppress(subprocess.TimeoutExpired):
                 self.takeover.wait(0.5)
+            status = self.takeover.poll()
             self.takeover.kill()
             self.takeover.wait()
-        assert self.has_struck or self.new_disk.control[FIRED], "the fault did not fire: " + pathlib.Path(log.name).read_text()
+        # The library's own count of faults is no proof, because a request that was under way at the kill resets it.
+        assert self.has_struck or status == -signal.SIGKILL, f"the fault did not fire; status {status}: {pathlib.Path(log.name).read_text()}"
         if self.fault == "power server":
             self.old_disk.lose_power(self.choose)
         if self.fault == "power takeover":
