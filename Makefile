@@ -93,13 +93,13 @@ deps-bench: deps
 FIRST = @[[ -e build/$(1)/build.ninja ]] || echo 'Compiling takes some $(2) minutes the first time, with 2 cores; [done/all] shows how far it is.'
 
 build: deps
-	$(call FIRST,release,13)
+	$(call FIRST,release,17)
 	cmake --preset release
 	cmake --build --preset release --target holdfast holdfast-sealed-worker
 
 # With what tests, benchmarks and the example run.
 everything: deps
-	$(call FIRST,release,15)
+	$(call FIRST,release,19)
 	cmake --preset release
 	cmake --build --preset release
 
@@ -142,7 +142,7 @@ test-release: deps-test everything $(SLOW_SYNC)
 	MAKEFLAGS= $(SLOWLY) ctest --preset release -LE unit -j $(TEST_JOBS)
 
 test-sanitized: deps-test $(SLOW_SYNC)
-	$(call FIRST,fuzz,25)
+	$(call FIRST,fuzz,35)
 	$(BUILD_SANITIZED)
 	$(SLOWLY) HOLDFAST_FUZZ_SECONDS=$(FUZZ_SECONDS) ctest --test-dir build/fuzz $(if $(HOLDFAST_FULL),,-LE full) --output-on-failure -j $$(( 2 * $(JOBS) ))
 
@@ -217,7 +217,7 @@ image: deb
 	  $(foreach name,holdfast $(if $(RADOS),holdfast-rados),build/release/$(name)_$(PACKAGE_SUFFIX).deb)
 
 demo: deps
-	$(call FIRST,release,13)
+	$(call FIRST,release,17)
 	cmake --preset release
 	cmake --build --preset release --target holdfast holdfast-sealed-worker shortvideo_views shortvideo_modules shortvideo_trainer \
 	  shortvideo_ranker shortvideo_quality
@@ -225,7 +225,7 @@ demo: deps
 
 demo-app: deps
 	@$(call INSTALL,$(filter-out $(NODE_PACKAGES),nodejs npm) ffmpeg zip $(if $(CONFINED),$(WORKLOAD_PACKAGES)))
-	$(call FIRST,release,13)
+	$(call FIRST,release,17)
 	cmake --preset release
 	cmake --build --preset release --target holdfast holdfast-sealed-worker shortvideo_views shortvideo_modules
 	@CONFINED='$(CONFINED)' examples/shortvideo/app/demo.sh build/release
