@@ -49,7 +49,7 @@ TEST(EvidenceCases, ChangeAnHonestHistoryWithEveryKindOfEntry) {
     for (const Finding& finding : report->findings) ADD_FAILURE() << honest.name(finding) << ": " << finding.text;
     for (const auto& [kind, count] : report->kinds) kinds.insert(kind);
   }
-  EXPECT_EQ(kinds.size(), std::variant_size_v<evidence::Event>);
+  EXPECT_EQ(kinds.size(), std::variant_size_v<evidence::EventKinds>);
 }
 
 class EvidenceCaseHistory : public testing::TestWithParam<const char*> {};

@@ -69,7 +69,7 @@ def lines(items: list[object]) -> str:
 
 def generate(header: str, source: str) -> str:
     header, source = (re.sub(r"//.*", "", text) for text in (header, source))
-    structs = re.findall(r"\w+", find(r"using Event =\s*std::variant<(.*?)>;", header))
+    structs = re.findall(r"\w+", find(r"using EventKinds =\s*std::variant<(.*?)>;", header))
     kinds = dict(zip(structs, re.findall(r'"(.+?)"', find(r"kKinds = \{(.*?)\};", source)), strict=True))
     functions = {struct: body for constraint, body in MEMBERS_FUNCTION.findall(source) for struct in structs_of(constraint, source)}
     secrets = {kind: re.findall(r'json\.secret\("(\w+)"', functions[struct]) for struct, kind in kinds.items()}

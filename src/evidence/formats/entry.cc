@@ -13,7 +13,7 @@ namespace holdfast::evidence {
 namespace {
 
 // In the order of Event's alternatives.
-constexpr std::array<std::string_view, std::variant_size_v<Event>> kKinds = {"agreement.adopted",
+constexpr std::array<std::string_view, std::variant_size_v<EventKinds>> kKinds = {"agreement.adopted",
                                                                              "server.started",
                                                                              "deposited",
                                                                              "released",
@@ -711,7 +711,7 @@ const Pseudonym* subject_in(const Kind& event) {
 /// Makes `event` the (empty) kind number `index`.
 template <std::size_t I = 0>
 void emplace_kind(Event& event, std::size_t index) {
-  if constexpr (I < std::variant_size_v<Event>) {
+  if constexpr (I < std::variant_size_v<EventKinds>) {
     if (I == index)
       event.emplace<I>();
     else
@@ -720,6 +720,13 @@ void emplace_kind(Event& event, std::size_t index) {
 }
 
 }  // namespace
+
+Event::Event() = default;
+Event::Event(const Event&) = default;
+Event::Event(Event&&) noexcept = default;
+Event& Event::operator=(const Event&) = default;
+Event& Event::operator=(Event&&) noexcept = default;
+Event::~Event() = default;
 
 std::string_view Entry::kind() const { return kKinds[event.index()]; }
 

@@ -354,7 +354,7 @@ struct HandoverStopped {  // "handover.stopped": the trustee has stopped serving
   Successor successor;
 };
 
-using Event =
+using EventKinds =
     std::variant<AgreementAdopted, ServerStarted, Deposited, Released, Refused, SubjectExported, SubjectRestricted,
                  SubjectUnrestricted, ErasureAsked, ErasureDone, RetentionSwept, RootKeyRotated, BackupTaken,
                  ModuleSubmitted, ModuleShown, ModuleReleased, ModuleWithdrawn, RunFailed, ModuleLogRead, JobStarted,
@@ -364,6 +364,18 @@ using Event =
                  WorkloadStopped, WorkloadConnected, WorkloadReserved, WorkloadTraffic, WorkloadBlocked,
                  WorkloadLogRead, QueryAnswered, HoldPlaced, CertificateUsed, WorkloadChecked, EscrowFetched,
                  EscrowStored, HandoverStarted, HandoverStopped>;
+
+/// One event of any kind. The special members are out of line, because each file that copied or moved the variant would
+/// compile thousands of functions for it.
+struct Event : EventKinds {
+  using EventKinds::EventKinds;
+  Event();
+  Event(const Event&);
+  Event(Event&&) noexcept;
+  Event& operator=(const Event&);
+  Event& operator=(Event&&) noexcept;
+  ~Event();
+};
 
 using PrivateSalt = Fixed<16, struct PrivateSaltTag>;
 

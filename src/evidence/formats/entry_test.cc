@@ -219,7 +219,7 @@ TEST(Entry, EveryKindComesBackAndIsJsonWithSortedMembers) {
   }
   std::ranges::sort(kinds);
   kinds.erase(std::unique(kinds.begin(), kinds.end()), kinds.end());
-  EXPECT_EQ(kinds.size(), std::variant_size_v<Event>) << "a kind has no example here";
+  EXPECT_EQ(kinds.size(), std::variant_size_v<EventKinds>) << "a kind has no example here";
 }
 
 TEST(Entry, WhatAWorkloadControlsIsPrivate) {
