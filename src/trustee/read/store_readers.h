@@ -1,9 +1,10 @@
 #pragma once
 
 #include <boost/asio/thread_pool.hpp>
+#include <exception>
 #include <functional>
-#include <future>
 #include <optional>
+#include <type_traits>
 
 #include "trustee/loops/await.h"
 
@@ -24,10 +25,15 @@ class StoreReaders {
   template <class Work>
   auto run(const Work& work) -> Async<decltype(work())> {
     if (!pool_) co_return work();
-    std::packaged_task<decltype(work())()> task(std::cref(work));
-    const auto call = [&task] { return task(), true; };
-    co_await await_job(*pool_, call);
-    co_return task.get_future().get();
+    if constexpr (std::is_void_v<decltype(work())>) {
+      const std::function<void()> call = std::cref(work);
+      co_await run_on_pool(call);
+    } else {
+      std::optional<decltype(work())> result;
+      const std::function<void()> call = [&] { result.emplace(work()); };
+      co_await run_on_pool(call);
+      co_return *std::move(result);
+    }
   }
 
   /// Finishes the reads in flight and ends the threads.
@@ -37,6 +43,19 @@ class StoreReaders {
 
  private:
   static constexpr std::size_t kReadsInFlight = 32;
+
+  Async<void> run_on_pool(const std::function<void()>& work) {
+    std::exception_ptr thrown;
+    const std::function<void()> call = [&] {
+      try {
+        work();
+      } catch (...) {
+        thrown = std::current_exception();
+      }
+    };
+    co_await run_on(*pool_, call);
+    if (thrown) std::rethrow_exception(thrown);
+  }
 
   std::optional<boost::asio::thread_pool> pool_;
 };
