@@ -12,6 +12,7 @@
 #include <filesystem>
 
 #include "base/file.h"
+#include "base/json_access.h"
 #include "cli/workdir/profile.h"
 
 namespace holdfast::cli {
@@ -109,11 +110,7 @@ Result<Ready> read_ready(const std::string& path) {
   const json::value parsed = json::parse(text, wrong);
   if (wrong || !parsed.is_object()) return malformed();
   const json::object& object = parsed.get_object();
-  const auto text_at = [&](std::string_view name) {
-    const json::value* value = object.if_contains(name);
-    return value && value->is_string() ? std::string(value->get_string()) : std::string();
-  };
-  Ready ready{text_at("url"), text_at("evidence_url"), text_at("console_url"), 0};
+  Ready ready{json_string(object, "url"), json_string(object, "evidence_url"), json_string(object, "console_url"), 0};
   if (const json::value* pid = object.if_contains("pid"); pid && pid->is_int64()) ready.pid = pid->get_int64();
   if (ready.url.empty()) return malformed();
   return ready;

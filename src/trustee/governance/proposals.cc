@@ -12,6 +12,7 @@
 #include "agreement/signing/waived_signer.h"
 #include "base/hash.h"
 #include "base/json.h"
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "trustee/governance/governance.h"
 #include "trustee/impl.h"
@@ -70,11 +71,6 @@ Result<Note> read_text(std::string text) {
           "; send the file as it is, with LF at the end of each line (curl: --data-binary, since -d drops them)");
 }
 
-std::string stored_text(const json::object& members, std::string_view key) {
-  const json::value* const value = members.if_contains(key);
-  return value && value->is_string() ? std::string(value->get_string()) : std::string();
-}
-
 /// A proposal that an earlier release stored has no such member.
 std::vector<Decline> stored_declines(const json::object& members) {
   std::vector<Decline> out;
@@ -84,7 +80,7 @@ std::vector<Decline> stored_declines(const json::object& members) {
     const json::object* const one = each.if_object();
     if (!one) continue;
     const json::value* const times = one->if_contains("times");
-    out.push_back({stored_text(*one, "party"), stored_text(*one, "at"), stored_text(*one, "reason"),
+    out.push_back({json_string(*one, "party"), json_string(*one, "at"), json_string(*one, "reason"),
                    times && times->is_int64() ? times->get_int64() : 1});
   }
   return out;
@@ -99,7 +95,7 @@ Result<Proposal> read_proposal(const std::string& name, const std::string& bytes
     return fail(Code::corrupt, "proposal.damaged", name,
                 "the stored proposal is damaged; withdraw it and propose it again");
   }
-  const auto text = [members](std::string_view key) { return stored_text(*members, key); };
+  const auto text = [members](std::string_view key) { return json_string(*members, key); };
   Proposal out{name.substr(kPrefix.size(), slash - kPrefix.size()), text("by"), text("at"), 0, {}};
   out.revision = static_cast<std::size_t>(std::stoul("0" + name.substr(slash + 1)));
   HF_TRY(out.note, read_text(text("note")));
