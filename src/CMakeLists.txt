@@ -8,6 +8,7 @@ set_source_files_properties(agreement/checks/channels.cc ledger/subjects/disclos
 # The kernel's header does not go with the C library's, a report's flow is not an agreement's, and Google's headers define
 # names of everybody's.
 set_source_files_properties(base/priority.cc disclosure/phone.cc page/report_page.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(base/priority.cc disclosure/phone.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 holdfast_room(base LIBS Boost::json OpenSSL::Crypto PkgConfig::sodium PkgConfig::utf8proc fmt::fmt)
 holdfast_room(storage USES base LIBS fmt::fmt)
 # What engines on this machine's own disk share, and no part of the port.
@@ -126,13 +127,6 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
     target_link_options(holdfast PRIVATE -no-pie LINKER:--compress-debug-sections=zlib)
   endif()
 endif()
-# No read or deposit spends time in these libraries, and g++ optimises for size in less time than for speed.
 if(HOLDFAST_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT HOLDFAST_SANITIZE)
-  foreach(library cli cli_commands cli_evidence cli_frame cli_workdir typegen importer_draft analysis page config pki openid witness workload_cluster workload_manifests)
-    target_compile_options(${library} PRIVATE -Os)
-  endforeach()
-  # Each imported row calls many small functions of these. Under -fPIC, g++ otherwise inlines none that is exported.
-  foreach(library base written importer_table importer_postgres mirror vault)
-    target_compile_options(${library} PRIVATE -fno-semantic-interposition)
-  endforeach()
+  include(CompileTime)
 endif()

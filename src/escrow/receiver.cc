@@ -17,7 +17,7 @@ std::uint64_t offset_in(ByteView name) { return ByteReader(name.substr(1 + Store
 
 /// After a crash, a file can have its full size but not its bytes, and a unit's id would not show that. Files arrive in
 /// order, so this blob has the first byte of the ids that are being written.
-std::string unsynced_mark() { return std::string(storage::kCopyMark) + "-files"; }
+std::string unsynced_mark() { return std::string(storage::kCopyMark).append("-files"); }
 
 Result<void> clear_unsynced_mark(storage::Store& store) {
   const std::string name = unsynced_mark();

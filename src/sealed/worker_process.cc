@@ -80,7 +80,7 @@ Result<std::string> find_worker_program() {
     if (std::filesystem::is_regular_file(place, ignored)) return place.string();
   }
   return fail(Code::not_found, "sealed.worker.missing", here.string(),
-              std::string(kProgramName) + " is not installed beside holdfast; sealed modules cannot run without it");
+              std::string(kProgramName).append(" is not installed beside holdfast; sealed modules cannot run without it"));
 }
 
 Result<WorkerProcess> WorkerProcess::start(const std::string& program, int ring_fd) {

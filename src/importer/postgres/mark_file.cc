@@ -183,7 +183,10 @@ Result<void> MarkFile::compact(const std::function<bool(const Mark&)>& keep) {
     std::string block(kMarkHeader);
     for (const Mark& mark : slots()) {
       if (mark.is_used && keep(mark)) append_change(block, mark);
-      if (block.size() >= kBlockBytes) HF_CHECK(file.write(std::exchange(block, {})));
+      if (block.size() >= kBlockBytes) {
+        HF_CHECK(file.write(block));
+        block.clear();
+      }
     }
     HF_CHECK(file.write(block));
     return file.commit();

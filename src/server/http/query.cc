@@ -33,9 +33,9 @@ std::optional<std::string> decode_part(std::string_view part) {
 Result<Query> Query::parse(std::string_view raw, std::span<const std::string_view> known) {
   Query out;
   while (!raw.empty()) {
-    const std::size_t end = std::min(raw.find('&'), raw.size());
-    const std::string_view part = raw.substr(0, end);
-    raw.remove_prefix(std::min(end + 1, raw.size()));
+    const std::string_view part = raw.substr(0, raw.find('&'));
+    raw.remove_prefix(part.size());
+    if (!raw.empty()) raw.remove_prefix(1);
     if (part.empty()) continue;
     const std::size_t equals = std::min(part.find('='), part.size());
     auto name = decode_part(part.substr(0, equals));
