@@ -252,7 +252,11 @@ void print_body(std::string_view body) {
 
 void print_error(const Error& error, bool json) {
   if (!json) {
-    print_diagnostic("holdfast: " + to_plain(error.text(), "\n\t"));
+    // A usage error's place can be the command line, which already begins with the program's name.
+    Error shown = error;
+    constexpr std::string_view kProgram = "holdfast ";
+    if (shown.slug == "cli.usage" && (shown.where + ' ').starts_with(kProgram)) shown.where.erase(0, kProgram.size());
+    print_diagnostic("holdfast: " + to_plain(shown.text(), "\n\t"));
     return;
   }
   boost::json::object fields{{"code", std::string(error.slug)},

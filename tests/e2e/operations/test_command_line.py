@@ -437,3 +437,9 @@ def test_one_is_told_in_the_singular(unserved, tmp_path):
     agreement = tmp_path / "a.yaml"
     agreement.write_text(unserved.agreement())
     assert ", 1 limit;" in run("agreement", "check", agreement).stdout
+
+
+def test_a_usage_error_names_the_program_once():
+    assert run("stauts", check=False).stderr.startswith("holdfast: 'stauts' is not a command")
+    assert run("key", "new", check=False).stderr.startswith("holdfast: key new: ")
+    assert json.loads(run("key", "new", "--json", check=False).stderr)["error"]["where"] == "holdfast key new"
