@@ -25,6 +25,7 @@ sys.path.append(str(ROOT / "tests/node"))
 import tools  # noqa: E402
 
 BASIC_CHECKS = "-*,bugprone-use-after-move,bugprone-dangling-handle,readability-function-size"
+ALIAS = re.compile(r"\bnamespace (\w+) = [\w:]+;|^using [\w:]*::(\w+);", re.MULTILINE)
 CLEAN = ROOT / "tests/lint-clean.txt"
 FINDING = re.compile(r"^(?P<path>.+?):\d+:\d+: (?:fatal )?error: .*\[(?P<check>[^][,]+)[^][]*\]$", re.MULTILINE)
 
@@ -63,11 +64,14 @@ def tidy_command(name: str, build: str, is_basic: bool, *options: str) -> list[s
     return ["clang-tidy-19", "--quiet", *warnings, *checks, *options, name, *flags]
 
 
-def suspects(names: list[str], build: str, basic: set[str]) -> list[str]:
-    """Checks the files as one translation unit, and returns those with a finding. If they do not compile together, it returns all.
+def may_have_unused_alias(text: str) -> bool:
+    """clang-tidy reports unused using-declarations and namespace aliases only in the first file of a joint run."""
+    code = re.sub(r"//.*|^#include .*", "", text, flags=re.MULTILINE)
+    return any(not re.search(rf"(?<![\w:]){alias[1] or alias[2]}\b", code[alias.end():]) for alias in ALIAS.finditer(code))
 
-    The checks for unused using-declarations and namespace aliases look at the first file only.
-    """
+
+def suspects(names: list[str], build: str, basic: set[str]) -> list[str]:
+    """Checks the files as one translation unit, and returns those with a finding. If they do not compile together, it returns all."""
     shown = "--header-filter=(" + "|".join(map(re.escape, names)) + ")$"
     # bugprone-suspicious-include reports a .cc file in an -include option, but not in a header that the filter hides.
     with tempfile.NamedTemporaryFile("w", suffix=".h") as joined:
@@ -96,6 +100,7 @@ def tidy(sources: list[str], build: str, basic: set[str], check_all: bool) -> li
     def check(names: list[str]) -> list[bool]:
         # Only a file's own run can fail it, because files that are joined can disturb each other.
         alone = suspects(names, build, basic) if len(names) > 1 else names
+        alone = alone + [name for name in names if may_have_unused_alias((ROOT / name).read_text())]
         return [name not in alone or run(tidy_command(name, build, name in basic)) for name in names]
 
     results: list[bool] = []

@@ -50,6 +50,18 @@ def test_stages_resume_at_the_one_that_failed(tmp_path):
     assert (tmp_path / "ran").read_text().split() == ["first1", "last"] and not (tmp_path / "passed").exists()
 
 
+@pytest.mark.parametrize("text, is_suspect", [
+    ("namespace json = boost::json;\njson::value one;", False),
+    ("namespace json = boost::json;\nboost::json::value one;  // json", True),
+    ("using agreement::Plan;\nPlan plan;", False),
+    ("using agreement::Plan;\nPlanner planner;", True),
+])
+def test_a_file_with_an_unused_alias_is_linted_alone(text, is_suspect):
+    from lint import may_have_unused_alias
+
+    assert may_have_unused_alias(text) == is_suspect
+
+
 def test_a_table_of_the_manual_takes_its_figures_from_one_run(monkeypatch):
     monkeypatch.syspath_prepend(SKIPS.parents[1] / "bench")
     from manual import ROW, with_figures
