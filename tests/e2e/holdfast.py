@@ -105,8 +105,7 @@ class Holdfast:
             *[word for party in ("app-us", "bytedance", "treasury") for word in ("--party", party)])
         self.vkeys = {}
         for name in SIGNERS:
-            run("key", "new", name, "-o", self.folder / f"{name}.key")
-            self.vkeys[name] = run("key", "show", self.folder / f"{name}.key").stdout.strip().splitlines()[-1]
+            self.vkeys[name] = run("key", "new", name, "-o", self.folder / f"{name}.key").stdout.strip()
             (self.folder / f"{name}.vkey").write_text(self.vkeys[name] + "\n")
         self.limit = limit
         self.rules = None
