@@ -14,6 +14,7 @@ function(holdfast_precompile name)
   file(CONFIGURE OUTPUT ${group}.cc CONTENT "")
   add_library(${group} OBJECT ${CMAKE_CURRENT_BINARY_DIR}/${group}.cc)
   target_include_directories(${group} PRIVATE ${CMAKE_SOURCE_DIR}/src)
+  set_property(TARGET ${group} PROPERTY CXX_COMPILER_LAUNCHER ${CMAKE_SOURCE_DIR}/cmake/remove_old_pch.sh ${CMAKE_CXX_COMPILER_LAUNCHER})
   # Without the brackets, CMake writes absolute paths, and a second clone finds nothing in the compiler cache.
   list(TRANSFORM GROUP_HEADERS REPLACE ".+" "<\\0>")
   target_precompile_headers(${group} PRIVATE ${GROUP_HEADERS})
