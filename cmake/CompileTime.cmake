@@ -1,5 +1,5 @@
 # Shortens g++'s unity build with precompiled headers and a choice of optimisation for each library.
-# The `dev` and `fuzz` presets use neither, so they still report a missing #include.
+# The `dev` preset uses neither, so it still reports a missing #include.
 
 # CMake would mark everything in the header as a system header, which turns off the warnings for our own headers and macros.
 set(CMAKE_PCH_PROLOGUE "")
