@@ -53,7 +53,7 @@ class StoreReaders {
         thrown = std::current_exception();
       }
     };
-    co_await run_on(*pool_, call);
+    co_await run_on(*pool_, call);  // NOLINT(bugprone-unchecked-optional-access): `run` has checked the pool.
     if (thrown) std::rethrow_exception(thrown);
   }
 
