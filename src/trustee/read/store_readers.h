@@ -27,11 +27,11 @@ class StoreReaders {
     if (!pool_) co_return work();
     if constexpr (std::is_void_v<decltype(work())>) {
       const std::function<void()> call = std::cref(work);
-      co_await run_on_pool(call);
+      co_await run_on_pool(*pool_, call);
     } else {
       std::optional<decltype(work())> result;
       const std::function<void()> call = [&] { result.emplace(work()); };
-      co_await run_on_pool(call);
+      co_await run_on_pool(*pool_, call);
       co_return *std::move(result);
     }
   }
@@ -44,7 +44,7 @@ class StoreReaders {
  private:
   static constexpr std::size_t kReadsInFlight = 32;
 
-  Async<void> run_on_pool(const std::function<void()>& work) {
+  static Async<void> run_on_pool(boost::asio::thread_pool& pool, const std::function<void()>& work) {
     std::exception_ptr thrown;
     const std::function<void()> call = [&] {
       try {
@@ -53,7 +53,7 @@ class StoreReaders {
         thrown = std::current_exception();
       }
     };
-    co_await run_on(*pool_, call);  // NOLINT(bugprone-unchecked-optional-access): `run` has checked the pool.
+    co_await run_on(pool, call);
     if (thrown) std::rethrow_exception(thrown);
   }
 
