@@ -177,7 +177,7 @@ std::optional<Error> find_unknown_command(const CLI::App& program, const std::ve
       for (const CLI::App* command : known) names.push_back(command->get_name());
       const std::vector<std::string_view> views(names.begin(), names.end());
       return usage_error(
-          path, fmt::format("'{}' is not a command{}; '{} --help' lists them", word, did_you_mean(word, views), path));
+          path, fmt::format("'{}' is not a command ('{} --help' lists them){}", word, path, did_you_mean(word, views)));
     }
     at = *found;
     path += " " + word;

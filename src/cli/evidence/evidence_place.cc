@@ -68,8 +68,12 @@ Result<VerifierKey> read_verifier_key(const std::string& text_or_path) {
   if (const auto wrong = wrong_key_kind(text_or_path, KeyKind::verifier_key)) {
     return fail(Code::invalid, "note.key.malformed", text_or_path, *wrong + "; 'holdfast key show FILE' prints one");
   }
-  HF_TRY(const std::string text, read_input(text_or_path, 4096));
-  auto key = of_file(VerifierKey::parse(text), text_or_path);
+  auto text = read_input(text_or_path, 4096);
+  if (!text) {
+    text.error().what += "; expected a file with a public key, as 'holdfast key show FILE' prints it";
+    return tl::unexpected(text.error());
+  }
+  auto key = of_file(VerifierKey::parse(*text), text_or_path);
   if (!key) key.error().what += "; 'holdfast key show FILE' prints one";
   return key;
 }

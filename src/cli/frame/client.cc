@@ -96,8 +96,8 @@ Result<ClientOptions> complete(ClientOptions options) {
     }
     if (!there) {
       return fail(Code::invalid, "cli.client.profile", dir.client_certificate(options.as),
-                  fmt::format("there is no such client certificate{}; 'holdfast key certificate {}' creates one",
-                              profiles_in(dir, options.as), certificate_option(options.as)));
+                  fmt::format("there is no such client certificate ('holdfast key certificate {}' creates one){}",
+                              certificate_option(options.as), profiles_in(dir, options.as)));
     }
     options.cert = dir.client_certificate(options.as);
     options.key = dir.client_key(options.as);

@@ -96,8 +96,8 @@ Error no_such_table(Connection& connection, const std::string& name) {
   for (const Row& row : *tables) names.push_back(to_plain(row[0].value_or("")));
   const std::vector<std::string_view> views(names.begin(), names.end());
   return {Code::not_found, "cli.postgres.table", to_plain(name),
-          fmt::format("{} has no such table or view{}; it has {}. Name one with --table, or give --query",
-                      connection.display(), did_you_mean(name, views), names.empty() ? "none" : list_names(names))};
+          fmt::format("{} has no such table or view; it has {}. Name one with --table, or give --query{}",
+                      connection.display(), names.empty() ? "none" : list_names(names), did_you_mean(name, views))};
 }
 
 }  // namespace

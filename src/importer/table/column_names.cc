@@ -40,7 +40,7 @@ Result<std::size_t> find_column(const std::vector<std::string>& header, const st
   }
   const std::vector<std::string_view> views(header.begin(), header.end());
   return fail(Code::invalid, "cli.import.column", column,
-              fmt::format("the file has no such column{}; it has {}", did_you_mean(column, views), list_names(header)));
+              fmt::format("the file has no such column; it has {}{}", list_names(header), did_you_mean(column, views)));
 }
 
 Result<std::size_t> find_subject_column(const agreement::Collection& collection, const std::vector<std::string>& row,
@@ -71,8 +71,8 @@ Result<const agreement::Field*> find_field(const agreement::Collection& collecti
   }
   if (near) return near;
   return fail(Code::invalid, "cli.import.field", list_names({&name, 1}),
-              fmt::format("collection {} has no such field{}; it has {}", collection.name, did_you_mean(name, names),
-                          fmt::join(names, ", ")));
+              fmt::format("collection {} has no such field; it has {}{}", collection.name, fmt::join(names, ", "),
+                          did_you_mean(name, names)));
 }
 
 bool looks_like_value(std::string_view cell) {

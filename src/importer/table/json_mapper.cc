@@ -170,12 +170,13 @@ void JsonMapper::note_members(std::string_view row) {
 Error JsonMapper::no_such_member(const Target& target) const {
   const std::vector<std::string_view> names(members_.begin(), members_.end());
   return {Code::invalid, "cli.import.column", target.path,
-          fmt::format("no row has such a member{}; the rows have {}. A nested member is written as address.zip or "
-                      "emails[0]{}",
-                      did_you_mean(target.path, names), list_names(members_),
+          fmt::format("no row has such a member; the rows have {}. A nested member is written as address.zip or "
+                      "emails[0]{}{}",
+                      list_names(members_),
                       target.is_id ? ". If the rows are an array within an object, extract them first, for example "
                                      "with jq -c '.users[]'"
-                                   : "")};
+                                   : "",
+                      did_you_mean(target.path, names))};
 }
 
 Result<void> JsonMapper::settle(bool previewed_all) {

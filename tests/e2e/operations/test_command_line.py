@@ -443,3 +443,13 @@ def test_a_usage_error_names_the_program_once():
     assert run("stauts", check=False).stderr.startswith("holdfast: 'stauts' is not a command")
     assert run("key", "new", check=False).stderr.startswith("holdfast: key new: ")
     assert json.loads(run("key", "new", "--json", check=False).stderr)["error"]["where"] == "holdfast key new"
+
+
+def test_a_suggestion_ends_its_message():
+    assert json.loads(run("stauts", "--json", check=False).stderr)["error"]["detail"].endswith("did you mean 'status'?")
+
+
+def test_a_large_file_in_place_of_a_public_key_is_refused_with_what_was_expected(tmp_path):
+    (tmp_path / "agreement.yaml").write_text("# a comment\n" * 1000)
+    refused = run("verify", tmp_path, "--party", tmp_path / "agreement.yaml", check=False)
+    assert refused.returncode == 1 and "expected a file with a public key" in refused.stderr

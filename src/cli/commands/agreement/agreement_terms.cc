@@ -59,7 +59,7 @@ Result<int> show_terms(const std::string& word, bool json) {
       }
     }
     return fail(Code::not_found, "cli.agreement.term", word,
-                fmt::format("no term contains this word{}; an agreement may add its own under 'categories' and 'uses'",
+                fmt::format("no term contains this word (an agreement may add terms under 'categories' and 'uses'){}",
                             did_you_mean(word, known)));
   }
   print_terms("data categories (for fields)", categories);

@@ -192,8 +192,8 @@ Result<agreement::Collection> find_collection(Client& client, const ImportOption
   std::vector<std::string_view> names;
   for (const auto& each : plan->collections) names.push_back(each.name);
   return fail(Code::not_found, "cli.import.collection", name,
-              fmt::format("the agreement in force has no such collection{}; it has {}", did_you_mean(name, names),
-                          fmt::join(names, ", ")));
+              fmt::format("the agreement in force has no such collection; it has {}{}", fmt::join(names, ", "),
+                          did_you_mean(name, names)));
 }
 
 /// Whether a file is a table or JSON, by --format or its name.

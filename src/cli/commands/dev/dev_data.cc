@@ -102,8 +102,8 @@ Result<DataFile> of_collection(const agreement::Plan& plan, const std::string& n
   std::vector<std::string_view> names;
   for (const auto& each : plan.collections) names.push_back(each.name);
   return fail(Code::invalid, "cli.dev.data", name,
-              fmt::format("the agreement has no such collection{}; it has {}", did_you_mean(name, names),
-                          fmt::join(names, ", ")));
+              fmt::format("the agreement has no such collection; it has {}{}", fmt::join(names, ", "),
+                          did_you_mean(name, names)));
 }
 
 /// "profile=people.csv" taken apart; no collection where there is none, or where the whole is a file's name.

@@ -52,9 +52,10 @@ Result<agreement::FlowIndex> find_flow(const agreement::Plan& plan, const std::s
   const auto index = plan.find_flow(name);
   if (index && plan.flows[*index].runs_module()) return *index;
   return fail(Code::not_found, "cli.try.flow", name,
-              (index ? "this flow runs no module" : "the agreement has no such flow" + did_you_mean(name, running)) +
+              (index ? "this flow runs no module" : "the agreement has no such flow") +
                   (running.empty() ? "; none of its flows runs one"
-                                   : fmt::format("; those that run one are {}", fmt::join(running, ", "))));
+                                   : fmt::format("; those that run one are {}", fmt::join(running, ", "))) +
+                  (index ? "" : did_you_mean(name, running)));
 }
 
 Result<std::uint32_t> layers_of(const std::vector<std::string>& names) {
