@@ -22,6 +22,10 @@ endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # g++ 12 sees overlapping copies in std::string::insert and operator+ that are not there (GCC PR 105651).
   add_compile_options(-Wno-restrict)
+  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
+    # g++ 14 warns about std::string's branch for short strings when it moves one that it knows is long. g++ 12 checks the same files.
+    add_compile_options(-Wno-array-bounds -Wno-stringop-overread)
+  endif()
   if(HOLDFAST_UNITY)
     # It takes what a .cc file keeps to itself for something from a header, since another file includes it here.
     add_compile_options(-Wno-subobject-linkage)
