@@ -133,9 +133,27 @@ def calls(text):
             open_ones[-1][1][-1].append(token)
 
 
+def last_branches(expression: str) -> str:
+    """Replaces each `(a ? b : c)` by `c`, which is usually the general case. Listing both would leave fragments of a sentence."""
+    levels: list[list[str]] = [[]]
+    for token in (match.group(0) for match in TOKEN.finditer(expression.replace("::", "\0"))):
+        if token == "(":
+            levels.append([])
+        elif token == ")" and len(levels) > 1:
+            inner = levels.pop()
+            is_call = re.search(r"\w$", "".join(levels[-1]))
+            if "?" in inner and not is_call:
+                levels[-1].append("".join(inner[len(inner) - inner[::-1].index(":"):]))
+            else:
+                levels[-1].append("(" + "".join(inner) + ")")
+        else:
+            levels[-1].append(token)
+    return "(".join(map("".join, levels)).replace("\0", "::")
+
+
 def sentence(argument):
     """The text of an argument, with … for what is put into it at run time."""
-    out = ""
+    out, argument = "", last_branches(argument)
     for quoted, code in re.findall(r'"((?:[^"\\]|\\.)*)"|([^"]+)', argument):
         if not code:
             out += re.sub(r"\{\{|\}\}|\{[^{}]*\}", lambda match: {"{{": "{", "}}": "}"}.get(match.group(0), "…"), quoted)
