@@ -12,6 +12,7 @@
 #include "disclosure/invisible.h"
 #include "disclosure/unicode.h"
 #include "disclosure/value.h"
+#include "importer/table/column_names.h"
 
 namespace holdfast::importer::postgres {
 namespace {
@@ -197,7 +198,7 @@ Result<RowConverter> RowConverter::create(const agreement::Collection& collectio
   for (const SourceColumn& column : columns) names.push_back(column.name);
   // Unlike a file's first row, these are certain to be names, so the error can list them.
   if (auto subject = find_column(names, options.subject); !subject) {
-    subject.error().what += "; --subject names the column of the subject's id";
+    add_advice(subject.error(), "--subject names the column of the subject's id");
     return tl::unexpected(about_source(std::move(subject).error()));
   }
   MappingOptions strict = options;
@@ -206,7 +207,7 @@ Result<RowConverter> RowConverter::create(const agreement::Collection& collectio
   if (!mapper) {
     Error error = about_source(std::move(mapper).error());
     if (error.where == collection.key)
-      error.what += fmt::format("; --map {}=COLUMN,… names the key's column", error.where);
+      add_advice(error, fmt::format("--map {}=COLUMN,… names the key's column", error.where));
     return tl::unexpected(std::move(error));
   }
   RowConverter converter;

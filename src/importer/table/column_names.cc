@@ -52,7 +52,7 @@ Result<std::size_t> find_subject_column(const agreement::Collection& collection,
       row, [&](const std::string& cell) { return is_usual_column_name(cell) || find_field(collection, cell); }));
   const bool is_header = names >= std::min<std::size_t>(2, row.size()) && std::ranges::none_of(row, looks_like_value);
   if (is_header || has_column(row, column)) {
-    found.error().what += "; --subject names the column of the subject's id";
+    add_advice(found.error(), "--subject names the column of the subject's id");
     return found;
   }
   return fail(Code::invalid, "cli.import.column", column,
@@ -73,6 +73,10 @@ Result<const agreement::Field*> find_field(const agreement::Collection& collecti
   return fail(Code::invalid, "cli.import.field", list_names({&name, 1}),
               fmt::format("collection {} has no such field; it has {}{}", collection.name, fmt::join(names, ", "),
                           did_you_mean(name, names)));
+}
+
+void add_advice(Error& error, std::string_view advice) {
+  error.what.insert(std::min(error.what.rfind("; did you mean "), error.what.size()), fmt::format("; {}", advice));
 }
 
 bool looks_like_value(std::string_view cell) {

@@ -27,6 +27,8 @@ Result<std::size_t> find_subject_column(const agreement::Collection& collection,
                                         const std::string& column);
 /// invalid "cli.import.field".
 Result<const agreement::Field*> find_field(const agreement::Collection& collection, const std::string& name);
+/// Adds a clause to one of these errors. A suggestion stays at the end, because it is a question.
+void add_advice(Error& error, std::string_view advice);
 
 /// True for an e-mail address, a number, a date or \N, which hardly ever name a column.
 bool looks_like_value(std::string_view cell);

@@ -74,7 +74,7 @@ std::string how_to_pass_over(const agreement::Collection& collection, const std:
     if (!column.empty() && find_field(collection, column)) fitting.push_back(column);
   }
   const std::string only = fitting.empty() ? "" : fmt::format("--only {} skips the others; ", fmt::join(fitting, ","));
-  return "; " + only + "--map FIELD=COLUMN selects the columns to import";
+  return only + "--map FIELD=COLUMN selects the columns to import";
 }
 
 Result<Pairs> pairs_by_name(const agreement::Collection& collection, const std::vector<std::string>& header,
@@ -96,7 +96,7 @@ Result<Pairs> pairs_by_name(const agreement::Collection& collection, const std::
     if (reserved || passed_over || disclosure::trimmed(header[i]).empty()) continue;
     auto field = find_field(collection, std::string(disclosure::trimmed(header[i])));
     if (!field) {
-      field.error().what += how_to_pass_over(collection, header);
+      add_advice(field.error(), how_to_pass_over(collection, header));
       return tl::unexpected(std::move(field).error());
     }
     pairs.emplace_back(*field, i);

@@ -179,6 +179,8 @@ TEST(RowMapper, names_of_columns_are_read_as_people_write_them) {
   EXPECT_NE(mapped({"subject", "Email", "email"}, {"1", "x", "y"}, {}).find("[cli.import.field]"), std::string::npos);
   const std::string told = mapped({"subject", "email", "phone", "active"}, {"1", "x", "y", "1"}, {});
   EXPECT_NE(told.find("--only email,active skips the others"), std::string::npos) << told;
+  const std::string misspelt = mapped({"subject", "emial"}, {"1", "x"}, {});
+  EXPECT_NE(misspelt.find("selects the columns to import; did you mean 'email'? ["), std::string::npos) << misspelt;
   MappingOptions options;
   options.only = {"email", "active"};
   EXPECT_EQ(mapped({"subject", "email", "phone", "active"}, {"1", "x", "y", "1"}, options),

@@ -12,6 +12,7 @@
 #include "cli/frame/command.h"
 #include "disclosure/unicode.h"
 #include "importer/table/chunks.h"
+#include "importer/table/column_names.h"
 #include "importer/table/csv_parser.h"
 
 namespace holdfast::cli {
@@ -40,8 +41,8 @@ FirstRow first_row_of_table(std::string_view body) {
 Error without_options(Error error) {
   const std::size_t hint = std::min(error.what.find("; --only"), error.what.find("; --map"));
   if (hint == std::string::npos) return error;
-  error.what.resize(hint);
-  error.what += "; remove the column, or skip it with 'holdfast import' and --only";
+  error.what.erase(hint, error.what.find("; did you mean ", hint) - hint);
+  importer::add_advice(error, "remove the column, or skip it with 'holdfast import' and --only");
   return error;
 }
 
