@@ -15,6 +15,7 @@ function(holdfast_fuzz name source)
 endfunction()
 
 holdfast_fuzz(bytes base/bytes_fuzz.cc USES base)
+holdfast_fuzz(caller base/caller_fuzz.cc USES base)
 holdfast_fuzz(key base/key_fuzz.cc USES base)
 holdfast_fuzz(note base/note_fuzz.cc USES base)
 holdfast_fuzz(escrow_frames escrow/escrow_frames_fuzz.cc USES escrow)
@@ -60,13 +61,12 @@ holdfast_fuzz(token_uri pkcs11/uri_fuzz.cc USES pkcs11)
 holdfast_fuzz(ring sealed/trustee_ring_fuzz.cc USES sealed)
 holdfast_fuzz(module_submission trustee/modules/submission_fuzz.cc USES trustee_modules)
 holdfast_fuzz(config config/config_fuzz.cc USES config)
+holdfast_fuzz(rows ingest/rows_fuzz.cc USES ingest)
 holdfast_fuzz(chunks importer/table/chunks_fuzz.cc USES importer_table)
 holdfast_fuzz(copy_line importer/postgres/copy_line_fuzz.cc USES importer_postgres)
 holdfast_fuzz(pgoutput importer/postgres/pgoutput_fuzz.cc USES importer_postgres)
 holdfast_fuzz(cell_format importer/table/cell_format_fuzz.cc USES importer_table)
 # These libraries are built without coverage instrumentation, so each fuzzer compiles its parser's files itself.
-holdfast_fuzz(rows trustee/write/rows_fuzz.cc ALSO trustee/write/rows.cc USES vault disclosure agreement Boost::json csv)
-holdfast_fuzz(caller trustee/caller_fuzz.cc ALSO trustee/caller.cc USES base)
 holdfast_fuzz(request server/http/request_fuzz.cc ALSO server/http/request.cc server/http/fields.cc server/http/query.cc server/http/router.cc
               USES base Boost::headers Boost::url fmt::fmt)
 holdfast_fuzz(file_fields server/files/file_fields_fuzz.cc ALSO server/files/file_fields.cc trustee/files/file_name.cc USES base fmt::fmt)
@@ -74,8 +74,8 @@ holdfast_fuzz(file_set trustee/files/file_set_fuzz.cc ALSO trustee/files/file_se
 holdfast_fuzz(stored_file base/stored_file_fuzz.cc USES base)
 holdfast_fuzz(batch_lines server/http/batch_lines_fuzz.cc ALSO server/http/batch_lines.cc USES base Boost::json)
 holdfast_fuzz(write_list server/routes/write_list_fuzz.cc ALSO server/routes/write_list.cc server/http/fields.cc USES vault Boost::json fmt::fmt)
-holdfast_fuzz(certificates pki/certificates_fuzz.cc ALSO pki/certificates.cc trustee/caller.cc USES base OpenSSL::Crypto fmt::fmt)
-holdfast_fuzz(enrolment pki/enrolment_fuzz.cc ALSO pki/armour.cc pki/certificates.cc pki/invitation.cc pki/signing_request.cc trustee/caller.cc
+holdfast_fuzz(certificates pki/certificates_fuzz.cc ALSO pki/certificates.cc USES base OpenSSL::Crypto fmt::fmt)
+holdfast_fuzz(enrolment pki/enrolment_fuzz.cc ALSO pki/armour.cc pki/certificates.cc pki/invitation.cc pki/signing_request.cc
               USES agreement base OpenSSL::Crypto Boost::json fmt::fmt)
 
 # A fuzzer that must fail, or none of the others can be believed.

@@ -39,6 +39,8 @@ holdfast_room(keys USES pkcs11 vault storage base LIBS fmt::fmt Threads::Threads
 holdfast_room(disclosure USES agreement base LIBS OpenSSL::Crypto PkgConfig::utf8proc PkgConfig::idn2 PkgConfig::icu phonenumber Boost::json fmt::fmt)
 # How people, spreadsheets and databases write values: read alike out of a file and out of a text that is held.
 holdfast_room(written DIR disclosure/written USES disclosure agreement base LIBS Boost::json fmt::fmt)
+# Parses incoming JSON, NDJSON and CSV into records.
+holdfast_room(ingest USES disclosure vault agreement base LIBS Boost::json csv)
 holdfast_headers(sealed_ring DIR sealed/ring)
 # What sealed modules are made of and speak, without the engine that runs them.
 holdfast_room(sealed_formats DIR sealed/formats USES sealed_ring evidence_formats disclosure agreement base LIBS Boost::json fmt::fmt)
@@ -50,7 +52,7 @@ holdfast_room(sealed PLAIN USES sealed_ring base)
 # What the trustee does with modules before and between their runs, and with what they make.
 holdfast_room(trustee_modules DIR trustee/modules USES sealed sealed_ring sealed_formats agreement disclosure vault storage base LIBS Boost::json fmt::fmt)
 # The server's configuration file, which the command line reads too.
-holdfast_room(config USES trustee_modules agreement base LIBS Boost::url fmt::fmt)
+holdfast_room(config USES sealed sealed_ring agreement base LIBS Boost::url fmt::fmt)
 holdfast_room(fetch USES base LIBS CURL::libcurl OpenSSL::SSL OpenSSL::Crypto Boost::json)
 # Signing people in at somebody else's; what is done with who they are is not its concern.
 holdfast_room(openid USES fetch base LIBS Boost::json Boost::url OpenSSL::Crypto)
@@ -83,11 +85,11 @@ else()
   add_compile_options(-O0 -fno-sanitize=fuzzer-no-link)
 endif()
 holdfast_room(trustee_loops DIR trustee/loops USES sealed sealed_ring evidence evidence_formats vault storage base LIBS Boost::headers Threads::Threads)
-holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads custody USES escrow workload_manifests trustee_loops trustee_modules sealed sealed_ring sealed_formats provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base LIBS Boost::headers Boost::json csv PkgConfig::zip fmt::fmt Threads::Threads)
-# Follows an app's PostgreSQL. It uses the trustee's row parser to compare values.
-holdfast_room(mirror USES importer_postgres importer_table written trustee fetch agreement base LIBS PkgConfig::sqlite PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
+holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads custody USES escrow ingest workload_manifests trustee_loops trustee_modules sealed sealed_ring sealed_formats provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base LIBS Boost::headers Boost::json PkgConfig::zip fmt::fmt Threads::Threads)
+# Follows an app's PostgreSQL. It uses the server's row parser to compare values.
+holdfast_room(mirror USES importer_postgres importer_table written ingest fetch agreement base LIBS PkgConfig::sqlite PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
 # The certificate authority and invitations, for the server and the command line.
-holdfast_room(pki USES config trustee agreement base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
+holdfast_room(pki USES config agreement base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
 holdfast_room(server FOLDERS http routes files console cluster USES pki config openid trustee trustee_loops trustee_modules sealed analysis agreement vault evidence evidence_formats storage base LIBS PkgConfig::archive Boost::headers Boost::json Boost::url OpenSSL::SSL ZLIB::ZLIB prometheus-cpp::core spdlog::spdlog fmt::fmt Threads::Threads)
 if(TARGET server)
   if(Boost_VERSION VERSION_GREATER_EQUAL 1.83)
@@ -104,10 +106,10 @@ holdfast_room(witness USES ledger agreement evidence_formats base LIBS Boost::he
 holdfast_room(workload_sandbox DIR workload/sandbox USES workload_image workload_host provenance base LIBS Boost::json fmt::fmt Threads::Threads)
 holdfast_room(workload_cluster DIR workload/cluster USES workload_manifests workload_image workload_host provenance base LIBS Boost::json fmt::fmt Threads::Threads)
 holdfast_room(workload FOLDERS gateway USES workload_cluster workload_sandbox workload_image workload_host workload_filter ledger agreement provenance base LIBS Boost::headers OpenSSL::SSL OpenSSL::Crypto fmt::fmt Threads::Threads)
-holdfast_room(cli_workdir DIR cli/workdir USES pki config trustee vault agreement base LIBS Boost::json fmt::fmt)
+holdfast_room(cli_workdir DIR cli/workdir USES pki config vault agreement base LIBS Boost::json fmt::fmt)
 holdfast_room(cli_frame DIR cli/frame USES pki cli_workdir config fetch base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 holdfast_room(cli_evidence DIR cli/evidence USES cli_frame cli_workdir verify ledger agreement evidence_formats base LIBS CLI11::CLI11 fmt::fmt)
-holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody USES escrow mirror pki keys pkcs11 typegen workload workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_draft importer_postgres importer_table cli_workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
+holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody USES escrow ingest mirror pki keys pkcs11 typegen workload workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_draft importer_postgres importer_table cli_workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
 holdfast_room(cli USES cli_commands cli_frame importer_postgres base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
   add_executable(holdfast cli/main.cc)

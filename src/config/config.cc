@@ -188,7 +188,7 @@ void read_bounds(Reader& reader, const Node& node, Bounds& bounds) {
               {"party-exports-per-hour", false, rate(bounds.party_exports_per_hour)}});
 }
 
-void read_sealed(Reader& reader, const Node& node, trustee::SealedOptions& options) {
+void read_sealed(Reader& reader, const Node& node, sealed::Options& options) {
   constexpr std::uint32_t kMiB = 1u << 20;
   constexpr std::uint64_t kJobBesideMemory = 512ull << 20;  // the engine, its code, and the context
   sealed::PoolOptions& pool = options.pool;

@@ -10,7 +10,7 @@
 
 #include "base/cosignature.h"
 #include "base/result.h"
-#include "trustee/modules/runs.h"
+#include "sealed/options.h"
 
 namespace holdfast::server {
 
@@ -107,7 +107,7 @@ struct Config {
   std::string rules;     ///< directory of the rule packs that agreements may adopt
   unsigned threads = 0;  ///< 0: one per core
   Bounds bounds;
-  trustee::SealedOptions sealed;  ///< how sealed modules are run; its `pool.program` is left empty
+  sealed::Options sealed;  ///< how sealed modules are run; its `pool.program` is left empty
   LogLevel log_level = LogLevel::warn;
 };
 

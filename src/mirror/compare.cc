@@ -2,10 +2,10 @@
 // names of the database's, with hashes of the values under a key that is never saved.
 #include <fmt/format.h>
 
+#include "ingest/rows.h"
 #include "mirror/mirror.h"
 #include "mirror/row_source.h"
 #include "mirror/state.h"
-#include "trustee/write/rows.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -45,16 +45,16 @@ struct Comparison {
   Result<void> read_rows(RowSource& source, const Selection& selection) {
     std::string hashes, line;
     bool has_values = true;
-    const auto on_row = [&](trustee::IncomingRow&& row) {
+    const auto on_row = [&](ingest::IncomingRow&& row) {
       has_values = !row.record.values.empty();
       hashes = hash_fields(source, [&](const std::string& field) {
         const Bytes* const value = row.record.find(agreement::tag_of(field));
-        return value ? trustee::value_digest(*value) : "";
+        return value ? ingest::value_digest(*value) : "";
       });
     };
-    const auto parser = trustee::RowReader::csv(
-        source.collection(), on_row, [](std::uint64_t, const Error&) {}, trustee::NoValue::left_out,
-        trustee::QuotedEmpty::value);
+    const auto parser = ingest::RowReader::csv(
+        source.collection(), on_row, [](std::uint64_t, const Error&) {}, ingest::NoValue::left_out,
+        ingest::QuotedEmpty::value);
     HF_CHECK(parser->feed(source.header()));
     const auto is_person = [this](const std::string& id) {
       return !scratch.value("SELECT 1 FROM people WHERE subject = ?", {id}).is_null;

@@ -193,8 +193,8 @@ Result<void> check_host(std::string_view host) {
   return fail(Code::invalid, "certificate.host", std::string(host), "a host must be a DNS name or an IP address");
 }
 
-CertificateWish wish_of(const trustee::Caller& caller, std::string_view trust_domain, int days) {
-  const bool party = caller.kind == trustee::Caller::Kind::party;
+CertificateWish wish_of(const Caller& caller, std::string_view trust_domain, int days) {
+  const bool party = caller.kind == Caller::Kind::party;
   return {party ? (caller.is_gateway ? "gateway of " : "party ") + caller.name : "a subject",
           caller.to_spiffe(trust_domain),
           {},
@@ -299,8 +299,7 @@ Result<std::string> Authority::certify(ByteView public_key, const CertificateWis
   return pem_of(certificate.get());
 }
 
-Result<std::string> Authority::renew(ByteView certificate, const trustee::Caller& caller,
-                                     std::string_view trust_domain) const {
+Result<std::string> Authority::renew(ByteView certificate, const Caller& caller, std::string_view trust_domain) const {
   const CertPtr present = from_der(certificate);
   // Successive authorities share one name. The file may also list others, whose certificates are theirs to renew.
   const bool is_ours =

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/caller.h"
 #include "base/clock.h"
 #include "base/result.h"
-#include "trustee/caller.h"
 
 namespace holdfast::pki {
 
@@ -36,7 +36,7 @@ struct CertificateWish {
   std::optional<UnixMillis> not_before = {};  ///< of a caller's certificate; default: now
 };
 /// Of a party or a subject. The common name is no host's, so that nobody takes a caller for a server by it.
-CertificateWish wish_of(const trustee::Caller& caller, std::string_view trust_domain, int days);
+CertificateWish wish_of(const Caller& caller, std::string_view trust_domain, int days);
 
 /// The certificate authority of a working directory: X.509 v3, EC P-256, signed with SHA-256. What it issues to clients
 /// are X509-SVIDs (https://github.com/spiffe/spiffe/blob/main/standards/X509-SVID.md).
@@ -60,7 +60,7 @@ class Authority {
   /// Extends a caller's certificate, given in DER, by its lifetime from now. The result has the same key, identity and
   /// start of validity, and a serial number of the same family, so every revocation covers both.
   /// Errors: refused "certificate.foreign" unless this authority or a predecessor that it still lists issued it.
-  Result<std::string> renew(ByteView certificate, const trustee::Caller& caller, std::string_view trust_domain) const;
+  Result<std::string> renew(ByteView certificate, const Caller& caller, std::string_view trust_domain) const;
   /// True in the last third of the lifetime of a certificate, given in DER, and if an earlier authority issued it.
   bool is_due(ByteView certificate, UnixMillis now) const;
   /// The PEM text that it was opened with: its own certificate first, then those of its predecessors.

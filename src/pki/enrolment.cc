@@ -84,7 +84,7 @@ Result<Enrolled> enrol(const server::EnrolmentConfig& files, std::string_view tr
                        const EnrolmentRequest& request, UnixMillis now, const Admission& admit) {
   const InvitationFolder folder(files.invitations);
   HF_TRY(InvitationRecord record, find_unexpired(folder, request.secret, now));
-  const trustee::Caller caller{trustee::Caller::Kind::party, record.invitee.party, record.invitee.is_gateway};
+  const Caller caller{Caller::Kind::party, record.invitee.party, record.invitee.is_gateway};
   // The certificate dates from the invitation, so a revocation of the party also covers the invitations made before it.
   CertificateWish wish = wish_of(caller, trust_domain, record.days);
   wish.not_before = record.created - record.created % 1000;

@@ -5,16 +5,16 @@
 #include <string>
 #include <string_view>
 
+#include "base/caller.h"
 #include "base/clock.h"
 #include "base/result.h"
 #include "config/config.h"
 #include "pki/invitation_folder.h"
-#include "trustee/caller.h"
 
 namespace holdfast::pki {
 
 /// May this caller get a certificate that is valid from `not_before`?
-using Admission = std::function<Result<void>(const trustee::Caller& caller, UnixMillis not_before)>;
+using Admission = std::function<Result<void>(const Caller& caller, UnixMillis not_before)>;
 
 struct Enrolled {
   Invitee invitee;

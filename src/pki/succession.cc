@@ -82,10 +82,9 @@ Result<void> Succession::renew_caller(const std::string& path) {
   if (!is_issued_by(*present, before_)) return leave("issued by another authority");
   if (facts->not_after < std::min(now_, before_end_))
     return leave("expired on " + to_rfc3339(facts->not_after).substr(0, 10));
-  const auto caller =
-      trustee::Caller::from_spiffe(facts->names.empty() ? "" : facts->names.front(), config_.trust_domain);
+  const auto caller = Caller::from_spiffe(facts->names.empty() ? "" : facts->names.front(), config_.trust_domain);
   if (!caller) return leave(caller.error().what);
-  if (caller->kind == trustee::Caller::Kind::party && !agreement::is_name(caller->name))
+  if (caller->kind == Caller::Kind::party && !agreement::is_name(caller->name))
     return leave("its party name is invalid");
   HF_TRY(std::string renewed, authority_->reissue(*present, wish_of(*caller, config_.trust_domain, facts->days)));
   files_.push_back({path, std::move(renewed)});

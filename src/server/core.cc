@@ -96,7 +96,7 @@ Shared::Shared(const Config& configuration, trustee::Trustee& trustee)
       service{config, trustee, metrics, log, nullptr, stopping} {
   if (config.console) service.console = &console.emplace(*config.console);
   certificates = [&trustee](const Peer& peer) {
-    return trustee.may_connect(peer.caller.value_or(trustee::Caller{}), peer.serial, peer.issued).has_value();
+    return trustee.may_connect(peer.caller.value_or(Caller{}), peer.serial, peer.issued).has_value();
   };
 }
 

@@ -32,13 +32,13 @@ constexpr std::chrono::seconds kLinger{2};
 constexpr std::size_t kLingerBytesMax = 4u << 20;
 constexpr std::chrono::milliseconds kLookAgain{100};
 
-std::string_view party_of(const trustee::Caller& caller) {
+std::string_view party_of(const Caller& caller) {
   switch (caller.kind) {
-    case trustee::Caller::Kind::nobody:
+    case Caller::Kind::nobody:
       return "";
-    case trustee::Caller::Kind::party:
+    case Caller::Kind::party:
       return caller.name;
-    case trustee::Caller::Kind::subject:
+    case Caller::Kind::subject:
       return "subject";
   }
   return "";
@@ -75,11 +75,11 @@ Session::Standing Session::standing() const {
   if (waiting_since_ != Clock::time_point::max()) return Standing::waits;
   if (!on_caller_ || broken_) return Standing::busy;  // one that was closed frees nothing again
   if (in_header_) return Standing::slow;
-  return caller().kind != trustee::Caller::Kind::nobody ? Standing::busy : Standing::stranger;
+  return caller().kind != Caller::Kind::nobody ? Standing::busy : Standing::stranger;
 }
 
-const trustee::Caller& Session::caller() const {
-  static const trustee::Caller nobody;
+const Caller& Session::caller() const {
+  static const Caller nobody;
   if (signed_in_) return signed_in_->caller;
   return peer_.caller ? *peer_.caller : nobody;
 }
@@ -103,9 +103,9 @@ void Session::close_now() {
 void Session::note_giving(const Exchange& exchange) {
   answering_ = false;
   const Match& match = exchange.match();
-  const trustee::Caller& caller = exchange.caller();
-  const bool gives = match.outcome == Match::Outcome::found && core_.shared().gives[match.route] &&
-                     caller.kind == trustee::Caller::Kind::party;
+  const Caller& caller = exchange.caller();
+  const bool gives =
+      match.outcome == Match::Outcome::found && core_.shared().gives[match.route] && caller.kind == Caller::Kind::party;
   if (!gives) {
     gives_ = gives_ && transport_.unsent() > 0;  // of an earlier answer
     return;
@@ -132,7 +132,7 @@ Result<void> Session::check_peer() {
   const trustee::Trustee& trustee = core_.shared().service.trustee;
   const std::uint64_t taken = trustee.orders_taken() + 1;
   if (taken == peer_checked_) return {};
-  HF_CHECK(trustee.may_connect(peer_.caller.value_or(trustee::Caller{}), peer_.serial, peer_.issued));
+  HF_CHECK(trustee.may_connect(peer_.caller.value_or(Caller{}), peer_.serial, peer_.issued));
   if (peer_.caller) HF_CHECK(trustee.check_confinement(*peer_.caller));
   peer_checked_ = taken;
   is_certificate_logged_ = false;  // The ledger keeps a limited number, and an order may depend on this one.
@@ -371,7 +371,7 @@ Result<void> Session::admit(const Match& match) {
   const bool is_open = audience == Audience::anyone_plain || audience == Audience::console ||
                        (audience == Audience::anyone && door_ != Door::console);
   // A certificate is not needed for a link, but one that is shown must be valid, since it can give more rights.
-  const bool is_by_link = audience == Audience::link && caller().kind == trustee::Caller::Kind::nobody;
+  const bool is_by_link = audience == Audience::link && caller().kind == Caller::Kind::nobody;
   if (is_open || is_by_link || signed_in_) return core_.shared().service.trustee.check_confinement(caller());
   if (door_ == Door::console) {
     return fail(Code::unauthenticated, "session.none", "",
@@ -385,7 +385,7 @@ Result<void> Session::admit(const Match& match) {
                 "this is a cross-site request from a browser; only programs and pages of the same origin are allowed");
   }
   if (!peer_.caller) return tl::unexpected<Error>(peer_.caller.error());
-  if (peer_.caller->kind == trustee::Caller::Kind::nobody) {
+  if (peer_.caller->kind == Caller::Kind::nobody) {
     return fail(Code::unauthenticated, "caller.certificate.missing", "",
                 "send a client certificate to identify the caller");
   }
@@ -403,7 +403,7 @@ Async<Result<void>> Session::call(Exchange& exchange) {
   Shared& shared = core_.shared();
   const Operation& operation = shared.operations[exchange.match().route];
   if (!is_certificate_logged_ && !signed_in_ && operation.audience == Audience::certificate &&
-      exchange.caller().kind == trustee::Caller::Kind::party) {
+      exchange.caller().kind == Caller::Kind::party) {
     std::string party = exchange.caller().name;
     evidence::CertificateUsed used{sha256(peer_.certificate), peer_.serial, peer_.issued};
     const auto logged = co_await shared.service.trustee.governance().log_certificate(std::move(party), std::move(used));
@@ -412,7 +412,7 @@ Async<Result<void>> Session::call(Exchange& exchange) {
     is_certificate_logged_ = logged.value_or(false);
   }
   if (exchange.caller().is_gateway) HF_CO_CHECK(check_gateway_access(shared.service, operation, exchange, peer_));
-  if (exchange.caller().kind == trustee::Caller::Kind::subject) {
+  if (exchange.caller().kind == Caller::Kind::subject) {
     HF_CO_CHECK(limit_own_request(shared.service, operation.route.path, exchange.caller()));
   }
   // The ledger checks a flow's suspension together with the flow's own. All other channels are checked here, before
@@ -521,7 +521,7 @@ Async<void> Session::discard_body() {
 
 Async<void> Session::refuse(const Error& error) {
   ending_ = true;
-  const trustee::Caller nobody;
+  const Caller nobody;
   const Exchange::Fields none;
   Exchange exchange(*this, none, nobody, Match{}, 0, {});
   const bool goes_on = co_await finish(exchange, false, tl::unexpected<Error>(error));

@@ -77,7 +77,7 @@ class Session final
   Result<void> admit(const Match& match);
   Error aborted_error() const;
   /// Who asks, by certificate or by the console's session.
-  const trustee::Caller& caller() const;
+  const Caller& caller() const;
   /// Does no order stop the certificate that the connection came with?
   Result<void> check_peer();
   /// May another request follow this one?
@@ -113,7 +113,7 @@ class Session final
   Clock::time_point upstream_used_;
   std::string kept_body_;         ///< at a follower: what its handler has read of a request that may yet be forwarded
   bool forwards_stream_ = false;  ///< one that has no end of its own
-  Peer peer_{trustee::Caller{}, 0};
+  Peer peer_{Caller{}, 0};
   std::optional<Grant> signed_in_;  ///< of this request
   boost::beast::flat_buffer in_;
   std::optional<Parser> parser_;

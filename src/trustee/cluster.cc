@@ -81,7 +81,7 @@ void Replication::add_module_log(const std::string& module, std::string_view lin
 // ---- At a follower
 
 Result<std::unique_ptr<Trustee>> Trustee::open_follower(storage::Store& store, vault::RootKeys& roots,
-                                                        LeaderLink& leader, std::optional<SealedOptions> sealed,
+                                                        LeaderLink& leader, std::optional<sealed::Options> sealed,
                                                         std::shared_ptr<LedgerHandover> handover) {
   HF_ASSERT(handover != nullptr);
   TrusteeOptions options;

@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "agreement/agreement.h"
+#include "base/caller.h"
 #include "base/clock.h"
 #include "base/result.h"
 #include "evidence/log.h"
 #include "evidence/witnesses.h"
 #include "storage/store.h"
-#include "trustee/caller.h"
 #include "trustee/modules/runs.h"
 #include "vault/vault.h"
 
@@ -53,7 +53,7 @@ struct TrusteeOptions {
   std::size_t import_bytes_max = 128u << 20;
   std::string software = "holdfast";
   agreement::PackReader packs;          ///< the rule packs at hand when an agreement is adopted; none without
-  std::optional<SealedOptions> sealed;  ///< none: flows that run a module are refused
+  std::optional<sealed::Options> sealed;  ///< none: flows that run a module are refused
   Hash binary;                          ///< of this program's own file, into "server.started"
   const Clock* running = nullptr;       ///< as TimeSources::running; must outlive the trustee
   std::function<bool(UnixMillis)> is_synchronised;  ///< as TimeSources::is_synchronised
@@ -85,7 +85,7 @@ class Trustee {
   /// of Replication. It records no refusal, because the leader decides those again. Borrows `store`, `roots` and
   /// `leader`.
   static Result<std::unique_ptr<Trustee>> open_follower(storage::Store& store, vault::RootKeys& roots,
-                                                        LeaderLink& leader, std::optional<SealedOptions> sealed,
+                                                        LeaderLink& leader, std::optional<sealed::Options> sealed,
                                                         std::shared_ptr<LedgerHandover> handover);
   ~Trustee();
 

@@ -5,10 +5,10 @@
 #include <string_view>
 #include <vector>
 
+#include "base/caller.h"
 #include "base/clock.h"
 #include "base/result.h"
 #include "pki/certificates.h"
-#include "trustee/caller.h"
 
 namespace holdfast::cli {
 

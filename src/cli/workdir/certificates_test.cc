@@ -7,8 +7,6 @@
 namespace holdfast::cli {
 namespace {
 
-using trustee::Caller;
-
 constexpr UnixMillis kDayMs = 86'400'000;
 
 Authority new_authority(const PemPair& pem) { return std::move(*Authority::open(pem)); }

@@ -28,8 +28,8 @@ tl::unexpected<Error> no_challenge() {
       "the challenge is unknown to this server, was already used, or expired after two minutes; request a new one");
 }
 
-std::string owner_of(const trustee::Caller& caller) {
-  return (caller.kind == trustee::Caller::Kind::party ? "party/" : "subject/") + caller.name;
+std::string owner_of(const Caller& caller) {
+  return (caller.kind == Caller::Kind::party ? "party/" : "subject/") + caller.name;
 }
 
 }  // namespace

@@ -11,11 +11,11 @@
 #include <unordered_map>
 
 #include "base/bytes.h"
+#include "base/caller.h"
 #include "base/clock.h"
 #include "base/result.h"
 #include "base/secret.h"
 #include "config/config.h"
-#include "trustee/caller.h"
 #include "trustee/rights/sign_in.h"
 
 namespace holdfast::server {
@@ -24,7 +24,7 @@ namespace holdfast::server {
 struct Grant {
   using Clock = std::chrono::steady_clock;
 
-  trustee::Caller caller;
+  Caller caller;
   trustee::SignIn sign_in;
   Clock::time_point end;
   UnixMillis until = 0;                                 ///< the same, for people

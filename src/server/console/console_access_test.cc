@@ -6,8 +6,6 @@ namespace holdfast::server {
 namespace {
 
 using std::chrono::minutes;
-using trustee::Caller;
-
 const Grant::Clock::time_point kNow = Grant::Clock::time_point() + std::chrono::hours(1000);
 
 Grant grant(std::string subject, minutes lasts) {

@@ -24,8 +24,6 @@ namespace {
 
 namespace http = boost::beast::http;
 namespace json = boost::json;
-using trustee::Caller;
-
 constexpr std::chrono::minutes kPartySession{60}, kSubjectSession{30}, kLinkLasts{10};
 constexpr std::size_t kBodyBytesMax = 4096;
 /// These count from a request's arrival, so that time in the queue for a thread is included.

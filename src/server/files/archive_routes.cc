@@ -79,8 +79,7 @@ Result<void> add_missing_list(ZipStream& zip, const std::string& lines) {
 }
 
 /// If a file is removed meanwhile, the response breaks off, because the export no longer describes the records.
-Task<void> send_archive(Service& service, Exchange& exchange, const trustee::Caller& caller,
-                        const std::string& subject) {
+Task<void> send_archive(Service& service, Exchange& exchange, const Caller& caller, const std::string& subject) {
   exchange.set_standing_fields(kFileFields);
   trustee::Downloads& downloads = service.trustee.downloads();
   HF_CO_TRY(const trustee::Archive archive, co_await downloads.export_archive(caller, subject));
@@ -123,7 +122,7 @@ Task<void> link_archive(Service& service, Exchange& exchange) {
 }
 
 Task<void> download_linked_archive(Service& service, Exchange& exchange) {
-  HF_CO_TRY(const trustee::Caller owner, service.trustee.downloads().archive_owner(exchange.parameter(0)));
+  HF_CO_TRY(const Caller owner, service.trustee.downloads().archive_owner(exchange.parameter(0)));
   HF_CO_CHECK(limit_own_request(service, kArchiveLinkPath, owner));
   co_return co_await send_archive(service, exchange, owner, owner.name);
 }

@@ -8,10 +8,10 @@
 #include <string_view>
 
 #include "base/bytes.h"
+#include "base/caller.h"
 #include "base/result.h"
 #include "server/http/fields.h"
 #include "server/http/router.h"
-#include "trustee/caller.h"
 #include "trustee/loops/task.h"
 
 namespace holdfast::server {
@@ -62,7 +62,7 @@ class Exchange {
  public:
   using Fields = boost::beast::http::fields;
 
-  Exchange(Wire& wire, const Fields& fields, const trustee::Caller& caller, Match match, std::size_t body_bytes_max,
+  Exchange(Wire& wire, const Fields& fields, const Caller& caller, Match match, std::size_t body_bytes_max,
            std::string_view traceparent, Door door = Door::main, const Grant* session = nullptr)
       : wire_(wire),
         fields_(fields),
@@ -75,7 +75,7 @@ class Exchange {
   Exchange(const Exchange&) = delete;
 
   // ---- the request
-  const trustee::Caller& caller() const { return caller_; }
+  const Caller& caller() const { return caller_; }
   Door door() const { return door_; }
   const Peer* peer() const { return wire_.peer(); }
   /// Of the console; null: the caller has none.
@@ -147,7 +147,7 @@ class Exchange {
 
   Wire& wire_;
   const Fields& fields_;
-  const trustee::Caller& caller_;
+  const Caller& caller_;
   Match match_;
   std::size_t body_bytes_max_;
   Trace trace_;

@@ -87,8 +87,7 @@ Bytes der_of(const X509* certificate) {
 Peer peer_of(X509* certificate, std::string_view trust_domain) {
   std::tm since{};
   const bool dated = ASN1_TIME_to_tm(X509_get0_notBefore(certificate), &since) == 1;
-  Peer out{trustee::Caller{}, end_of(certificate), serial_of(certificate),
-           dated ? UnixMillis{timegm(&since)} * 1000 : 0};
+  Peer out{Caller{}, end_of(certificate), serial_of(certificate), dated ? UnixMillis{timegm(&since)} * 1000 : 0};
   if (is_authority(certificate)) {
     out.caller =
         fail(Code::unauthenticated, "caller.unknown", "",
@@ -97,8 +96,8 @@ Peer peer_of(X509* certificate, std::string_view trust_domain) {
   }
   auto uri = only_uri(certificate);
   if (uri) {
-    out.caller = trustee::Caller::from_spiffe(*uri, trust_domain);
-    if (out.caller && out.caller->kind == trustee::Caller::Kind::party) out.certificate = der_of(certificate);
+    out.caller = Caller::from_spiffe(*uri, trust_domain);
+    if (out.caller && out.caller->kind == Caller::Kind::party) out.certificate = der_of(certificate);
   } else {
     out.caller = tl::unexpected<Error>(std::move(uri).error());
   }
@@ -209,7 +208,7 @@ std::vector<std::string> ending_soon(std::time_t certificate, std::time_t author
 
 Peer identify(const SSL* connection, std::string_view trust_domain) {
   const std::unique_ptr<X509, Free> certificate(SSL_get1_peer_certificate(connection));
-  if (!certificate) return {trustee::Caller{}};
+  if (!certificate) return {Caller{}};
   return peer_of(certificate.get(), trust_domain);
 }
 
@@ -218,7 +217,7 @@ Bytes certificate_of(const SSL* connection) { return der_of(SSL_get0_peer_certif
 Peer identify(ByteView certificate, std::string_view trust_domain) {
   const auto* at = reinterpret_cast<const unsigned char*>(certificate.data());
   const std::unique_ptr<X509, Free> read(d2i_X509(nullptr, &at, std::ssize(certificate)));
-  if (!read) return {trustee::Caller{}};
+  if (!read) return {Caller{}};
   return peer_of(read.get(), trust_domain);
 }
 

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "base/caller.h"
 #include "base/clock.h"
 #include "base/result.h"
 #include "config/config.h"
-#include "trustee/caller.h"
 
 namespace holdfast::server {
 
@@ -28,7 +28,7 @@ std::vector<std::string> ending_soon(std::time_t certificate, std::time_t author
 
 /// Who is at the other end, by the client certificate; asked once a connection.
 struct Peer {
-  Result<trustee::Caller> caller;          ///< kind nobody when there is no certificate
+  Result<Caller> caller;                   ///< kind nobody when there is no certificate
   std::time_t not_after = 0;               ///< the certificate's end
   std::string serial = {};                 ///< its number in hex, as OpenSSL prints it; empty when there is none
   UnixMillis issued = 0;                   ///< since when it is valid

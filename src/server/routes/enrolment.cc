@@ -40,7 +40,7 @@ Result<T> without_local_details(const Service& service, const EnrolmentConfig& f
               "the server cannot use its files for enrolment; the trustee can find the reason in the server's log");
 }
 
-Result<void> admit_invited(const trustee::Trustee& trustee, const trustee::Caller& caller, UnixMillis not_before) {
+Result<void> admit_invited(const trustee::Trustee& trustee, const Caller& caller, UnixMillis not_before) {
   if (!trustee.may_connect(caller, "", not_before)) {
     return fail(Code::refused, "invitation.revoked", "",
                 "the party's certificates were revoked after this invitation was made; ask the trustee for a new one");
@@ -52,7 +52,7 @@ Result<void> admit_invited(const trustee::Trustee& trustee, const trustee::Calle
 
 Result<std::string> redeem_invitation(Service& service, const EnrolmentConfig& files, std::string_view body) {
   HF_TRY(const auto request, pki::EnrolmentRequest::parse(body));
-  const auto admit = [&service](const trustee::Caller& caller, UnixMillis not_before) {
+  const auto admit = [&service](const Caller& caller, UnixMillis not_before) {
     return admit_invited(service.trustee, caller, not_before);
   };
   static std::mutex one_at_a_time;  // write_file's temporary names are unique by process, not by thread
@@ -83,7 +83,7 @@ Result<std::string> renew_presented(Service& service, const Exchange& exchange) 
   const std::string& query = exchange.match().query;
   if (!query.empty() && query != "when=due") return fail(Code::invalid, "request.query", "", "expected when=due");
   HF_TRY(const EnrolmentConfig files, require_enrolment(service));
-  const trustee::Caller& caller = exchange.caller();
+  const Caller& caller = exchange.caller();
   const Peer* const peer = exchange.door() == Door::main ? exchange.peer() : nullptr;
   if (!peer) return fail(Code::unauthenticated, "caller.certificate.missing", "", "send the certificate to renew");
   HF_CHECK(service.trustee.may_renew(caller));

@@ -32,7 +32,7 @@ void answer_receipt(Exchange& exchange, unsigned status, std::uint64_t index) {
 
 Task<void> submit(Service& service, Exchange& exchange) {
   HF_CO_CHECK(exchange.require_media(kJson));
-  if (exchange.caller().kind != trustee::Caller::Kind::party) {
+  if (exchange.caller().kind != Caller::Kind::party) {
     co_return fail(Code::refused, "caller.party", "", "only a party can submit a module, not a subject");
   }
   HF_CO_TRY(std::string body, co_await exchange.body(trustee::kSubmissionBytesMax));

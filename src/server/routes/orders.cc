@@ -38,7 +38,7 @@ class Turns {
 
 Task<void> give(Service& service, Exchange& exchange) {
   static Turns turns;
-  const bool is_known = exchange.caller().kind != trustee::Caller::Kind::nobody;
+  const bool is_known = exchange.caller().kind != Caller::Kind::nobody;
   if (!is_known && !turns.take()) {
     co_return fail(
         Code::unavailable, "order.busy", "",

@@ -33,13 +33,13 @@ Result<void> count_against(Service& service, const SubjectLimit& limit, std::str
 
 }  // namespace
 
-bool is_serving_party(const Service& service, const trustee::Caller& caller) {
-  if (caller.kind != trustee::Caller::Kind::party) return false;
+bool is_serving_party(const Service& service, const Caller& caller) {
+  if (caller.kind != Caller::Kind::party) return false;
   const auto standing = service.trustee.console_sessions().standing(caller.name);
   return standing && standing->serves_subjects;
 }
 
-Result<void> limit_own_request(Service& service, std::string_view path, const trustee::Caller& subject) {
+Result<void> limit_own_request(Service& service, std::string_view path, const Caller& subject) {
   if (std::ranges::none_of(kSelfService, [path](std::string_view prefix) { return path.starts_with(prefix); }))
     return {};
   const Bounds& bounds = service.config.bounds;
@@ -51,7 +51,7 @@ Result<void> limit_own_request(Service& service, std::string_view path, const tr
   return count_against(service, is_export ? exports : others, bucket, subject.name);
 }
 
-Result<void> limit_party_export(Service& service, const trustee::Caller& party, std::string_view subject) {
+Result<void> limit_party_export(Service& service, const Caller& party, std::string_view subject) {
   // The trustee refuses any other party, and those refusals must reach the log.
   if (!is_serving_party(service, party)) return {};
   const SubjectLimit limit{"party-exports-per-hour", "exports of this subject by your party",

@@ -32,7 +32,7 @@ Task<std::vector<std::string>> subjects_of(const Service& service, const Exchang
   if (!as_written) co_return std::vector<std::string>(1, exchange.parameter(0));
   const auto read = [&] { return service.trustee.writes().find_spellings(exchange.parameter(0)); };
   HF_CO_TRY(std::vector<std::string> held, co_await read_store(service, read));
-  if (const trustee::Caller& caller = exchange.caller(); caller.kind == trustee::Caller::Kind::subject) {
+  if (const Caller& caller = exchange.caller(); caller.kind == Caller::Kind::subject) {
     if (std::ranges::count(held, exchange.parameter(0)) > 0) {
       held.front() = exchange.parameter(0);
     } else if (std::ranges::count(held, caller.name) > 0) {
@@ -132,13 +132,12 @@ bool has_choice_to_withdraw(const std::string& choices, const std::string& use) 
 
 Task<void> withdraw_choice(Service& service, Exchange& exchange) {
   HF_CO_TRY(const std::vector<std::string> held, co_await subjects_of(service, exchange));
-  const trustee::Caller& caller = exchange.caller();
+  const Caller& caller = exchange.caller();
   std::uint64_t receipt = 0;
   bool has_withdrawn = false;
   for (const std::string& subject : held) {
     // Any other caller is refused below, so that the evidence names the right operation.
-    if (is_serving_party(service, caller) ||
-        (caller.kind == trustee::Caller::Kind::subject && caller.name == subject)) {
+    if (is_serving_party(service, caller) || (caller.kind == Caller::Kind::subject && caller.name == subject)) {
       HF_CO_TRY(const std::string before, co_await service.trustee.rights().choices(caller, subject));
       has_withdrawn = has_withdrawn || has_choice_to_withdraw(before, exchange.parameter(1));
     }

@@ -58,7 +58,7 @@ ErasureRound held_spellings(const std::vector<WrittenId>& ids, const ErasuresSoF
 
 }  // namespace
 
-trustee::Async<std::vector<ErasureResult>> erase_written(trustee::Trustee& trustee, trustee::Caller caller,
+trustee::Async<std::vector<ErasureResult>> erase_written(trustee::Trustee& trustee, Caller caller,
                                                          std::vector<WrittenId> ids, trustee::RequestKey request) {
   ErasuresSoFar so_far(ids.size());
   const std::optional<trustee::RequestKey> key(std::move(request));

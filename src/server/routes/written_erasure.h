@@ -19,7 +19,7 @@ struct WrittenId {
 /// The trustee recognises a retry by the exact id, but a retry may resolve to a spelling that was deposited later. So
 /// the spellings that nobody is held under are erased too, and first: the trustee then knows all of them as part of
 /// this request, even after a crash. The caller must be a party that serves subjects.
-trustee::Async<std::vector<Result<trustee::Erasure>>> erase_written(trustee::Trustee& trustee, trustee::Caller caller,
+trustee::Async<std::vector<Result<trustee::Erasure>>> erase_written(trustee::Trustee& trustee, Caller caller,
                                                                     std::vector<WrittenId> ids,
                                                                     trustee::RequestKey request);
 

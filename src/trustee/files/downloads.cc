@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "agreement/sections/files.h"
+#include "ingest/rows.h"
 #include "trustee/files/links.h"
 #include "trustee/files/record_links.h"
 #include "trustee/held.h"
 #include "trustee/read/referenced_people.h"
 #include "trustee/rights/export_records.h"
 #include "trustee/rights/rights.h"
-#include "trustee/write/rows.h"
 #include "vault/lifecycle/lifecycle.h"
 #include "vault/records/records.h"
 
@@ -108,7 +108,7 @@ Result<agreement::Datum> find_requested(const agreement::Plan& plan, const agree
                                         const FileRequest& request) {
   const FilePlace& place = request.place;
   HF_TRY(const agreement::Datum datum, require_given_file(plan, flow, place.collection + "." + place.field));
-  HF_CHECK(check_addressing(plan.collections[datum.collection], place.key));
+  HF_CHECK(ingest::check_addressing(plan.collections[datum.collection], place.key));
   const auto given = std::ranges::find(flow.gives, datum.collection, &agreement::GivenCollection::collection);
   if (place.key) HF_CHECK(require_known_keys(plan, flow, *given));
   if (request.is_link) HF_CHECK(require_links(plan, flow, request.lifetime));

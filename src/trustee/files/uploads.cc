@@ -5,12 +5,12 @@
 #include <algorithm>
 
 #include "base/json.h"
+#include "ingest/rows.h"
 #include "trustee/files/file_set.h"
 #include "trustee/files/links.h"
 #include "trustee/held.h"
 #include "trustee/read/release.h"
 #include "trustee/write/record_write.h"
-#include "trustee/write/rows.h"
 #include "vault/files/file_segments.h"
 #include "vault/files/uploads.h"
 #include "vault/records/answers.h"
@@ -80,8 +80,8 @@ struct UploadState {
 };
 
 Result<void> check_place(const agreement::Collection& collection, const FilePlace& place) {
-  HF_CHECK(check_addressing(collection, place.key));
-  HF_CHECK(find_file_field(collection, place.field));
+  HF_CHECK(ingest::check_addressing(collection, place.key));
+  HF_CHECK(ingest::find_file_field(collection, place.field));
   return {};
 }
 
@@ -238,7 +238,7 @@ class RunningUpload final : public Upload {
     const auto active = self_.state->active();
     const auto collection = active->plan->find_collection(state_.wanted.place.collection);
     if (!collection) return false;
-    const auto field = find_file_field(active->plan->collections[*collection], state_.wanted.place.field);
+    const auto field = ingest::find_file_field(active->plan->collections[*collection], state_.wanted.place.field);
     return field && (*field)->is_set;
   }
 

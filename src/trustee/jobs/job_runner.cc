@@ -41,7 +41,7 @@ class JobRun {
     const agreement::FlowIndex index = *plan.find_flow(job_.started.flow);
     const agreement::Flow& flow = plan.flows[index];
     const evidence::ModuleRun& run = job_.started.run;
-    const SealedOptions& options = self_.runs->options();
+    const sealed::Options& options = self_.runs->options();
     sealed::LongRunOptions how = options.job;
     how.program = options.pool.program;
     how.required_layers = options.pool.required_layers;

@@ -15,7 +15,7 @@ constexpr std::string_view kMark = "  | ";
 constexpr std::size_t kHashDigits = 12;  ///< enough to find a module in the list of all
 
 /// Nobody sees an answer before its beat, so looking for answers some times within one is enough.
-SealedOptions with_collection(SealedOptions options) {
+sealed::Options with_collection(sealed::Options options) {
   options.pool.collect_every = std::min(options.beat / 4, std::chrono::microseconds(500));
   return options;
 }
@@ -39,7 +39,7 @@ Hash Loadable::key() const {
   return sha256({module.view(), index});
 }
 
-Runs::Runs(SealedOptions options, Reader reader)
+Runs::Runs(sealed::Options options, Reader reader)
     : options_(with_collection(std::move(options))), reader_(std::move(reader)), pool_(options_.pool) {}
 
 Result<void> Runs::load(const Loadable& what) {

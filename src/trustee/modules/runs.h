@@ -10,21 +10,10 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
-#include "sealed/long_run.h"
+#include "sealed/options.h"
 #include "sealed/pool.h"
 
 namespace holdfast::trustee {
-
-/// How sealed modules are run here.
-struct SealedOptions {
-  sealed::PoolOptions pool;
-  std::chrono::microseconds run_max{20'000};  ///< of real time, one run
-  /// Answers go on only at multiples of this, so that how long a run took is told in few bits; 0: at once.
-  std::chrono::microseconds beat{2'000};
-  /// A job's worker; what is the same for all (program, required layers) is `pool`'s.
-  sealed::LongRunOptions job;
-  std::chrono::microseconds job_run_max{std::chrono::hours(1)};  ///< of real time, of a job's module
-};
 
 /// What a flow runs: a module, and the job whose product it is handed.
 struct Loadable {
@@ -47,9 +36,9 @@ class Runs {
   };
   /// Fetches what is to be loaded.
   using Reader = std::function<Result<Parts>(const Loadable&)>;
-  Runs(SealedOptions options, Reader reader);
+  Runs(sealed::Options options, Reader reader);
 
-  const SealedOptions& options() const { return options_; }
+  const sealed::Options& options() const { return options_; }
   sealed::Pool& pool() { return pool_; }
 
   bool loaded(const Loadable& what) const { return pool_.has(what.key()); }
@@ -73,7 +62,7 @@ class Runs {
  private:
   Result<void> load_in_turn(const Loadable& what);
 
-  const SealedOptions options_;
+  const sealed::Options options_;
   const Reader reader_;
   std::mutex turn_;  ///< one loads or drops at a time
   struct Failure {

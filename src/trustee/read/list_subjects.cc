@@ -1,12 +1,12 @@
 // Lists a collection's subjects for its depositors, page by page. With the key of each record, a depositor can find
 // what its source has deleted. The mirror then also gets a digest of each value, and restricted people.
 #include "base/json.h"
+#include "ingest/rows.h"
 #include "trustee/governance/unfit.h"
 #include "trustee/held.h"
 #include "trustee/read/cursor.h"
 #include "trustee/read/exit.h"
 #include "trustee/read/reads.h"
-#include "trustee/write/rows.h"
 #include "trustee/write/sync.h"
 #include "vault/records/records.h"
 
@@ -66,7 +66,7 @@ struct RecordListing {
           json.append(json.back() == '{' ? "\"" : ",\"")
               .append(field.name)
               .append("\":\"")
-              .append(value_digest(*value)) += '"';
+              .append(ingest::value_digest(*value)) += '"';
       }
       json += '}';
     }

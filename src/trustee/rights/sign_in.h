@@ -6,9 +6,9 @@
 #include <string_view>
 
 #include "base/bytes.h"
+#include "base/caller.h"
 #include "base/clock.h"
 #include "base/note.h"
-#include "trustee/caller.h"
 
 namespace holdfast::trustee {
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "ingest/rows.h"
 #include "trustee/held.h"
 #include "trustee/impl.h"
 #include "trustee/write/findable.h"
@@ -16,7 +17,6 @@
 #include "trustee/write/import_references.h"
 #include "trustee/write/merge.h"
 #include "trustee/write/record_write.h"
-#include "trustee/write/rows.h"
 #include "trustee/write/spelling.h"
 #include "trustee/write/sync.h"
 #include "trustee/write/writes.h"
@@ -106,14 +106,15 @@ class ImportStream final : public Import {
     if (terms_.merge) received_.add("merge\n");
     if (terms_.whom == Whom::held) received_.add("held\n");
     if (terms_.as_written) received_.add("as written\n");
-    const auto row = [this](IncomingRow&& incoming) { hold(incoming); };
+    const auto row = [this](ingest::IncomingRow&& incoming) { hold(incoming); };
     const auto problem = [this](std::uint64_t line, const Error& error) { reject(line, error); };
-    const NoValue no_value = terms_.merge ? NoValue::told : NoValue::left_out;
-    const QuotedEmpty quoted_empty = terms_.sync == Sync::off ? QuotedEmpty::no_value : QuotedEmpty::value;
+    const ingest::NoValue no_value = terms_.merge ? ingest::NoValue::told : ingest::NoValue::left_out;
+    const ingest::QuotedEmpty quoted_empty =
+        terms_.sync == Sync::off ? ingest::QuotedEmpty::no_value : ingest::QuotedEmpty::value;
     static const agreement::Collection subjects_alone{};
     const agreement::Collection& shape = terms_.references == ReferenceStep::declare ? subjects_alone : collection_;
-    reader_ = format == ImportFormat::csv ? RowReader::csv(shape, row, problem, no_value, quoted_empty)
-                                          : RowReader::ndjson(shape, row, problem, no_value);
+    reader_ = format == ImportFormat::csv ? ingest::RowReader::csv(shape, row, problem, no_value, quoted_empty)
+                                          : ingest::RowReader::ndjson(shape, row, problem, no_value);
   }
 
   Task<void> write(std::string bytes) override {
@@ -175,7 +176,7 @@ class ImportStream final : public Import {
   }
 
   /// Whose row this is; `incoming` keeps what was written.
-  Result<std::string> subject_of(const IncomingRow& incoming) const {
+  Result<std::string> subject_of(const ingest::IncomingRow& incoming) const {
     if (!terms_.as_written) return incoming.subject;
     HF_TRY(std::string id, find_spelling(*self_.vault, incoming.subject));
     // Who was erased meanwhile does not come back under another spelling either.
@@ -183,7 +184,7 @@ class ImportStream final : public Import {
     return id;
   }
 
-  void hold(IncomingRow& incoming) {
+  void hold(ingest::IncomingRow& incoming) {
     const auto pseudonym = terms_.sync == Sync::mirror ? take_pseudonym(incoming.subject) : PseudonymText();
     if (!pseudonym) return reject(incoming.line, pseudonym.error());
     const auto subject = subject_of(incoming);
@@ -596,7 +597,7 @@ class ImportStream final : public Import {
 
   static Error taken_by(std::uint64_t line, const Error& error) {
     return {error.code, error.slug, error.where,
-            std::string(kLineOfRival) + std::to_string(line) +
+            std::string(ingest::kLineOfRival) + std::to_string(line) +
                 " already has this value, and the agreement makes it unique; the first row takes precedence"};
   }
 
@@ -751,7 +752,7 @@ class ImportStream final : public Import {
   std::string party_, key_;
   ImportTerms terms_;
   std::uint64_t begun_;  ///< what Lifecycle::erasures was when this stream began, or the one that it repeats
-  std::unique_ptr<RowReader> reader_;
+  std::unique_ptr<ingest::RowReader> reader_;
   std::vector<HeldRow> rows_;
   std::vector<Claim> claims_;  ///< of rows_, in their order
   std::vector<Group> rivals_;  ///< who may want what somebody else has; they come last, and in_turn_

@@ -11,7 +11,7 @@
 namespace holdfast::trustee {
 
 // A record changes field by field (RFC 7396). What says how holds a value of no bytes where a field's value goes, as
-// readers make it that are asked for NoValue::told.
+// readers make it that are asked for ingest::NoValue::told.
 
 /// Does a record, as it is or encoded, give a value to any field?
 bool says_anything(const vault::Record& record);

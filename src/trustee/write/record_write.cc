@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "ingest/rows.h"
 #include "trustee/held.h"
 #include "trustee/read/release.h"
 #include "trustee/read/view.h"
@@ -9,7 +10,6 @@
 #include "trustee/write/increment.h"
 #include "trustee/write/merge.h"
 #include "trustee/write/record_schema.h"
-#include "trustee/write/rows.h"
 #include "vault/records/drafts.h"
 #include "vault/records/records.h"
 
@@ -85,7 +85,7 @@ Result<void> keep_named_files(const agreement::Collection& collection, const std
 }
 
 Result<vault::Record> attached(const agreement::Collection& collection, const Attachment& attachment) {
-  HF_TRY(const agreement::Field* const field, find_file_field(collection, attachment.field));
+  HF_TRY(const agreement::Field* const field, ingest::find_file_field(collection, attachment.field));
   return vault::Record{{{field->tag, attachment.file.encode()}}};
 }
 
@@ -112,7 +112,8 @@ Result<RecordWrite> RecordWrite::check(const agreement::Plan& plan, agreement::C
                                        const Write& write) {
   const agreement::Collection& collection = plan.collections[index];
   const bool is_of_row = write.op == WriteOp::create || write.op == WriteOp::remove;
-  HF_CHECK(check_addressing(collection, is_of_row && !collection.key ? std::optional<std::string>("") : write.key));
+  HF_CHECK(
+      ingest::check_addressing(collection, is_of_row && !collection.key ? std::optional<std::string>("") : write.key));
   const Expected expected = write.precondition.expect.kind;
   const bool needs_row = write.key && (write.op == WriteOp::merge || write.op == WriteOp::remove);
   if ((needs_row && expected == Expected::absent) ||
@@ -128,7 +129,8 @@ Result<RecordWrite> RecordWrite::check(const agreement::Plan& plan, agreement::C
     return out;
   }
   HF_TRY(out.received_,
-         record_from_json(collection, write.json, write.op == WriteOp::merge ? NoValue::told : NoValue::left_out));
+         ingest::record_from_json(collection, write.json,
+                                  write.op == WriteOp::merge ? ingest::NoValue::told : ingest::NoValue::left_out));
   HF_CHECK(write.op == WriteOp::increment ? check_increment(collection, out.received_)
                                           : check_findable(collection, out.received_));
   return out;

@@ -23,7 +23,7 @@ tl::unexpected<Error> key_reused();
 class RecordWrite {
  public:
   /// Errors: invalid "collection.append_only", "collection.single", "record.increment", "request.precondition"; those
-  /// of check_key, record_from_json and check_findable.
+  /// of ingest::record_from_json, ingest::check_key and check_findable.
   static Result<RecordWrite> check(const agreement::Plan& plan, agreement::CollectionIndex collection,
                                    const Write& write);
 

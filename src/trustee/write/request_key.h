@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include "trustee/caller.h"
+#include "base/caller.h"
 
 namespace holdfast::trustee {
 

@@ -194,7 +194,7 @@ Result<void> make_certificates(const WorkDir& dir, const InitOptions& options) {
   HF_TRY(const PemPair server, authority.issue({hosts.front(), "", hosts, kCertificateDays}));
   HF_CHECK(write_pair(dir.server_certificate(), dir.server_key(), server));
   for (const std::string& party : parties_of(options)) {
-    const trustee::Caller caller{trustee::Caller::Kind::party, party};
+    const Caller caller{Caller::Kind::party, party};
     HF_TRY(const PemPair pair, authority.issue(wish_of(caller, options.trust_domain, kCertificateDays)));
     HF_CHECK(write_pair(dir.client_certificate(party), dir.client_key(party), pair));
   }

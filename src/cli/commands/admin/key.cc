@@ -120,7 +120,7 @@ Result<int> certify_caller(const KeyOptions& options, const WorkDir& dir, const 
   const std::string& name = of_gateway ? options.gateway : of_party ? options.party : options.subject;
   HF_CHECK(of_party ? check_party(name) : check_subject(name));
   HF_TRY(const Authority authority, open_authority(dir));
-  using Kind = trustee::Caller::Kind;
+  using Kind = Caller::Kind;
   const CertificateWish wish =
       wish_of({of_party ? Kind::party : Kind::subject, name, of_gateway}, trust_domain, options.days);
   const std::string profile = of_gateway ? "gateway-" + name : of_party ? name : subject_profile(name);

@@ -181,11 +181,11 @@ void announce(const Ready& ready, bool has_agreement, bool as_json) {
 }
 
 /// How sealed modules are run; says at the start what would only be found when somebody asks for a run.
-std::optional<trustee::SealedOptions> sealed_options(const server::Config& config, bool as_json) {
+std::optional<sealed::Options> sealed_options(const server::Config& config, bool as_json) {
   const auto warn = [as_json](const Error& error) { as_json ? print_error(error, true) : print_warning(error.text()); };
   auto program = sealed::find_worker_program();
   if (!program) return warn(program.error()), std::nullopt;
-  trustee::SealedOptions out = config.sealed;
+  sealed::Options out = config.sealed;
   out.pool.program = *std::move(program);
   const auto& layers = sealed::own_jail_layers(out.pool.program);
   if (!layers) {

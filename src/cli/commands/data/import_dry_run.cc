@@ -4,8 +4,8 @@
 
 #include <boost/json.hpp>
 
+#include "ingest/rows.h"
 #include "trustee/write/findable.h"
-#include "trustee/write/rows.h"
 #include "vault/records/record.h"
 
 namespace holdfast::cli {
@@ -21,7 +21,7 @@ Result<std::string> DryRun::judge(const importer::Chunk& chunk) {
     errors.push_back(
         json::object{{"line", line}, {"field", error.where}, {"code", error.slug}, {"detail", error.what}});
   };
-  const auto on_row = [&](trustee::IncomingRow&& row) {
+  const auto on_row = [&](ingest::IncomingRow&& row) {
     const std::vector<Error> faults = trustee::unfindable(collection_, row.record);
     for (const Error& fault : faults) reject(row.line, fault);
     if (!faults.empty()) return;
@@ -38,10 +38,10 @@ Result<std::string> DryRun::judge(const importer::Chunk& chunk) {
     }
     ++accepted;
   };
-  const trustee::NoValue no_value = merge_ ? trustee::NoValue::told : trustee::NoValue::left_out;
+  const ingest::NoValue no_value = merge_ ? ingest::NoValue::told : ingest::NoValue::left_out;
   const auto rows = chunk.format == importer::Chunk::Format::csv
-                        ? trustee::RowReader::csv(collection_, on_row, reject, no_value)
-                        : trustee::RowReader::ndjson(collection_, on_row, reject, no_value);
+                        ? ingest::RowReader::csv(collection_, on_row, reject, no_value)
+                        : ingest::RowReader::ndjson(collection_, on_row, reject, no_value);
   HF_CHECK(rows->feed(chunk.body));
   HF_CHECK(rows->finish());
   return json::serialize(json::object{{"accepted", accepted}, {"rejected", rejected}, {"errors", std::move(errors)}});

@@ -9,7 +9,7 @@
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/frame/command.h"
-#include "trustee/write/rows.h"
+#include "ingest/rows.h"
 
 namespace holdfast::cli {
 namespace {
@@ -165,8 +165,8 @@ std::string accepted_text(const Sum& sum) {
 /// "line 3 has this already": of the chunk, which is nothing to whoever reads the file.
 std::string by_rows(const importer::Chunk& chunk, std::string detail) {
   std::uint64_t line = 0;
-  const char* const begin = detail.data() + trustee::kLineOfRival.size();
-  if (!detail.starts_with(trustee::kLineOfRival)) return detail;
+  const char* const begin = detail.data() + ingest::kLineOfRival.size();
+  if (!detail.starts_with(ingest::kLineOfRival)) return detail;
   const auto [end, wrong] = std::from_chars(begin, detail.data() + detail.size(), line);
   if (wrong != std::errc() || chunk.row_of(line) == 0) return detail;
   return fmt::format("row {}{}", chunk.row_of(line), std::string_view(end, detail.data() + detail.size()));

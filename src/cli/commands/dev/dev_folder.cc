@@ -8,9 +8,9 @@
 #include <cstring>
 #include <filesystem>
 
+#include "base/caller.h"
 #include "base/file.h"
 #include "cli/workdir/certificates.h"
-#include "trustee/caller.h"
 
 namespace holdfast::cli {
 namespace {
@@ -116,7 +116,7 @@ Result<void> DevFolder::add_parties(const std::vector<std::string>& names) {
     HF_TRY(SigningKey key, SigningKey::load(path + ".key"));
     if (!std::filesystem::exists(dir_.client_certificate(name), ignored)) {
       HF_TRY(const Authority authority, open_authority(dir_));
-      const trustee::Caller caller{trustee::Caller::Kind::party, name};
+      const Caller caller{Caller::Kind::party, name};
       HF_TRY(const PemPair pair, authority.issue(wish_of(caller, InitOptions().trust_domain, kTrialDays)));
       HF_CHECK(write_pair(dir_.client_certificate(name), dir_.client_key(name), pair));
     }
@@ -131,7 +131,7 @@ Result<void> DevFolder::fit_certificates(const agreement::Plan& plan) const {
     const std::string& name = plan.parties[i].name;
     const bool is_confined = plan.workload_of(static_cast<agreement::PartyIndex>(i)) != nullptr;
     const CertificateWish wish =
-        wish_of({trustee::Caller::Kind::party, name, is_confined}, InitOptions().trust_domain, kTrialDays);
+        wish_of({Caller::Kind::party, name, is_confined}, InitOptions().trust_domain, kTrialDays);
     HF_TRY(const std::string certificate, read_file(dir_.client_certificate(name)));
     HF_TRY(const CertificateFacts facts, read_certificate(certificate));
     if (std::ranges::count(facts.names, wish.uri) > 0) continue;

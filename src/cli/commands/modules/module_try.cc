@@ -92,7 +92,7 @@ void judge(const agreement::Flow& flow, std::chrono::microseconds run_max, Tried
 
 /// In a worker like the server's: the same program, jail and bounds.
 Result<Tried> run(const TryOptions& options, const agreement::Flow& flow, ByteView module, const TryInput& input) {
-  const trustee::SealedOptions usual;
+  const sealed::Options usual;
   sealed::LongRunOptions how = usual.job;
   if (!flow.makes) {
     how.worker = usual.pool.worker;

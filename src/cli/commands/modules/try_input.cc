@@ -8,9 +8,9 @@
 
 #include "cli/frame/command.h"
 #include "importer/table/chunks.h"
+#include "ingest/rows.h"
 #include "sealed/formats/records.h"
 #include "trustee/write/merge.h"
-#include "trustee/write/rows.h"
 
 namespace holdfast::cli {
 namespace {
@@ -116,20 +116,21 @@ class Reading {
     for (const importer::RowProblem& problem : chunk.problems) reject(file, problem.row, problem.field + ": " + problem.detail);
     out_.rejected += chunk.rejected;
     std::uint64_t last = 0;
-    const auto on_row = [&](trustee::IncomingRow&& row) { take(table, collection, std::move(row)); };
+    const auto on_row = [&](ingest::IncomingRow&& row) { take(table, collection, std::move(row)); };
     const auto on_problem = [&](std::uint64_t line, const Error& error) {
       reject(file, chunk.row_of(line), error.text());
       out_.rejected += line == last ? 0 : 1;
       last = line;
     };
-    const auto rows = chunk.format == importer::Chunk::Format::csv ? trustee::RowReader::csv(collection, on_row, on_problem)
-                                                         : trustee::RowReader::ndjson(collection, on_row, on_problem);
+    const auto rows = chunk.format == importer::Chunk::Format::csv
+                          ? ingest::RowReader::csv(collection, on_row, on_problem)
+                          : ingest::RowReader::ndjson(collection, on_row, on_problem);
     HF_CHECK(of_file(rows->feed(chunk.body), file.path));
     return of_file(rows->finish(), file.path);
   }
 
   /// As custody has them: a row that is there stays, and a later record of one person adds to the earlier.
-  void take(std::size_t table, const agreement::Collection& collection, trustee::IncomingRow&& row) {
+  void take(std::size_t table, const agreement::Collection& collection, ingest::IncomingRow&& row) {
     if (!for_all_) {
       if (out_.subject.empty()) out_.subject = row.subject;
       if (row.subject != out_.subject) return;

@@ -51,7 +51,7 @@ Result<void> add_vault_access(const ServerControl::Settings& settings, workload:
   HF_TRY(const PemPair server,
          authority.issue({workload::kVaultHost, "", {workload::kVaultHost}, kSandboxCertificateDays}));
   HF_TRY(const PemPair client,
-         authority.issue(wish_of({trustee::Caller::Kind::party, settings.workload}, kDomain, kSandboxCertificateDays)));
+         authority.issue(wish_of({Caller::Kind::party, settings.workload}, kDomain, kSandboxCertificateDays)));
   workload::NamedTexts files{{"ca.crt", root.certificate},
                              {"client.crt", client.certificate},
                              {"client.key", client.key},

@@ -1,11 +1,11 @@
-#include "trustee/caller.h"
+#include "base/caller.h"
 
 #include <algorithm>
 #include <optional>
 
 #include "base/bytes.h"
 
-namespace holdfast::trustee {
+namespace holdfast {
 namespace {
 
 constexpr std::size_t kUriBytesMax = 2048;  // SPIFFE ID §2.3
@@ -98,4 +98,4 @@ std::string Caller::to_spiffe(std::string_view trust_domain) const {
   return out.append(kEncoded).append(to_base64url(name));
 }
 
-}  // namespace holdfast::trustee
+}  // namespace holdfast

@@ -1,4 +1,4 @@
-#include "trustee/write/rows.h"
+#include "ingest/rows.h"
 
 #include <csv.h>
 
@@ -13,7 +13,7 @@
 #include "disclosure/value.h"
 #include "vault/names.h"
 
-namespace holdfast::trustee {
+namespace holdfast::ingest {
 namespace {
 
 namespace json = boost::json;
@@ -461,4 +461,4 @@ std::unique_ptr<RowReader> RowReader::csv(const agreement::Collection& collectio
 
 std::string value_digest(ByteView value) { return to_base64url(sha256(value).view().substr(0, 9)); }
 
-}  // namespace holdfast::trustee
+}  // namespace holdfast::ingest

@@ -1,8 +1,8 @@
-#include "trustee/caller.h"
+#include "base/caller.h"
 
 #include <gtest/gtest.h>
 
-namespace holdfast::trustee {
+namespace holdfast {
 namespace {
 
 constexpr std::string_view kDomain = "shortvideo.example";
@@ -81,4 +81,4 @@ TEST(Caller, nothing_else) {
 }
 
 }  // namespace
-}  // namespace holdfast::trustee
+}  // namespace holdfast

@@ -11,7 +11,7 @@
 #include "base/result.h"
 #include "vault/records/record.h"
 
-namespace holdfast::trustee {
+namespace holdfast::ingest {
 
 /// One row that came in: whose, its key in an append-only collection, and what it says.
 struct IncomingRow {
@@ -72,4 +72,4 @@ class RowReader {
                                         QuotedEmpty quoted_empty = QuotedEmpty::no_value);
 };
 
-}  // namespace holdfast::trustee
+}  // namespace holdfast::ingest

@@ -5,7 +5,7 @@
 
 #include "base/result.h"
 
-namespace holdfast::trustee {
+namespace holdfast {
 
 /// Who calls: what the client certificate says, nothing else.
 struct Caller {
@@ -24,4 +24,4 @@ struct Caller {
   std::string to_spiffe(std::string_view trust_domain) const;
 };
 
-}  // namespace holdfast::trustee
+}  // namespace holdfast
