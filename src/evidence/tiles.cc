@@ -10,7 +10,7 @@ Result<Bytes> read_full_tile(const storage::Store& store, TileId id) {
   HF_TRY(std::optional<Bytes> raw, store.get_blob(name));
   if (!raw) {
     return fail(Code::corrupt, "evidence.tile.missing", name,
-                "A part of the evidence log is not in the store: restore it from a backup or a mirror of the log.");
+                "A part of the evidence log is not in the store: restore it from a backup or a copy of the log.");
   }
   if (id.entries) return decompress_bundle(*raw);
   if (raw->size() != kTileWidth * Hash::kSize) {

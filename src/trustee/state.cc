@@ -42,7 +42,7 @@ ledger::DocumentReader documents_in(const storage::Store& store) {
     HF_TRY(auto document, store.get_blob(name));
     if (document) return std::move(*document);
     constexpr const char* kWhat =
-        "a document that the evidence log refers to is missing; restore it from the log's mirror";
+        "a document that the evidence log refers to is missing; restore it from a copy of the log";
     if (kind == ledger::DocumentKind::agreement) return fail(Code::corrupt, "agreement.document.missing", name, kWhat);
     if (kind == ledger::DocumentKind::order) return fail(Code::corrupt, "order.missing", name, kWhat);
     return fail(Code::corrupt, "module.statement.missing", name, kWhat);

@@ -112,7 +112,7 @@ Result<std::vector<Bytes>> fetch_private_parts(Source& source, const TileId& id)
 Result<void> reveal(evidence::Entry& entry, ByteView part) {
   if (!part.empty()) return entry.reveal(part);
   return fail(Code::corrupt, "evidence.private.missing", "",
-              "The entry's private part is not served; ask the trustee for it, or bring this mirror up to date with "
+              "The entry's private part is not served; ask the trustee for it, or bring this copy up to date with "
               "an auditor's certificate.");
 }
 

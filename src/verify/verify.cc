@@ -258,7 +258,7 @@ Result<void> Run::hold_to_state(Auditor& auditor) {
                                  (is_steady ? "if that was such a copy, run this again with --forget " + place
                                             : "if the log here is such a copy, check it with a separate state file") +
                                  ". If no copy was restored, the log's key has signed two histories: keep the state "
-                                 "file and a mirror of each as proof";
+                                 "file and a copy of each as proof";
     return {};
   }
   return {};

@@ -8,7 +8,7 @@
 #include "base/file.h"
 #include "cli/evidence/auditor_options.h"
 #include "cli/evidence/evidence_place.h"
-#include "cli/workdir/profile.h"
+#include "workdir/profile.h"
 
 namespace holdfast::cli {
 namespace {

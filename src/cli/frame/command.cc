@@ -19,8 +19,8 @@
 #include "base/plain.h"
 #include "base/secret.h"
 #include "cli/frame/client.h"
-#include "cli/workdir/profile.h"
-#include "cli/workdir/workdir.h"
+#include "workdir/profile.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {

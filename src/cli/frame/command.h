@@ -11,11 +11,14 @@
 #include <string_view>
 #include <vector>
 
+#include "base/of_file.h"
 #include "base/result.h"
 
-namespace holdfast::cli {
-
+namespace holdfast {
 struct ClientOptions;
+}
+
+namespace holdfast::cli {
 
 /// What the process answers to whoever called it; docs/cli.md lists them. `verify` has its own meaning of 1.
 enum ExitCode : int {
@@ -63,14 +66,6 @@ Result<void> require_output(const std::string& path, const std::vector<std::stri
 /// whatever name, it goes on there, as a file would be replaced under the hands of whoever redirected it.
 /// Errors: of write_file.
 Result<void> write_output(const std::string& path, std::string_view content, unsigned mode = 0644);
-/// An error of what was read from `path` bears its name.
-template <class T>
-Result<T> of_file(Result<T> read, const std::string& path) {
-  if (read) return read;
-  Error error = std::move(read).error();
-  error.where = error.where.empty() ? path : path + ": " + error.where;
-  return tl::unexpected<Error>(std::move(error));
-}
 /// Certificates that a call on the server reads: never to be written to.
 std::vector<std::string> files_of(const ClientOptions& options);
 /// invalid "cli.key.private" when one of `keys` is a file with a private key, where a public one is wanted.

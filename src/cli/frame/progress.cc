@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdio>
+#include <memory>
 
 #include "base/plain.h"
 
@@ -28,14 +28,6 @@ std::string bar(double share) {
 }
 
 }  // namespace
-
-std::string size_text(std::uint64_t bytes) {
-  constexpr std::array units{"B", "KiB", "MiB", "GiB", "TiB"};
-  auto value = static_cast<double>(bytes);
-  std::size_t unit = 0;
-  for (; value >= 1024 && unit + 1 < units.size(); ++unit) value /= 1024;
-  return unit == 0 ? fmt::format("{} B", bytes) : fmt::format("{:.1f} {}", value, units.at(unit));
-}
 
 std::string duration_text(std::chrono::seconds time) {
   const auto seconds = time.count();
@@ -93,6 +85,14 @@ void Progress::update(std::uint64_t done, std::uint64_t units_done) {
 
 std::chrono::milliseconds Progress::elapsed() const {
   return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - start_);
+}
+
+std::function<void(std::uint64_t done, std::uint64_t total)> show_progress(std::string what, std::string unit) {
+  return [what = std::move(what), unit = std::move(unit), shown = std::shared_ptr<Progress>()](
+             std::uint64_t done, std::uint64_t total) mutable {
+    if (!shown) shown = std::make_shared<Progress>(what, unit, total);
+    shown->update(done, done);
+  };
 }
 
 }  // namespace holdfast::cli

@@ -2,17 +2,18 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
+
+#include "base/size_text.h"
 
 namespace holdfast::cli {
 
 /// As a unit, it has amounts shown as sizes.
 inline constexpr std::string_view kBytesUnit = "bytes";
 
-/// "999 B", "1.5 KiB", "3.2 GiB".
-std::string size_text(std::uint64_t bytes);
 /// "0:07", "12:34", "1:02:03".
 std::string duration_text(std::chrono::seconds time);
 /// One line of at most `width` columns: "views ███████░░░  70%  1,400,000  182,300/s  0:03 left". Without a total
@@ -41,5 +42,8 @@ class Progress {
   bool terminal_ = false;
   bool drawn_ = false;
 };
+
+/// For a library that reports how much it has done of a total. The bar lasts as long as the function.
+std::function<void(std::uint64_t done, std::uint64_t total)> show_progress(std::string what, std::string unit);
 
 }  // namespace holdfast::cli

@@ -2,7 +2,7 @@
 
 #include "base/secret.h"
 #include "cli/frame/passphrase.h"
-#include "cli/workdir/profile.h"
+#include "workdir/profile.h"
 
 namespace holdfast::cli {
 

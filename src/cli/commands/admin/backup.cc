@@ -9,18 +9,18 @@
 
 #include "base/plain.h"
 #include "cli/commands/admin/key_token.h"
-#include "cli/commands/admin/store.h"
 #include "cli/commands/admin/store_restored.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
-#include "cli/workdir/workdir.h"
 #include "config/config.h"
 #include "storage/local/disk.h"
 #include "storage/rocksdb/history.h"
 #include "trustee/upkeep/whole.h"
 #include "vault/files/files.h"
 #include "vault/lifecycle/hold_copies.h"
+#include "workdir/store/store.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {

@@ -16,9 +16,9 @@
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
 #include "cli/frame/signing_key.h"
-#include "cli/workdir/profile.h"
 #include "pki/invitation_folder.h"
 #include "pki/signing_request.h"
+#include "workdir/profile.h"
 
 namespace holdfast::cli {
 namespace {

@@ -18,11 +18,11 @@
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "cli/frame/signing_key.h"
-#include "cli/workdir/certificates.h"
-#include "cli/workdir/profile.h"
-#include "cli/workdir/workdir.h"
 #include "config/config.h"
 #include "pki/invitation.h"
+#include "workdir/certificates.h"
+#include "workdir/profile.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "base/result.h"
-#include "cli/workdir/workdir.h"
 #include "pki/invitation.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 

@@ -17,11 +17,11 @@
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
 #include "cli/frame/signing_key.h"
-#include "cli/workdir/certificates.h"
-#include "cli/workdir/workdir.h"
 #include "config/config.h"
 #include "pki/invitation.h"
 #include "pki/signing_request.h"
+#include "workdir/certificates.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {

@@ -7,9 +7,9 @@
 #include "base/clock.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
-#include "cli/workdir/workdir.h"
 #include "config/config.h"
 #include "pki/succession.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {

@@ -13,7 +13,7 @@
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
-#include "cli/workdir/workdir.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {

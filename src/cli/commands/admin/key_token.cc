@@ -15,17 +15,17 @@
 #include "agreement/errors.h"
 #include "base/file.h"
 #include "base/json_access.h"
-#include "cli/commands/admin/store.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
-#include "cli/workdir/profile.h"
-#include "cli/workdir/workdir.h"
 #include "config/config.h"
 #include "keys/files.h"
 #include "keys/token_log_key.h"
 #include "keys/token_move.h"
 #include "vault/keys/root_key_file.h"
+#include "workdir/profile.h"
+#include "workdir/store/store.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {

@@ -9,16 +9,16 @@
 #include <string>
 
 #include "base/plain.h"
-#include "cli/commands/admin/store.h"
 #include "cli/commands/admin/store_restored.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
-#include "cli/workdir/workdir.h"
 #include "config/config.h"
 #include "evidence/names.h"
 #include "storage/copy.h"
 #include "storage/errors.h"
+#include "workdir/store/store.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {

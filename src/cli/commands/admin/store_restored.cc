@@ -9,11 +9,10 @@
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/admin/key_token.h"
-#include "cli/commands/admin/store.h"
 #include "cli/commands/custody/log_copy.h"
 #include "cli/commands/custody/witness_query.h"
 #include "cli/commands/orders/order.h"
-#include "cli/workdir/workdir.h"
+#include "cli/frame/progress.h"
 #include "config/rules_folder.h"
 #include "escrow/manifest.h"
 #include "keys/files.h"
@@ -21,6 +20,8 @@
 #include "ledger/governance/custody.h"
 #include "trustee/upkeep/recovery.h"
 #include "vault/vault.h"
+#include "workdir/store/store.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {
@@ -74,11 +75,11 @@ Result<void> complete_log(const RestoredOptions& options, const StoppedStore& ow
   const std::uint64_t before = log->log().size();
   if (before == 0) return fail(Code::not_found, "storage.none", own.config.data, "restore a backup here first");
   if (!options.log.empty()) {
-    HF_TRY(const Key256 transfer_key, is_escrow_copy(options.log) ? transfer_key_of(own) : Key256());
+    HF_TRY(const Key256 transfer_key, log_copy::is_escrow_copy(options.log) ? transfer_key_of(own) : Key256());
     HF_TRY(const VerifierKey log_key, load_public_part(own.config.log_key));
-    HF_TRY(const Evidence copy, open_log_copy(options.log, transfer_key, log_key));
-    HF_CHECK(append_missing(*log, copy));
-    HF_TRY(result["missing_writes"], writes_since(log->log(), before));
+    HF_TRY(const Evidence copy, log_copy::open_log_copy(options.log, transfer_key, log_key));
+    HF_CHECK(log_copy::append_missing(*log, copy, show_progress("log", "entries")));
+    HF_TRY(result["missing_writes"], log_copy::writes_since(log->log(), before));
   }
   const WitnessPolicy witnesses = log->ledger().plan() ? log->ledger().plan()->witnesses : WitnessPolicy();
   if (!options.order.empty()) {
@@ -145,11 +146,11 @@ void add_store_restored(CLI::App& group, Session& session) {
   CLI::App* command =
       add_command(group, session, "mark-restored",
                   "Record that the store was rolled back, and append the entries that it lacks; stop the server first",
-                  "  holdfast store mark-restored --dir /srv/holdfast --log /srv/mirror\n"
+                  "  holdfast store mark-restored --dir /srv/holdfast --log /srv/log-copy\n"
                   "  runuser -u holdfast -- holdfast store mark-restored --dir /var/lib/holdfast --json",
                   [&session, options] { return mark_configured_store(*options, session.json); });
   command->add_option("--dir", options->dir, "Working directory (default: $HOLDFAST_DIR, or .)");
-  command->add_option("--log", options->log, "Auditor's mirror or keyholder's copy that has the missing entries");
+  command->add_option("--log", options->log, "Auditor's or keyholder's copy of the log that has the missing entries");
   command->add_option("--order", options->order, "Signed order from 'holdfast store declare-gap'");
   add_gap_order(group, session);
 }

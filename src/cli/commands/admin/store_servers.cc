@@ -7,11 +7,11 @@
 #include <thread>
 
 #include "base/plain.h"
-#include "cli/commands/admin/store.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
-#include "cli/workdir/workdir.h"
 #include "storage/shared_json.h"
+#include "workdir/store/store.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {

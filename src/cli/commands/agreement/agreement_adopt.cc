@@ -17,8 +17,8 @@
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
-#include "cli/workdir/certificates.h"
 #include "config/rules_folder.h"
+#include "workdir/certificates.h"
 
 namespace holdfast::cli {
 namespace {

@@ -15,7 +15,6 @@
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/agreement/draft_answers.h"
 #include "cli/commands/agreement/draft_keys.h"
-#include "cli/workdir/workdir.h"
 #include "config/rules_folder.h"
 #include "importer/draft/corrections.h"
 #include "importer/draft/database_source.h"
@@ -27,6 +26,7 @@
 #include "importer/draft/words.h"
 #include "importer/table/column_names.h"
 #include "importer/table/options.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {

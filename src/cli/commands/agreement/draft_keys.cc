@@ -14,8 +14,8 @@
 #include "base/plain.h"
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/evidence/evidence_place.h"
-#include "cli/workdir/workdir.h"
 #include "config/rules_folder.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "base/file.h"
 #include "base/plain.h"
-#include "cli/workdir/profile.h"
 #include "pki/invitation.h"
+#include "workdir/profile.h"
 
 namespace holdfast::cli {
 

@@ -5,7 +5,7 @@
 
 #include "agreement/agreement.h"
 #include "base/result.h"
-#include "cli/workdir/workdir.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 

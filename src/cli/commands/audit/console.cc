@@ -10,9 +10,9 @@
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
-#include "cli/workdir/certificates.h"
-#include "cli/workdir/workdir.h"
 #include "vault/vault.h"
+#include "workdir/certificates.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {

@@ -15,13 +15,13 @@
 #include "cli/commands/groups.h"
 #include "cli/evidence/auditor_options.h"
 #include "cli/evidence/evidence_place.h"
-#include "cli/evidence/mirror.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
 #include "evidence/formats/checkpoint.h"
 #include "evidence/formats/entry.h"
 #include "evidence/formats/tile.h"
 #include "evidence/formats/tree.h"
+#include "log_copy/update.h"
 #include "verify/lineage.h"
 
 namespace holdfast::cli {
@@ -54,8 +54,9 @@ Result<void> print_entries(const Evidence& log, std::uint64_t begin, std::uint64
 }
 
 Result<int> export_log(const LogOptions& options, bool as_json) {
-  HF_TRY(const Evidence log, Evidence::open(options.place));
-  HF_TRY(const Mirrored done, update_mirror(log, options.directory));
+  HF_TRY(const Evidence log, open_evidence(options.place));
+  HF_TRY(const log_copy::Copied done,
+         log_copy::update_copy(log, options.directory, show_progress("log export", "tiles")));
   if (as_json) {
     print_json(json::object{{"directory", options.directory},
                             {"entries", log.checkpoint.size},
@@ -76,7 +77,7 @@ Result<int> export_log(const LogOptions& options, bool as_json) {
 }
 
 Result<int> show_entry(const LogOptions& options) {
-  HF_TRY(const Evidence log, Evidence::open(options.place));
+  HF_TRY(const Evidence log, open_evidence(options.place));
   HF_CHECK(log.require(options.index));
   HF_CHECK(print_entries(log, options.index, options.index + 1));
   warn_unless_checked(log);
@@ -85,7 +86,7 @@ Result<int> show_entry(const LogOptions& options) {
 
 Result<int> show_proof(const LogOptions& options, bool as_json) {
   HF_CHECK(require_output(options.out, {options.place.ca, options.place.log_key, options.place.log + "/checkpoint"}));
-  HF_TRY(const Evidence log, Evidence::open(options.place));
+  HF_TRY(const Evidence log, open_evidence(options.place));
   HF_CHECK(log.require(options.index));
   const evidence::Checkpoint& tree = log.checkpoint;
   HF_TRY(const HashReader hashes, log.hashes());
@@ -159,7 +160,7 @@ Result<std::string> check_witnesses(const LogOptions& options, const std::string
 
 /// The log may have changed its key since the receipt. `key` must have signed one of the two, and becomes the receipt's.
 Result<Evidence> open_for_receipt(EvidenceOptions place, const evidence::TlogProof& proof, VerifierKey& key) {
-  auto log = Evidence::open(place);
+  auto log = open_evidence(place);
   if (log) {
     for (const ledger::Lineage lineage = verify::read_lineage(*log->source); const auto& former : lineage.log_keys()) {
       const auto tree = evidence::open_checkpoint(proof.checkpoint, former);
@@ -170,7 +171,7 @@ Result<Evidence> open_for_receipt(EvidenceOptions place, const evidence::TlogPro
   }
   if (log || log.error().slug != "evidence.key.changed") return log;
   place.log_key.clear();
-  return Evidence::open(place);
+  return open_evidence(place);
 }
 
 Result<int> check_receipt(const LogOptions& options, bool as_json) {
@@ -221,7 +222,7 @@ Result<int> tail(const LogOptions& options) {
   EvidenceOptions place = options.place;
   std::uint64_t next = 0;
   for (bool first = true;; first = false) {
-    HF_TRY(const Evidence log, Evidence::open(place));
+    HF_TRY(const Evidence log, open_evidence(place));
     if (first) {
       next = log.checkpoint.size - std::min(log.checkpoint.size, options.count);
       warn_unless_checked(log);
@@ -240,13 +241,13 @@ Result<int> tail(const LogOptions& options) {
 
 void add_log(CLI::App& program, Session& session) {
   const auto options = std::make_shared<LogOptions>();
-  CLI::App* group = add_group(program, "log", "Read the evidence log: mirror it, show entries and prove inclusion");
+  CLI::App* group = add_group(program, "log", "Read the evidence log: copy it, show entries and prove inclusion");
 
-  CLI::App* exporting = add_command(*group, session, "export", "Mirror the log as plain files (C2SP tlog-tiles)",
-                                    "  holdfast log export ./mirror --log https://hf.example/log\n"
+  CLI::App* exporting = add_command(*group, session, "export", "Copy the log as plain files (C2SP tlog-tiles)",
+                                    "  holdfast log export ./log-copy --log https://hf.example/log\n"
                                     "  holdfast log export /var/www/log --dir /srv/holdfast",
                                     [&session, options] { return export_log(*options, session.json); });
-  exporting->add_option("DIR", options->directory, "Mirror directory; an existing mirror is updated")->required();
+  exporting->add_option("DIR", options->directory, "Directory of the copy; an existing copy is updated")->required();
   add_evidence_options(*exporting, options->place);
   add_log_key_option(*exporting, options->place);
   add_auditor_options(*exporting, options->place.auditor);
@@ -254,7 +255,7 @@ void add_log(CLI::App& program, Session& session) {
   CLI::App* entry =
       add_command(*group, session, "entry", "Print one log entry; for an auditor, merged with its private part",
                   "  holdfast log entry 0 --dir /srv/holdfast | jq .\n"
-                  "  holdfast log entry 1207 --log ./mirror",
+                  "  holdfast log entry 1207 --log ./log-copy",
                   [options] { return show_entry(*options); });
   entry->add_option("N", options->index, "Index of the entry, starting at 0")->required()->check(whole_number());
   add_evidence_options(*entry, options->place);
@@ -263,7 +264,7 @@ void add_log(CLI::App& program, Session& session) {
 
   CLI::App* proof = add_command(*group, session, "proof", "Write an inclusion proof for an entry (C2SP tlog-proof)",
                                 "  holdfast log proof 1207 -o 1207.tlog-proof\n"
-                                "  holdfast log proof 0 --log ./mirror",
+                                "  holdfast log proof 0 --log ./log-copy",
                                 [&session, options] { return show_proof(*options, session.json); });
   proof->add_option("N", options->index, "Index of the entry, starting at 0")->required()->check(whole_number());
   proof->add_option("--output,-o", options->out, "Write the proof to this file");
@@ -272,7 +273,7 @@ void add_log(CLI::App& program, Session& session) {
 
   CLI::App* checking =
       add_command(*group, session, "check-receipt", "Check that a receipt's entry is in the log and matches a payload",
-                  "  holdfast log check-receipt 1207.tlog-proof --log-key log.vkey --log ./mirror\n"
+                  "  holdfast log check-receipt 1207.tlog-proof --log-key log.vkey --log ./log-copy\n"
                   "  holdfast log check-receipt 1207.tlog-proof --log-key log.vkey --payload answer.json --salt 9f0c…",
                   [&session, options] { return check_receipt(*options, session.json); });
   checking->add_option("FILE", options->file, "Receipt file (.tlog-proof)")->required();

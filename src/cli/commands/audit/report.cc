@@ -169,7 +169,7 @@ void add_report(CLI::App& program, Session& session) {
       program, session, "report", "Verify an evidence log and report the releases, refusals and changes in a period",
       "  holdfast report https://hf.example/log --party operator.vkey --party oracle.vkey --party treasury.vkey "
       "--from 2026-01-01 --to 2026-12-31 -o 2026.html\n"
-      "  holdfast report ./mirror --party operator.vkey --party oracle.vkey --party treasury.vkey --entries "
+      "  holdfast report ./log-copy --party operator.vkey --party oracle.vkey --party treasury.vkey --entries "
       "flow:support@1",
       [&session, log, options] { return run_report(*log, *options, session.json); });
   add_evidence_source(*command, *log);

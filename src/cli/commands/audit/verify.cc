@@ -316,7 +316,7 @@ void add_verify(CLI::App& program, Session& session) {
       "Independently verify an evidence log: Merkle tree, signatures, and each release against its agreement",
       "  holdfast verify https://hf.example/log --party operator.vkey --party oracle.vkey --party treasury.vkey "
       "--state hf.state\n"
-      "  holdfast verify ./mirror --party oracle.vkey --party treasury.vkey --party operator.vkey --json | jq "
+      "  holdfast verify ./log-copy --party oracle.vkey --party treasury.vkey --party operator.vkey --json | jq "
       ".releases",
       [&session, log, options] { return run_verify(*log, *options, session.json); });
   add_evidence_source(*command, *log);

@@ -39,7 +39,7 @@ Result<DownloadedStore> download_store(Client& client, const std::string& path, 
 Result<escrow::Manifest> read_escrow_manifest(const std::string& place) {
   std::filesystem::path path = place;
   if (std::error_code ignored; std::filesystem::is_directory(path, ignored)) path /= escrow::kManifestFile;
-  if (std::error_code ignored; is_escrow_copy(place) && !std::filesystem::exists(path, ignored)) {
+  if (std::error_code ignored; log_copy::is_escrow_copy(place) && !std::filesystem::exists(path, ignored)) {
     return fail(Code::not_found, "file.missing", path,
                 "this copy has the log, but no backup; run 'holdfast escrow fetch' without --log-only");
   }

@@ -8,15 +8,17 @@
 #include "cli/commands/custody/download.h"
 #include "cli/commands/custody/log_copy.h"
 #include "cli/commands/groups.h"
+#include "cli/evidence/evidence_place.h"
 #include "cli/evidence/evidence_source.h"
-#include "cli/evidence/mirror.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
+#include "cli/frame/progress.h"
 #include "cli/frame/signing_key.h"
 #include "escrow/copy.h"
 #include "escrow/shares.h"
 #include "evidence/formats/private_bundle.h"
 #include "ledger/governance/lineage.h"
+#include "log_copy/update.h"
 #include "verify/auditor.h"
 
 namespace holdfast::cli {
@@ -44,12 +46,12 @@ Result<std::uint64_t> fetch_escrow_log(const EscrowOptions& options, Client& cli
   const std::string url = client.server() + "/log";
   std::optional<VerifierKey> key;
   if (const auto present = read_escrow_manifest(folder)) {
-    HF_TRY(key, log_key_since(*present, url, http));
+    HF_TRY(key, log_copy::log_key_since(*present, url, http));
   }
   HF_TRY(auto source, verify::Source::open(url, http));
   HF_TRY(const Evidence log, Evidence::read(std::move(source), url, key));
   // Bundles beyond the mirror may be left from a server whose history was refused.
-  const auto mirror = open_log_copy(folder / escrow::kMirrorFolder, Key256(), std::nullopt);
+  const auto mirror = log_copy::open_log_copy(folder / escrow::kMirrorFolder, Key256(), std::nullopt);
   const std::uint64_t kept = mirror ? mirror->checkpoint.size : 0;
   std::error_code ignored;
   std::vector<std::string> missing;
@@ -63,9 +65,10 @@ Result<std::uint64_t> fetch_escrow_log(const EscrowOptions& options, Client& cli
     HF_CHECK(escrow::write_copy_file(folder / path, response.body));
     bytes += response.body.size();
   }
-  HF_TRY(const Mirrored mirrored, update_mirror(log, folder / escrow::kMirrorFolder));
+  HF_TRY(const log_copy::Copied copied,
+         log_copy::update_copy(log, folder / escrow::kMirrorFolder, show_progress("log export", "tiles")));
   for (const std::string& path : missing) fs::remove_all(folder / (path + ".p"), ignored);
-  bytes += mirrored.bytes;
+  bytes += copied.bytes;
   return log.checkpoint.size;
 }
 
@@ -102,8 +105,8 @@ Result<int> fetch_escrow(const EscrowOptions& options, bool as_json) {
 /// Checks the mirror against its checkpoint, and that it has the documents and the private bundles.
 Result<std::uint64_t> check_escrow_log(const fs::path& folder, const escrow::Manifest& manifest) {
   constexpr std::uint64_t kEntriesAtOnce = 1U << 16;
-  HF_TRY(const VerifierKey key, log_key_since(manifest, folder));
-  HF_TRY(const Evidence log, open_log_copy(folder / escrow::kMirrorFolder, Key256(), key));
+  HF_TRY(const VerifierKey key, log_copy::log_key_since(manifest, folder));
+  HF_TRY(const Evidence log, log_copy::open_log_copy(folder / escrow::kMirrorFolder, Key256(), key));
   HF_CHECK(log.require(manifest.entry));
   const std::uint64_t size = log.checkpoint.size;
   ledger::Ledger ledger(verify::documents_of(*log.source));

@@ -9,13 +9,9 @@
 #include "base/file.h"
 #include "escrow/receiver.h"
 #include "trustee/custody/succession.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
-namespace {
-
-std::string retirement_mark(const server::Config& config) { return config.log_key + ".handed-over"; }
-
-}  // namespace
 
 Result<bool> retire_if_confirmed(const server::Config& config, storage::Store& store) {
   HF_TRY(const auto address, trustee::confirmed_successor(store));
@@ -23,11 +19,6 @@ Result<bool> retire_if_confirmed(const server::Config& config, storage::Store& s
   HF_CHECK(escrow::shred_keys(store));
   HF_CHECK(write_file(retirement_mark(config), *address));
   return true;
-}
-
-std::string successor_address(const server::Config& config) {
-  const std::string text = read_file(retirement_mark(config)).value_or("");
-  return text.substr(0, text.find_first_of("\r\n"));  // The trustee may correct the address with an editor.
 }
 
 Result<void> destroy_key_files(const server::Config& config) {

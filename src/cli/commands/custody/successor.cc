@@ -4,15 +4,15 @@
 
 #include "agreement/signing/succession.h"
 #include "cli/commands/admin/key_token.h"
-#include "cli/commands/admin/store.h"
 #include "cli/commands/custody/log_copy.h"
 #include "cli/commands/custody/witness_query.h"
 #include "cli/frame/command.h"
-#include "cli/workdir/workdir.h"
 #include "config/rules_folder.h"
 #include "keys/files.h"
 #include "keys/root_key_set.h"
 #include "storage/copy.h"
+#include "workdir/store/store.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {

@@ -7,7 +7,6 @@
 #include "base/file.h"
 #include "base/json_access.h"
 #include "base/plain.h"
-#include "cli/commands/admin/store.h"
 #include "cli/commands/custody/download.h"
 #include "cli/commands/custody/log_copy.h"
 #include "cli/commands/custody/successor.h"
@@ -21,6 +20,7 @@
 #include "escrow/shares.h"
 #include "ledger/governance/custody.h"
 #include "trustee/upkeep/recovery.h"
+#include "workdir/store/store.h"
 
 namespace holdfast::cli {
 namespace {
@@ -81,8 +81,8 @@ class PlannedTakeover {
     manifest_ = std::move(store.manifest);
     HF_CHECK(receiver_.finish(manifest_.digest));
     HF_TRY(const Evidence log,
-           open_served_log(options_.predecessor, transfer_key_, manifest_.plan->log.value_or(VerifierKey())));
-    HF_CHECK(append_missing(*own_.log, log));
+           log_copy::open_served_log(options_.predecessor, transfer_key_, manifest_.plan->log.value_or(VerifierKey())));
+    HF_CHECK(log_copy::append_missing(*own_.log, log, show_progress("log", "entries")));
     HF_CHECK(own_.check(manifest_));
     HF_TRY(const escrow::Secrets secrets, escrow::Secrets::open(secret_, manifest_.secrets));
     return own_.add_root_keys(secrets);
@@ -137,15 +137,15 @@ Result<json::object> take_from_escrow(const TakeoverOptions& options, const Succ
   std::string checkpoint;
   for (const std::string& folder : {options.log, options.copy}) {
     if (folder.empty()) continue;
-    HF_TRY(const VerifierKey log_key, log_key_since(manifest, folder));
+    HF_TRY(const VerifierKey log_key, log_copy::log_key_since(manifest, folder));
     // With the adoption in its log, the store would count as complete before any record has arrived.
     if (log_key == own.log_key) {
       return fail(Code::conflict, "takeover.log", folder,
                   "this log already has your log key. Restore your own backup, or take over in a new working "
                   "directory with a further version");
     }
-    HF_TRY(const Evidence log, open_log_copy(folder, secrets.transfer_key, log_key));
-    HF_CHECK(append_missing(*own.log, log));
+    HF_TRY(const Evidence log, log_copy::open_log_copy(folder, secrets.transfer_key, log_key));
+    HF_CHECK(log_copy::append_missing(*own.log, log, show_progress("log", "entries")));
     if (checkpoint.empty() || log.checkpoint.size == own.log->log().size()) checkpoint = log.note;
   }
   HF_CHECK(own.check(manifest));
@@ -165,7 +165,7 @@ Result<json::object> take_from_escrow(const TakeoverOptions& options, const Succ
   HF_CHECK(trustee::mark_restored(*own.store));
   if (const auto files = require_uploaded_files(*own.store, "", "The backup did not contain them."); !files)
     print_warning(files.error().text());
-  HF_TRY(json::array missing, writes_since(own.log->log(), manifest.entry));
+  HF_TRY(json::array missing, log_copy::writes_since(own.log->log(), manifest.entry));
   return json::object{
       {"bytes", bytes}, {"sha256", to_hex(manifest.digest.view())}, {"missing_writes", std::move(missing)}};
 }
@@ -196,7 +196,7 @@ Result<void> warn_after_adoption(const TakeoverOptions& options, const Successor
 Result<int> confirm_takeover(const TakeoverOptions& options, bool as_json) {
   EvidenceOptions place;
   place.dir = options.predecessor.dir;
-  auto own = Evidence::open(place);
+  auto own = open_evidence(place);
   if (!own) own.error().what += ". The new server must be running before the old one destroys its keys";
   if (!own) return tl::unexpected(own.error());
   HF_TRY(Client client, Client::create(options.predecessor));
@@ -276,7 +276,8 @@ void add_takeover(CLI::App& program, Session& session) {
   command->add_option("--share", options->shares, "File from 'holdfast escrow release'; repeat for each keyholder")
       ->allow_extra_args(false)
       ->needs(copy);
-  command->add_option("--log", options->log, "Auditor's mirror or keyholder's copy with newer entries")->needs(copy);
+  command->add_option("--log", options->log, "Auditor's or keyholder's copy of the log with newer entries")
+      ->needs(copy);
   command->add_option("--address", options->address, "URL of your server, to which the old one refers its callers");
   CLI::Option* const copy_only =
       command->add_flag("--copy-only", options->is_copy_only, "Copy the store, and leave the old server running");

@@ -12,8 +12,8 @@
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
-#include "cli/workdir/certificates.h"
 #include "vault/names.h"
+#include "workdir/certificates.h"
 
 namespace holdfast::cli {
 namespace {

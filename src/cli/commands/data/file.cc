@@ -18,7 +18,7 @@
 #include "cli/frame/command.h"
 #include "cli/frame/interruption.h"
 #include "cli/frame/progress.h"
-#include "cli/workdir/certificates.h"
+#include "workdir/certificates.h"
 
 namespace holdfast::cli {
 namespace {

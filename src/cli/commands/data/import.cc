@@ -27,11 +27,11 @@
 #include "cli/frame/command.h"
 #include "cli/frame/interruption.h"
 #include "cli/frame/progress.h"
-#include "cli/workdir/certificates.h"
-#include "cli/workdir/workdir.h"
 #include "importer/table/chunks.h"
 #include "ledger/ledger.h"
 #include "server/http/problem.h"
+#include "workdir/certificates.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "cli/commands/orders/order.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
-#include "cli/workdir/certificates.h"
+#include "workdir/certificates.h"
 
 namespace holdfast::cli {
 namespace {

@@ -15,10 +15,10 @@
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
 #include "cli/frame/interruption.h"
-#include "cli/workdir/certificates.h"
 #include "page/export_page.h"
 #include "vault/names.h"
 #include "vault/vault.h"
+#include "workdir/certificates.h"
 
 namespace holdfast::cli {
 namespace {

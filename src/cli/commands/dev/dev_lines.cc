@@ -11,7 +11,7 @@
 #include "agreement/sections/indexes.h"
 #include "agreement/sections/lookups.h"
 #include "base/plain.h"
-#include "cli/workdir/certificates.h"
+#include "workdir/certificates.h"
 
 namespace holdfast::cli {
 namespace {

@@ -11,7 +11,7 @@
 
 #include "cli/commands/dev/dev_folder.h"
 #include "cli/commands/dev/own_process.h"
-#include "cli/workdir/workdir.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 

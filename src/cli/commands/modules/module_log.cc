@@ -7,7 +7,7 @@
 
 #include "cli/commands/modules/module.h"
 #include "cli/frame/client.h"
-#include "cli/workdir/certificates.h"
+#include "workdir/certificates.h"
 
 namespace holdfast::cli {
 namespace {

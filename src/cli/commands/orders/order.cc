@@ -18,10 +18,10 @@
 #include "cli/commands/orders/order_counter.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
-#include "cli/workdir/profile.h"
-#include "cli/workdir/serial.h"
 #include "ledger/governance/order.h"
 #include "pki/certificates.h"
+#include "workdir/profile.h"
+#include "workdir/serial.h"
 
 namespace holdfast::cli {
 namespace {

@@ -5,9 +5,9 @@
 #include <cstdlib>
 #include <thread>
 
-#include "cli/workdir/profile.h"
-#include "cli/workdir/workdir.h"
 #include "server/http/problem.h"
+#include "workdir/profile.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 

@@ -1,4 +1,4 @@
-#include "cli/workdir/certificates.h"
+#include "workdir/certificates.h"
 
 #include <fmt/format.h>
 
@@ -7,10 +7,10 @@
 #include "agreement/syntax/findings.h"
 #include "agreement/syntax/spelling.h"
 #include "base/hash.h"
-#include "cli/workdir/serial.h"
 #include "vault/vault.h"
+#include "workdir/serial.h"
 
-namespace holdfast::cli {
+namespace holdfast {
 namespace {
 
 constexpr std::size_t kTrustDomainBytesMax = 255;  ///< SPIFFE ID §2.1
@@ -53,4 +53,4 @@ Result<std::string> read_serial(std::string_view pem) {
   return std::move(facts.serial);
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast

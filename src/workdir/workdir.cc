@@ -1,4 +1,4 @@
-#include "cli/workdir/workdir.h"
+#include "workdir/workdir.h"
 
 #include <fmt/format.h>
 #include <pwd.h>
@@ -13,9 +13,9 @@
 
 #include "base/file.h"
 #include "base/json_access.h"
-#include "cli/workdir/profile.h"
+#include "workdir/profile.h"
 
-namespace holdfast::cli {
+namespace holdfast {
 namespace json = boost::json;
 namespace {
 
@@ -118,6 +118,13 @@ Result<Ready> read_ready(const std::string& path) {
 
 std::string mark_of(const server::Config& config) { return config.log_key + ".used"; }
 
+std::string retirement_mark(const server::Config& config) { return config.log_key + ".handed-over"; }
+
+std::string successor_address(const server::Config& config) {
+  const std::string text = read_file(retirement_mark(config)).value_or("");
+  return text.substr(0, text.find_first_of("\r\n"));  // The trustee may correct the address with an editor.
+}
+
 Result<void> require_data(const server::Config& config) {
   std::error_code wrong;
   const auto type = std::filesystem::status(config.data, wrong).type();
@@ -218,4 +225,4 @@ Result<void> replace_files(const std::vector<NewFile>& files) {
   return {};
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast

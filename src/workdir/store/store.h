@@ -5,7 +5,7 @@
 #include "config/config.h"
 #include "storage/rocksdb/store.h"
 
-namespace holdfast::cli {
+namespace holdfast {
 
 /// Opens the store of a configuration. Errors: as storage::require_whole, and those of the engine.
 Result<std::unique_ptr<storage::Store>> open_store(const server::Config& config, storage::RocksOptions how = {});
@@ -29,4 +29,4 @@ Result<void> require_files_disk(const storage::Store& store, const std::string& 
 /// What a cluster calls the server of this configuration on this machine.
 std::string server_name_of(const server::Config& config);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast

@@ -1,4 +1,4 @@
-#include "cli/evidence/mirror.h"
+#include "log_copy/update.h"
 
 #include <fmt/format.h>
 
@@ -9,8 +9,7 @@
 #include "agreement/agreement.h"
 #include "base/file.h"
 #include "base/hash.h"
-#include "cli/frame/command.h"
-#include "cli/frame/progress.h"
+#include "base/of_file.h"
 #include "evidence/formats/entry.h"
 #include "evidence/formats/private_bundle.h"
 #include "evidence/formats/tile.h"
@@ -18,7 +17,7 @@
 #include "verify/bundle.h"
 #include "verify/lineage.h"
 
-namespace holdfast::cli {
+namespace holdfast::log_copy {
 namespace {
 
 namespace fs = std::filesystem;
@@ -27,7 +26,7 @@ using evidence::kTileWidth;
 using evidence::TileId;
 using ledger::DocumentKind;
 
-/// Writes a file of the mirror, its folders made.
+/// Writes a file of the copy, its folders made.
 Result<void> write_tile(const fs::path& path, const Bytes& bytes) {
   std::error_code wrong;
   fs::create_directories(path.parent_path(), wrong);
@@ -44,25 +43,25 @@ bool is_document(const Bytes& document, DocumentKind kind, const Hash& hash) {
   return note && sha256(note->text) == hash;
 }
 
-/// A folder that the export may fill: a new or an empty one, a mirror, or what an export that was broken off left.
-Result<void> require_mirror(const fs::path& to) {
+/// A folder that the export may fill: a new or an empty one, a copy, or what an export that was broken off left.
+Result<void> require_copy(const fs::path& to) {
   std::error_code wrong;
   if (!fs::exists(to, wrong) && !wrong) return {};
   if (fs::exists(to / "checkpoint", wrong)) return {};
-  static const std::set<std::string> kOfMirror{"tile", "agreement", "statement", "order", "private", "lineage"};
+  static const std::set<std::string> kOfCopy{"tile", "agreement", "statement", "order", "private", "lineage"};
   for (fs::directory_iterator at(to, wrong), end; !wrong && at != end; at.increment(wrong)) {
     const std::string name = at->path().filename().string();
-    if (kOfMirror.contains(name) || name.starts_with("checkpoint.new.")) continue;
+    if (kOfCopy.contains(name) || name.starts_with("checkpoint.new.")) continue;
     return fail(
         Code::invalid, "cli.log.mirror.other", to.string(),
-        fmt::format("this folder is neither empty nor a mirror of a log: it contains '{}'; choose another folder", name));
+        fmt::format("this folder is neither empty nor a copy of a log: it contains '{}'; choose another folder", name));
   }
   if (!wrong) return {};
   return fail(Code::invalid, "cli.log.directory", to.string(), "cannot list this folder: " + wrong.message());
 }
 
-/// What a mirror has is proof of what the log was: it is never replaced by what does not go on from there.
-Result<void> require_continuation(const Evidence& log, verify::Source& mirror, const std::string& path,
+/// What a copy has is proof of what the log was: it is never replaced by what does not go on from there.
+Result<void> require_continuation(const Evidence& log, verify::Source& copy, const std::string& path,
                                   const HashReader& hashes) {
   const auto kept = read_file(path);
   if (!kept && kept.error().code == Code::not_found) return {};
@@ -70,12 +69,12 @@ Result<void> require_continuation(const Evidence& log, verify::Source& mirror, c
   const auto note = Note::parse(text);
   const auto old = note ? evidence::Checkpoint::parse(note->text) : tl::unexpected<Error>(note.error());
   const evidence::Checkpoint& now = log.checkpoint;
-  // A key that the served log says of itself may not judge the mirror, nor may that of a log with another name: the
-  // mirror's own has to.
+  // A key that the served log says of itself may not judge the copy, nor may that of a log with another name: the
+  // copy's own has to.
   const ledger::Lineage lineage = verify::read_lineage(*log.source);
   const bool has_former_keys = lineage.log_keys().size() > 1;
   const bool by_its_own = old && (log.pinned || has_former_keys || old->origin != log.key->name());
-  const auto key = by_its_own ? pinned_key(mirror, *old) : log.key;
+  const auto key = by_its_own ? pinned_key(copy, *old) : log.key;
   const bool sound = old && (!key || evidence::open_checkpoint(text, *key) ||
                              (has_former_keys && evidence::open_checkpoint(text, *log.key)));
   if (!sound) {
@@ -92,12 +91,12 @@ Result<void> require_continuation(const Evidence& log, verify::Source& mirror, c
   const auto other = [&](std::string_view slug, const std::string& what) {
     return fail(
         Code::corrupt, slug, path,
-        fmt::format("this mirror is of '{}' at {} entries, root {}; the served log is '{}' at {}, root {}: {}. Nothing "
-                    "was changed; keep this mirror: {}{}",
-                    old->origin, old->size, to_base64(old->root.view()), now.origin, now.size,
-                    to_base64(now.root.view()), what,
-                    key ? "it is proof" : "it is proof if its signature is valid, which you can check with --log-key KEY",
-                    is_in_gap ? of_gap : ""));
+        fmt::format(
+            "this copy is of '{}' at {} entries, root {}; the served log is '{}' at {}, root {}: {}. Nothing "
+            "was changed; keep this copy: {}{}",
+            old->origin, old->size, to_base64(old->root.view()), now.origin, now.size, to_base64(now.root.view()), what,
+            key ? "it is proof" : "it is proof if its signature is valid, which you can check with --log-key KEY",
+            is_in_gap ? of_gap : ""));
   };
   if (old->origin != now.origin) return other("evidence.log.other", "it is a different log");
   if (old->size > now.size)
@@ -106,19 +105,19 @@ Result<void> require_continuation(const Evidence& log, verify::Source& mirror, c
   if (old->size == 0 || old->size == now.size) return {};
   HF_TRY(const auto proof, evidence::consistency_proof(old->size, now.size, hashes));
   if (evidence::check_consistency(old->size, old->root, now.size, now.root, proof)) return {};
-  return other("evidence.split-view", "it does not extend the mirrored log");
+  return other("evidence.split-view", "it does not extend the copied log");
 }
 
-/// Brings a mirror up to date. Nothing is written that does not lead to the checkpoint's root, and what is there and
+/// Brings a copy up to date. Nothing is written that does not lead to the checkpoint's root, and what is there and
 /// does not is fetched again.
-class Mirroring {
+class Copying {
  public:
-  Mirroring(const Evidence& log, verify::Source& mirror, fs::path to)
-      : log_(log), mirror_(mirror), to_(std::move(to)), progress_("log export", "tiles", tiles()) {}
+  Copying(const Evidence& log, verify::Source& copy, fs::path to, const OnProgress& progress)
+      : log_(log), copy_(copy), to_(std::move(to)), progress_(progress) {}
 
   /// `hashes` of the log.
   Result<void> run(const HashReader& hashes);
-  Mirrored done() const { return {tiles(), fetched_, bytes_}; }
+  Copied done() const { return {tiles(), fetched_, bytes_}; }
 
  private:
   std::uint64_t tiles() const;
@@ -131,14 +130,14 @@ class Mirroring {
   Result<void> keep(const TileId& id, const Bytes& content, bool is_there);
 
   const Evidence& log_;
-  verify::Source& mirror_;
+  verify::Source& copy_;
   const fs::path to_;
   std::uint64_t seen_ = 0, fetched_ = 0, bytes_ = 0;
-  Progress progress_;
+  const OnProgress& progress_;
 };
 
 /// As tiles_of counts them, without a list that a forged size could make long.
-std::uint64_t Mirroring::tiles() const {
+std::uint64_t Copying::tiles() const {
   const auto rows = [](std::uint64_t hashes) { return hashes / kTileWidth + (hashes % kTileWidth != 0 ? 1 : 0); };
   std::uint64_t out = rows(log_.checkpoint.size);
   for (std::uint64_t hashes = log_.checkpoint.size; hashes > 0; hashes /= kTileWidth) out += rows(hashes);
@@ -146,7 +145,7 @@ std::uint64_t Mirroring::tiles() const {
 }
 
 /// Each full tile lies under one hash of an unfinished one, or of a full tile that does.
-Result<void> Mirroring::run(const HashReader& hashes) {
+Result<void> Copying::run(const HashReader& hashes) {
   std::uint64_t row = log_.checkpoint.size;
   for (std::uint8_t level = 0; row > 0; ++level, row /= kTileWidth) {
     const TileId id{.level = level, .number = row / kTileWidth, .width = static_cast<std::uint16_t>(row % kTileWidth)};
@@ -161,7 +160,7 @@ Result<void> Mirroring::run(const HashReader& hashes) {
 }
 
 /// What lies beneath comes first, as a tile promises it.
-Result<void> Mirroring::take(const TileId& id, const std::vector<Hash>& proven) {
+Result<void> Copying::take(const TileId& id, const std::vector<Hash>& proven) {
   if (id.level == 0) HF_CHECK(take_bundle(id, proven));
   for (std::size_t i = 0; id.level > 0 && i < proven.size(); ++i) {
     const TileId below{.level = static_cast<std::uint8_t>(id.level - 1), .number = id.number * kTileWidth + i};
@@ -170,12 +169,12 @@ Result<void> Mirroring::take(const TileId& id, const std::vector<Hash>& proven) 
   }
   Bytes content;
   for (const Hash& hash : proven) content += hash.view();
-  const auto kept = mirror_.get(id.path(), content.size());
+  const auto kept = copy_.get(id.path(), content.size());
   return keep(id, content, kept && *kept == content);
 }
 
-Result<std::vector<Hash>> Mirroring::full_tile(const TileId& id, const Hash& root) {
-  auto kept = verify::fetch_tile(mirror_, id);
+Result<std::vector<Hash>> Copying::full_tile(const TileId& id, const Hash& root) {
+  auto kept = verify::fetch_tile(copy_, id);
   if (kept && evidence::complete_root(*kept) == root) return kept;
   auto served = verify::fetch_tile(*log_.source, id);
   if (!served && served.error().code != Code::corrupt) return served;
@@ -183,14 +182,14 @@ Result<std::vector<Hash>> Mirroring::full_tile(const TileId& id, const Hash& roo
   return served;
 }
 
-Result<void> Mirroring::take_bundle(const TileId& id, const std::vector<Hash>& leaves) {
+Result<void> Copying::take_bundle(const TileId& id, const std::vector<Hash>& leaves) {
   TileId bundle_id = id;
   bundle_id.entries = true;
   const auto holds = [&leaves](const Bytes& bundle) {
     const auto entries = evidence::split_bundle(bundle, leaves.size());
     return entries && std::ranges::equal(*entries, leaves, {}, evidence::leaf_hash);
   };
-  auto content = mirror_.get(bundle_id.path(), evidence::kBundleBytesMax);
+  auto content = copy_.get(bundle_id.path(), evidence::kBundleBytesMax);
   const bool is_there = content && holds(*content);
   if (!is_there) {
     content = verify::fetch_entries(*log_.source, bundle_id);
@@ -202,8 +201,8 @@ Result<void> Mirroring::take_bundle(const TileId& id, const std::vector<Hash>& l
   return keep(bundle_id, *content, is_there);
 }
 
-/// Only the owner of the mirror can read them, in case the rest of it is published.
-Result<void> Mirroring::take_private_parts(const Bytes& bundle, const TileId& id) {
+/// Only the owner of the copy can read them, in case the rest of it is published.
+Result<void> Copying::take_private_parts(const Bytes& bundle, const TileId& id) {
   HF_TRY(const auto leaves, evidence::split_bundle(bundle, id.width));
   std::vector<std::pair<std::size_t, evidence::Entry>> withheld;
   for (std::size_t i = 0; i < leaves.size(); ++i) {
@@ -216,7 +215,7 @@ Result<void> Mirroring::take_private_parts(const Bytes& bundle, const TileId& id
     }
     return {};
   };
-  if (const auto kept = verify::fetch_private_parts(mirror_, id); kept && check(*kept)) return {};
+  if (const auto kept = verify::fetch_private_parts(copy_, id); kept && check(*kept)) return {};
   HF_TRY(const auto parts, verify::fetch_private_parts(*log_.source, id));
   HF_CHECK(check(parts));
   std::error_code ignored;  // A folder that cannot be made fails the write below.
@@ -233,10 +232,10 @@ Result<void> Mirroring::take_private_parts(const Bytes& bundle, const TileId& id
   return {};
 }
 
-/// A document that lies beside the log, and in the mirror already or not.
-Result<void> Mirroring::take_document(DocumentKind kind, const Hash& hash) {
+/// A document that lies beside the log, and in the copy already or not.
+Result<void> Copying::take_document(DocumentKind kind, const Hash& hash) {
   const std::string path = ledger::document_path(kind, hash);
-  if (const auto kept = mirror_.get(path, kNoteBytesMax); kept && is_document(*kept, kind, hash)) return {};
+  if (const auto kept = copy_.get(path, kNoteBytesMax); kept && is_document(*kept, kind, hash)) return {};
   HF_TRY(const Bytes document, log_.source->get(path, kNoteBytesMax));
   if (!is_document(document, kind, hash)) return log_.forged(path);
   if (const auto note = Note::parse(document); note && kind == DocumentKind::agreement) {
@@ -248,7 +247,7 @@ Result<void> Mirroring::take_document(DocumentKind kind, const Hash& hash) {
 }
 
 /// The agreements, statements and orders that the entries of a bundle name lie beside the log; they go along.
-Result<void> Mirroring::take_documents(const Bytes& bundle, const TileId& id) {
+Result<void> Copying::take_documents(const Bytes& bundle, const TileId& id) {
   const auto names = [&bundle](std::string_view what) { return bundle.find(what) != Bytes::npos; };
   if (!names("agreement.adopted") && !names("\"statement\":") && !names("order.given") && !names("handover.started")) return {};
   HF_TRY(const auto entries, evidence::split_bundle(bundle, id.width));
@@ -270,15 +269,15 @@ Result<void> Mirroring::take_documents(const Bytes& bundle, const TileId& id) {
   return {};
 }
 
-Result<void> Mirroring::keep(const TileId& id, const Bytes& content, bool is_there) {
-  progress_.update(seen_, seen_);
+Result<void> Copying::keep(const TileId& id, const Bytes& content, bool is_there) {
+  progress_(seen_, tiles());
   ++seen_;
   if (is_there) return {};
   const fs::path path = to_ / id.path();
   HF_CHECK(write_tile(path, content));
   ++fetched_;
   bytes_ += content.size();
-  // Partial tiles of earlier mirrors are not needed beside the full one.
+  // Partial tiles of earlier copies are not needed beside the full one.
   std::error_code ignored;
   if (id.width == kTileWidth) fs::remove_all(path.string() + ".p", ignored);
   return {};
@@ -286,25 +285,25 @@ Result<void> Mirroring::keep(const TileId& id, const Bytes& content, bool is_the
 
 }  // namespace
 
-Result<Mirrored> update_mirror(const Evidence& log, const fs::path& to) {
-  HF_CHECK(require_mirror(to));
+Result<Copied> update_copy(const Evidence& log, const fs::path& to, const OnProgress& progress) {
+  HF_CHECK(require_copy(to));
   HF_TRY(const HashReader hashes, log.hashes());
   std::error_code wrong;
   fs::create_directories(to, wrong);
   if (wrong) return fail(Code::unavailable, "cli.log.directory", to, "cannot create this folder: " + wrong.message());
-  HF_TRY(const auto mirror, verify::Source::open(to, {}));
-  HF_CHECK(require_continuation(log, *mirror, (to / "checkpoint").string(), hashes));
-  if (mirror->has_private_parts() && !log.source->has_private_parts()) {
+  HF_TRY(const auto copy, verify::Source::open(to, {}));
+  HF_CHECK(require_continuation(log, *copy, (to / "checkpoint").string(), hashes));
+  if (copy->has_private_parts() && !log.source->has_private_parts()) {
     return fail(Code::invalid, "cli.log.mirror.private", to.string(),
-                "this mirror contains private parts, and this export would omit the new ones; update it as an auditor, "
+                "this copy contains private parts, and this export would omit the new ones; update it as an auditor, "
                 "with --as or --cert and --key");
   }
-  Mirroring mirroring(log, *mirror, to);
-  HF_CHECK(mirroring.run(hashes));
+  Copying copying(log, *copy, to, progress);
+  HF_CHECK(copying.run(hashes));
   const auto lineage = log.source->get(ledger::kLineagePath, verify::kLineageBytesMax);
   HF_CHECK(write_tile(to / "checkpoint", log.note));  // last: it promises all the rest
   if (lineage) HF_CHECK(write_tile(to / ledger::kLineagePath, *lineage));
-  return mirroring.done();
+  return copying.done();
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::log_copy

@@ -1,4 +1,4 @@
-#include "cli/commands/admin/store.h"
+#include "workdir/store/store.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -9,7 +9,6 @@
 #include "base/bytes.h"
 #include "base/file.h"
 #include "base/hash.h"
-#include "cli/workdir/workdir.h"
 #include "evidence/names.h"
 #include "storage/copy.h"
 #include "storage/local/file_folder.h"
@@ -18,8 +17,9 @@
 #include "storage/rocksdb/foreign_backup.h"
 #include "storage/shared.h"
 #include "vault/files/files.h"
+#include "workdir/workdir.h"
 
-namespace holdfast::cli {
+namespace holdfast {
 namespace {
 
 using RadosRole = storage::RadosOptions::Role;
@@ -147,4 +147,4 @@ std::string server_name_of(const server::Config& config) {
   return fmt::format("{}:{}", host, std::filesystem::weakly_canonical(config.data, ignored).string());
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast

@@ -1,4 +1,4 @@
-#include "cli/workdir/profile.h"
+#include "workdir/profile.h"
 
 #include <cstdlib>
 #include <filesystem>
@@ -6,7 +6,7 @@
 #include "base/file.h"
 #include "base/json_strict.h"
 
-namespace holdfast::cli {
+namespace holdfast {
 
 std::string user_profile_directory() {
   // The XDG Base Directory Specification has a relative path ignored.
@@ -53,4 +53,4 @@ Result<std::string> profile_signing_key(const WorkDir& dir) {
   return std::filesystem::exists(own, unknown) ? own : "";
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast

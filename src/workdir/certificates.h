@@ -10,7 +10,7 @@
 #include "base/result.h"
 #include "pki/certificates.h"
 
-namespace holdfast::cli {
+namespace holdfast {
 
 /// Names that a certificate may bear. Errors: invalid "certificate.party", for a name that no agreement's party can
 /// have; "certificate.subject", for what the server takes for no subject's id; "certificate.trust-domain"
@@ -34,4 +34,4 @@ using pki::PemPair;
 using pki::read_certificate;
 using pki::wish_of;
 
-}  // namespace holdfast::cli
+}  // namespace holdfast

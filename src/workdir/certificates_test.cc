@@ -1,10 +1,10 @@
-#include "cli/workdir/certificates.h"
+#include "workdir/certificates.h"
 
 #include <gtest/gtest.h>
 
 #include "base/clock.h"
 
-namespace holdfast::cli {
+namespace holdfast {
 namespace {
 
 constexpr UnixMillis kDayMs = 86'400'000;
@@ -128,4 +128,4 @@ TEST(Certificates, keys_that_do_not_belong_together_are_refused) {
 }
 
 }  // namespace
-}  // namespace holdfast::cli
+}  // namespace holdfast

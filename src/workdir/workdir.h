@@ -4,10 +4,10 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cli/workdir/certificates.h"
 #include "config/config.h"
+#include "workdir/certificates.h"
 
-namespace holdfast::cli {
+namespace holdfast {
 
 /// Where things lie in a working directory, which `holdfast init` makes and all commands share.
 class WorkDir {
@@ -68,6 +68,10 @@ Result<bool> find_store(const server::Config& config);
 std::string cluster_key_of(const server::Config& config);
 /// Says beside a log's key that it has signed a log, so that a store that is not mounted is not taken for a new one.
 std::string mark_of(const server::Config& config);
+/// The file that holds the successor's address after a confirmed handover.
+std::string retirement_mark(const server::Config& config);
+/// The address in that file; empty before a handover.
+std::string successor_address(const server::Config& config);
 /// Files made by another user, root above all, the server could not open any more: invalid "cli.data.owner". `data` is
 /// a store, or the folder that it is to be made in. `command` is what to run as the right one.
 Result<void> require_owner(const std::string& data, const std::string& command);
@@ -85,4 +89,4 @@ Result<void> replace_pair(const std::string& certificate_path, const std::string
 /// of the first existing one, because the server's user must read it.
 Result<void> replace_files(const std::vector<NewFile>& files);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast

@@ -6,9 +6,9 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "cli/workdir/workdir.h"
+#include "workdir/workdir.h"
 
-namespace holdfast::cli {
+namespace holdfast {
 
 struct Profile {
   std::string name;              ///< the default of --as
@@ -28,4 +28,4 @@ std::string default_authority(const WorkDir& dir, std::string_view url);
 /// The file of the profile's private signing key. Empty if there is none. Errors: as read_profile.
 Result<std::string> profile_signing_key(const WorkDir& dir);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast

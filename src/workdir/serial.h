@@ -5,9 +5,9 @@
 
 #include "base/result.h"
 
-namespace holdfast::cli {
+namespace holdfast {
 
 /// The number of a certificate, PEM, in hex as OpenSSL prints it. invalid "certificate.malformed".
 Result<std::string> read_serial(std::string_view pem);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast
