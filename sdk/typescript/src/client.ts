@@ -19,7 +19,7 @@ import { type Ticket, type TicketRequest, neverOpens } from "./tickets.js";
 import { type Answer, type Call, type CallOptions, Transport, rest } from "./transport.js";
 import { type CreateUploadOptions, type FileLabels, type FileSource, type StreamOptions, UploadBody, creationHeaders } from "./upload.js";
 import { Writer, type WriterOptions } from "./writer.js";
-import type { Amounts, Changes, Conditions, UntypedWrite, Write, Written } from "./writes.js";
+import type { Amounts, Changes, Conditions, Kept, UntypedWrite, Write, Written } from "./writes.js";
 import { preconditionOf, writesText, writtenOf } from "./writes.js";
 
 /** Of a client that was not told what its data looks like: anything goes. */
@@ -156,18 +156,6 @@ export type Choice = "objected" | "consented";
 export interface ConsoleLink {
   url: string;
   until: string;
-}
-
-/** Records of one collection that outlast an erasure under a legal hold. Tell the person. */
-export interface Kept {
-  collection: string;
-  records: number;
-  until: string;
-  /** The exception of GDPR 17(3). */
-  basis: string;
-  reason: string;
-  /** Works in place of a subject's id to read, correct or remove the held records. */
-  hold: string;
 }
 
 export interface Erasure {

@@ -14,7 +14,6 @@ export type {
   Groups,
   ImportOptions,
   ImportSummary,
-  Kept,
   KeyedRecord,
   Options,
   ReceiptOptions,
@@ -34,7 +33,7 @@ export type { CreateUploadOptions, FileSource } from "./upload.js";
 export type { Count, Counted, CountOptions, Counts, SortRange } from "./queries.js";
 export type { Indexed, IndexName, QueryAllOptions, QueryOptions, QueryPage, QueryResult, Where, WhereValue } from "./queries.js";
 export type { Release } from "./release.js";
-export type { Amounts, Changes, Conditions, Write, WriteResult, Written } from "./writes.js";
+export type { Amounts, Changes, Conditions, Kept, Write, WriteResult, Written } from "./writes.js";
 export type { QueuedWrite, WriteOutcome, Writer, WriterOptions } from "./writer.js";
 export type { Ticket, TicketRequest } from "./tickets.js";
 export type { CallOptions } from "./transport.js";

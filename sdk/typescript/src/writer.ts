@@ -1,11 +1,10 @@
 // Collects writes for many people, and sends them in batches.
 
-import type { Kept } from "./client.js";
 import { type HoldfastError, Invalid, type Problem, errorOf, noAnswer } from "./errors.js";
 import { parsed, requireText } from "./json.js";
 import { versionIn } from "./release.js";
 import type { CallOptions } from "./transport.js";
-import { type Write, type WriteResult, writeText } from "./writes.js";
+import { type Kept, type Write, type WriteResult, writeText } from "./writes.js";
 
 /** The server reads this much before it responds. */
 const BATCH_WRITES = 2048;

@@ -44,6 +44,18 @@ export interface Written {
   receipt: number;
 }
 
+/** Records of one collection that outlast an erasure under a legal hold. Tell the person. */
+export interface Kept {
+  collection: string;
+  records: number;
+  until: string;
+  /** The exception of GDPR 17(3). */
+  basis: string;
+  reason: string;
+  /** Works in place of a subject's id to read, correct or remove the held records. */
+  hold: string;
+}
+
 /** The values of If-Match and If-None-Match. */
 export function preconditionOf(given: Conditions): { match?: string; noneMatch?: string } {
   if ("ifVersion" in given && given.ifVersion === undefined) {

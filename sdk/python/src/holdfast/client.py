@@ -27,7 +27,7 @@ from .tickets import Ticket, never_opens, require_ticket
 from .transport import Answer, Call, Transport
 from .upload import FileSource, Progress, UploadBody, creation_headers, labels_of, opened
 from .writer import WriteOutcome, Writer
-from .writes import UNSAID, Unsaid, Write, WriteResult, Written, precondition_of
+from .writes import UNSAID, Kept, Unsaid, Write, WriteResult, Written, precondition_of
 
 Record = Mapping[str, Any]
 #: Rows, or a function that begins them anew: what can be begun anew is sent again whole when the connection breaks.
@@ -111,21 +111,6 @@ class Deposit:
     outcome: str
     version: Optional[int] = None
     receipt: Optional[int] = None
-
-
-@dataclass(frozen=True)
-class Kept:
-    """Records of one collection that outlast an erasure under a legal hold. Tell the person.
-
-    basis: the exception of GDPR 17(3).
-    hold: works in place of a subject's id to read, correct or remove the held records.
-    """
-    collection: str
-    records: int
-    until: str
-    basis: str
-    reason: str
-    hold: str
 
 
 @dataclass(frozen=True)

@@ -3,14 +3,11 @@ from __future__ import annotations
 
 import threading
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Tuple
+from typing import Any, Callable, Dict, List, Optional, Tuple
 
 from .errors import HoldfastError, Invalid, error_of, no_answer
 from .release import Version, version_in
-from .writes import Write
-
-if TYPE_CHECKING:
-    from .client import Kept
+from .writes import Kept, Write
 
 #: The server reads this much before it responds, so a batch can be sent whole.
 BATCH_WRITES, BATCH_BYTES = 2048, 1 << 20

@@ -51,6 +51,21 @@ class Written:
     receipt: int
 
 
+@dataclass(frozen=True)
+class Kept:
+    """Records of one collection that outlast an erasure under a legal hold. Tell the person.
+
+    basis: the exception of GDPR 17(3).
+    hold: works in place of a subject's id to read, correct or remove the held records.
+    """
+    collection: str
+    records: int
+    until: str
+    basis: str
+    reason: str
+    hold: str
+
+
 def precondition_of(if_version: Union[Version, None, Unsaid], if_new: bool, if_exists: bool) -> Tuple[Optional[str], Optional[str]]:
     """The values of If-Match and If-None-Match."""
     if if_version is None:  # It would look like a guard, and guard nothing.
