@@ -44,6 +44,9 @@ def main():
             write_deskdrop(file)
             file.flush()
             failed |= measure("--history", file.name, "--people", "2000")
+    else:
+        # tests/skips.py reads this line, which has the form of pytest's summary.
+        print("SKIPPED [1] quality_test.py:Deskdrop: the folder of third parties' data is not here, or lacks Deskdrop")
     sys.exit(failed)
 
 
