@@ -369,7 +369,8 @@ class Chain:
 
     def files(self):
         """No descriptor left: for the engine's files, or for connections too."""
-        if self.choose.random() < 0.5:
+        # The server is not dumpable, so only root can count its descriptors.
+        if self.choose.random() < 0.5 or os.geteuid() != 0:
             self.server.control.arm(OPEN, 1, FAIL_FOREVER, errno.EMFILE)
             self.after_errors(self.load(self.seconds()))
             return
