@@ -159,7 +159,7 @@ def test_a_mirror_that_saw_another_history_is_proof(holdfast, tmp_path):
             one.deposit(one.client("app-us"), f"{one.dir}-{i}".replace("/", "-"))
         told = run("log", "export", mirror, "--dir", one.dir, check=False)
         one.stop()
-    assert told.returncode == 1 and "evidence.split-view" in told.stderr and "keep this mirror: it is proof" in told.stderr
+    assert told.returncode == 1 and "evidence.split-view" in told.stderr and "keep this copy: it is proof" in told.stderr
 
 
 def test_a_mirror_whose_checkpoint_was_altered_is_no_proof(mirror, holdfast):
