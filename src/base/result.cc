@@ -26,6 +26,8 @@ std::string Error::text() const {
   return out;
 }
 
+void throw_bad_access(const Error& error) { throw tl::bad_expected_access<Error>(error); }
+
 void assertion_failed(const char* condition, const char* file, int line) {
   std::fprintf(stderr, "holdfast: internal error: the assertion %s failed at %s:%d; please report this bug\n", condition, file, line);
   std::abort();

@@ -665,9 +665,12 @@ void Doctor::examine_store() {
     return bad("store", "it cannot be inspected: " + store.error().text(),
                "run this again as the server's user; if that also fails, check the disk");
   }
-  const auto whole = !store     ? tl::unexpected<Error>(store.error())
-                     : log_key_ ? trustee::examine_whole(**store, *log_key_)
-                                : trustee::check_whole(**store).map([] { return std::uint64_t{0}; });
+  const auto whole = [&]() -> Result<std::uint64_t> {
+    if (!store) return tl::unexpected(store.error());
+    if (log_key_) return trustee::examine_whole(**store, *log_key_);
+    HF_CHECK(trustee::check_whole(**store));
+    return 0;
+  }();
   if (!whole) return bad("store", whole.error().text(), mend_of(whole.error()));
   const auto first_key = (*store)->list(storage::Shelf::keys, std::nullopt, 1);
   if (first_key && first_key->empty()) return good("store", "empty so far");

@@ -416,7 +416,7 @@ Result<Response> HttpClient::Handle::perform(const Request& request, const BodyS
     const Error error = code == CURLE_PEER_FAILED_VERIFICATION && out_of_date
                             ? explain(*out_of_date, request.url)
                             : explain(code, request.url, options.ca_file, sentence);
-    return tl::unexpected(proxy ? through_proxy(error, *proxy, code, curl) : error);
+    return tl::unexpected<Error>(proxy ? through_proxy(error, *proxy, code, curl) : error);
   }
   exchange.response.status = static_cast<int>(status);
   if (proxy && is_proxy_failure(request, exchange.response)) {
