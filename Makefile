@@ -13,30 +13,35 @@ PACKAGES := $(shell cat packaging/debian-packages.txt packaging/$(DEBIAN)-packag
 NODE_PACKAGES := $(if $(shell command -v npm),nodejs npm)
 WORKLOAD_PACKAGES := $(shell grep -v '^\#' packaging/workload-packages.txt)
 TEST_PACKAGES := $(filter-out $(NODE_PACKAGES),$(shell grep -v '^\#' packaging/test-packages.txt)) $(WORKLOAD_PACKAGES)
+MORE_TEST_PACKAGES := $(shell grep -v '^\#' packaging/more-test-packages.txt)
 LINT_PACKAGES := $(filter-out $(NODE_PACKAGES),$(shell grep -v '^\#' packaging/lint-packages.txt))
 BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD_PACKAGES)
 # Debian's own interpreter, for which the packages above are; another python3 may stand before it in PATH.
 export PYTHON := /usr/bin/python3
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 
-.PHONY: help deps deps-test deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-release test-sanitized sanitized-meanwhile test-debian13 test-postgres17 test-readme demo demo-app demo-workload demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
+.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-release test-sanitized test-debian13 test-postgres17 test-readme demo demo-app demo-workload demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
 
 help:
-	@echo 'make demo [KEEP=1]     install, build, and show the main job whole; KEEP=1 leaves the server running'
+	@echo 'make demo [KEEP=1]     install, make the quick build, and show the main story; KEEP=1 leaves the server running; TOUR=1 shows everything'
 	@echo 'make demo-app          an app to click through whose people live in Holdfast, and its support desk; CONFINED=1 confines its backend, as root'
 	@echo 'make demo-workload [KEEP=1]   a stock Django site and its PostgreSQL, confined by an agreement; as root'
 	@echo 'make demo-kubernetes [KEEP=1]   the same site in a Kubernetes cluster whose only exit is the gateway; as root, with micromamba'
 	@echo 'make demo-succession   a refused rollback, a handover to another trustee, and a recovery from escrow'
 	@echo 'make demo-cluster      three servers on a Ceph cluster on this machine; one server and one OSD are killed under load'
-	@echo 'make check             the unit tests and one smoke test: run it after each change'
-	@echo 'make test              install, build, and test every capability once (what CI runs)'
-	@echo 'make test-full         the same with large sizes and long campaigns, all sanitizers, packages and fresh Debian systems; resumes after a failure; as root'
+	@echo 'make test              the unit tests, and one end-to-end path through each capability that needs neither Ceph nor a cluster'
+	@echo 'make test-more         the other end-to-end tests, Ceph, fault campaigns and planted bugs'
+	@echo 'make test-sanitized    the unit tests and network tests under sanitizers, and each fuzzer briefly'
+	@echo '                       These three take ONLY=AREA (a library such as ledger, or a folder such as imports), and FAILED=1 to repeat failures.'
+	@echo 'make check             the unit tests and the tutorial'
+	@echo 'make test-full         all of these, the optimised build with large sizes, long campaigns, packages and fresh Debian systems; resumes after a failure; as root'
 	@echo 'make test-kubernetes   the Kubernetes demo, and the deployer under faults; as root, with micromamba'
 	@echo 'make test-packages     test-reproducible (compiles twice; CACHED=1 uses the compiler cache) and test-image (under runc); as root'
 	@echo 'make test SLOW_SYNC_MS=4   the same on a slow disk: every sync takes so much longer'
 	@echo 'make test-readme       make demo and make test in a minimal Debian 12 beneath build/; CACHED=1 uses the compiler cache; as root'
 	@echo 'make test-debian13     build and test on Debian 13, in a folder beneath build/; as root'
-	@echo 'make build             build/release/bin/holdfast'
+	@echo 'make quick             build/quick/bin/holdfast, unoptimised: for trials and tests'
+	@echo 'make build             build/release/bin/holdfast, optimised and hardened: for production and measurements'
 	@echo 'make deb               build/release/holdfast_VERSION_ARCH.deb, reproducibly, and its .buildinfo'
 	@echo 'make image [RADOS=1]   build/release/holdfast_VERSION_ARCH.image.tar, a container image; RADOS=1 adds the Ceph engine'
 	@echo 'make deps              install the Debian packages that building needs'
@@ -85,6 +90,9 @@ deps:
 deps-test: deps
 	@$(call INSTALL,$(TEST_PACKAGES))
 
+deps-more: deps-test
+	@$(call INSTALL,$(MORE_TEST_PACKAGES))
+
 # The bench starts a PostgreSQL of its own and leaves alone the one that Debian's package sets up.
 deps-bench: deps
 	@$(call INSTALL,$(BENCH_PACKAGES))
@@ -92,40 +100,31 @@ deps-bench: deps
 # Before a first build, so that nobody wonders whether it goes on: minutes of two cores.
 FIRST = @[[ -e build/$(1)/build.ninja ]] || echo 'Compiling takes some $(2) minutes the first time, with 2 cores; [done/all] shows how far it is.'
 
+# CMake configures again by itself when one of its files has changed, except for the presets.
+build/%/build.ninja: CMakePresets.json | deps
+	cmake --preset $* --log-level=WARNING >/dev/null
+	@touch $@
+
+quick: build/quick/build.ninja
+	@[[ -e build/quick/bin/holdfast ]] || echo 'Compiling takes about 6 minutes the first time, with 2 cores; [done/all] shows how far it is.'
+	cmake --build build/quick --target holdfast holdfast-sealed-worker $(ALSO)
+
 build: deps
 	$(call FIRST,release,17)
 	cmake --preset release
 	cmake --build --preset release --target holdfast holdfast-sealed-worker
 
-# With what tests, benchmarks and the example run.
+# With what benchmarks and the example run.
 everything: deps
 	$(call FIRST,release,19)
 	cmake --preset release
-	cmake --build --preset release
+	cmake --build --preset release --target all more_tests
 
-check: deps
-	$(call FIRST,release,25)
-	cmake --preset release
-	cmake --build --preset release --target holdfast holdfast-sealed-worker unit_tests
-	ctest --preset release -L 'unit|plain|smoke' -E '^storage_rados$$' -j $$(( 2 * $(JOBS) ))
-
-# Every capability once: the programs as they are shipped, then the libraries and the network tests under clang's sanitizers, then each fuzzer briefly.
-test:
-	@MAKE='$(MAKE)' tests/stages.sh deps-test everything '-j 2 test-release sanitized-meanwhile' test-sanitized
-	@$(PYTHON) tests/skips.py build/release build/fuzz
-	@echo 'make test: no test failed'
-
-test-full: export HOLDFAST_FULL := 1
 test-full:
-	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full 'test FUZZ_SECONDS=60' 'lint ALL=1' 'soak RUNS=500 SEED=1' \
-	  tsan soak-cluster test-kubernetes test-postgres17 test-image test-reproducible test-readme test-debian13
+	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full test test-more 'test-sanitized HOLDFAST_FULL=1 FUZZ_SECONDS=60' \
+	  'test-release HOLDFAST_FULL=1' 'lint ALL=1' 'soak RUNS=500 SEED=1' tsan 'soak-cluster HOLDFAST_FULL=1' \
+	  'test-kubernetes HOLDFAST_FULL=1' test-postgres17 test-image test-reproducible test-readme test-debian13
 	@echo 'make test-full: no test failed'
-
-BUILD_SANITIZED := cmake --preset fuzz && cmake --build --preset fuzz --target all unit_tests
-
-# Tests of the built programs often wait, and the compiler gets the time that they leave. If it fails, test-sanitized says why.
-sanitized-meanwhile:
-	@MAKEFLAGS= nice -n 19 $(SHELL) -c '$(BUILD_SANITIZED)' >/dev/null 2>&1 || true
 
 # Before a ctest: what it runs syncs as slowly as SLOW_SYNC_MS says.
 SLOWLY := $(if $(SLOW_SYNC_MS),HOLDFAST_SLOW_SYNC_MS=$(SLOW_SYNC_MS) LD_PRELOAD=$(CURDIR)/build/slow_sync.so)
@@ -138,13 +137,25 @@ build/slow_sync.so: tests/fault/slow_sync.cc
 # With one test for each core, the cores are idle for about 30 % of the time.
 TEST_JOBS := $(shell echo $$(( (3 * $(JOBS) + 1) / 2 )))
 
-test-release: deps-test everything $(SLOW_SYNC)
-	MAKEFLAGS= $(SLOWLY) ctest --preset release -LE unit -j $(TEST_JOBS)
+# $(call RUN_TESTS,BUILD,LEVEL) builds what the level needs, and runs it.
+RUN_TESTS = @$(SLOWLY) $(PYTHON) -B tests/levels.py build/$(1) $(2) --jobs $(TEST_JOBS) --only '$(ONLY)' $(if $(FAILED),--failed)
 
-test-sanitized: deps-test $(SLOW_SYNC)
-	$(call FIRST,fuzz,35)
-	$(BUILD_SANITIZED)
-	$(SLOWLY) HOLDFAST_FUZZ_SECONDS=$(FUZZ_SECONDS) ctest --test-dir build/fuzz $(if $(HOLDFAST_FULL),,-LE full) --output-on-failure -j $$(( 2 * $(JOBS) ))
+test: deps-test build/quick/build.ninja $(SLOW_SYNC)
+	$(call RUN_TESTS,quick,quick)
+
+check: ONLY = unit,e2e_readme
+check: test
+
+test-more: deps-more build/quick/build.ninja $(SLOW_SYNC)
+	$(call RUN_TESTS,quick,more)
+
+test-sanitized: export HOLDFAST_FUZZ_SECONDS = $(FUZZ_SECONDS)
+test-sanitized: deps-more build/sanitized/build.ninja $(SLOW_SYNC)
+	$(call RUN_TESTS,sanitized,all)
+
+# Every test, on the programs as they are shipped. Only this build has the packages' tests.
+test-release: deps-more build/release/build.ninja $(SLOW_SYNC)
+	$(call RUN_TESTS,release,all)
 
 # These files are not named test_*.py, so that ctest does not run them with the rest of their folder.
 PYTEST := $(PYTHON) -B -m pytest -q -p no:cacheprovider
@@ -174,7 +185,7 @@ test-reproducible: deps
 # In a Debian 13 of its own, which debootstrap makes beneath build/debian13. As root.
 test-debian13:
 	@$(call INSTALL,debootstrap)
-	tests/packaging/in_debian.sh trixie build/debian13 'make deps-test everything; cmake --build --preset release --target unit_tests; \
+	tests/packaging/in_debian.sh trixie build/debian13 'make deps-more everything; cmake --build --preset release --target unit_tests; \
 	  ctest --preset release -R "$(or $(ONLY),.)" -E "^(package|fault_campaign)$$" -j $(TEST_JOBS)'
 
 # The system is new each time, because a package that an earlier run installed would hide one that the lists lack.
@@ -191,13 +202,13 @@ asan: deps
 # This sanitizer ends a child that a process with threads has forked, so those tests are skipped. Most of the RocksDB engine's tests
 # fork, and the sanitizer cannot see Debian's RocksDB synchronise.
 tsan: export TSAN_OPTIONS := suppressions=$(CURDIR)/tests/fault/tsan.supp detect_deadlocks=0 exitcode=66
-tsan: deps-test
+tsan: deps-more
 	cmake --preset tsan
 	cmake --build --preset tsan --target unit_tests holdfast holdfast-sealed-worker
 	GTEST_FILTER='-*Kill9*' ctest --test-dir build/tsan -L unit -E '^storage_rocksdb' --output-on-failure -j $(JOBS)
 	HOLDFAST_BINARY=$(CURDIR)/build/tsan/bin/holdfast $(PYTHON) tests/fault/races.py 60
 
-fuzz: deps-test
+fuzz: deps-more
 	cmake --preset fuzz
 	cmake --build --preset fuzz --target fuzzers canary_fuzz
 	HOLDFAST_FUZZ_SECONDS=$$(( $(MINUTES) * 60 )) ctest --test-dir build/fuzz -L fuzz --output-on-failure -j $(JOBS) --timeout 0
@@ -216,19 +227,14 @@ image: deb
 	@$(PYTHON) -B packaging/image.py build/release/holdfast_$(PACKAGE_SUFFIX).image.tar \
 	  $(foreach name,holdfast $(if $(RADOS),holdfast-rados),build/release/$(name)_$(PACKAGE_SUFFIX).deb)
 
-demo: deps
-	$(call FIRST,release,17)
-	cmake --preset release
-	cmake --build --preset release --target holdfast holdfast-sealed-worker shortvideo_views shortvideo_modules shortvideo_trainer \
-	  shortvideo_ranker shortvideo_quality
-	KEEP='$(KEEP)' examples/shortvideo/demo.sh build/release
+demo: ALSO = shortvideo_views shortvideo_modules $(if $(TOUR),shortvideo_trainer shortvideo_ranker shortvideo_quality)
+demo: quick
+	@KEEP='$(KEEP)' TOUR='$(TOUR)' examples/shortvideo/demo.sh build/quick
 
-demo-app: deps
+demo-app: ALSO = shortvideo_views shortvideo_modules
+demo-app: quick
 	@$(call INSTALL,$(filter-out $(NODE_PACKAGES),nodejs npm) ffmpeg zip $(if $(CONFINED),$(WORKLOAD_PACKAGES)))
-	$(call FIRST,release,17)
-	cmake --preset release
-	cmake --build --preset release --target holdfast holdfast-sealed-worker shortvideo_views shortvideo_modules
-	@CONFINED='$(CONFINED)' examples/shortvideo/app/demo.sh build/release
+	@CONFINED='$(CONFINED)' examples/shortvideo/app/demo.sh build/quick
 
 # The images are built first, so that the files below build/ do not belong to root.
 demo-workload: build
@@ -244,17 +250,17 @@ demo-kubernetes: build deps-kubernetes
 	@$(PYTHON) -B examples/workload/images.py
 	@$$( (( EUID == 0 )) || echo sudo ) env KEEP='$(KEEP)' $(PYTHON) -B -u examples/workload/kube_demo.py build/release/bin/holdfast
 
-demo-succession: build
-	@examples/succession/demo.sh build/release
+demo-succession: quick
+	@examples/succession/demo.sh build/quick
 
 demo-cluster: build
-	@$(call INSTALL,$(filter ceph-%,$(TEST_PACKAGES)))
+	@$(call INSTALL,$(filter ceph-%,$(MORE_TEST_PACKAGES)))
 	cmake --build --preset release --target holdfast_rados
 	@$(PYTHON) -B tests/rados/demo.py
 
 soak-cluster: RUNS = 200
 soak-cluster: build
-	@$(call INSTALL,$(filter ceph-%,$(TEST_PACKAGES)) iproute2 nftables)
+	@$(call INSTALL,$(filter ceph-%,$(MORE_TEST_PACKAGES)) iproute2 nftables)
 	cmake --build --preset release --target holdfast_rados faulty_fs
 	$(PYTHON) -B tests/rados/failover.py --cuts --runs $(RUNS) $(if $(SEED),--seed $(SEED))
 

@@ -1,6 +1,7 @@
 # Unity build: compiles the files of whole folders together, up to this many, except those marked SKIP_UNITY_BUILD_INCLUSION.
 # Each batch pays up to 15 s for its headers. Larger batches would need more memory, and leave cores idle at the end.
 set(HOLDFAST_BATCH_FILES 30)
+set(HOLDFAST_BATCH_TESTS 12)
 
 # Adds one file to `list` that includes the remaining arguments. CMake's own UNITY_BUILD uses absolute paths, so a second clone
 # would find nothing in the compiler cache.
@@ -15,6 +16,43 @@ function(holdfast_join list name)
   set(${list} ${${list}} ${file} PARENT_SCOPE)
 endfunction()
 
+# Replaces the test files in `list` by batches of them. Their local names would clash, so a batch includes copies in which the anonymous
+# namespace is named after the file.
+function(holdfast_join_tests list name)
+  set(batches)
+  set(text)
+  list(LENGTH ${list} left)
+  foreach(test ${${list}})
+    file(RELATIVE_PATH path ${CMAKE_SOURCE_DIR}/src ${test})
+    string(MAKE_C_IDENTIFIER ${path} namespace)
+    set(copy ${CMAKE_CURRENT_BINARY_DIR}/joined/${name}/${namespace}.inc)
+    add_custom_command(OUTPUT ${copy} DEPENDS ${test} COMMENT "" VERBATIM
+      COMMAND sed -e "1i#line 1 \"../../src/${path}\"" -e "s/^namespace {$/namespace ${namespace} {/" ${test} > ${copy})
+    list(APPEND batches ${copy})
+    string(APPEND text "#include \"${name}/${namespace}.inc\"\n")
+    math(EXPR left "${left} - 1")
+    math(EXPR room "${left} % ${HOLDFAST_BATCH_TESTS}")
+    if(room EQUAL 0)
+      set(batch ${CMAKE_CURRENT_BINARY_DIR}/joined/${name}_${left}.cc)
+      file(CONFIGURE OUTPUT ${batch} CONTENT "${text}" @ONLY)
+      list(APPEND batches ${batch})
+      set(text)
+    endif()
+  endforeach()
+  file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/joined/${name})
+  set(${list} ${batches} PARENT_SCOPE)
+endfunction()
+
+# holdfast_use_precompiled(plan target...): in a quick build, the targets use this precompiled header of CompileTimeClang.cmake.
+function(holdfast_use_precompiled name)
+  if(HOLDFAST_QUICK)
+    foreach(target ${ARGN})
+      target_precompile_headers(${target} REUSE_FROM precompiled_${name})
+      target_link_libraries(${target} PRIVATE precompiled_${name})
+    endforeach()
+  endif()
+endfunction()
+
 # holdfast_room(vault USES base storage LIBS OpenSSL::Crypto)
 #
 # One room of src/: a static library of its .cc files, a test binary of its *_test.cc files, and <room>_links, which
@@ -23,7 +61,7 @@ endfunction()
 # SUITES: tests of another room that it must pass too, by their paths in src/. DIR: where it lies, when not src/<room>.
 # FOLDERS: subfolders that belong to this library.
 # SHARDS: into how many tests, side by side, ctest splits the room's, where they take long.
-# The target unit_tests builds the test binary. PLAIN: the tests cannot run under sanitizers, so `all` builds them too.
+# The target unit_tests builds the test binary. PLAIN: the tests cannot run under sanitizers.
 function(holdfast_room name)
   cmake_parse_arguments(ROOM "PLAIN" "DIR;SHARDS" "FOLDERS;USES;LIBS;TESTS_USE;SUITES" ${ARGN})
   if(NOT ROOM_DIR)
@@ -81,28 +119,30 @@ function(holdfast_room name)
     endif()
     add_executable(${name}_links ${empty})
     target_link_libraries(${name}_links PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,${name}>" ${ROOM_LIBS})
-    target_link_options(${name}_links PRIVATE -Wl,--strip-all)  # Nobody runs it.
+    # Nobody runs it. Its symbols are exported, because the linker does not check the calls of a function that it drops.
+    target_link_options(${name}_links PRIVATE -Wl,--strip-all -Wl,--export-dynamic)
   endif()
   if(tests AND NOT (ROOM_PLAIN AND HOLDFAST_FUZZ))
+    if(HOLDFAST_QUICK)
+      holdfast_join_tests(tests ${name}_test)
+    endif()
     add_executable(${name}_test ${tests})
     target_link_libraries(${name}_test PRIVATE ${name} ${ROOM_TESTS_USE} ${ROOM_LIBS} GTest::gmock GTest::gtest_main)
-    # Only the files that read the checkout hear where it lies: the others' objects are the same in every clone, and cached.
-    foreach(test ${tests})
-      file(STRINGS ${test} reads REGEX HOLDFAST_SOURCE_DIR LIMIT_COUNT 1)
-      if(reads)
-        set_source_files_properties(${test} PROPERTIES COMPILE_DEFINITIONS HOLDFAST_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
-      endif()
-    endforeach()
+    # The tests run in the checkout's root. An absolute path would keep other clones from sharing their cached objects.
+    target_compile_definitions(${name}_test PRIVATE HOLDFAST_SOURCE_DIR=".")
     if(HOLDFAST_FUZZ OR HOLDFAST_SANITIZE MATCHES undefined)
       # The room is what is looked into; a test's own code compiles in half the time so.
       target_compile_options(${name}_test PRIVATE -O0 -fno-sanitize=undefined -Wno-sign-conversion)
+      if(HOLDFAST_FUZZ)
+        target_compile_options(${name}_test PRIVATE -fno-sanitize-coverage=${HOLDFAST_COVERAGE})
+      endif()
     elseif(NOT HOLDFAST_SANITIZE)
       target_compile_options(${name}_test PRIVATE -O0)
     endif()
-    set(label plain)
-    if(NOT ROOM_PLAIN)
-      set(label unit)
-      set_target_properties(${name}_test PROPERTIES EXCLUDE_FROM_ALL ON)
+    set_target_properties(${name}_test PROPERTIES EXCLUDE_FROM_ALL ON)
+    set(label unit)
+    if(ROOM_PLAIN)
+      set(label plain)
     endif()
     if(NOT ROOM_SHARDS)
       set(ROOM_SHARDS 1)
@@ -113,12 +153,14 @@ function(holdfast_room name)
       if(ROOM_SHARDS GREATER 1)
         set(test ${name}_${shard})
       endif()
-      add_test(NAME ${test} COMMAND ${CMAKE_SOURCE_DIR}/tests/in_memory.sh $<TARGET_FILE:${name}_test>)
+      add_test(NAME ${test} COMMAND ${CMAKE_SOURCE_DIR}/tests/in_memory.sh $<TARGET_FILE:${name}_test>
+        WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
       # The bound is for what hangs: a slow disk and others' work beside it make none fail.
       set_tests_properties(${test} PROPERTIES TIMEOUT 1800 LABELS ${label}
         ENVIRONMENT "GTEST_TOTAL_SHARDS=${ROOM_SHARDS};GTEST_SHARD_INDEX=${shard}")
     endforeach()
     add_dependencies(unit_tests ${name}_test)
+    set_property(GLOBAL APPEND PROPERTY HOLDFAST_UNIT_TESTS ${name}_test)
   endif()
 endfunction()
 

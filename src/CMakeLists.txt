@@ -1,5 +1,7 @@
 # The rooms, from the bottom up. Arrows point down only; see docs/architecture.md.
 add_custom_target(unit_tests)
+# What `make test-more` needs besides `all`.
+add_custom_target(more_tests)
 # tests/negative links a copy of each of these, with a bug in it, before the room: here too they are objects of their own.
 set_source_files_properties(disclosure/form.cc disclosure/inspect.cc disclosure/token.cc evidence/checkpoints.cc
   evidence/committer.cc ledger/subjects/choices.cc ledger/rules.cc ledger/limits/spending.cc storage/journal/journal.cc trustee/read/exit.cc vault/keys/cipher.cc
@@ -82,7 +84,7 @@ if(NOT HOLDFAST_FUZZ)
   endif()
 else()
   # No fuzzer links the libraries below, and without optimisation they compile in much less time.
-  add_compile_options(-O0 -fno-sanitize=fuzzer-no-link)
+  add_compile_options(-O0 -fno-sanitize-coverage=${HOLDFAST_COVERAGE})
 endif()
 holdfast_room(trustee_loops DIR trustee/loops USES sealed sealed_ring evidence evidence_formats vault storage base LIBS Boost::headers Threads::Threads)
 holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads custody USES escrow ingest workload_manifests trustee_loops trustee_modules sealed sealed_ring sealed_formats provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base LIBS Boost::headers Boost::json PkgConfig::zip fmt::fmt Threads::Threads)
@@ -137,4 +139,6 @@ if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
 endif()
 if(HOLDFAST_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT HOLDFAST_SANITIZE)
   include(CompileTime)
+elseif(HOLDFAST_QUICK)
+  include(CompileTimeClang)
 endif()

@@ -1,4 +1,5 @@
 # What no room's own test can show: the built program over real sockets, its crashes, and the papers beside the code.
+# levels.py selects by these labels: `pytest` suites are divided by quick.txt, and any other suite is in `make test` unless it has `more`.
 find_program(HOLDFAST_PYTHON NAMES python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)
 
 # holdfast_pytest(name path [ON_DISK]): in memory, if not told otherwise. The bound is for what hangs: a slow disk and
@@ -13,9 +14,13 @@ function(holdfast_pytest name path)
   endif()
   add_test(NAME ${name} COMMAND ${place} ${HOLDFAST_PYTHON} -m pytest -q -p no:cacheprovider
     ${CMAKE_CURRENT_SOURCE_DIR}/${path})
-  set_tests_properties(${name} PROPERTIES LABELS e2e TIMEOUT 3600
-    ENVIRONMENT "HOLDFAST_BINARY=$<TARGET_FILE:holdfast>;PYTHONDONTWRITEBYTECODE=1")
+  set_tests_properties(${name} PROPERTIES LABELS pytest TIMEOUT 3600 ENVIRONMENT "${environment}")
 endfunction()
+
+set(environment HOLDFAST_BINARY=$<TARGET_FILE:holdfast> PYTHONDONTWRITEBYTECODE=1)
+if(HOLDFAST_QUICK)
+  list(APPEND environment HOLDFAST_QUICK_BUILD=1)
+endif()
 
 if(HOLDFAST_FUZZ)
   # The code that faces the network runs again in the sanitized program: the server, the trustee, pki, the gateway and the mirror.
@@ -30,14 +35,16 @@ if(HOLDFAST_FUZZ)
   return()
 endif()
 
-holdfast_pytest(schema schema)
+if(NOT HOLDFAST_SANITIZE)
+  list(APPEND environment HOLDFAST_FAULTY_FS=$<TARGET_FILE:faulty_fs>)
+endif()
+holdfast_pytest(schema schema/test_agreement_schema.py)
 file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} e2e/*/test_*.py)
 foreach(file ${files})
   get_filename_component(stem ${file} NAME_WE)
   string(REPLACE "test_" "" stem ${stem})
   holdfast_pytest(e2e_${stem} ${file})
 endforeach()
-set_property(TEST e2e_readme APPEND PROPERTY LABELS smoke)
 # tests/e2e/softhsm.py expects it in the folder tests of the build that it tests.
 add_library(token_shim SHARED fault/token_shim.cc)
 target_compile_features(token_shim PRIVATE cxx_std_20)
@@ -52,7 +59,9 @@ holdfast_pytest(console console)
 add_executable(write_evidence_cases console/write_evidence_cases.cc)
 target_link_libraries(write_evidence_cases PRIVATE verify Boost::json fmt::fmt)
 target_compile_options(write_evidence_cases PRIVATE -O0)
-set_target_properties(write_evidence_cases PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
+holdfast_use_precompiled(plan write_evidence_cases)
+set_target_properties(write_evidence_cases PROPERTIES EXCLUDE_FROM_ALL ON RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
+add_dependencies(more_tests write_evidence_cases)
 holdfast_pytest(fault_crash fault/test_crash.py)
 set_property(TEST fault_crash APPEND PROPERTY ENVIRONMENT TMPDIR=/var/tmp)  # the whole server on a disk
 # The preloaded library replaces malloc, as the sanitizers do: it goes with the plain builds only.
@@ -73,16 +82,19 @@ if(NOT HOLDFAST_SANITIZE)
   holdfast_pytest(fault_social fault/test_social_faults.py)
   holdfast_pytest(fault_files fault/test_file_faults.py)
   set_tests_properties(fault_campaign PROPERTIES TIMEOUT 7200 PROCESSORS 2 COST 300)
-  set_tests_properties(fault_campaign fault_handover fault_memory fault_first_start fault_clock fault_social fault_files PROPERTIES LABELS e2e
-    ENVIRONMENT "HOLDFAST_BINARY=$<TARGET_FILE:holdfast>;HOLDFAST_FAULTY_FS=$<TARGET_FILE:faulty_fs>;PYTHONDONTWRITEBYTECODE=1")
+  set_tests_properties(fault_campaign fault_handover PROPERTIES LABELS more ENVIRONMENT "${environment}")
   add_subdirectory(negative)
 endif()
-# One test, since its files share a package that takes long to make, and one changes what is installed while the other sees it.
-holdfast_pytest(package packaging ON_DISK)
+if(HOLDFAST_HARDEN)
+  # One test, since its files share a package that takes long to make, and one changes what is installed while the other sees it.
+  holdfast_pytest(package packaging ON_DISK)
+  set_tests_properties(package PROPERTIES COST 200)
+endif()
 # The long ones begin first, so that no core is idle at the end.
-set_tests_properties(package console clients e2e_rados PROPERTIES COST 200)
+set_tests_properties(console clients e2e_rados PROPERTIES COST 200)
 set_tests_properties(released PROPERTIES COST 100)
 add_test(NAME demo_succession COMMAND ${CMAKE_SOURCE_DIR}/examples/succession/demo.sh ${CMAKE_BINARY_DIR})
+set_tests_properties(demo_succession PROPERTIES LABELS more)
 holdfast_pytest(checks test_checks.py)
 add_test(NAME includes COMMAND ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/includes.py)
 add_test(NAME error_codes COMMAND ${HOLDFAST_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/error_codes.py)

@@ -17,16 +17,16 @@ def skips_in(log: str) -> list[tuple[str, str]]:
     return [(found["test"], found["reason"]) for pattern in (PYTEST, GTEST) for found in pattern.finditer(log)]
 
 
-def main() -> int:
+def report(logs: list[str]) -> bool:
+    """True if the skips must fail the run."""
     allowed = tuple(line for line in ALLOWED.read_text().splitlines() if line and not line.startswith("#"))
-    logs = [pathlib.Path(build, "Testing/Temporary/LastTest.log").read_text(errors="replace") for build in sys.argv[1:]]
     skips = sorted({skip for log in logs for skip in skips_in(log)})
     unexpected = [skip for skip in skips if not skip[1].startswith(allowed)]
     print(f"Skipped: {len(skips)}, of which {len(unexpected)} unexpected")
     for test, reason in skips:
         print(f"  {test}: {reason}" + ("" if reason.startswith(allowed) else f" (not in tests/{ALLOWED.name})"))
-    return 1 if unexpected and os.environ.get("CI") else 0
+    return bool(unexpected and os.environ.get("CI"))
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(report([pathlib.Path(build, "Testing/Temporary/LastTest.log").read_text(errors="replace") for build in sys.argv[1:]]))

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # A refused rollback, a planned handover and a succession from escrow, in one log. docs/succession.md explains the commands.
-#   examples/succession/demo.sh build/release        leaves its files in build/release/demo-succession
+#   examples/succession/demo.sh build/quick        leaves its files in build/quick/demo-succession
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-build=$(cd "${1:-build/release}" && pwd)
+build=$(cd "${1:-build/quick}" && pwd)
 python=${PYTHON:-/usr/bin/python3}
 export PATH="$build/bin:$PATH"
 rm -rf "$build/demo-succession"

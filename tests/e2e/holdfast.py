@@ -16,7 +16,7 @@ import time
 import urllib.parse
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-BINARY = pathlib.Path(os.environ.get("HOLDFAST_BINARY", ROOT / "build/release/bin/holdfast"))
+BINARY = pathlib.Path(os.environ.get("HOLDFAST_BINARY", ROOT / "build/quick/bin/holdfast"))
 SHARED = pathlib.Path(os.environ.get("HOLDFAST_SHARED_DATA", ROOT.parent / "shared" / "data"))
 SIGNERS = ("bytedance", "oracle", "treasury")
 TRUST_DOMAIN = "holdfast.example"

@@ -31,7 +31,7 @@ from uploads import Violation
 sys.path.insert(0, str(judge.HERE.parent / "e2e"))
 import holdfast as e2e  # noqa: E402
 
-LIBRARY = pathlib.Path(os.environ.get("HOLDFAST_FAULTY_FS", e2e.ROOT / "build/release/tests/libfaulty_fs.so"))
+LIBRARY = pathlib.Path(os.environ.get("HOLDFAST_FAULTY_FS", e2e.ROOT / "build/quick/tests/libfaulty_fs.so"))
 CHAIN = 12     # runs on one working directory
 LOADS = 3      # threads of work
 SUBJECTS = 25  # at most, looked at in one judgement

@@ -1,8 +1,9 @@
 # Programs with one bug each, which the tests must find: the true source with a patch, so that it holds no switches.
 find_program(HOLDFAST_PATCH NAMES patch REQUIRED)
 
-add_library(negative_main OBJECT ${CMAKE_SOURCE_DIR}/src/cli/main.cc)
+add_library(negative_main OBJECT EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/src/cli/main.cc)
 target_link_libraries(negative_main PRIVATE cli)
+holdfast_use_precompiled(cli negative_main)
 
 # holdfast_mutant(name room file...)
 #
@@ -17,11 +18,13 @@ function(holdfast_mutant name room)
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/apply.sh ${CMAKE_SOURCE_DIR} ${patch} ${folder} ${ARGN}
     DEPENDS ${originals} ${patch} ${CMAKE_CURRENT_SOURCE_DIR}/apply.sh
     COMMENT "Putting the bug ${name} into a copy of ${ARGN}" VERBATIM)
-  add_executable(holdfast_${name} ${patched} $<TARGET_OBJECTS:negative_main>)
+  add_executable(holdfast_${name} EXCLUDE_FROM_ALL ${patched} $<TARGET_OBJECTS:negative_main>)
   get_target_property(libraries ${room} LINK_LIBRARIES)
   target_link_libraries(holdfast_${name} PRIVATE cli ${libraries})
   target_link_options(holdfast_${name} PRIVATE -Wl,--strip-debug)  # That is most of the file, which each start hashes.
   set_target_properties(holdfast_${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/bin)
+  holdfast_use_precompiled(plan holdfast_${name})
+  add_dependencies(more_tests holdfast_${name})
   set_property(GLOBAL APPEND PROPERTY HOLDFAST_MUTANTS ${name})
 endfunction()
 
@@ -50,5 +53,5 @@ get_property(mutants GLOBAL PROPERTY HOLDFAST_MUTANTS)
 list(JOIN mutants "," names)
 add_test(NAME negative
   COMMAND ${CMAKE_SOURCE_DIR}/tests/in_memory.sh ${HOLDFAST_PYTHON} -m pytest -q -p no:cacheprovider ${CMAKE_CURRENT_SOURCE_DIR}/test_negative.py)
-set_tests_properties(negative PROPERTIES LABELS e2e TIMEOUT 3600 COST 100
-  ENVIRONMENT "HOLDFAST_BINARY=$<TARGET_FILE:holdfast>;HOLDFAST_FAULTY_FS=$<TARGET_FILE:faulty_fs>;HOLDFAST_MUTANTS=${CMAKE_CURRENT_BINARY_DIR}/bin;HOLDFAST_MUTANT_NAMES=${names};PYTHONDONTWRITEBYTECODE=1")
+set_tests_properties(negative PROPERTIES LABELS pytest TIMEOUT 3600 COST 100
+  ENVIRONMENT "${environment};HOLDFAST_MUTANTS=${CMAKE_CURRENT_BINARY_DIR}/bin;HOLDFAST_MUTANT_NAMES=${names}")

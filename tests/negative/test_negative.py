@@ -12,7 +12,7 @@ from leaks.search import Search, build_module
 from worlds.pair import Pair
 
 SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
-FOLDER = pathlib.Path(os.environ.get("HOLDFAST_MUTANTS", drill.e2e.ROOT / "build/release/tests/negative/bin"))
+FOLDER = pathlib.Path(os.environ.get("HOLDFAST_MUTANTS", drill.e2e.ROOT / "build/quick/tests/negative/bin"))
 NAMES = os.environ.get("HOLDFAST_MUTANT_NAMES", ",".join(sorted(p.stem for p in drill.HERE.glob("*.patch")))).split(",")
 #: The bugs that the search for leaks must find, each with the checks that must report it. The drill finds the others.
 LEAKS = {"record-keys-bypass-prohibitions": {"ask", "check", "report"}, "export-not-a-disclosure": {"report", "export"}}

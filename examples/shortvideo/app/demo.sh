@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the client and the app, and starts everything. `make demo-app` calls it.
-#   examples/shortvideo/app/demo.sh build/release        APP_PORT, DESK_PORT, APPROVALS_PORT: other ports than 3000 to 3002; 0 is any
+#   examples/shortvideo/app/demo.sh build/quick        APP_PORT, DESK_PORT, APPROVALS_PORT: other ports than 3000 to 3002; 0 is any
 #                                                        CONFINED=1 runs the backend as a confined workload, as root
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
@@ -24,4 +24,4 @@ if [[ -n ${CONFINED:-} ]]; then
   ((EUID == 0)) || as_root=(sudo "--preserve-env=CONFINED,APP_PORT,DESK_PORT,APPROVALS_PORT")
 fi
 exec 9>&-
-exec "${as_root[@]}" "$(command -v node)" build/app/demo.js "${1:-build/release}/bin"
+exec "${as_root[@]}" "$(command -v node)" build/app/demo.js "${1:-build/quick}/bin"

@@ -36,16 +36,18 @@ foreach(plan ${plans})
 endforeach()
 
 add_executable(shortvideo_quality quality.cc)
+target_compile_options(shortvideo_quality PRIVATE -O2)
 target_link_libraries(shortvideo_quality PRIVATE shortvideo sealed_formats)
 
 add_executable(shortvideo_modules_test admission_test.cc)
 target_link_libraries(shortvideo_modules_test PRIVATE sealed_formats GTest::gmock GTest::gtest_main)
 target_compile_definitions(shortvideo_modules_test PRIVATE MODULES="${CMAKE_BINARY_DIR}/bin/modules")
+holdfast_use_precompiled(tests shortvideo_modules_test)
 add_dependencies(shortvideo_modules_test shortvideo_modules)
 add_test(NAME shortvideo_modules COMMAND shortvideo_modules_test)
 # The sanitizers make training slow and tell nothing new of floats.
 if(NOT HOLDFAST_SANITIZE)
   add_test(NAME shortvideo_quality COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/quality_test.py)
-  set_tests_properties(shortvideo_quality PROPERTIES TIMEOUT 300
+  set_tests_properties(shortvideo_quality PROPERTIES TIMEOUT 300 LABELS more
     ENVIRONMENT "SHORTVIDEO_PROGRAMS=${CMAKE_CURRENT_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
 endif()

@@ -8,6 +8,8 @@ function(holdfast_worker name)
   target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR}/src)
   # g++ 12 takes SpiderMonkey's roots, which lie on the stack, for dangling.
   target_compile_options(${name} PRIVATE -fno-sanitize=all -fno-rtti -Wno-invalid-offsetof -Wno-dangling-pointer)
+  # libseccomp's macros omit a member and mix signed with unsigned, which clang reports.
+  target_compile_options(${name} PRIVATE "$<$<CXX_COMPILER_ID:Clang>:-Wno-missing-field-initializers;-Wno-sign-conversion>")
   target_link_options(${name} PRIVATE -fno-sanitize=all -Wl,--as-needed -Wl,-z,relro,-z,now)
   target_link_libraries(${name} PRIVATE PkgConfig::mozjs PkgConfig::seccomp PkgConfig::sodium Threads::Threads)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

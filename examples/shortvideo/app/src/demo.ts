@@ -20,7 +20,7 @@ import { MEMBER, SECOND_MEMBER, peopleAsCsv } from "./made-up.js";
 import { Secrets } from "./secrets.js";
 
 const run = promisify(execFile);
-const bin = resolve(process.argv[2] ?? "build/release/bin");
+const bin = resolve(process.argv[2] ?? "build/quick/bin");
 const example = resolve("examples/shortvideo");
 const here = new URL(".", import.meta.url).pathname;
 const folder = mkdtempSync(join(tmpdir(), "glimpse-"));
