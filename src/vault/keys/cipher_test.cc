@@ -28,7 +28,8 @@ struct Vector {
   const char *key, *nonce, *aad, *plaintext, *ciphertext, *tag;
 };
 
-// NIST's vectors for AES-256-GCM: test cases 13 to 16 of McGrew and Viega's submission, which SP 800-38D adopted.
+// NIST's vectors for AES-256-GCM: test cases 13 to 16 in appendix B of McGrew and Viega's submission, which SP 800-38D
+// adopted.
 constexpr Vector kNist[] = {
     {"0000000000000000000000000000000000000000000000000000000000000000", "000000000000000000000000", "", "", "",
      "530f8afbc74536b9a963b4f1c4cb738b"},
