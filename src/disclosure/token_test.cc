@@ -5,6 +5,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 #include <cstdlib>
+#include <ctime>
 #include <set>
 
 #include "base/file.h"
@@ -76,11 +77,24 @@ TEST(Token, TakesCanonicallyEquivalentTextsForOne) {
   EXPECT_NE(of("\ufb01"), of("fi"));  // compatibility is no equivalence
 }
 
-TEST(Token, OfManyMarksTakesNoQuadraticTime) {
+/// The CPU time that a token takes for each byte of a text of combining marks. It repeats the token for at least 50 ms,
+/// so that a coarse clock does not matter.
+double cpu_time_per_byte_of_marks(std::size_t size) {
   std::string marks = "a";
-  while (marks.size() + 4 < kValueBytesMax) marks += "\u0301\u0316";  // classes 230 and 220: to be sorted
+  while (marks.size() + 4 < size) marks += "\u0301\u0316";  // classes 230 and 220: to be sorted
   const TokenKey key = keys().key_for("a", "x");
-  for (int i = 0; i < 50; ++i) EXPECT_EQ(token(key, "user.name", FieldType::text, marks).size(), kTokenSize);
+  const std::clock_t start = std::clock();
+  std::size_t bytes = 0;
+  do {
+    EXPECT_EQ(token(key, "user.name", FieldType::text, marks).size(), kTokenSize);
+    bytes += marks.size();
+  } while (std::clock() - start < CLOCKS_PER_SEC / 20);
+  return static_cast<double>(std::clock() - start) / static_cast<double>(bytes);
+}
+
+TEST(Token, OfManyMarksTakesNoQuadraticTime) {
+  // In a text that is 64 times as long, a byte costs the same in linear time, and 64 times as much in quadratic time.
+  EXPECT_LT(cpu_time_per_byte_of_marks(kValueBytesMax) / cpu_time_per_byte_of_marks(kValueBytesMax / 64), 8);
 }
 
 /// Where published vectors lie that the project does not carry; empty when they are not there.
