@@ -2079,6 +2079,10 @@ paths:
                     description: Each way in which the data reaches the parties in question. docs/ask.md describes the members.
                     items: {type: object, required: [to, flow, needs_ticket, line, text, carries]}
                   notes: {type: array, items: {type: string}}
+                  detail_notes:
+                    type: array
+                    description: The items of `notes` that the command's text output omits.
+                    items: {type: string}
                   completions: {type: array, items: {type: string}}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}

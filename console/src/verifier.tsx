@@ -58,7 +58,7 @@ function AtAddress({ open }: { open: Open }): VNode {
         <div class="verdict bad" role="alert">
           <p><b>{t.none}</b></p>
           <p>{t.noneText}</p>
-          <Command line={`holdfast log export mirror --log ${typed.trim()}`} />
+          <Command line={`holdfast log export log-copy --log ${typed.trim()}`} />
         </div>
       )}
     </section>

@@ -242,6 +242,11 @@ Answer answer(const Asked& asked, const Reach& reach) {
   return answer_why_not(asked, reach, std::move(can));
 }
 
+void add_detail_notes(const std::vector<std::string>& notes, Answer& out) {
+  out.notes.insert(out.notes.end(), notes.begin(), notes.end());
+  out.detail_notes.insert(out.detail_notes.end(), notes.begin(), notes.end());
+}
+
 Result<Answer> answer_with_notes(const Question& question, const Reach& reach) {
   HF_TRY(const Asked asked, look_up(question, reach));
   Answer out = answer(asked, reach);
@@ -251,12 +256,14 @@ Result<Answer> answer_with_notes(const Question& question, const Reach& reach) {
     if (!out.yes) out = {true, asks_whether ? "Yes, with a link." : "Only with a link.", {}, {}};
     out.sentence += links;
   }
+  if (question.kind != Question::Kind::what_if) add_detail_notes(holder_notes(asked, *reach.plan), out);
   const bool is_denial = !out.yes && question.kind != Question::Kind::what_if;
   if (is_denial) out.sentence += reliance_of(asked, reach);
   if (is_denial && reach.plan->workloads.empty()) {
     for (std::string& note : operation_notes(asked, reach)) out.notes.push_back(std::move(note));
   }
   for (Assurance& each : workload_assurances(*reach.plan)) out.notes.push_back(std::move(each.text));
+  add_detail_notes(receiver_notes(asked, reach), out);
   if (auto note = share_note(asked, *reach.plan)) out.notes.push_back(*std::move(note));
   if (auto note = log_note(*reach.plan)) out.notes.push_back(*std::move(note));
   if (auto note = dropped_reference_note(*reach.plan)) out.notes.push_back(*std::move(note));
@@ -311,7 +318,8 @@ std::string answer_json(std::string_view question, const Answer& answer) {
                                       {"sentence", answer.sentence},
                                       {"path", std::move(path)},
                                       {"ways", ways_json(answer.ways)},
-                                      {"notes", json::value_from(answer.notes)}});
+                                      {"notes", json::value_from(answer.notes)},
+                                      {"detail_notes", json::value_from(answer.detail_notes)}});
 }
 
 }  // namespace holdfast::analysis

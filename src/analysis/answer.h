@@ -23,13 +23,16 @@ struct Answer {
   std::vector<Ground> path;
   std::vector<std::string> notes;  ///< what the answer rests on, the public log, and objections
   std::vector<Way> ways{};         ///< of `can`, `who` and `what`
+  /// The items of `notes` that are for programs. Output for people omits them, because it shows the ways.
+  std::vector<std::string> detail_notes{};
 };
 
 /// Answers by the analysis of an agreement. Errors: analysis.question.malformed, and those of unknown names:
 /// analysis.party.unknown, analysis.category.unknown, analysis.form.unknown, analysis.flow.unknown.
 Result<Answer> ask(const Reach& reach, std::string_view question);
 
-/// One JSON object: {"question", "answer", "sentence", "path": [{"line", "text"}], "ways", "notes"}.
+/// One JSON object: {"question", "answer", "sentence", "path": [{"line", "text"}], "ways", "notes",
+/// "detail_notes"}.
 std::string answer_json(std::string_view question, const Answer& answer);
 
 }  // namespace holdfast::analysis

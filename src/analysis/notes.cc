@@ -3,16 +3,46 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "agreement/checks/channels.h"
 #include "agreement/checks/shares.h"
+#include "agreement/taxonomy.h"
 #include "analysis/assurances.h"
 
 namespace holdfast::analysis {
 namespace {
 
 using namespace agreement;
+
+/// For each party that receives a datum: true if it gets back only what it deposited itself.
+using Receivers = std::map<PartyIndex, bool>;
+
+void add_receivers(const Reach& reach, const Channel& channel, const Datum& datum, Receivers& out) {
+  const bool is_own = returns_own_data(*reach.plan, channel, datum);
+  for (const PartyIndex party : reach.spread.from(*channel.to)) {
+    bool& only_own = out.try_emplace(party, true).first->second;
+    only_own = only_own && is_own && party == *channel.to;
+  }
+}
+
+std::string receivers_text(const Plan& plan, const Receivers& receivers) {
+  std::vector<std::string> names;
+  for (const auto& [party, only_own] : receivers) {
+    names.push_back(fmt::format("'{}' ({}{})", plan.parties[party].name, fmt::join(plan.parties[party].countries, ", "),
+                                only_own ? "; only of its own deposits" : ""));
+  }
+  return fmt::format("{}", fmt::join(names, ", "));
+}
+
+/// The names of collections by the text of their receivers, so that those with the same receivers share a note.
+std::map<std::string, std::vector<std::string>> group_by_receivers(const Plan& plan,
+                                                                   const std::map<std::string, Receivers>& by_name) {
+  std::map<std::string, std::vector<std::string>> out;
+  for (const auto& [name, receivers] : by_name) out[receivers_text(plan, receivers)].push_back(name);
+  return out;
+}
 
 /// What a workload collects comes from its users, so no channel carries it to the workload's own party.
 std::string collection_caveat(const Asked& asked, const Plan& plan) {
@@ -61,6 +91,63 @@ std::optional<std::string> share_note(const Asked& asked, const Plan& plan) {
       "a backup and read everything. Alone, it sees the sizes of a backup's encrypted units, and which of them changed",
       asked.who, held.size() == 1 ? "" : "s", quoted_parties(plan, held), escrow.threshold,
       escrow.threshold - held.size(), quoted_parties(plan, others));
+}
+
+std::vector<std::string> holder_notes(const Asked& asked, const Plan& plan) {
+  std::vector<std::string> out;
+  for (std::size_t i = 0; i < asked.counts.size(); ++i) {
+    if (!asked.counts[i].counts()) continue;
+    if (plan.parties[i].role == Role::trustee) {
+      out.push_back(
+          fmt::format("'{}' is the trustee and keeps the vault: what it may do with it is governed by its "
+                      "keys and the evidence, not by flows",
+                      plan.parties[i].name));
+    }
+    for (const Collection& collection : plan.collections) {
+      if (std::ranges::find(collection.depositors, static_cast<PartyIndex>(i)) == collection.depositors.end()) continue;
+      const auto held = std::ranges::find_if(collection.fields, [&](const Field& field) {
+        return asked.question->category.empty() || covers(asked.question->category, field.category) ||
+               covers(field.category, asked.question->category);
+      });
+      if (held == collection.fields.end()) continue;
+      out.push_back(fmt::format("'{}' deposits {}.{} itself, so it has what it deposits before the border",
+                                plan.parties[i].name, collection.name, held->name));
+    }
+  }
+  return out;
+}
+
+std::vector<std::string> receiver_notes(const Asked& asked, const Reach& reach) {
+  const Plan& plan = *reach.plan;
+  std::map<std::string, Receivers> keys, times;
+  Receivers ids;
+  for (const Channel* channel : reach.channels) {
+    if (!channel->to || asked.cannot_open(*channel)) continue;
+    for (const Datum& datum : carried_by(plan, *channel)) {
+      const bool is_uncategorised = agreement::category_of(plan, datum).empty();
+      if (datum.kind == Datum::Kind::subject_id && is_uncategorised) {
+        add_receivers(reach, *channel, datum, ids);
+      } else if (datum.kind == Datum::Kind::key && is_uncategorised) {
+        const Collection& collection = plan.collections[datum.collection];
+        add_receivers(reach, *channel, datum, keys[collection.name + "." + collection.key.value_or("")]);
+      } else if (datum.kind == Datum::Kind::deposit_time) {
+        add_receivers(reach, *channel, datum, times[plan.collections[datum.collection].name]);
+      }
+    }
+  }
+  std::vector<std::string> out;
+  for (const auto& [receivers, names] : group_by_receivers(plan, keys)) {
+    out.push_back(fmt::format("the record keys {} are uncategorised, so no prohibition covers them; they reach {}",
+                              fmt::join(names, ", "), receivers));
+  }
+  if (!ids.empty()) {
+    out.push_back("subject ids are uncategorised, so no prohibition covers them; they reach " +
+                  receivers_text(plan, ids));
+  }
+  for (const auto& [receivers, names] : group_by_receivers(plan, times)) {
+    out.push_back(fmt::format("the exact deposit times of {} reach {}", fmt::join(names, ", "), receivers));
+  }
+  return out;
 }
 
 std::vector<std::string> objection_notes(const Plan& plan) {

@@ -19,6 +19,12 @@ std::optional<std::string> dropped_reference_note(const agreement::Plan& plan);
 /// Set if some shares of the escrow reach those asked about, but too few to open a backup.
 std::optional<std::string> share_note(const Asked& asked, const agreement::Plan& plan);
 
+/// What those asked about have without a flow: their own deposits, and custody of the vault.
+std::vector<std::string> holder_notes(const Asked& asked, const agreement::Plan& plan);
+
+/// Which parties receive uncategorised record keys, uncategorised subject ids and exact deposit times.
+std::vector<std::string> receiver_notes(const Asked& asked, const Reach& reach);
+
 /// What corrected checks object to in an adopted agreement: a sentence each.
 std::vector<std::string> objection_notes(const agreement::Plan& plan);
 

@@ -104,6 +104,21 @@ TEST(Channels, UncategorisedKeysOfOthersAreNamed) {
               HasSubstr("opens 'maker' receives the record keys of 'visits' by flow 'support'"));
 }
 
+TEST(Channels, NotesNameUncategorisedDataAndOwnDeposits) {
+  const std::string document = base_document({kSharedVisits, kMakerPages});
+  for (const auto* question : {"can CN learn user.name", "who can learn user", "what can GB learn",
+                               "why can CN not learn user.account", "what if support were removed"}) {
+    EXPECT_THAT(
+        answer_of(document, question).notes,
+        AllOf(Contains(AllOf(StartsWith("the record keys"), HasSubstr("visits.visit"), HasSubstr("'maker' (CN)"))),
+              Contains(StartsWith("subject ids are uncategorised")),
+              Contains(StartsWith("the exact deposit times of"))));
+  }
+  EXPECT_THAT(answer_of(document, "what can maker learn").notes, Contains(StartsWith("'maker' deposits visits.")));
+  EXPECT_THAT(answer_of(base_document({kEmailKeys}), "what can desk learn").notes,
+              Not(Contains(HasSubstr("visits.visit"))));
+}
+
 TEST(Channels, CategorisedKeysAndIdsCountLikeFields) {
   const std::string keys = base_document({kSharedVisits, kMakerPages, kEmailKeys});
   EXPECT_EQ(answer_of(keys, "can CN learn user.contact as clear").sentence,

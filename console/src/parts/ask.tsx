@@ -19,6 +19,8 @@ interface Answered {
   /** The text of the public log's way is empty, because a note describes it. */
   ways?: { text: string }[];
   notes?: string[];
+  /** The notes that are for programs. */
+  detail_notes?: string[];
   completions: string[];
 }
 
@@ -43,6 +45,7 @@ export default function Ask({ draft }: { draft?: string }): VNode {
     send(toQuestion(text, terms)).then(setAnswer, (error: unknown) => { setAnswer(undefined); setRefusal(refusalOf(error)); });
   };
   const lines = (answer?.ways?.length ? answer.ways : answer?.path)?.filter(({ text }) => text);
+  const notes = answer?.notes?.filter((note) => !answer.detail_notes?.includes(note));
   return (
     <section class="panel ask" aria-labelledby="ask">
       <h2 id="ask">{draft === undefined ? t.titleNow : t.title}</h2>
@@ -57,7 +60,7 @@ export default function Ask({ draft }: { draft?: string }): VNode {
       <div role="status">
         {answer?.sentence && <p lang="en"><b>{plain(answer.sentence)}</b></p>}
         {lines && <ul class="rules small" lang="en">{lines.map(({ text }) => <li key={text}>{plain(text)}</li>)}</ul>}
-        {answer?.notes?.map((note) => <p key={note} class="soft small" lang="en">{plain(note)}</p>)}
+        {notes?.map((note) => <p key={note} class="soft small" lang="en">{plain(note)}</p>)}
       </div>
       {next.length > 0 && (
         <ul class="ways-on soft small" aria-label={t.next}>

@@ -236,7 +236,7 @@ export const en = {
       erasures: "that each requested erasure was completed",
       notices: "that recipients acknowledged erasure notices on time",
     },
-    how: "To read the private parts, sign in as an auditor or open a mirror that includes its private folder.",
+    how: "To read the private parts, sign in as an auditor or open a copy of the log that includes its private folder.",
     commandOnly: "Even then, this browser does not check limits, tickets or notices. For those, an auditor runs",
     good: (entries: string) => `Checked the public parts of ${entriesOf(entries)}: the signatures are valid and the releases match the agreement`,
     unknown: "unknown",
@@ -1148,7 +1148,7 @@ export const en = {
       more: "See docs/console.md for other settings.",
       party: "Until then, parties can use the command line, and people can make requests through their app.",
     },
-    mirror: "This is a mirror of the evidence. To sign in, go to the trustee’s own address.",
+    mirror: "This is a copy of the evidence. To sign in, go to the trustee’s own address.",
     entering: "Signing you in …",
     link: {
       title: "This link has expired or was already used",

@@ -234,7 +234,7 @@ const texts: Texts = {
       erasures: "que chaque effacement demandé a été effectué",
       notices: "que les destinataires ont confirmé à temps leurs avis d’effacement",
     },
-    how: "Pour lire les parties privées, un auditeur se connecte ou ouvre un miroir avec son dossier private.",
+    how: "Pour lire les parties privées, un auditeur se connecte ou ouvre une copie avec son dossier private.",
     commandOnly: "Même alors, ce navigateur ne vérifie ni les limites, ni les tickets, ni les avis. Pour cela, un auditeur lance",
     good: (entries) => `Parties publiques de ${n(entries, "entrée")} vérifiées : les signatures sont valables et les remises respectent l’accord`,
     unknown: "inconnu",

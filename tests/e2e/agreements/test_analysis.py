@@ -35,6 +35,17 @@ def line_of(path, text):
     return next(i for i, line in enumerate(path.read_text().splitlines(), 1) if text in line)
 
 
+def test_json_has_uncategorised_data_in_notes_and_ways_and_the_text_has_it_once(document):
+    path, question = document(), "what can app-us learn"
+    _, answer = ask(question, path)
+    assert any(note.startswith("the record keys") and "are uncategorised" in note for note in answer["notes"])
+    assert any(item["name"] == "subject ids" and not item["category"] for way in answer["ways"] for item in way["carries"])
+    lines = run("agreement", "ask", question, path).stdout.splitlines()
+    printed = [line.removeprefix("  note: ") for line in lines if line.startswith("  note: ")]
+    assert printed == [note for note in answer["notes"] if note not in answer["detail_notes"]]
+    assert printed and not any("are uncategorised" in note for note in printed)
+
+
 def test_an_analyst_asks_what_can_reach_china(document):
     path = document()
     code, told = ask("can CN learn user.contact.email?", path)

@@ -54,7 +54,9 @@ Result<int> ask(const std::string& question, const std::string& path, const std:
     if (answer.ways.empty()) {
       for (const auto& ground : answer.path) print_at(ground.line, ground.text);
     }
-    for (const auto& note : answer.notes) print_line("  note: " + note);
+    for (const auto& note : answer.notes) {
+      if (std::ranges::count(answer.detail_notes, note) == 0) print_line("  note: " + note);
+    }
   }
   return answer.yes ? exit_ok : exit_error;
 }
