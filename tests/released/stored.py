@@ -5,26 +5,59 @@ import pathlib
 import shutil
 import subprocess
 import sys
+import time
 import unittest.mock
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parent / folder) for folder in ("e2e", "rados", "fault", "node", "sdk")]
+import campaign  # noqa: E402
 import since_9bc4785  # noqa: E402
 import since_c2018bee  # noqa: E402
-from holdfast import SIGNERS, Holdfast, disclose, run  # noqa: E402
+from holdfast import BINARY, SIGNERS, Holdfast, disclose, run  # noqa: E402
 from servers import use  # noqa: E402
 from softhsm import SoftHsm  # noqa: E402
 
 FLOWS = {"account": "app-us", "history": "app-us", "support": "bytedance", "feed": "app-us"}  # and who gets it
 STATE = "overseer.state"  # what a verifier of that time remembers
 NAMESPACE, EXPORT = "released", "pool.export"  # of a store in Ceph
+#: The library that sets a program's clock. Builds with sanitizers have none.
+CLOCK_LIBRARY = BINARY.parents[1] / "tests" / campaign.LIBRARY.name
+NO_CHECK_TIME = 0x200000  # OpenSSL's X509_V_FLAG_NO_CHECK_TIME, which Python does not name
 
 
 def is_of_ceph(archive):
-    return archive.name.startswith("store-ceph-")
+    return "-ceph-" in archive.name
+
+
+def set_clock(monkeypatch, folder, seconds):
+    """Sets the clock of every program that the test starts from now on. The test's clients then ignore the dates of certificates."""
+    control, context_of = campaign.Control(folder / "control"), Holdfast.context
+    control[campaign.CLOCK_MS] = int(1000 * (seconds - time.time()))
+    monkeypatch.setenv("LD_PRELOAD", str(CLOCK_LIBRARY), prepend=" ")
+    monkeypatch.setenv("HOLDFAST_FAULT_CONTROL", str(folder / "control"))
+    monkeypatch.setenv("HOLDFAST_FAULT_DATA", str(folder / "hf/data"))
+
+    def context_without_dates(*arguments):
+        context = context_of(*arguments)
+        context.verify_flags |= NO_CHECK_TIME
+        return context
+
+    monkeypatch.setattr(Holdfast, "context", context_without_dates)
+    return control
+
+
+def extend_authority(one):
+    """An archived authority expires after ten years. From two years before that, it is signed again with the same key."""
+    openssl = ["openssl", "x509", "-in", one.dir / "tls/ca.crt"]
+    if subprocess.run([*openssl, "-checkend", str(2 * 365 * 86400)], capture_output=True).returncode != 0:
+        renewed = subprocess.run([*openssl, "-signkey", one.dir / "tls/ca.key", "-days", "3650"], capture_output=True, check=True)
+        (one.dir / "tls/ca.crt").write_bytes(renewed.stdout)
 
 
 def issue_certificates(one, *options):
+    extend_authority(one)
+    for file in one.dir.glob("clients/gateway-*"):  # `workload_api.Gateway` issues a certificate that is missing.
+        file.unlink()
     run("key", "certificate", "--server", "--dir", one.dir, *options)
     for party in ("app-us", "bytedance", "oracle", "treasury"):
         for kind in ("crt", "key"):
@@ -36,6 +69,7 @@ class Stored(Holdfast):
     """An unpacked working directory with an agreement in force. `told` is what its release answered, if the archive has that."""
 
     template = HERE / "agreement.yaml.in"
+    namespace, export = NAMESPACE, EXPORT
 
     def __init__(self, archive, folder):
         subprocess.run(["tar", "-xJf", archive], cwd=folder, check=True)
@@ -68,8 +102,8 @@ class Stored(Holdfast):
         """Each unpacked store gets a pool of its own."""
         pool = self.folder.name
         ceph.ceph("osd", "pool", "create", pool, "1", "1")
-        ceph.run("rados", "-c", ceph.conf, "-p", pool, "import", self.folder / EXPORT)
-        use(self, ceph, NAMESPACE, pool=pool)
+        ceph.run("rados", "-c", ceph.conf, "-p", pool, "import", self.folder / self.export)
+        use(self, ceph, self.namespace, pool=pool)
 
     def verify_on(self):
         """As the overseer does who has seen the log before."""

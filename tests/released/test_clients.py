@@ -128,6 +128,15 @@ def files(app, server):
     app.called.difference_update(("upload", "begin_download", "save"))  # These are the driver's names.
 
 
+def batching_writer(app):
+    put = {"op": "put", "collection": "contact", "fields": {"orders": 1}}
+    written = app.write_many([["dan", put], ["dan", {"op": "remove", "collection": "posts", "key": "none"}], ["dan", None]])
+    assert written["outcomes"] == [["dan", "created"], ["dan", "vault.record.unknown"], ["dan", "erased"]]
+    assert (written["failure"], written["unconfirmed"]) == (None, 0)
+    app.called.add("writer")
+    app.called.remove("write_many")  # This is the driver's name.
+
+
 def tickets_and_aggregates(operator, server):
     assert "views" in operator.aggregate("weekly-report")["data"]["noise"]
     ticket = operator.ask_ticket("desk", "a lost login", lasts="1h")
@@ -178,6 +187,9 @@ def test_every_call(installed, server, language, request):
         files(app, server)
     tickets_and_aggregates(operator, server)
     rights_and_changes(app, operator)
+    if (installed / "python/holdfast/writer.py").exists():
+        batching_writer(app)
+        assert app.log_key().strip() == (server.dir / "keys/log.vkey").read_text().strip()
     methods = re.findall(r"^    def ([a-z]\w*)", (installed / "python/holdfast/client.py").read_text(), re.M)
     assert set(methods) - LOCAL == called - {"check_receipt"}, "both languages have the same calls"
 

@@ -1,8 +1,5 @@
 """What users stored with an earlier release: today's program opens it whole, and goes on with it."""
 import json
-import os
-import time
-import unittest.mock
 
 import pytest
 
@@ -19,8 +16,7 @@ from since_9bc4785 import find, send
 
 STORES = sorted(stored.HERE.glob("store-*.tar.xz"))
 SINCE_9BC4785 = [archive for archive in STORES if "f29a0b8" not in archive.name]
-#: The library that sets a server's clock. Builds with sanitizers have none.
-CLOCK_LIBRARY = BINARY.parents[1] / "tests" / campaign.LIBRARY.name
+needs_clock = pytest.mark.skipif(not stored.CLOCK_LIBRARY.exists(), reason="built without faulty_fs")
 
 
 def name_of(archive):
@@ -36,8 +32,8 @@ def ceph():
     cluster.stop()
 
 
-def unpack(archive, request):
-    it = stored.Stored(archive, request.getfixturevalue("tmp_path_factory").mktemp("released"))
+def unpack(archive, request, kind=stored.Stored):
+    it = kind(archive, request.getfixturevalue("tmp_path_factory").mktemp("released"))
     if stored.is_of_ceph(archive):
         it.load_into(request.getfixturevalue("ceph"))
     request.addfinalizer(it.stop)
@@ -172,16 +168,13 @@ def use_link_and_upload(one):
     assert app.download("posts.video", "p01", "later", "social").body == content
 
 
-@pytest.mark.skipif(not CLOCK_LIBRARY.exists(), reason="built without faulty_fs")
+@needs_clock
 @pytest.mark.parametrize("archive", SINCE_9BC4785, ids=name_of)
-def test_a_retry_across_the_upgrade_deposits_nothing(archive, request):
+def test_a_retry_across_the_upgrade_deposits_nothing(archive, request, monkeypatch):
     """Idempotency keys last a day, so the server's clock is set to a minute after the release stopped."""
     one = unpack(archive, request)
-    control = campaign.Control(one.folder / "control")
-    control[campaign.CLOCK_MS] = int(1000 * (one.told["stopped"] + 60 - time.time()))
-    with unittest.mock.patch.dict(os.environ, LD_PRELOAD=str(CLOCK_LIBRARY), HOLDFAST_FAULT_CONTROL=str(one.folder / "control"),
-                                  HOLDFAST_FAULT_DATA=str(one.dir / "data")):
-        one.start()
+    control = stored.set_clock(monkeypatch, one.folder, one.told["stopped"] + 60)
+    one.start()
     assert control[campaign.LOADED]
     *retries, of_erased = since_9bc4785.repeat_keyed(one)
     then = one.told["keyed"][:-1]
