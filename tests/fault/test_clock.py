@@ -38,7 +38,8 @@ class Clocked(Holdfast):
 
     def lend_clock(self):
         """Processes that start within this context have the server's clock."""
-        return mock.patch.dict(os.environ, LD_PRELOAD=str(campaign.LIBRARY), HOLDFAST_FAULT_CONTROL=str(self.folder / "control"),
+        preloaded = f"{os.environ.get('LD_PRELOAD', '')} {campaign.LIBRARY}"
+        return mock.patch.dict(os.environ, LD_PRELOAD=preloaded, HOLDFAST_FAULT_CONTROL=str(self.folder / "control"),
                                HOLDFAST_FAULT_DATA=str(self.dir / "data"))
 
     def start(self, adopt=True):

@@ -56,7 +56,8 @@ class World(campaign.Server):
         return answer
 
     def order(self, *words):
-        environment = dict(os.environ, LD_PRELOAD=campaign.LIBRARY, HOLDFAST_FAULT_CONTROL=self.folder / "control", HOLDFAST_FAULT_DATA="/none")
+        preloaded = f"{os.environ.get('LD_PRELOAD', '')} {campaign.LIBRARY}"
+        environment = dict(os.environ, LD_PRELOAD=preloaded, HOLDFAST_FAULT_CONTROL=self.folder / "control", HOLDFAST_FAULT_DATA="/none")
         run(*words, "--key", self.folder / f"{OVERSEER}.key", "--server", self.evidence_url, env=environment)
 
     def put(self, record):
