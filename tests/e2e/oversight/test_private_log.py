@@ -185,3 +185,12 @@ def test_an_auditors_tail_fetches_each_bundle_once(one):
     assert private_requests() == 2
     assert entries[-100:] == [
         json.loads(line) for line in run("log", "tail", "-n", "100", *as_auditor(one)).stdout.splitlines()]
+
+
+def test_a_figures_entries_are_one_line_each_for_an_auditor(one):
+    receipts = [int(one.operator.call("GET", f"/v1/flows/parcels/subjects/{name}").headers["Holdfast-Receipt"]) for name in ("ida", "bo")]
+    parties = [f"--party={key}" for key in one.vkeys.values()]
+    printed = run("report", one.evidence_url, *parties, *as_auditor(one), "--entries", "flow:parcels@2").stdout
+    lines = [json.loads(line) for line in printed.splitlines()]
+    assert lines == [{"index": index, "entry": json.loads(run("log", "entry", index, *as_auditor(one)).stdout)} for index in receipts]
+    assert all("subject" in line["entry"] for line in lines)

@@ -47,7 +47,12 @@ Result<report::Period> parse_period(const ReportOptions& options) {
 }
 
 void print_counted_entry(std::uint64_t index, const evidence::Entry& entry) {
-  print_line(fmt::format("{{\"index\":{},\"entry\":{}}}", index, entry.encode()));
+  // For an auditor, the record is two objects on two lines. They are merged, as in `holdfast log entry`.
+  std::string record = entry.encode();
+  if (const std::size_t leaf_size = evidence::leaf_of(record).size(); leaf_size < record.size()) {
+    record.replace(leaf_size - 1, std::string_view("}\n{").size(), ",");
+  }
+  print_line(fmt::format("{{\"index\":{},\"entry\":{}}}", index, record));
 }
 
 Result<report::Report> make(const EvidenceSource& log, const ReportOptions& options) {
