@@ -12,6 +12,7 @@
 #include <iostream>
 #include <span>
 
+#include "base/build_kind.h"
 #include "base/near.h"
 #include "cli/commands/groups.h"
 #include "cli/commands/orders/order.h"
@@ -137,6 +138,48 @@ Error without_passwords(Error error, const std::vector<std::string>& arguments) 
   return error;
 }
 
+/// `holdfast help key new` and `holdfast key help new` mean `holdfast key new --help`.
+std::vector<std::string> with_help_as_flag(const CLI::App& program, std::vector<std::string> arguments) {
+  const CLI::App* at = &program;
+  auto word = arguments.begin();
+  for (; word != arguments.end() && *word != "help"; ++word) {
+    const auto known = commands_of(*at);
+    const auto found = std::ranges::find_if(known, [&](const auto* c) { return c->get_name() == *word; });
+    if (found == known.end()) return arguments;
+    at = *found;
+  }
+  // After a complete command, "help" is an argument such as a subject's id.
+  if (word == arguments.end() || commands_of(*at).empty()) return arguments;
+  std::erase(arguments, "help");
+  arguments.erase(std::ranges::find_if(arguments, [](const std::string& each) { return each.starts_with('-'); }),
+                  arguments.end());
+  arguments.emplace_back("--help");
+  return arguments;
+}
+
+/// Declares the commands under the headings of --help, which name who uses them.
+void add_commands_by_user(CLI::App& program, Session& session) {
+  const auto add = [&](const std::string& heading, std::initializer_list<void (*)(CLI::App&, Session&)> groups) {
+    const std::size_t before = commands_of(program).size();
+    for (const auto group : groups) group(program, session);
+    const auto commands = program.get_subcommands([](CLI::App*) { return true; });
+    for (CLI::App* command : std::span(commands).subspan(before)) command->group(heading);
+  };
+  add("For app developers", {add_dev, add_import, add_mirror, add_get, add_find, add_index_calls, add_file, add_notices,
+                             add_module, add_workload});
+  add("For subjects, and the parties that serve them", {add_subject});
+  add("For every party to the agreement", {add_agreement, add_key, add_enrol, add_console, add_ticket, add_escrow});
+  add("For overseers, auditors and other signers", {add_verify, add_report, add_log, add_witness, add_order});
+  add("For the trustee", {add_init, add_serve, add_status, add_doctor, add_invite, add_job, add_backup, add_store,
+                          add_clock, add_takeover});
+  add("For your shell", {add_completion, add_manual});
+}
+
+std::string version_text() {
+  const auto warning = quick_build_warning();
+  return "holdfast " HOLDFAST_VERSION + (warning ? fmt::format("\n{}", *warning) : "");
+}
+
 bool json_wanted(int argc, char** argv) {
   return std::find(argv, argv + argc, std::string_view("--json")) != argv + argc;
 }
@@ -147,19 +190,12 @@ std::unique_ptr<CLI::App> make_program(Session& session) {
   auto program = std::make_unique<CLI::App>(
       "Personal-data vault that releases data only under a signed agreement and keeps a verifiable audit log.",
       "holdfast");
-  program->set_version_flag("--version", "holdfast " HOLDFAST_VERSION);
+  program->set_version_flag("--version", version_text());
   program->require_subcommand(1);
   program->footer(
-      "Run 'holdfast COMMAND --help' for a command's options and examples. To get started, run 'holdfast dev'.");
+      "Run 'holdfast help COMMAND' for a command's options and examples. To get started, run 'holdfast dev'.");
   program->get_formatter()->column_width(34);
-  for (const auto add :
-       {add_dev,   add_init,    add_serve,   add_import, add_mirror, add_get,       add_find,       add_index_calls,
-        add_file,  add_subject, add_verify,  add_report, add_log,    add_agreement, add_module,     add_workload,
-        add_key,   add_backup,  add_store,   add_status, add_order,  add_ticket,    add_notices,    add_console,
-        add_clock, add_job,     add_witness, add_doctor, add_invite, add_enrol,     add_escrow,     add_takeover,
-        add_completion, add_manual}) {
-    add(*program, session);
-  }
+  add_commands_by_user(*program, session);
   refuse_empty_values(*program);
   read_numbers_as_decimal(*program);
   return program;
@@ -190,10 +226,11 @@ bool is_proof(const std::string& path) { return path == " verify" || path == " r
 
 int run(int argc, char** argv) try {
   reserve_closed_streams();
-  const std::vector<std::string> arguments(argv + 1, argv + argc);
+  std::vector<std::string> arguments(argv + 1, argv + argc);
   hide_passwords(argc - 1, argv + 1);
   Session session;
   const auto program = make_program(session);
+  arguments = with_help_as_flag(*program, std::move(arguments));
   const bool json = json_wanted(argc, argv);
   if (arguments.empty()) {
     std::cout << program->help();

@@ -17,6 +17,7 @@
 
 #include "agreement/agreement.h"
 #include "agreement/errors.h"
+#include "base/build_kind.h"
 #include "base/clock.h"
 #include "base/errors.h"
 #include "base/file.h"
@@ -687,7 +688,11 @@ void Doctor::examine_store() {
 }  // namespace
 
 std::vector<Check> examine(const WorkDir& dir, const PublicKeyLoader& load_public_key) {
-  return Doctor(dir, load_public_key).examine();
+  std::vector<Check> checks = Doctor(dir, load_public_key).examine();
+  if (const auto warning = quick_build_warning()) {
+    checks.push_back({"build", Grade::warning, std::string(*warning), "use a package, or the program that 'make build' creates"});
+  }
+  return checks;
 }
 
 }  // namespace holdfast::doctor

@@ -14,7 +14,7 @@ import pytest
 from test_package import BINARY, BUILD, HANG_SECONDS, ROOT, sh
 from test_unit import LAYERS, WORK, adopt, release, wait_for
 
-VERSION = sh(BINARY, "--version").stdout.split()[-1]
+VERSION = sh(BINARY, "--version").stdout.split()[1]
 SUFFIX = f"{VERSION}_{sh('dpkg', '--print-architecture').stdout.strip()}"
 ARCHIVE = BUILD / f"holdfast_{SUFFIX}.image.tar"
 USER_ID = 65532

@@ -65,7 +65,7 @@ def test_control_names_what_the_program_needs(package):
     assert not re.search(r"-dev\b|gtest|benchmark", depends), depends
     linked = re.findall(r"^\s+(\S+\.so\S*) => (\S+)", sh("ldd", BINARY).stdout, re.M)
     assert linked and all(path.startswith(("/lib", "/usr/lib")) for _, path in linked), linked
-    version = sh(BINARY, "--version").stdout.split()[-1]
+    version = sh(BINARY, "--version").stdout.split()[1]
     assert sh("dpkg-deb", "-f", package, "Version").stdout.strip() == version
 
 

@@ -2,6 +2,7 @@
 import hashlib
 import json
 import os
+import re
 import shutil
 import subprocess
 
@@ -453,3 +454,34 @@ def test_a_large_file_in_place_of_a_public_key_is_refused_with_what_was_expected
     (tmp_path / "agreement.yaml").write_text("# a comment\n" * 1000)
     refused = run("verify", tmp_path, "--party", tmp_path / "agreement.yaml", check=False)
     assert refused.returncode == 1 and "expected a file with a public key" in refused.stderr
+
+
+@pytest.mark.parametrize("typed, meant", [
+    ("help", ""), ("help help", ""), ("help verify", "verify"), ("help key", "key"), ("help key new", "key new"), ("key help new", "key new"),
+])
+def test_help_is_a_command_too(typed, meant):
+    assert run(*typed.split()).stdout == run(*meant.split(), "--help").stdout
+
+
+def test_help_is_an_argument_after_a_complete_command(tmp_path):
+    assert run("key", "new", "help", cwd=tmp_path).stdout.startswith("help+")
+    unknown = run("help", "verfy", check=False)
+    assert unknown.returncode == 2 and "did you mean 'verify'" in unknown.stderr
+
+
+def test_help_groups_every_command_by_who_uses_it():
+    groups = {part.splitlines()[0]: re.findall(r"(?m)^  ([a-z-]+) ", part) for part in run("--help").stdout.split("\n\n") if part.startswith("For ")}
+    assert "dev" in groups["For app developers:"] and "serve" in groups["For the trustee:"]
+    assert "verify" in groups["For overseers, auditors and other signers:"]
+    completed = re.search(r'""\) words="(.*?) --', run("completion", "bash").stdout)[1].split()
+    assert sorted(name for names in groups.values() for name in names) == sorted(completed)
+
+
+def test_only_the_quick_build_warns_against_production(holdfast):
+    is_quick = os.environ.get("HOLDFAST_QUICK_BUILD") == "1"
+    warning = "unoptimised and not for production or measurements"
+    version = run("--version").stdout
+    assert re.fullmatch(r"holdfast \d+\.\d+\.\d+", version.splitlines()[0]) and (warning in version) == is_quick
+    assert (holdfast.folder / "server.log").read_text().count(warning) == is_quick
+    doctor = run("doctor", "--dir", holdfast.dir, "--json")
+    assert [each["grade"] for each in json.loads(doctor.stdout)["checks"] if warning in each["found"]] == is_quick * ["warn"]

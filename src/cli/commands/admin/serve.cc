@@ -10,6 +10,7 @@
 #include <fstream>
 #include <memory>
 
+#include "base/build_kind.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/hash.h"
@@ -20,11 +21,9 @@
 #include "cli/commands/admin/allocator.h"
 #include "cli/commands/admin/cluster.h"
 #include "cli/commands/admin/serve_keys.h"
-#include "cli/commands/admin/store.h"
 #include "cli/commands/custody/retirement.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
-#include "cli/workdir/workdir.h"
 #include "config/rules_folder.h"
 #include "evidence/formats/checkpoint.h"
 #include "evidence/names.h"
@@ -41,6 +40,8 @@
 #include "trustee/trustee.h"
 #include "vault/keys/root_keys.h"
 #include "witness/rounds/rounds.h"
+#include "workdir/store/store.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
 namespace {
@@ -379,6 +380,7 @@ class Serving {
     const Ready ready = ready_of(config_, ports, console_url);
     // A stop has to remove a ready file. A pipe needs no removal, and its reader may never come.
     if (std::error_code unknown; !std::filesystem::is_other(ready_file_, unknown)) signals_.defer_stop();
+    if (const auto warning = quick_build_warning()) log_.event(server::LogLevel::warn, "unoptimised-build", *warning);
     announce(ready, has_agreement, as_json_);
     HF_CHECK(write_ready(ready_file_, ready));  // to a pipe, once somebody reads it
     signals_.defer_stop();
