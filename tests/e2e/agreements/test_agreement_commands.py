@@ -1,5 +1,6 @@
 """An agreement's way from a draft without keys to being in force, by the commands that its parties type."""
 import json
+import re
 
 from holdfast import bring_in, run
 
@@ -45,6 +46,10 @@ def test_check_accepts_placeholders_for_keys_and_nothing_else(shared, tmp_path):
     for placeholder in ('""', "", "TODO", '"..."', '"@treasury.vkey@"'):
         code, told = checked(tmp_path, whole.replace(f'"{key}"', placeholder))
         assert code == 0 and told["ok"] and len(told["keys_needed"]) == 1, placeholder
+        printed = run("agreement", "check", tmp_path / "draft.yaml").stdout
+        assert "the key of party 'treasury' is still missing [agreement.key.missing]" in printed and "malformed" not in printed
+    without_any = re.sub(r', key: "[^"]*"|(?<=log: )"[^"]*"', "", whole)
+    assert [each["code"] for each in checked(tmp_path, without_any)[1]["keys_needed"]] == 4 * ["agreement.key.missing"]
     draft = whole.replace(key, "TODO")
     for wrong, finding in [
         (draft.replace(shared.vkeys["oracle"], shared.vkeys["oracle"][:-3]), "agreement.key.malformed"),

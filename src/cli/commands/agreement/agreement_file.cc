@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "agreement/syntax/yaml.h"
 #include "agreement/trial.h"
 #include "base/file.h"
 #include "config/rules_folder.h"
@@ -19,6 +20,32 @@ bool is_about_real_key(const agreement::Finding& finding, std::string_view docum
   for (std::uint32_t line = 1; line < finding.line; ++line) document.remove_prefix(document.find('\n') + 1);
   document.remove_prefix(std::min<std::size_t>(finding.column - 1, document.size()));
   return document.substr(0, document.find_first_of(",}#\n")).find('+') != std::string_view::npos;
+}
+
+/// A finding for each key of a party, a witness or the log that is absent, empty or a placeholder.
+std::vector<agreement::Finding> list_missing_keys(std::string_view document) {
+  using agreement::Node;
+  agreement::Findings ignored, missing;
+  const std::optional<Node> root = agreement::read_yaml(document, ignored);
+  if (!root) return {};
+  const auto look_at = [&missing](const Node::Member& place, const std::string& value, const std::string& whose) {
+    if (value.find('+') != std::string::npos) return;
+    missing.add("agreement.key.missing", place.at, fmt::format("the key of {} is still missing", whose));
+  };
+  if (const Node::Member* log = root->find("log")) look_at(*log, log->value.text, "the log");
+  if (const Node::Member* parties = root->find("parties")) {
+    for (const Node::Member& party : parties->value.members) {
+      const Node::Member *key = party.value.find("key"), *role = party.value.find("role");
+      if (!key && role && role->value.text == "recipient") continue;
+      look_at(key ? *key : party, key ? key->value.text : "", "party " + agreement::quoted(party.key));
+    }
+  }
+  const Node::Member* witnesses = root->find("witnesses");
+  if (const Node::Member* keys = witnesses ? witnesses->value.find("keys") : nullptr) {
+    for (const Node::Member& each : keys->value.members)
+      look_at(each, each.value.text, "witness " + agreement::quoted(each.key));
+  }
+  return missing.take(document);
 }
 
 Result<AgreementFile> with_signers(AgreementFile file) {
@@ -119,7 +146,7 @@ std::vector<agreement::Finding> excuse_missing_keys(AgreementFile& file, const s
   if (!draft.findings.empty()) draft.plan = nullptr;
   std::ranges::stable_sort(draft.findings, {}, [](const auto& each) { return std::tuple(each.line, each.column); });
   file.checked = std::move(draft);
-  return missing;
+  return list_missing_keys(file.note.text);
 }
 
 Result<std::string> read_document(const std::string& path) {
@@ -158,6 +185,9 @@ Error first_finding(const AgreementFile& file) {
   HF_ASSERT(!findings.empty());
   const agreement::Finding& first = findings.front();
   std::string what = first.message;
+  if (first.slug == "agreement.key.malformed" && !is_about_real_key(first, file.note.text)) {
+    what = "this key is still missing; add it with 'holdfast agreement add-keys'";
+  }
   if (findings.size() > 1) {
     what += fmt::format("; and {} more, which 'holdfast agreement check {}' lists",
                         findings.size() == 2 ? "one" : std::to_string(findings.size() - 1), file.path);
