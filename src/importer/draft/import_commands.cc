@@ -72,6 +72,13 @@ Arguments source_arguments(const Source& source, const Proposal& proposal, const
 
 }  // namespace
 
+std::vector<std::string> format_options(const SourceTable& table, std::span<const ProposedField> fields,
+                                        const std::string& zone) {
+  Arguments out;
+  if (add_formats(out, table, fields)) add_option(out, "--timezone", zone);
+  return out;
+}
+
 ImportCommands import_commands(const Source& source, const Proposal& proposal, const std::vector<std::string>& caller,
                                const std::string& zone) {
   ImportCommands out;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -18,5 +19,9 @@ struct ImportCommands {
 /// `caller` are the options that name the depositor. `zone` is that of times without one.
 ImportCommands import_commands(const Source& source, const Proposal& proposal, const std::vector<std::string>& caller,
                                const std::string& zone);
+
+/// The options with which the import reads these fields of a file, such as --encoding and --date-format.
+std::vector<std::string> format_options(const SourceTable& table, std::span<const ProposedField> fields,
+                                        const std::string& zone);
 
 }  // namespace holdfast::importer::draft

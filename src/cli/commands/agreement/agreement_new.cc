@@ -238,6 +238,19 @@ void print_remarks(std::string_view title, const std::vector<importer::draft::Re
     print_line(to_plain(fmt::format("  {}: {}", line.where, line.what)));
 }
 
+/// `dev` imports files itself, unless they need an option that only the import commands have.
+std::string dev_command(const Drafted& drafted, const NewOptions& options) {
+  std::string out = "holdfast dev " + shell_word(options.out);
+  if (drafted.source.is_database() || !options.files.separator.empty() || !options.timezone.empty()) {
+    return out + " --keep trial, and in a second terminal export HOLDFAST_DIR=trial";
+  }
+  for (const std::string& path : options.sources) {
+    const auto is_from_it = [&](const auto& each) { return drafted.source.tables[each.rows.table].path == path; };
+    if (std::ranges::any_of(drafted.proposal.collections, is_from_it)) out += " --data " + shell_word(path);
+  }
+  return options.files.encoding.empty() ? out : out + " --encoding " + shell_word(options.files.encoding);
+}
+
 void print_draft(const Drafted& drafted, const NewOptions& options) {
   const importer::draft::Proposal& proposal = drafted.proposal;
   std::size_t fields = 0, width = 0;
@@ -258,9 +271,7 @@ void print_draft(const Drafted& drafted, const NewOptions& options) {
   print_remarks("Left out:", proposal.left_out);
   print_line("");
   print_keys(drafted.keyed, options.out);
-  print_line(fmt::format(
-      "To try it with test data: holdfast dev {} --keep trial, and in a second terminal export HOLDFAST_DIR=trial",
-      shell_word(options.out)));
+  print_line("To try it with test data: " + dev_command(drafted, options));
   const bool has_mirror = !drafted.mapping.empty() && options.script.empty();
   if (has_mirror) {
     print_line(

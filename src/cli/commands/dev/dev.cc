@@ -34,9 +34,9 @@
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
-#include "cli/workdir/certificates.h"
 #include "config/config.h"
 #include "config/rules_folder.h"
+#include "workdir/certificates.h"
 
 namespace holdfast::cli {
 namespace {
@@ -49,7 +49,7 @@ constexpr int kLookMs = 100;  ///< between two looks at the files
 struct DevOptions {
   std::string file;
   std::vector<std::string> data, modules;
-  std::string subject = "subject", listen, keep, rules;
+  std::string subject = "subject", encoding, listen, keep, rules;
 };
 
 /// A descriptor that can be polled: readable once somebody wants this process to end.
@@ -110,14 +110,9 @@ Result<InitOptions> places_of(const DevOptions& options) {
     return out;
   }
   HF_TRY(const server::Endpoint endpoint, server::Endpoint::parse(options.listen));
-  const auto& host = endpoint.host;
+  HF_CHECK(require_loopback(endpoint.host, options.listen));
   in_addr number{};
-  const bool v4 = ::inet_pton(AF_INET, host.c_str(), &number) == 1 && ntohl(number.s_addr) >> 24 == IN_LOOPBACKNET;
-  if (!v4 && host != "::1" && host != "localhost") {
-    return fail(Code::invalid, "cli.dev.loopback", options.listen,
-                "'holdfast dev' listens only on this machine, because it holds the keys of all parties; use 127.0.0.1, "
-                "or set up a real server with 'holdfast init'");
-  }
+  const bool v4 = ::inet_pton(AF_INET, endpoint.host.c_str(), &number) == 1;
   if (v4 && endpoint.port != 0 && !is_free(number, endpoint.port)) {
     return fail(Code::unavailable, "cli.dev.port", options.listen,
                 "this port is in use; stop the process that uses it, or omit --listen to use any free port");
@@ -421,6 +416,7 @@ class Trial {
     if (!data.guess->left_out.empty()) {
       print_line(fmt::format("  left out: {}", fmt::join(data.guess->left_out, ", ")));
     }
+    if (!data.format_options.empty()) print_line(fmt::format("  read with: {}", fmt::join(data.format_options, " ")));
     print_line(fmt::format("  to map them differently: {}", line_of(import_words(data))));
   }
 
@@ -447,8 +443,11 @@ class Trial {
   }
 
   Result<void> take_changed_data(const std::string& given) {
-    HF_TRY(const TrialData data, place_trial_data(*in_force_, given, options_.subject));
-    HF_CHECK(import(data));
+    HF_TRY(const auto tables, place_trial_data(*in_force_, options_.data, {options_.subject, options_.encoding}, given));
+    for (const TrialData& data : tables) {
+      HF_TRY(const bool goes_on, import(data));
+      if (!goes_on) break;
+    }
     return {};
   }
 
@@ -528,11 +527,7 @@ Result<int> dev(DevOptions options, bool as_json) {
     Trial::tell_findings(options.file, checked, false, as_json);
     return exit_error;
   }
-  std::vector<TrialData> files;
-  for (const std::string& given : options.data) {
-    HF_TRY(TrialData data, place_trial_data(*checked.plan, given, options.subject));
-    files.push_back(std::move(data));
-  }
+  HF_TRY(const auto files, place_trial_data(*checked.plan, options.data, {options.subject, options.encoding}));
   HF_TRY(DevModules modules, DevModules::create(options.modules, options.file));
   DevServer server(folder, std::move(places), !options.listen.empty(), options.rules, as_json);
   Trial trial(std::move(options), std::move(modules), folder, server, signals, as_json);
@@ -565,6 +560,8 @@ void add_dev(CLI::App& program, Session& session) {
                    "the agreement)")
       ->allow_extra_args(false);
   command->add_option("--subject", options->subject, "Column containing the subject id")->capture_default_str();
+  command->add_option("--encoding", options->encoding,
+                      "Character encoding of the CSV files that are not UTF-8, such as windows-1252");
   command->add_option(
       "--keep", options->keep,
       "Keep keys and data in this directory and reuse them on the next run (default: delete them on exit)");

@@ -137,10 +137,8 @@ std::optional<std::pair<agreement::CollectionIndex, importer::ColumnGuess>> gues
   return tied ? std::nullopt : best;
 }
 
-}  // namespace
-
-Result<TrialData> place_trial_data(const agreement::Plan& plan, const std::string& given,
-                                   const std::string& id_column) {
+/// For a file that match_files could not place, or that the import reads without options.
+Result<TrialData> place_by_header(const agreement::Plan& plan, const std::string& given, const std::string& id_column) {
   auto placed = place_data(plan, given, id_column);
   if (placed) return TrialData{*std::move(placed), {}, {}};
   const auto [name, path] = split_given(given);
@@ -165,6 +163,51 @@ Result<TrialData> place_trial_data(const agreement::Plan& plan, const std::strin
   return out;
 }
 
+/// True if the import needs neither a mapping nor a format for this table.
+bool needs_no_options(const importer::draft::MatchedTable& table, const std::string& id_column) {
+  const auto is_by_name = [](const std::string& map) {
+    const auto [field, column] = importer::split_pair(map);
+    return field == importer::folded(column);
+  };
+  const importer::ColumnGuess& columns = table.columns;
+  const bool id_is_field = table.first_row.contains(importer::folded(id_column)) && id_column != "subject";
+  return columns.subject == id_column && !id_is_field && columns.left_out.empty() && table.format_options.empty() &&
+         std::ranges::all_of(columns.maps, is_by_name);
+}
+
+}  // namespace
+
+Result<std::vector<TrialData>> place_trial_data(const agreement::Plan& plan, const std::vector<std::string>& given,
+                                                const importer::draft::MatchOptions& options, const std::string& only) {
+  std::vector<importer::draft::FileToMatch> files;
+  for (const std::string& each : given) {
+    auto [name, path] = split_given(each);
+    files.push_back({std::move(path), std::move(name)});
+  }
+  auto matched = importer::draft::match_files(plan, files, options);
+  std::vector<TrialData> out;
+  for (std::size_t i = 0; i < given.size(); ++i) {
+    if (!only.empty() && given[i] != only) continue;
+    if (matched[i].empty() || needs_no_options(matched[i].front(), options.subject)) {
+      HF_TRY(TrialData data, place_by_header(plan, given[i], options.subject));
+      out.push_back(std::move(data));
+      continue;
+    }
+    for (importer::draft::MatchedTable& table : matched[i]) {
+      out.push_back({{files[i].path, table.collection, std::move(table.first_row)},
+                     std::move(table.columns),
+                     std::nullopt,
+                     std::move(table.format_options)});
+    }
+  }
+  std::ranges::stable_sort(out, {}, [&plan](const TrialData& data) {
+    if (data.why_not) return 0;
+    const agreement::Collection& collection = plan.collections[data.file.collection];
+    return (collection.key ? 2 : 0) + (collection.has_references() ? 1 : 0);
+  });
+  return out;
+}
+
 std::vector<std::string> column_words(const TrialData& data, const std::string& id_column) {
   if (!data.guess) return {"--subject", importer::id_column_of(data.file.path, id_column)};
   std::vector<std::string> out{"--subject", data.guess->subject.empty() ? "COLUMN" : data.guess->subject};
@@ -174,6 +217,7 @@ std::vector<std::string> column_words(const TrialData& data, const std::string& 
   }
   out.emplace_back("--map");
   out.push_back(fmt::format("{}", fmt::join(maps, ",")));
+  out.insert(out.end(), data.format_options.begin(), data.format_options.end());
   return out;
 }
 

@@ -3,9 +3,11 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "agreement/plan.h"
 #include "base/result.h"
+#include "importer/draft/collection_match.h"
 #include "importer/table/guess.h"
 
 namespace holdfast::cli {
@@ -31,10 +33,14 @@ struct TrialData {
   DataFile file;
   std::optional<importer::ColumnGuess> guess;  ///< of a table whose columns are not called as the fields are
   std::optional<Error> why_not;      ///< it is not imported
+  std::vector<std::string> format_options{};  ///< of `holdfast import`, such as --sheet and --date-format
 };
 /// As place_data, but what does not fit is no error: that leaves not_found "file.missing", and a collection that the
-/// agreement does not have.
-Result<TrialData> place_trial_data(const agreement::Plan& plan, const std::string& given, const std::string& id_column);
+/// agreement does not have. A workbook can give several tables. People come before the rows that reference them.
+/// With `only`, it returns the tables of that one of `given`; the other files still show whose rows it holds.
+Result<std::vector<TrialData>> place_trial_data(const agreement::Plan& plan, const std::vector<std::string>& given,
+                                                const importer::draft::MatchOptions& options,
+                                                const std::string& only = {});
 
 /// The words of `holdfast import` that say how the columns are taken.
 std::vector<std::string> column_words(const TrialData& data, const std::string& id_column);

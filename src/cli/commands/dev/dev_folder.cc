@@ -1,6 +1,8 @@
 #include "cli/commands/dev/dev_folder.h"
 
+#include <arpa/inet.h>
 #include <fmt/format.h>
+#include <netinet/in.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -10,7 +12,10 @@
 
 #include "base/caller.h"
 #include "base/file.h"
-#include "cli/workdir/certificates.h"
+#include "cli/commands/dev/dev_config.h"
+#include "cli/frame/command.h"
+#include "config/config.h"
+#include "workdir/certificates.h"
 
 namespace holdfast::cli {
 namespace {
@@ -30,7 +35,25 @@ Result<std::string> make_temporary() {
               fmt::format("cannot create this folder: {}; choose another with --keep", std::strerror(errno)));
 }
 
+/// The server must not start with an edit that opens it to other machines.
+Result<void> check_edited_config(const std::string& text, const std::string& path) {
+  HF_TRY(const server::Config config, server::parse_config(text, path));
+  HF_CHECK(require_loopback(config.listen.host, path + ": listen"));
+  if (config.evidence_listen) HF_CHECK(require_loopback(config.evidence_listen->host, path + ": evidence-listen"));
+  if (config.console) HF_CHECK(require_loopback(config.console->listen.host, path + ": console"));
+  return {};
+}
+
 }  // namespace
+
+Result<void> require_loopback(const std::string& host, const std::string& where) {
+  in_addr number{};
+  const bool v4 = ::inet_pton(AF_INET, host.c_str(), &number) == 1 && ntohl(number.s_addr) >> 24 == IN_LOOPBACKNET;
+  if (v4 || host == "::1" || host == "localhost") return {};
+  return fail(Code::invalid, "cli.dev.loopback", where,
+              "'holdfast dev' listens only on this machine, because it holds the keys of all parties; use 127.0.0.1, "
+              "or set up a real server with 'holdfast init'");
+}
 
 Result<DevFolder> DevFolder::open(InitOptions wish) {
   const bool temporary = wish.dir.empty();
@@ -70,9 +93,21 @@ DevFolder::~DevFolder() {
   if (temporary_) std::filesystem::remove_all(dir_.path(), ignored);
 }
 
-Result<void> DevFolder::configure(InitOptions places, const std::string& more) const {
-  places.origin = kTrialOrigin;
-  return write_file(dir_.config(), configuration_of(places) + more);
+Result<void> DevFolder::configure(const InitOptions& places, const std::string& more,
+                                  const std::set<std::string>& required) const {
+  // This file records what `dev` last wrote, so that the user's edits can be told from it.
+  const std::string record = dir_.path() + "/.dev-settings";
+  std::optional<std::string> previous;
+  if (auto read = read_file(record, server::kConfigBytesMax)) previous = *std::move(read);
+  HF_TRY(const std::string current, read_file(dir_.config(), server::kConfigBytesMax));
+  const MergedConfig merged = merge_config(current, previous, configuration_of(places) + more, required);
+  HF_CHECK(check_edited_config(merged.text, dir_.config()));
+  for (const std::string& key : merged.replaced) {
+    print_warning(fmt::format("{}: your change to '{}' is replaced, because this run of 'holdfast dev' needs its own",
+                              dir_.config(), key));
+  }
+  HF_CHECK(write_file(dir_.config(), merged.text));
+  return write_file(record, merged.generated);
 }
 
 Result<void> DevFolder::add_keys(std::string_view document) {

@@ -9,10 +9,13 @@
 #include "base/note.h"
 #include "base/result.h"
 #include "cli/commands/admin/init.h"
-#include "cli/workdir/workdir.h"
 #include "sealed/provenance/statement.h"
+#include "workdir/workdir.h"
 
 namespace holdfast::cli {
+
+/// invalid "cli.dev.loopback", at `where`, if other machines could reach `host`.
+Result<void> require_loopback(const std::string& host, const std::string& where);
 
 /// A working directory that holds the keys of all parties, which no real one may: for trying out on one machine.
 class DevFolder {
@@ -38,8 +41,10 @@ class DevFolder {
   std::set<std::string> public_key_files() const;
   /// The folder that `holdfast witness` runs in.
   std::string witness_dir(const std::string& witness) const { return dir_.path() + "/witnesses/" + witness; }
-  /// Writes the server's configuration anew: where to listen, and `more` lines of it.
-  Result<void> configure(InitOptions places, const std::string& more) const;
+  /// Updates the server's configuration: where to listen, and `more` lines of it. The user's edits stay, except those
+  /// to the keys in `required`, which are replaced with a warning. Errors: of parse_config and require_loopback.
+  Result<void> configure(const InitOptions& places, const std::string& more,
+                         const std::set<std::string>& required) const;
   const agreement::TrialKeys& keys() const { return public_keys_; }
   /// By all who have a key in `plan`.
   void sign(Note& note, const agreement::Plan& plan) const;

@@ -38,6 +38,8 @@ void ServerLog::tell(std::string_view line) {
   const json::value parsed = json::parse(line, wrong);
   const json::object* entry = wrong ? nullptr : parsed.if_object();
   const json::value* error = entry ? entry->if_contains("error") : nullptr;
+  // `dev` is never for production, and says so itself.
+  if (entry && json_string(*entry, "event") == "unoptimised-build") return;
   if (!ready_) {
     const bool whole = error && error->is_object();
     last_ = whole ? LastWords{json_string(error, "where"), json_string(error, "detail")}
@@ -107,8 +109,12 @@ std::string DevServer::settings() const {
 Result<std::unique_ptr<DevProcess>> DevServer::start_server() {
   std::vector<std::string*> movable{&places_.evidence_listen, &places_.console_listen};
   if (!is_listen_fixed_) movable.push_back(&places_.listen);
+  std::set<std::string> required;
+  if (is_listen_fixed_) required.insert("listen");
+  if (rules_ != server::default_rules_folder()) required.insert("rules");
+  if (!witnesses_.empty()) required.insert("witnesses");
   for (;;) {
-    HF_CHECK(folder_.configure(places_, configured_));
+    HF_CHECK(folder_.configure(places_, configured_, required));
     auto server = DevProcess::start({"serve", "--json", "--dir", folder_.dir().path()}, "the server", as_json_);
     if (server || server.error().where == kAnyPort) return server;
     const auto taken = std::ranges::find(movable, server.error().where, [](const std::string* each) { return *each; });
