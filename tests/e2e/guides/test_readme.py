@@ -1,4 +1,5 @@
 """docs/getting-started.md, as it stands: whoever types its commands gets to the end."""
+import itertools
 import json
 import os
 import re
@@ -10,6 +11,7 @@ from holdfast import BINARY, HANG_SECONDS, ROOT
 
 PAGE = ROOT / "docs/getting-started.md"
 BY_HAND = "## 1. Build"  # before it stands the one command that does it all
+OWN_DATA = "### Draft an agreement from your own data"
 SERVER = "## 4. Start the server"  # from here on one runs, started in the second terminal
 EXIT_CODE = re.compile(r"^(.*?)\s+#.*exit code (\d+)$")
 
@@ -26,7 +28,7 @@ def demanding(line):
 
 def made_here(script):
     """What is built already is not built again, and is found where it lies."""
-    return script.replace("make build\n", "").replace("$PWD/build/release/bin", shlex.quote(str(BINARY.parent)))
+    return script.replace("make demo\n", "").replace("$PWD/build/quick/bin", shlex.quote(str(BINARY.parent)))
 
 
 def environment():
@@ -34,7 +36,7 @@ def environment():
 
 
 def test_the_first_command_does_what_the_page_says(tmp_path):
-    start, change = (made_here(block).replace("/tmp/look", str(tmp_path / "look")) for block in blocks(PAGE.read_text().split(BY_HAND)[0]))
+    start, change = (made_here(block).replace("/tmp/look", str(tmp_path / "look")) for block in blocks(PAGE.read_text().split(OWN_DATA)[0]))
     assert start.endswith("\nholdfast dev\n")
     process = subprocess.Popen(["bash", "-ec", start], cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                                start_new_session=True, env=environment())
@@ -66,6 +68,23 @@ def test_the_first_command_does_what_the_page_says(tmp_path):
         code = process.wait(HANG_SECONDS)
         process.stdout.close()
     assert code == 0
+
+
+def test_the_drafted_agreement_serves_the_file_that_it_came_from(tmp_path):
+    (block,) = blocks(PAGE.read_text().split(BY_HAND)[0].split(OWN_DATA)[1])
+    script = f"PATH={shlex.quote(str(BINARY.parent))}:$PATH\n" + block.replace("/tmp/look", str(tmp_path))
+    with subprocess.Popen(["bash", "-ec", script], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          start_new_session=True, env=environment()) as process:
+        try:
+            told = "".join(itertools.takewhile(lambda line: "Ctrl-C" not in line, process.stdout))
+            assert told.count("is still missing") == 3 and "malformed" not in told and "2 accepted" in told, told
+            command = re.search(r"^service: .*\n  command .*\n  curl +(.*)$", told, re.M)[1]
+            read = subprocess.run(["bash", "-c", command], check=True, capture_output=True, timeout=HANG_SECONDS)
+            assert json.loads(read.stdout)["customers"] == {"first_name": "Zoë", "last_name": "Müller", "e_mail": "zoe@example.org",
+                                                            "date_of_birth": "1990-04-01"}
+        finally:
+            os.killpg(process.pid, signal.SIGINT)
+            process.communicate(timeout=HANG_SECONDS)
 
 
 def test_the_first_ten_minutes_run_as_they_stand(tmp_path):
