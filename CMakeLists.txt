@@ -21,6 +21,8 @@ if(HOLDFAST_QUICK)
   add_compile_definitions(HOLDFAST_QUICK_BUILD)
   # Programs and libraries share precompiled headers, so they need the same option here.
   set(CMAKE_CXX_COMPILE_OPTIONS_PIE -fPIC)
+  # CMake would also name the header's source by its absolute path, and another clone would find nothing in the compiler cache.
+  set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
   if(NOT HOLDFAST_FUZZ)
     # Checking format strings takes a tenth of the compiler's time. Every other build checks them.
     add_compile_definitions(FMT_CONSTEVAL=)

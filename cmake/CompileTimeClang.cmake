@@ -4,6 +4,9 @@
 # CMake would mark everything in the header as a system header, which turns off the warnings for our own headers and macros.
 set(CMAKE_PCH_PROLOGUE "")
 
+add_library(optimised_templates OBJECT ${CMAKE_CURRENT_LIST_DIR}/optimised_templates.cc)
+target_compile_options(optimised_templates PRIVATE -O2)
+
 # holdfast_precompile(name HEADERS header... FOR target...)
 function(holdfast_precompile name)
   cmake_parse_arguments(GROUP "" "" "HEADERS;FOR" ${ARGN})
@@ -19,13 +22,14 @@ function(holdfast_precompile name)
   target_compile_options(${group} PRIVATE -fpch-codegen -ffunction-sections -fdata-sections "SHELL:-Xclang -fno-pch-timestamp")
   set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/${group}.cc PROPERTIES COMPILE_OPTIONS "-Xclang;-building-pch-with-obj")
   target_link_options(${group} INTERFACE LINKER:--gc-sections LINKER:--exclude-libs,lib${group}.a)
-  target_link_libraries(${group} PUBLIC Boost::json fmt::fmt)
+  target_link_libraries(${group} PUBLIC Boost::json fmt::fmt INTERFACE $<TARGET_OBJECTS:optimised_templates>)
+  add_dependencies(${group} optimised_templates)
   holdfast_use_precompiled(${name} ${GROUP_FOR})
 endfunction()
 
 set(common_headers algorithm array atomic charconv chrono condition_variable deque filesystem fstream functional future map memory mutex
   optional set span sstream string thread unordered_map variant vector boost/json.hpp fmt/format.h
-  base/bytes.h base/clock.h base/file.h base/hash.h base/note.h base/secret.h base/common_templates.h)
+  base/bytes.h base/clock.h base/file.h base/hash.h base/note.h base/secret.h ../cmake/common_templates.h)
 set(plan_headers ${common_headers} agreement/agreement.h ledger/ledger.h)
 
 set(server_libraries trustee server workload)

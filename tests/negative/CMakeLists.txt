@@ -21,7 +21,7 @@ function(holdfast_mutant name room)
   add_executable(holdfast_${name} EXCLUDE_FROM_ALL ${patched} $<TARGET_OBJECTS:negative_main>)
   get_target_property(libraries ${room} LINK_LIBRARIES)
   target_link_libraries(holdfast_${name} PRIVATE cli ${libraries})
-  target_link_options(holdfast_${name} PRIVATE -Wl,--strip-debug)  # That is most of the file, which each start hashes.
+  target_link_options(holdfast_${name} PRIVATE -Wl,--strip-all)  # That is most of the file, which each start hashes.
   set_target_properties(holdfast_${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/bin)
   holdfast_use_precompiled(plan holdfast_${name})
   add_dependencies(more_tests holdfast_${name})
