@@ -227,7 +227,7 @@ image: deb
 	@$(PYTHON) -B packaging/image.py build/release/holdfast_$(PACKAGE_SUFFIX).image.tar \
 	  $(foreach name,holdfast $(if $(RADOS),holdfast-rados),build/release/$(name)_$(PACKAGE_SUFFIX).deb)
 
-demo: ALSO = shortvideo_views shortvideo_modules $(if $(TOUR),shortvideo_trainer shortvideo_ranker shortvideo_quality)
+demo: ALSO = shortvideo_views module_trainer module_ranker $(if $(TOUR),shortvideo_modules shortvideo_trainer shortvideo_ranker shortvideo_quality)
 demo: quick
 	@KEEP='$(KEEP)' TOUR='$(TOUR)' examples/shortvideo/demo.sh build/quick
 

@@ -39,13 +39,13 @@ holdfast_precompile(storage OPTIONS ${for_speed} HEADERS ${common_headers} stora
   FOR base storage storage_local storage_journal storage_rocksdb storage_rados_library vault evidence evidence_formats escrow sealed fetch
       trustee_loops workload_filter)
 holdfast_precompile(ledger OPTIONS ${for_speed} HEADERS ${ledger_headers}
-  FOR agreement ledger disclosure written sealed_formats trustee_modules verify report importer_table importer_postgres mirror)
+  FOR agreement ledger disclosure written sealed_formats trustee_modules verify report importer_table importer_postgres ingest mirror)
 holdfast_precompile(server OPTIONS ${for_speed}
   HEADERS ${ledger_headers} boost/asio/co_spawn.hpp boost/asio/steady_timer.hpp trustee/loops/await.h trustee/state.h trustee/trustee.h
   FOR trustee server workload)
 
 # No read or deposit spends time in these libraries, and g++ optimises for size in less time than for speed.
 holdfast_precompile(tools OPTIONS -Os HEADERS ${common_headers} agreement/agreement.h
-  FOR cli_workdir typegen importer_draft analysis page config pki openid keys pkcs11 provenance witness witness_rounds
-      workload_cluster workload_manifests workload_host workload_image workload_sandbox)
+  FOR workdir typegen importer_draft analysis page config pki openid keys pkcs11 provenance witness witness_rounds
+      workload_cluster workload_manifests workload_host workload_image workload_sandbox workdir_store doctor log_copy log_copy_restore)
 holdfast_precompile(cli OPTIONS -Os HEADERS ${ledger_headers} cli/frame/command.h FOR cli cli_commands cli_evidence cli_frame)

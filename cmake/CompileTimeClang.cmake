@@ -53,3 +53,7 @@ holdfast_precompile(server
   FOR ${server_libraries})
 holdfast_precompile(cli HEADERS ${plan_headers} cli/frame/client.h cli/frame/command.h config/config.h FOR holdfast ${cli_libraries})
 holdfast_precompile(tests HEADERS ${plan_headers} random gmock/gmock.h gtest/gtest.h FOR ${tests})
+target_link_libraries(precompiled_tests PRIVATE GTest::gmock)  # Its macros must be those of the tests.
+foreach(test ${tests})
+  target_compile_options(${test} PRIVATE -Wno-sign-conversion)  # Tests count with plain ints.
+endforeach()

@@ -9,7 +9,7 @@ target_link_libraries(shortvideo_views PRIVATE shortvideo)
 set_target_properties(shortvideo_views PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
 add_executable(shortvideo_test views_test.cc)
-target_link_libraries(shortvideo_test PRIVATE shortvideo GTest::gtest_main)
+target_link_libraries(shortvideo_test PRIVATE shortvideo GTest::gmock GTest::gtest_main)
 holdfast_use_precompiled(tests shortvideo_test)
 add_test(NAME shortvideo COMMAND shortvideo_test)
 add_test(NAME shortvideo_people COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/people_test.py)

@@ -24,7 +24,7 @@ Pseudonym subject(unsigned number) {
 
 UnixMillis at(const char* time) { return *from_rfc3339(time); }
 
-class LedgerTest : public testing::Test {
+class LedgerTest : public ::testing::Test {
  protected:
   std::string text(unsigned version, const std::string& limits = "3 subjects per day") const {
     return "holdfast: 1\nagreement: test\nversion: " + std::to_string(version) +

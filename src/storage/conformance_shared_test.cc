@@ -6,9 +6,7 @@
 namespace holdfast::storage {
 namespace {
 
-Result<Version> apply(Store& store, const LockerChange& change) { return store.apply({&change, 1})[0]; }
-
-}  // namespace
+Result<Version> apply_to(Store& store, const LockerChange& change) { return store.apply({&change, 1})[0]; }
 
 // ---- two processes at once
 
@@ -19,7 +17,7 @@ TEST_P(Conformance, another_process_sees_what_was_acknowledged) {
   ASSERT_TRUE(apply(put(id(1), "k", "key", 0, Shelf::keys)));
   EXPECT_EQ(other->get(Shelf::records, id(1), "k")->value(), "1");
   EXPECT_EQ(other->get(Shelf::keys, id(1), "k")->value(), "key");
-  EXPECT_EQ(holdfast::storage::apply(*other, put(id(1), "k", "2")).value(), 2u);
+  EXPECT_EQ(apply_to(*other, put(id(1), "k", "2")).value(), 2u);
   EXPECT_EQ(get(id(1), "k"), "2");
   EXPECT_TRUE(fails(apply(put(id(1), "k", "3", 1)), Code::conflict, "storage.version.conflict"));
   EXPECT_EQ(apply(put(id(1), "k", "3")).value(), 3u);
@@ -41,7 +39,7 @@ TEST_P(Conformance, of_changes_by_two_processes_exactly_one_wins_each_version) {
     for (int won = 0; won < kWins;) {
       const auto at = store.version(Shelf::records, id(1));
       ASSERT_TRUE(at);
-      const auto result = holdfast::storage::apply(store, put(id(1), "by" + std::to_string(*at), name, *at));
+      const auto result = apply_to(store, put(id(1), "by" + std::to_string(*at), name, *at));
       if (result) {
         ++won;
       } else {
@@ -63,7 +61,7 @@ TEST_P(Conformance, what_one_process_shreds_is_gone_for_the_other_which_can_begi
     return put(id(n), "k", std::move(value), kAnyVersion, Shelf::keys);
   };
   ASSERT_TRUE(apply(key(1, "the first secret of number 1")));
-  ASSERT_TRUE(holdfast::storage::apply(*other, key(257, "the first secret of number 257")));
+  ASSERT_TRUE(apply_to(*other, key(257, "the first secret of number 257")));
   EXPECT_EQ(get(id(1), "k", Shelf::keys), "the first secret of number 1");
   const LockerId gone = id(1);
   ASSERT_TRUE(other->shred(Shelf::keys, {&gone, 1}));
@@ -129,4 +127,5 @@ TEST_P(Conformance, what_was_written_without_an_answer_is_there_once) {
   EXPECT_GT(lease("log", "another"), token);
 }
 
+}  // namespace
 }  // namespace holdfast::storage

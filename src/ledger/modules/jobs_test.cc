@@ -13,11 +13,11 @@ namespace holdfast::ledger {
 namespace {
 
 using namespace evidence;
-using testing::ElementsAre;
+using ::testing::ElementsAre;
 
 SigningKey key(const std::string& name, char seed) { return *SigningKey::from_seed(name, std::string(32, seed)); }
 
-class Jobs : public testing::Test {
+class Jobs : public ::testing::Test {
  protected:
   std::string text(unsigned version, const std::string& reads = "{profile: [email]}") const {
     return "holdfast: 1\nagreement: test\nversion: " + std::to_string(version) +
