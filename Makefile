@@ -35,6 +35,7 @@ help:
 	@echo '                       These three take ONLY=AREA (a library such as ledger, or a folder such as imports), and FAILED=1 to repeat failures.'
 	@echo 'make check             the unit tests and the tutorial'
 	@echo 'make test-full         all of these, the optimised build with large sizes, long campaigns, packages and fresh Debian systems; resumes after a failure; as root'
+	@echo 'make test-release      every test on the optimised build, and those of the Debian packages'
 	@echo 'make test-kubernetes   the Kubernetes demo, and the deployer under faults; as root, with micromamba'
 	@echo 'make test-packages     test-reproducible (compiles twice; CACHED=1 uses the compiler cache) and test-image (under runc); as root'
 	@echo 'make test SLOW_SYNC_MS=4   the same on a slow disk: every sync takes so much longer'
@@ -157,11 +158,16 @@ test-sanitized: deps-more build/sanitized/build.ninja $(SLOW_SYNC)
 test-release: deps-more build/release/build.ninja $(SLOW_SYNC)
 	$(call RUN_TESTS,release,all)
 
+# The tests' harness uses the quick build unless it is told otherwise.
+ON_RELEASE := test-kubernetes test-image demo-workload demo-kubernetes demo-cluster soak soak-cluster
+$(ON_RELEASE): export HOLDFAST_BINARY := $(CURDIR)/build/release/bin/holdfast
+$(ON_RELEASE): export HOLDFAST_FAULTY_FS := $(CURDIR)/build/release/tests/libfaulty_fs.so
+
 # These files are not named test_*.py, so that ctest does not run them with the rest of their folder.
 PYTEST := $(PYTHON) -B -m pytest -q -p no:cacheprovider
 
 # The folder is outside the checkout, which may be closed to the user postgres.
-test-postgres17: build deps-test
+test-postgres17: quick deps-more
 	@command -v micromamba >/dev/null || { echo 'This needs micromamba, to install PostgreSQL 17 from conda-forge.' >&2; exit 1; }
 	prefix=$$(mktemp -d); trap 'rm -r "$$prefix"' EXIT; chmod 755 "$$prefix"; micromamba create -q -y -p "$$prefix/env" -c conda-forge postgresql=17; \
 	  HOLDFAST_FULL= HOLDFAST_POSTGRES=$$prefix/env/bin tests/in_memory.sh $(PYTEST) tests/e2e/imports/test_mirror.py
@@ -267,8 +273,6 @@ soak-cluster: build
 bench: everything deps-bench
 	bench/run.sh build/release
 
-soak: export HOLDFAST_BINARY := $(CURDIR)/build/release/bin/holdfast
-soak: export HOLDFAST_FAULTY_FS := $(CURDIR)/build/release/tests/libfaulty_fs.so
 soak: everything
 	$(PYTHON) tests/fault/handover.py --runs $$(( ($(RUNS) + 9) / 10 )) $(if $(SEED),--seed $(SEED))
 	$(PYTHON) tests/fault/campaign.py --runs $(RUNS) --processes $(JOBS) $(if $(SEED),--seed $(SEED))

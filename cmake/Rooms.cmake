@@ -26,7 +26,7 @@ function(holdfast_join_tests list name)
     file(RELATIVE_PATH path ${CMAKE_SOURCE_DIR}/src ${test})
     string(MAKE_C_IDENTIFIER ${path} namespace)
     set(copy ${CMAKE_CURRENT_BINARY_DIR}/joined/${name}/${namespace}.inc)
-    add_custom_command(OUTPUT ${copy} DEPENDS ${test} COMMENT "" VERBATIM
+    add_custom_command(OUTPUT ${copy} DEPENDS ${test} COMMENT "Copying ${path} into its batch" VERBATIM
       COMMAND sed -e "1i#line 1 \"../../src/${path}\"" -e "s/^namespace {$/namespace ${namespace} {/" ${test} > ${copy})
     list(APPEND batches ${copy})
     string(APPEND text "#include \"${name}/${namespace}.inc\"\n")

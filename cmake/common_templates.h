@@ -1,7 +1,7 @@
 #pragma once
 
-// Only the quick build's precompiled headers include this file. It names templates that most libraries use, so that the compiler
-// instantiates them once instead of in each batch of files.
+// Only the quick build's precompiled headers include this file. It names templates that most libraries use, so that the
+// compiler instantiates them once instead of in each batch of files.
 
 #include <fmt/format.h>
 
@@ -40,13 +40,15 @@ Result<T> use(T value, std::vector<T> list, std::optional<T> maybe, Result<std::
   maybe = std::optional<T>(maybe.value_or(T()));
   found = maybe;
   HF_TRY(maybe, std::move(found));
+  if (!maybe) return T();
   std::set<T> set(list.begin(), list.end());
   set.insert(*maybe);
   if (set.contains(*maybe) || std::ranges::find(list, *maybe) == list.end()) return fail(Code::internal, {}, "", "");
   return *maybe;
 }
 
-inline void use_all(const std::string& text, std::string_view view, std::uint64_t number, std::map<std::string, std::string>& map) {
+inline void use_all(const std::string& text, std::string_view view, std::uint64_t number,
+                    std::map<std::string, std::string>& map) {
   (void)use<std::string>({}, {}, {}, {});
   (void)use<std::string_view>({}, {}, {}, {});
   (void)use<std::uint64_t>({}, {}, {}, {});
@@ -55,7 +57,8 @@ inline void use_all(const std::string& text, std::string_view view, std::uint64_
   (void)use<Hash>({}, {}, {}, {});
   map[text] = fmt::format("{}", text) + fmt::format("{}", view) + fmt::format("{}", number);
   map.emplace(fmt::format("{}{}", text, text), fmt::format("{}{}{}", text, text, text));
-  const boost::json::value value = boost::json::object{{"text", text}, {"view", view}, {"number", number}, {"yes", true}};
+  const boost::json::value value =
+      boost::json::object{{"text", text}, {"view", view}, {"number", number}, {"yes", true}};
   const std::function<void()> nothing = [] {};
   nothing();
 }

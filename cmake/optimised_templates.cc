@@ -1,5 +1,5 @@
-// The quick build optimises this file alone. The linker keeps the first copy of each function, so every program uses these.
-// Without them, a string's size() alone would be several calls deep.
+// The quick build optimises this file alone. The linker keeps the first copy of each function, so every program uses
+// these. Without them, a string's size() alone would be several calls deep.
 
 #include <array>
 #include <cstdint>

@@ -13,4 +13,4 @@ while [[ $1 != -o ]]; do
   [[ $1 != -MF ]] || dependencies=$2
   shift
 done
-tr -s ' \\' '\n' <"$dependencies" | grep '^/' | xargs sha256sum | sed "s|$source_dir/||" | sha256sum >"$2.sum"
+sed '1s/^[^:]*://; s/\\$//' "$dependencies" | xargs sha256sum | sed "s|$source_dir/||" | sha256sum >"$2.sum"

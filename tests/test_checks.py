@@ -23,6 +23,35 @@ def test_an_unlisted_skip_fails_in_ci(tmp_path, reason, ci, status):
     assert f"test_one.py:3: {reason}" in shown.stdout and "Shared.Fences/rocksdb: this engine has one process" in shown.stdout
 
 
+def test_a_level_counts_its_tests_and_repeats_only_its_failures(tmp_path):
+    (tmp_path / "test_one.py").write_text("import pytest\n@pytest.mark.parametrize('n', range(3))\ndef test_one(n):\n    pass\n")
+    (tmp_path / "CMakeLists.txt").write_text(f"""cmake_minimum_required(VERSION 3.25)
+        project(levels NONE)
+        enable_testing()
+        add_test(NAME three COMMAND {sys.executable} -B -m pytest -q -p no:cacheprovider {tmp_path}/test_one.py)
+        add_test(NAME flaky COMMAND test -e {tmp_path}/fixed)
+        add_test(NAME later COMMAND false)
+        set_tests_properties(later PROPERTIES LABELS more)""")
+    subprocess.run(["cmake", "-G", "Ninja", "-S", tmp_path, "-B", tmp_path / "build"], check=True, capture_output=True)
+
+    def level(*options):
+        done = subprocess.run([sys.executable, "-B", SKIPS.with_name("levels.py"), tmp_path / "build", "quick", *options],
+                              capture_output=True, text=True)
+        return done.returncode, (done.stderr + done.stdout).splitlines()
+
+    status, lines = level()
+    assert (status, lines[-1]) == (1, "3 passed, 1 failed, 0 skipped") and "Failed: flaky" in lines
+    assert any(line.startswith("Left out: 1 suites") for line in lines)
+    status, lines = level("--only", "three")
+    assert (status, lines[-1]) == (0, "3 passed, 0 failed, 0 skipped")
+    status, lines = level("--only", "thre")
+    assert status == 1 and "ONLY=thre matches no test" in lines[0]
+    (tmp_path / "fixed").touch()
+    status, lines = level("--failed")
+    assert (status, lines[-1]) == (0, "1 passed, 0 failed, 0 skipped")
+    assert "nothing to repeat" in level("--failed")[1][0]
+
+
 def test_a_sanitizer_report_fails_a_test_that_ignores_the_crash(tmp_path):
     (tmp_path / "bug.c").write_text("#include <stdlib.h>\nint main(int count, char** _) { return ((char*)calloc(2, 1))[count]; }\n")
     subprocess.run(["clang-19", "-fsanitize=address", "-o", "bug", "bug.c"], cwd=tmp_path, check=True)

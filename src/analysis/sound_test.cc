@@ -13,6 +13,7 @@
 
 #include "agreement/form.h"
 #include "analysis/fixture_test.h"
+#include "base/build_kind.h"
 #include "disclosure/aggregate.h"
 #include "disclosure/form.h"
 #include "disclosure/value.h"
@@ -312,7 +313,8 @@ TEST(Speed, AThousandFlows) {
   const double ms = 1000.0 * static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
   EXPECT_GE(reach.sources.size(), 10'000u);
   RecordProperty("analysis_us", static_cast<int>(1000 * ms));
-  EXPECT_LT(ms, 500);  // the bench holds it to 50 ms; here only what a slow, instrumented build takes
+  // The bench holds it to 50 ms. These limits allow for sanitizers, which take about 1,100 ms without optimisation.
+  EXPECT_LT(ms, quick_build_warning() ? 3000 : 500);
 }
 
 }  // namespace

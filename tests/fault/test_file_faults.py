@@ -49,7 +49,7 @@ def test_a_fault_at_any_call_leaves_the_old_file_or_the_new_one_and_no_space_is_
 
     for kind in ("put", "tus"):
         failures = 0
-        # An error takes the paths of a crash after the restart, so `make test` tries only one early call.
+        # An error takes the paths of a crash after the restart, so `make test-more` tries only one early call.
         for countdown in range(1, CALLS_MAX) if IS_FULL or action == campaign.KILL_BEFORE else (2 if kind == "put" else 1, CALLS_MAX):
             app = server.client("app-us")
             clip = prepared(memory, call, kind)

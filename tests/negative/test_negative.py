@@ -20,7 +20,7 @@ LEAKS = {"record-keys-bypass-prohibitions": {"ask", "check", "report"}, "export-
 LEAK_SEED = 0
 #: The bugs that the two-world test must find, each with a seed whose agreement has that channel.
 DIFFERENCES = {"hidden-reference-not-a-channel": 40, "writes-confirm-only-unique-values": 9}
-#: These take longest, and `make test` runs another bug against the same search or step.
+#: These take longest, and `make test-more` runs another bug against the same search or step.
 SLOW = {"retention-skipped", "export-not-a-disclosure", "writes-confirm-only-unique-values"}
 
 
