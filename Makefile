@@ -281,11 +281,11 @@ format:
 	@$(call INSTALL,$(LINT_PACKAGES))
 	git ls-files '*.cc' '*.h' | xargs clang-format -i
 
-# The preset `dev` compiles each file by itself, so it knows the flags of each.
+# The preset `dev` compiles each file by itself, so it knows the flags of each. Huge pages speed clang-tidy up.
 lint: deps
 	@$(call INSTALL,$(LINT_PACKAGES))
 	cmake --preset dev
-	$(PYTHON) tests/lint.py build/dev $(if $(ALL),--all)
+	GLIBC_TUNABLES=glibc.malloc.hugetlb=1 $(PYTHON) tests/lint.py build/dev $(if $(ALL),--all)
 
 tidy: deps
 	@$(call INSTALL,$(LINT_PACKAGES))

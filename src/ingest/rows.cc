@@ -71,7 +71,7 @@ tl::unexpected<Error> not_json(std::string_view text, const json::parse_options&
   if (!error && good < text.size()) error = json::error::extra_data;
   if (!error) error = json::error::incomplete;
   return fail(Code::invalid, "record.json", "byte " + std::to_string(good + 1),
-              std::string(kOneObject) + "; here: " + error.message());
+              std::string(kOneObject).append("; here: ").append(error.message()));
 }
 
 /// In `memory`, which must outlive the object.
