@@ -107,7 +107,7 @@ build/%/build.ninja: CMakePresets.json | deps
 	@touch $@
 
 quick: build/quick/build.ninja
-	@[[ -e build/quick/bin/holdfast ]] || echo 'Compiling takes about 6 minutes the first time, with 2 cores; [done/all] shows how far it is.'
+	@[[ -e build/quick/bin/holdfast ]] || echo 'Compiling takes 5 to 8 minutes the first time, with 2 cores; [done/all] shows how far it is.'
 	cmake --build build/quick --target holdfast holdfast-sealed-worker $(ALSO)
 
 build: deps

@@ -68,7 +68,9 @@ def may_call(profile):
 
 
 def test_a_party_enrols_with_one_command_and_needs_no_flags_afterwards(common, tmp_path):
-    home = {"env": {"HOME": str(tmp_path), "PATH": os.environ["PATH"]}, "cwd": tmp_path}
+    # Only Holdfast's own settings are dropped, so that a preloaded clock or slow disk still applies.
+    inherited = {name: value for name, value in os.environ.items() if not name.startswith(("HOLDFAST_", "XDG_"))}
+    home = {"env": {**inherited, "HOME": str(tmp_path)}, "cwd": tmp_path}
     invitation = invite(common, "bytedance")
     quoted = "Hello,\r\n" + textwrap.indent(invitation.read_text(), "> ").replace("\n", "\r\n")
     made = result("enrol", "-", input=quoted, **home)
