@@ -43,7 +43,10 @@ constexpr auto kRules = std::to_array<CategoryRule>({
      "token secret apikey privatekey accesskey sessionkey authkey keyauth activationkey resetkey otp totp backupcodes "
      "recoverycodes recoverycode resetcode verificationcode confirmationcode authcode securitystamp securityanswer jwt "
      "credential credentials authtoken accesstoken refreshtoken consumerkey secretkey signingkey encryptionkey pushkey "
-     "invitekey authdata rands tokenhash scratchhash"},
+     "invitekey authdata rands tokenhash scratchhash streamkey streamingkey licensekey licencekey feedkey rsskey "
+     "unsubscribekey recoverykey sharedkey masterkey hmackey privkey psk nonce codeverifier codechallenge "
+     "authorizationcode accesscode invitecode invitationcode authorizationheader headerauthorization webhookurl "
+     "verificationstring connectionstring"},
     {kPassword, "a password or its hash", Match::anywhere, Holds::secret,
      "password passwd pwd pw passphrase passcode passhash pwhash passwordhash hashedpassword salt passwordsalt "
      "passwort kennwort "
@@ -171,7 +174,8 @@ constexpr std::string_view kWhose =
     "livraison facturation";
 /// Words that leave the meaning of a name as it is.
 constexpr std::string_view kQualifiers =
-    "primary secondary main alt alternate current default preferred chosen normalized line number no nr num numero "
+    "primary secondary main alt alternate current default preferred chosen lower normalized line number no nr num "
+    "numero "
     "numer nummer de du del di da do d und privat fixe mobile portable url path file";
 
 bool is_whose(const std::string& word) { return is_listed(word, kWhose) || person_noun(word) != PersonNoun::none; }
@@ -260,7 +264,8 @@ bool is_secret_by_table(const SourceTable& table, const SourceColumn& column) {
   const Words names = table_words(table.name);
   constexpr std::string_view kSecretTables =
       "token session credential key apikey otp totp totpdevice password secret verification reset mfa authenticator "
-      "emailconfirmation secondfactor twofactor recoverycode backupcode oauthauthdata incomingwebhook";
+      "emailconfirmation secondfactor twofactor recoverycode backupcode oauthauthdata incomingwebhook "
+      "authorizationcode";
   bool holds_secrets = false;
   for (std::size_t at = 0; at < names.size(); ++at) {
     holds_secrets = holds_secrets || is_listed_noun(names[at], kSecretTables) ||
@@ -268,10 +273,29 @@ bool is_secret_by_table(const SourceTable& table, const SourceColumn& column) {
   }
   const std::string name = joined(split_words(column.name));
   if (!fits(Holds::secret, column.type)) return false;
+  // Whoever knows a webhook's URL can usually post to it.
+  if (name == "url" && is_same_noun(table_noun(table.name), "webhook")) return true;
   if (is_listed(name, "hash digest") && person_noun(table_noun(table.name)) != PersonNoun::none) return true;
   return holds_secrets && is_listed(name,
                                     "id sid sessionid key value code hash digest hashedkey keyhash keydata keyjson "
                                     "data payload sessiondata parent");
+}
+
+/// True for the things that people make in an application.
+bool is_work(const std::string& noun) {
+  return is_listed_noun(noun,
+                        "repository repo project board task milestone label release package branch commit pull tag "
+                        "page wiki channel album folder file dashboard workflow webhook mirror");
+}
+
+/// True for "ingest_key". The keys that only name or sort something are few, whereas secret ones can have any name.
+bool is_unexplained_key(const SourceColumn& column, const Words& words) {
+  if (words.size() < 2 || words.back() != "key" || !fits(Holds::secret, column.type)) return false;
+  const std::string& kind = words[words.size() - 2];
+  return person_noun(kind) == PersonNoun::none && topic_of(kind).category.empty() && !is_work(kind) &&
+         !is_listed(kind,
+                    "public pub primary foreign composite unique sort partition row cache lookup idempotency "
+                    "translation config meta option field input output storage object image product item state");
 }
 
 /// An "address" is not always a postal one. Nothing if it seems to be.
@@ -323,6 +347,47 @@ bool is_bookkeeping(const SourceColumn& column, const Words& words) {
          });
 }
 
+/// Works are often shared, so they are a topic only for categories, and not for ownership.
+Topic topic_of_columns(const SourceTable& table) {
+  const Topic topic = topic_of(table.name);
+  return topic.category.empty() && std::ranges::any_of(table_words(table.name), is_work)
+             ? Topic{"user.content", "what people made"}
+             : topic;
+}
+
+/// The "name" of a project or a video is its title. That of a comment or a guest is a person's.
+bool is_title(const SourceTable& table, const SourceColumn& column, const Words& words) {
+  const std::string noun = table_noun(table.name);
+  if (!is_text(column.type) || words.empty() || !is_listed(words.back(), "name title description")) return false;
+  const auto is_about_row = [&](const std::string& word) {
+    return is_listed(word, "lower tag") || is_same_noun(word, noun);
+  };
+  return std::all_of(words.begin(), words.end() - 1, is_about_row) &&
+         (is_work(noun) || is_listed_noun(noun, "video playlist issue attachment key token job artifact"));
+}
+
+/// True for the ids, counts, switches and modes with which software runs. "num_children" and "is_vegan" describe a
+/// person instead, so a name must have a word of software.
+bool is_technical(const SourceColumn& column, const Words& words) {
+  if (words.empty()) return false;
+  if (column.type == FieldType::boolean) {
+    return any_listed(words,
+                      "allow enable enabled notify show hide hidden visible private public primary default archived "
+                      "activated restricted pinned login password avatar autoplay admin");
+  }
+  if (column.type == FieldType::integer) {
+    const auto is_activity = [](const std::string& word) {
+      const std::string_view topic = topic_of(word).category;
+      return is_listed(topic, "user.content user.content.private user.behavior user.social") ||
+             is_listed_noun(word, "repo project team member download file");
+    };
+    return (is_counter(words) && std::ranges::any_of(words, is_activity)) ||
+           is_listed(words.back(), "unix mode visibility quota sorting priority revision");
+  }
+  return is_text(column.type) &&
+         (any_listed(words, "sha checksum etag mimetype encoding") || words.back() == "version");
+}
+
 /// Whether a column is what its table is about. Free text in a table of orders can be anything, so it is not.
 bool is_on_topic(const SourceColumn& column, const Words& words, const Topic& topic) {
   if (topic.category.empty() || words.empty()) return false;
@@ -335,7 +400,7 @@ bool is_on_topic(const SourceColumn& column, const Words& words, const Topic& to
   if (agreement::covers("user.content", topic.category)) {
     if (is_listed(words.back(),
                   "title subject body text content message comment slug summary description caption tags url uri titel "
-                  "inhalt"))
+                  "inhalt raw html markdown excerpt filename path ref branch color pattern patterns license topics"))
       return true;
   }
   return is_listed(
@@ -365,14 +430,14 @@ std::optional<Category> category_by_name(std::string_view column, FieldType type
 
 Category category_of_rows(const SourceTable& table, bool of_people) {
   if (of_people) return {"user.account", "part of the person's account"};
-  const Topic topic = topic_of(table.name);
+  const Topic topic = topic_of_columns(table);
   if (topic.category.empty()) return {"user.behavior", "part of a row about the person"};
   return {std::string(topic.category), fmt::format("the table is about {}", topic.what)};
 }
 
 Category category_of(const SourceTable& table, std::size_t column, bool of_people) {
   const SourceColumn& own = table.columns[column];
-  const Topic topic = of_people ? Topic() : topic_of(table.name);
+  const Topic topic = of_people ? Topic() : topic_of_columns(table);
   const auto by_values = category_by_values(own);
   const auto by_name = category_by_name(own.name, own.type, of_people || topic.category == "user.contact.address");
   if (by_name && is_secret(by_name->name)) return *by_name;
@@ -390,10 +455,12 @@ Category category_of(const SourceTable& table, std::size_t column, bool of_peopl
   if (is_text(own.type) && is_state_of_address(table, words)) {
     return {"user.contact.address.state", "named like a state, next to an address"};
   }
+  if (is_unexplained_key(own, words)) return {std::string(kCredentials), "named like a key, so it may be a secret"};
   const auto identified = identified_by(own.name);
   const bool is_own_id = identified && (identified->empty() || names_table(*identified, table.name));
   const bool is_other_id = identified && !topic.category.empty();
-  if (is_own_id || is_other_id || is_bookkeeping(own, words) || is_on_topic(own, words, topic)) {
+  if (is_own_id || is_other_id || is_bookkeeping(own, words) || is_on_topic(own, words, topic) ||
+      is_technical(own, words) || is_title(table, own, words)) {
     return category_of_rows(table, of_people);
   }
   const bool is_open = own.type == FieldType::json || own.type == FieldType::bytes ||

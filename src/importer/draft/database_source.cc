@@ -167,7 +167,10 @@ class Catalogue {
     SourceTable& table = source_.tables[positions_.at(own)];
     auto columns = columns_in(table, rows, 5), targets = columns_in(source_.tables[positions_.at(other)], rows, 6);
     if (!columns || !targets || std::ranges::count(table.foreign_keys, *columns, &ForeignKey::columns) > 0) return;
-    table.foreign_keys.push_back({*std::move(columns), positions_.at(other), *std::move(targets), action == "c", true,
+    const OnDelete on_delete = action == "c"              ? OnDelete::cascade
+                               : is_listed(action, "n d") ? OnDelete::detach
+                                                          : OnDelete::refuse;
+    table.foreign_keys.push_back({*std::move(columns), positions_.at(other), *std::move(targets), on_delete, true,
                                   is_true_at(first, 4) && own == text_at(first, 1)});
   }
 

@@ -75,6 +75,14 @@ TEST(DraftWords, finds_what_an_id_identifies) {
   EXPECT_EQ(identified_by("number_of_children"), std::nullopt);
 }
 
+TEST(DraftWords, a_counter_identifies_nothing) {
+  for (const char* name :
+       {"num_users", "numFollowers", "nr_active_members", "users_num", "num_people", "total_user_num"})
+    EXPECT_EQ(identified_by(name), std::nullopt) << name;
+  EXPECT_EQ(identified_by("num_client"), Words{"client"});
+  EXPECT_EQ(identified_by("users_id"), Words{"users"});
+}
+
 TEST(DraftWords, names_are_valid_and_distinct) {
   Names names;
   for (const auto& [wanted, name] : std::vector<std::pair<std::string, std::string>>{{"E-Mail", "e_mail"},
@@ -124,6 +132,20 @@ TEST(DraftCategories, second_factors_are_secrets) {
   }
   EXPECT_FALSE(is_secret(category_in("discount_codes", "code")));
   EXPECT_FALSE(is_secret(category_in("risk_factors", "value")));
+}
+
+TEST(DraftCategories, a_key_is_a_secret_unless_its_name_explains_it) {
+  for (const char* name : {"streamKey", "ingest_key", "nonce"})
+    EXPECT_TRUE(is_secret(category_in("lives", name))) << name;
+  for (const char* name : {"publicKey", "setting_key", "customer_key"})
+    EXPECT_FALSE(is_secret(category_in("lives", name))) << name;
+}
+
+TEST(DraftCategories, tells_the_workings_of_software_from_facts_about_people) {
+  EXPECT_EQ(category_in("users", "num_followers", FieldType::integer), "user.account");
+  EXPECT_EQ(category_in("users", "num_children", FieldType::integer), kUnsureCategory);
+  EXPECT_EQ(category_in("projects", "name"), "user.content");
+  EXPECT_EQ(category_in("project_comments", "name"), kUnsureCategory);
 }
 
 TEST(DraftCategories, values_show_what_a_name_hides) {

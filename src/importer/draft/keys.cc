@@ -35,7 +35,9 @@ std::optional<Words> entity_of(const SourceTable& table, std::size_t at) {
   auto identified = identified_by(column.name);
   if (!identified) {
     Words words = split_words(column.name);
-    const bool is_noun = words.size() == 1 && person_noun(words.front()) != PersonNoun::none;
+    // A column "users" holds their number.
+    const bool is_noun = words.size() == 1 && !words.front().ends_with('s') && words.front() != "people" &&
+                         person_noun(words.front()) != PersonNoun::none;
     // A column "customer" holds ids, unless it holds names.
     const auto is_spaced = [](const std::string& value) {
       return disclosure::trimmed(value).find(' ') != std::string_view::npos;
@@ -172,9 +174,16 @@ bool try_link(Source& source, std::size_t from, std::size_t at, std::size_t to) 
   const SourceTable& target = source.tables[to];
   const SourceColumn& column = table.columns[at];
   if (target.primary_key.size() != 1) return false;
+  // An "original_author_id" is an id in the system from which the row was migrated.
+  if (any_listed(split_words(column.name), "original external remote legacy") && names_person_by_role(column.name))
+    return false;
   // With both "id" and "customer_number" in the target, a "customer_number" does not mean the primary key.
   const auto namesake = namesake_in(target, column.name);
   const bool means_namesake = namesake && to != from && !names_person_by_role(column.name);
+  // A "member_num" can be a count, whose values match small ids by chance.
+  if (source.is_database() && !namesake && column.type == FieldType::integer &&
+      any_listed(split_words(column.name), "num number"))
+    return false;
   const std::size_t id = means_namesake ? *namesake : target.primary_key.front();
   if (source.is_database() && (!target.is_unique({id}) || column.sql_type != target.columns[id].sql_type)) return false;
   const IdMatches matches = match_ids(column, target, id);
@@ -197,16 +206,21 @@ class TableIndex {
     }
   }
 
-  /// The one table that `entity` names. If several do, the one in `schema` whose whole name it is.
+  /// The one table that `entity` names. If several do, the one that --people names, or else
+  /// the one in `schema` whose whole name it is: "users" rather than "user_exports".
   std::optional<std::size_t> find(const Words& entity, const std::string& schema) const {
     const auto found = entries_.find(noun_stem(joined(entity)));
     if (found == entries_.end()) return std::nullopt;
     std::vector<Entry> entries = found->second;
-    if (entries.size() > 1) {
-      std::erase_if(entries, [&](const Entry& each) {
-        return !each.is_whole_name || source_.tables[each.table].schema != schema;
-      });
-    }
+    const auto prefer = [&](const auto& test) {
+      const auto fails = [&](const Entry& each) { return !test(source_.tables[each.table], each.is_whole_name); };
+      if (!std::ranges::all_of(entries, fails)) std::erase_if(entries, fails);
+    };
+    prefer([](const SourceTable& table, bool) { return table.is_of_people; });
+    prefer([&](const SourceTable& table, bool is_whole_name) { return is_whole_name && table.schema == schema; });
+    prefer([&](const SourceTable& table, bool) {
+      return table.schema == schema && is_same_noun(joined(split_words(table.name)), joined(entity));
+    });
     return entries.size() == 1 ? std::optional(entries.front().table) : std::nullopt;
   }
 
@@ -236,6 +250,7 @@ void link_by_table_names(Source& source, std::size_t from, const TableIndex& ind
     // "target_account_id" names an account, but "stripe_customer_id" is another system's id.
     const bool has_role = relation_of(table.columns[at].name) != Relation::unknown;
     if (!target && has_role) target = index.find({entity->back()}, table.schema);
+    if (!target && *entity == Words{"repo"}) target = index.find({"repository"}, table.schema);
     if (target && (*target != from || (has_role && table.primary_key != Columns{at})))
       try_link(source, from, at, *target);
   }
@@ -365,8 +380,8 @@ void link_remaining(Source& source, std::size_t from, const std::vector<PersonTa
     const bool is_uid = joined(words) == "uid" && column.type == FieldType::integer &&
                         table.primary_key != Columns{at} && !has_link_to(table, users->table);
     // Users write rows, whereas customers and contacts are only listed.
-    const bool is_writer =
-        !has_staff && names_person_by_role(column.name) && any_listed(words, "author creator poster by");
+    const bool is_writer = !has_staff && names_person_by_role(column.name) &&
+                           any_listed(words, "author creator poster doer uploader reviewer by");
     if (joined(words) == "userid" || is_uid || is_writer) try_link(source, from, at, users->table);
   }
 }

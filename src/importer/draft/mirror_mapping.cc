@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "base/json.h"
+#include "base/plain.h"
+#include "importer/draft/erasure_sql.h"
 #include "importer/draft/import_query.h"
 #include "importer/draft/words.h"
 
@@ -33,70 +35,33 @@ std::string soft_delete_hint(const SourceTable& table) {
   return "";
 }
 
-std::string clear_statement(const SourceTable& table, std::size_t column, const std::string& condition) {
-  return fmt::format("          - {}\n", yaml_text(fmt::format("UPDATE {} t SET {} = NULL WHERE {}", sql_name(table),
-                                                               sql_identifier(table.columns[column].name), condition)));
-}
-
-/// A table that holds nobody's rows can still name a person, as in products.updated_by, and would block their deletion.
-std::string clear_left_out_references(const Source& source, const Proposal& proposal, std::size_t people) {
-  std::string out;
-  for (std::size_t at = 0; at < source.tables.size(); ++at) {
-    if (std::ranges::any_of(proposal.collections, [at](const auto& each) { return each.rows.table == at; })) continue;
-    const SourceTable& table = source.tables[at];
-    for (const ForeignKey& key : table.foreign_keys) {
-      if (key.target == people && key.declared && !key.cascades && !table.columns[key.columns.back()].required)
-        out += clear_statement(table, key.columns.back(), person_condition(source, proposal, at, {key}));
+std::string erase_statements(const Source& source, const Proposal& proposal, std::size_t people) {
+  std::string out, last_note;
+  for (const ErasureStep& step : erasure_steps(source, proposal, people)) {
+    if (!step.note.empty() && step.note != last_note) out += fmt::format("          # {}\n", to_plain(step.note));
+    last_note = step.note;
+    if (step.sql.empty()) continue;
+    if (step.needs_confirmation || step.sql.starts_with("UPDATE")) {
+      out += fmt::format("          {}- {}\n", step.needs_confirmation ? "# " : "", yaml_text(step.sql));
+      continue;
     }
+    out += "          - |";
+    for (const char c : "\n" + step.sql) out += c == '\n' ? std::string("\n            ") : std::string(1, c);
+    out += '\n';
   }
   return out;
-}
-
-/// All deletions are in one statement, because PostgreSQL checks foreign keys at its end.
-std::string erase_statements(const Source& source, const Proposal& proposal, std::size_t people) {
-  std::string out = clear_left_out_references(source, proposal, people), deletions;
-  unsigned count = 0;
-  for (const ProposedCollection& collection : proposal.collections) {
-    const Owned& rows = collection.rows;
-    const SourceTable& table = source.tables[rows.table];
-    std::vector<std::string> conditions;
-    if (!rows.path.empty() && rows.path.back().target == people) {
-      const std::string condition = person_condition(source, proposal, rows.table, rows.path);
-      // A guessed link to another table may be no link at all, and would delete other people's rows.
-      if (std::all_of(rows.path.begin(), rows.path.end() - 1, [](const ForeignKey& key) { return key.declared; })) {
-        conditions.push_back(condition);
-      } else {
-        out += fmt::format(
-            "          # These rows stay, unless you confirm the guessed link by uncommenting:\n          # - {}\n",
-            yaml_text(fmt::format("DELETE FROM {} t WHERE {}", sql_name(table), condition)));
-      }
-    }
-    for (const ProposedField& field : collection.fields) {
-      if (!field.is_reference() || field.person.empty() || field.person.back().target != people) continue;
-      const std::string condition = person_condition(source, proposal, rows.table, field.person);
-      if (field.on_erasure == agreement::OnErasure::remove && !rows.path.empty()) {
-        conditions.push_back(condition);
-      } else if (!table.columns[field.column].required) {
-        out += clear_statement(table, field.column, condition);
-      }
-    }
-    if (conditions.empty()) continue;
-    deletions += fmt::format("{} d{} AS (DELETE FROM {} t WHERE {})", deletions.empty() ? "WITH" : ",\n    ", ++count,
-                             sql_name(table), fmt::join(conditions, " OR "));
-  }
-  deletions += fmt::format("{}DELETE FROM {} t WHERE {}", deletions.empty() ? "" : "\n",
-                           sql_name(source.tables[people]), person_condition(source, proposal, people, {}));
-  out += "          - |";
-  for (const char c : "\n" + deletions) out += c == '\n' ? std::string("\n            ") : std::string(1, c);
-  return out + "\n";
 }
 
 std::string people_terms(const Source& source, const Proposal& proposal, std::size_t table) {
   const std::string& prefix = std::ranges::find(proposal.people, table, &PersonTable::table)->id_prefix;
   return fmt::format(
       "    people:\n{}{}"
-      "      # REVIEW: this runs in the app's database when a person is erased in the vault. $1 is their id.\n"
-      "      # To call the app instead: erase: {{url: \"http://localhost:8000/erase\", token-file: FILE}}\n"
+      "      # REVIEW: this runs when a person is erased in the vault. Prefer the app's own deletion, because SQL\n"
+      "      # misses its uploaded files, caches and counters. Braces take any column of the person's row:\n"
+      "      #   erase: {{url: \"http://localhost:8000/users/{{username}}\", method: DELETE, token-file: FILE}}\n"
+      "      #   erase: {{program: [/path/to/app, delete-user, \"{{username}}\"]}}\n"
+      "      # The SQL below follows only declared foreign keys and --owner. $1 is the person's id. It is rolled back\n"
+      "      # if it would remove another person. See what it would do with: holdfast mirror preview ID\n"
       "      erase:\n        sql:\n{}",
       prefix.empty() ? "" : "      id-prefix: " + yaml_text(prefix) + "\n", soft_delete_hint(source.tables[table]),
       erase_statements(source, proposal, table));

@@ -25,13 +25,14 @@ constexpr std::string_view kPossiblePeople =
 
 constexpr std::string_view kIncidentalWords =
     "updated modified changed edited approved approver reviewed assigned assignee manager supervisor rep moderator "
-    "deleted closed resolved verified processed handled taken locked last editor updater bearbeiter betreuer";
+    "deleted closed resolved verified processed handled taken locked last editor merger updater bearbeiter betreuer";
 constexpr std::string_view kAddresseeWords =
     "target recipient receiver addressee to followed followee following blocked muted friend reported accused seller "
-    "ignored invitee mentioned other payee empfanger empfaenger destinataire destinatario";
+    "flagged blockee ignored invitee mentioned other payee empfanger empfaenger destinataire destinatario";
 constexpr std::string_view kOwnerWords =
     "author owner sender from follower reporter reviewer buyer requester blocker uploader commenter payer voter "
-    "muter ignorer acting doer poster rater viewer visitor inviter autor auteur absender expediteur remitente";
+    "muter ignorer writer pusher act acting doer poster rater viewer visitor inviter autor auteur absender "
+    "expediteur remitente";
 
 struct NamedTopic {
   Topic topic;
@@ -54,14 +55,14 @@ constexpr std::array<NamedTopic, 13> kTopics{{
      "bestellung bestell auftrag auftrage rechnung buchung commande facture pedido factura ordine fattura encomenda "
      "bestelling factuur zamowienie faktura objednavka"},
     {{"user.content.private", "messages", true}, "message chat conversation nachricht mensaje messaggio bericht"},
-    {{"user.social", "blocked or reported people"}, "block mute report flag ban"},
+    {{"user.social", "blocked or reported people"}, "block blocking blocklist mute report flag ban abuse complaint"},
     {{"user.social", "relations between people", true}, "follow follower following friend friendship mention"},
     {{"user.behavior", "activity"},
      "like favorite favourite bookmark vote rating reaction view visit event log login activity history notification "
-     "click enrollment enrolment membership"},
+     "click star watch action enrollment enrolment membership"},
     {{"user.content", "what people wrote or uploaded"},
      "post comment article status review note photo media attachment upload document ticket poll answer question "
-     "beitrag kommentar commentaire comentario commento"},
+     "reply issue topic thread video clip draft playlist beitrag kommentar commentaire comentario commento"},
     {{"user.account.settings", "settings"}, "setting preference einstellung"},
     {{"user.workplace", "employment"}, "salary payroll timesheet shift territory employment"},
 }};
@@ -110,10 +111,10 @@ Relation relation_of(std::string_view column) {
 bool names_person_by_role(std::string_view column) {
   constexpr std::string_view kRoles =
       "creator approver assignee manager supervisor moderator editor recipient receiver followed followee following "
-      "friend seller invitee payee empfanger empfaenger destinataire destinatario";
+      "blockee merger friend seller invitee payee empfanger empfaenger destinataire destinatario";
   const std::optional<Words> identified = identified_by(column);
   const Words words = identified.value_or(split_words(column));
-  if (words.empty()) return false;
+  if (words.empty() || is_counter(words)) return false;
   if (words.size() > 1 && words.back() == "by") return words[words.size() - 2].ends_with("ed");
   if (is_listed(joined(words), "reportsto assignedto")) return true;
   return identified && words.back() != "from" &&

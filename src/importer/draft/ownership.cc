@@ -30,6 +30,16 @@ bool is_named_like(const std::string& column, const SourceTable& target) {
          (target.primary_key.size() == 1 && target.columns[target.primary_key.front()].name == column);
 }
 
+/// True for a table whose rows people act through.
+bool is_named_like_identity(const SourceTable& table) {
+  return is_listed_noun(table_noun(table.name), "account profile actor identity handle persona author");
+}
+
+/// True for comments, likes and reports, which one person attaches to another person's row.
+bool holds_contributions(const SourceTable& table) {
+  return is_listed(topic_of(table.name).category, "user.content user.content.private user.behavior user.social");
+}
+
 /// The columns that may describe another person than the owner of the parent row, such as the guest who wrote a
 /// comment.
 std::vector<std::string> columns_about_others(const SourceTable& table, const ForeignKey& parent) {
@@ -38,8 +48,8 @@ std::vector<std::string> columns_about_others(const SourceTable& table, const Fo
   const bool is_feedback = is_listed_noun(table_noun(table.name), "comment review reply rating answer");
   for (std::size_t at = 0; at < table.columns.size(); ++at) {
     const SourceColumn& column = table.columns[at];
-    if (!column.unusable.empty() || !is_text(column.type) || std::ranges::count(parent.columns, at) > 0 ||
-        std::ranges::count(out, column.name) > 0)
+    if (!column.unusable.empty() || (!is_text(column.type) && !may_name_person(column.name)) ||
+        std::ranges::count(parent.columns, at) > 0 || std::ranges::count(out, column.name) > 0)
       continue;
     if (relation_of(column.name) == Relation::owner || (is_feedback && split_words(column.name) == Words{"name"}))
       out.push_back(column.name);
@@ -85,7 +95,12 @@ Ownership::Ownership(const Source& source)
     for (std::size_t at = 0; at < owners_.size(); ++at) {
       const bool is_free =
           source.tables[at].unusable.empty() && !person_table(at) && std::ranges::count(clashing_, at) == 0;
-      if (is_free) owners_[at] = best_candidate(at);
+      if (!is_free) continue;
+      std::optional<Candidate> best = best_candidate(at);
+      const bool may_be_held = !best || (best->score != kChosen && is_named_like_identity(source.tables[at]) &&
+                                         !stands_for_person(best->path.front().target));
+      std::optional<Candidate> held = may_be_held ? by_holder(at) : std::nullopt;
+      owners_[at] = held ? std::move(held) : std::move(best);
     }
   }
   for (const PersonTable& each : people_) {
@@ -102,7 +117,12 @@ Ownership::Ownership(const Source& source)
     std::size_t from = at;
     for (const ForeignKey& key : owner->path)
       is_single &= source.tables[std::exchange(from, key.target)].is_unique(key.columns);
-    owned_.push_back({.table = at, .path = owner->path, .is_one_per_person = is_single, .doubt = owner->doubt});
+    owned_.push_back({.table = at,
+                      .path = owner->path,
+                      .is_one_per_person = is_single,
+                      .is_pointed_at = owner->path.front().is_reversed,
+                      .may_be_shared = owner->may_be_shared,
+                      .doubt = owner->doubt});
   }
 }
 
@@ -133,15 +153,51 @@ bool Ownership::is_importable(const SourceTable& table, const ForeignKey& key) c
          (person_table(key.target) && key.target_columns == source_.tables[key.target].primary_key);
 }
 
+/// A user's account, the account's actor, and a user's row of "customers" or "members" all stand for that user.
+bool Ownership::stands_for_person(std::size_t at) const {
+  if (person_table(at)) return true;
+  const std::optional<Candidate>& owner = owners_[at];
+  if (!owner || owner->path.size() >= kPathMax) return false;
+  const SourceTable& table = source_.tables[at];
+  const ForeignKey& key = owner->path.front();
+  if (key.is_reversed) return !owner->may_be_shared;
+  const std::string noun = table_noun(table.name);
+  const SourceTable& parent = source_.tables[key.target];
+  if (is_named_like_identity(table) && !owner->may_be_shared &&
+      (person_table(key.target) || is_named_like_identity(parent)) &&
+      (table.is_unique(key.columns) || is_named_like(table.columns[key.columns.back()].name, parent)))
+    return true;
+  return person_noun(noun) != PersonNoun::none &&
+         ((owner->path.size() == 1 && is_listed_noun(noun, "member participant")) ||
+          is_same_person(source_, table, key));
+}
+
+/// True for a team or a room, which has members besides its owner.
+bool Ownership::is_group(const SourceTable& table, bool is_named_after_owner) const {
+  constexpr std::string_view kGroups =
+      "team group organization organisation org company tenant workspace space room channel project board community "
+      "forum department club guild category";
+  if (!is_named_after_owner && is_listed_noun(table_noun(table.name), kGroups)) return true;
+  for (std::size_t at = 0; at < source_.tables.size(); ++at) {
+    const SourceTable& other = source_.tables[at];
+    for (const ForeignKey& key : other.foreign_keys) {
+      if (&source_.tables[key.target] != &table || &other == &table || other.is_unique(key.columns) ||
+          !is_named_like(other.columns[key.columns.back()].name, table))
+        continue;
+      if (person_table(at)
+              ? topic_of(table.name).category.empty()
+              : !is_named_like_identity(table) && person_noun(table_noun(table.name)) == PersonNoun::none &&
+                    is_listed_noun(table_noun(other.name), "member membership participant collaborator"))
+        return true;
+    }
+  }
+  return false;
+}
+
 std::optional<Path> Ownership::path_to_person(const ForeignKey& key) const {
   if (person_table(key.target)) return Path{key};
-  const SourceTable& target = source_.tables[key.target];
   const std::optional<Candidate>& owner = owners_[key.target];
-  if (!owner || owner->path.size() >= kPathMax || person_noun(table_noun(target.name)) == PersonNoun::none)
-    return std::nullopt;
-  // A row of "customers" that belongs to a user, or a user's row of "members", stands for that user.
-  const bool is_membership = owner->path.size() == 1 && is_listed_noun(table_noun(target.name), "member participant");
-  if (!is_membership && !is_same_person(source_, target, owner->path.front())) return std::nullopt;
+  if (!owner || !stands_for_person(key.target)) return std::nullopt;
   Path out{key};
   out.insert(out.end(), owner->path.begin(), owner->path.end());
   return out;
@@ -167,12 +223,9 @@ std::optional<Ownership::Candidate> Ownership::by_person(const SourceTable& tabl
     case Relation::incidental:
       return std::nullopt;
     case Relation::creator:
-      if (topic_of(table.name).category.empty()) {
-        if (!required && !key.cascades) return std::nullopt;
-        out.doubt = fmt::format(
-            "the person in {} may only have entered the rows, and their erasure removes them. If so, use --exclude",
-            column);
-      }
+      if (topic_of(table.name).category.empty() && !required && !key.cascades()) return std::nullopt;
+      out.may_be_shared =
+          !holds_contributions(table) || is_listed_noun(table_noun(table.name), "event conversation chat");
       out.score += kCreatorRole;
       break;
     case Relation::addressee:
@@ -180,10 +233,20 @@ std::optional<Ownership::Candidate> Ownership::by_person(const SourceTable& tabl
       break;
     case Relation::unknown:
       out.score += named ? kNamedLikeTable : kUnknownRole;
+      // The "head_id" of a faculty does not own it.
+      out.may_be_shared = !named && !hints_at_person(column) && !key.cascades() && key.declared &&
+                          table.primary_key != key.columns && topic_of(table.name).category.empty();
       break;
     case Relation::owner:
       out.score += kOwnerRole;
       break;
+  }
+  out.may_be_shared = out.may_be_shared || is_group(table, named);
+  if (out.may_be_shared) {
+    out.doubt = fmt::format(
+        "the person in {} may only have entered or may only manage the rows, yet gets them in their export. If so, use "
+        "--exclude. If the rows are theirs alone, use --owner",
+        column);
   }
   if (is_same_person(source_, table, key) && !table.is_unique(key.columns)) {
     out.doubt = fmt::format(
@@ -209,10 +272,13 @@ std::optional<Ownership::Candidate> Ownership::by_parent(std::size_t at, const F
   const Words words = table_words(table.name);
   const std::string noun = table_noun(parent.name);
   const bool is_close = std::ranges::any_of(words, [&](const std::string& word) { return is_same_noun(word, noun); });
-  const bool required = table.all_required(key.columns) || key.cascades;
+  const bool required = table.all_required(key.columns) || key.cascades();
   const std::string& column = table.columns[key.columns.back()].name;
   // An optional "cover_image_id" does not make a row the property of whoever uploaded the image.
-  if (!required && !is_close && !is_named_like(column, parent)) return std::nullopt;
+  const Relation relation = is_named_like(column, parent) ? Relation::unknown : relation_of(column);
+  if (!required && !is_close && !is_named_like(column, parent) && relation != Relation::owner) return std::nullopt;
+  if (relation == Relation::owner && holds_contributions(table)) out.score = kOwnerRole;
+  if (relation == Relation::addressee) out.score = kAddresseeRole;
   if (!leads_to_staff(out.path)) out.score += kNotStaff;
   out.score +=
       (is_close ? kCloseParent : 0) + (required ? kRequiredParent : 0) + (owner->doubt.empty() ? 0 : kDoubtfulParent);
@@ -223,12 +289,50 @@ std::optional<Ownership::Candidate> Ownership::by_parent(std::size_t at, const F
     out.doubt = fmt::format("only the optional {} connects it to a person. If it holds no personal data, use --exclude",
                             column);
   }
+  // An order's shipping address has a name too, but a comment's name is its writer's.
+  out.may_be_shared = (!out.doubt.empty() && (!is_close || holds_contributions(table))) || is_group(table, true);
   return out;
+}
+
+/// Follows a unique foreign key backwards, as from an actor to the account that has its id.
+std::optional<Ownership::Candidate> Ownership::by_holder(std::size_t at) const {
+  const SourceTable& table = source_.tables[at];
+  if (!source_.is_database() || topic_of(table.name).category == "user.contact.address") return std::nullopt;
+  std::optional<Candidate> out;
+  for (std::size_t from = 0; from < source_.tables.size(); ++from) {
+    const SourceTable& holder = source_.tables[from];
+    for (const ForeignKey& key : holder.foreign_keys) {
+      if (key.target != at || from == at || !holder.all_usable(key.columns) || !holder.is_unique(key.columns)) continue;
+      std::optional<Path> path = path_to_person(key.reversed(from));
+      if (!path || std::ranges::count(*path, at, &ForeignKey::target) > 0) continue;
+      if (out) return std::nullopt;  // One collection cannot follow two holders.
+      out = Candidate{*std::move(path)};
+      out->may_be_shared = !is_named_like_identity(table) && identifying_columns(table).empty() &&
+                           topic_of(table.name).category != "user.account.settings";
+      if (out->may_be_shared) {
+        out->doubt = fmt::format("only {} connects it to a person. If it holds no personal data, use --exclude",
+                                 holder.label_of(key.columns.back()));
+      }
+    }
+  }
+  return out;
+}
+
+/// Warns if the rows could as well belong to the person whom another column leads to.
+void Ownership::note_rival(const SourceTable& table, Candidate& best, const Candidate& rival) const {
+  const ForeignKey &own = best.path.front(), &other = rival.path.front();
+  if (best.score == kChosen || own == other) return;
+  const bool is_indirect = !stands_for_person(own.target) && !leads_to_staff(rival.path);
+  const bool may_be_writer = is_indirect && (stands_for_person(other.target) || holds_contributions(table));
+  best.may_be_shared = best.may_be_shared || may_be_writer;
+  if (!may_be_writer && (rival.score < best.score || !best.doubt.empty())) return;
+  best.doubt = fmt::format("its rows are assigned to the person in {}. If they belong to the person in {}, use --owner",
+                           table.columns[own.columns.back()].name, table.columns[other.columns.back()].name);
 }
 
 std::optional<Ownership::Candidate> Ownership::best_candidate(std::size_t at) const {
   const SourceTable& table = source_.tables[at];
-  std::optional<Candidate> best;
+  std::vector<Candidate> candidates;
   int people_in_row = 0;
   for (const ForeignKey& key : table.foreign_keys) {
     if (!is_importable(table, key) || key.target == at) continue;
@@ -238,15 +342,20 @@ std::optional<Ownership::Candidate> Ownership::best_candidate(std::size_t at) co
     std::optional<Candidate> next = path ? by_person(table, key, *std::move(path)) : by_parent(at, key);
     if (!next) continue;
     people_in_row += is_person ? 1 : 0;
-    if (!best || next->score > best->score) {
-      best = std::move(next);
-    } else if (next->score == best->score && best->doubt.empty()) {
-      best->doubt =
-          fmt::format("its rows are assigned to the person in {}. If they belong to the person in {}, use --owner",
-                      table.columns[best->path.front().columns.back()].name, table.columns[key.columns.back()].name);
-    }
+    candidates.push_back(*std::move(next));
   }
-  if (!best || !best->doubt.empty() || best->score == kChosen || people_in_row < 2) return best;
+  if (candidates.empty()) return std::nullopt;
+  // A comment is its writer's, however close it is to its parent.
+  const auto is_parent = [this](const Candidate& each) { return !stands_for_person(each.path.front().target); };
+  const auto is_writer = [&](const Candidate& each) {
+    return !is_parent(each) && !leads_to_staff(each.path) &&
+           relation_of(table.columns[each.path.front().columns.back()].name) != Relation::addressee;
+  };
+  if (holds_contributions(table) && std::ranges::any_of(candidates, is_writer))
+    std::erase_if(candidates, [&](const Candidate& each) { return is_parent(each) && each.score != kChosen; });
+  std::optional<Candidate> best = *std::ranges::max_element(candidates, {}, &Candidate::score);
+  for (const Candidate& rival : candidates) note_rival(table, *best, rival);
+  if (!best->doubt.empty() || best->score == kChosen || people_in_row < 2) return best;
   if (const auto devices = device_columns(table); !devices.empty()) {
     best->doubt = fmt::format(
         "its rows are assigned to the person in {}, but {} may be about another person in the row. If so, use --owner",
@@ -266,11 +375,28 @@ void Ownership::add_pointed_at(std::size_t at) {
     for (const ForeignKey& key : people.foreign_keys) {
       if (key.target != at || !people.all_usable(key.columns) || !(is_personal || people.is_unique(key.columns)))
         continue;
-      const ForeignKey back{
-          .columns = key.target_columns, .target = each.table, .target_columns = key.columns, .declared = false};
-      owned_.push_back({.table = at, .path = {back}, .is_one_per_person = true, .is_pointed_at = true});
+      owned_.push_back({.table = at,
+                        .path = {key.reversed(each.table)},
+                        .is_one_per_person = true,
+                        .is_pointed_at = true,
+                        .may_have_several_owners = true,
+                        .may_be_shared = !is_personal});
     }
   }
+}
+
+/// True if foreign keys lead from the table to rows of people, or to a table that is named like their accounts.
+bool Ownership::reaches_person(std::size_t table) const {
+  std::set<std::size_t> seen{table};
+  for (std::vector<std::size_t> open{table}; !open.empty();) {
+    const std::size_t at = open.back();
+    open.pop_back();
+    if (std::ranges::count(owned_, at, &Owned::table) > 0 || is_named_like_identity(source_.tables[at])) return true;
+    for (const ForeignKey& key : source_.tables[at].foreign_keys) {
+      if (seen.insert(key.target).second) open.push_back(key.target);
+    }
+  }
+  return false;
 }
 
 std::string Ownership::why_left_out(std::size_t at) const {
@@ -319,6 +445,13 @@ std::string Ownership::why_left_out(std::size_t at) const {
         "it may have personal data or secrets in {}, which no erasure will reach. If a column holds a person's id, use "
         "--owner",
         fmt::join(own, ", "));
+  }
+  for (const ForeignKey& key : table.foreign_keys) {
+    if (key.target == at || !reaches_person(key.target)) continue;
+    return fmt::format(
+        "{} may lead to a person through {}, but no export or erasure will reach its rows. If they are "
+        "personal, use --owner",
+        table.columns[key.columns.back()].name, source_.tables[key.target].label);
   }
   return std::string(kNoLinkToPerson);
 }

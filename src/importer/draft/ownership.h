@@ -21,7 +21,9 @@ struct Owned {
   std::size_t table = 0;
   Path path;
   bool is_one_per_person = false;
-  bool is_pointed_at = false;  ///< the people's table holds the foreign key, as with customer.address_id
+  bool is_pointed_at = false;            ///< the people's table holds the foreign key, as with customer.address_id
+  bool may_have_several_owners = false;  ///< several people can point to one row
+  bool may_be_shared = false;            ///< the rows may not be this person's alone, so no drafted SQL deletes them
   std::string doubt{};
 };
 
@@ -47,11 +49,17 @@ class Ownership {
     Path path;
     int score = 0;
     std::string doubt{};
+    bool may_be_shared = false;
   };
   void drop_clashing_files();
   std::optional<Candidate> by_person(const SourceTable& table, const ForeignKey& key, Path path) const;
   std::optional<Candidate> by_parent(std::size_t table, const ForeignKey& key) const;
   std::optional<Candidate> best_candidate(std::size_t table) const;
+  std::optional<Candidate> by_holder(std::size_t table) const;
+  bool stands_for_person(std::size_t table) const;
+  bool is_group(const SourceTable& table, bool is_named_after_owner) const;
+  void note_rival(const SourceTable& table, Candidate& best, const Candidate& rival) const;
+  bool reaches_person(std::size_t table) const;
   bool is_importable(const SourceTable& table, const ForeignKey& key) const;
   void add_pointed_at(std::size_t table);
 

@@ -93,13 +93,24 @@ bool is_lookalike(const Source& source, const SourceTable& table) {
       std::ranges::any_of(table.columns, [](const SourceColumn& column) {
         return any_listed(split_words(column.name), "host hostname port server") || column.name == "url";
       });
-  const bool is_bare = table_words(table.name).size() > 1 && !identity.any && !identity.name && !identity.password;
+  const bool is_bare = split_words(table.name).size() > 1 && !identity.any && !identity.name && !identity.password;
   const Words id = identified_by(table.columns[table.primary_key.front()].name).value_or(Words());
   return std::ranges::any_of(source.tables, [&](const SourceTable& other) {
     if (&other == &table || noun_of(other) != PersonNoun::person) return false;
     if (table_words(other.name).size() > 1 && !has_password(other)) return false;
+    const bool is_longer = split_words(table.name).size() > split_words(other.name).size();
+    const auto refers_to_other = [&](const SourceColumn& column) {
+      return names_table(identified_by(column.name).value_or(Words()), other.name);
+    };
+    // "user_exports" with a "user_id" lists what users have.
+    if (is_longer && !identity.password && table_words(table.name).size() == 1 &&
+        is_same_noun(table_noun(table.name), table_noun(other.name)) &&
+        std::ranges::any_of(table.columns, refers_to_other))
+      return true;
     // "banned_users", and "profiles" with the key "user_id", describe the rows of "users".
-    return is_connection || (is_bare && is_same_noun(table_noun(table.name), table_noun(other.name))) ||
+    return is_connection ||
+           (is_bare && (is_longer || table_words(table.name).size() > 1 || has_password(other)) &&
+            is_same_noun(table_noun(table.name), table_noun(other.name))) ||
            (noun_of(table) == PersonNoun::possible && !identity.is_personal() && other.unusable.empty() &&
             names_table(id, other.name));
   });
@@ -205,7 +216,9 @@ std::vector<PersonTable> find_person_tables(const Source& source) {
   std::vector<PersonTable> out = find_candidates(source, false);
   if (out.empty() && !source.is_database()) out = find_candidates(source, true);
   std::ranges::stable_sort(out, std::greater(), [&](const PersonTable& each) {
-    return std::tuple(!each.is_staff, noun_of(source.tables[each.table]) != PersonNoun::none,
+    const SourceTable& table = source.tables[each.table];
+    const bool has_noun = noun_of(table) != PersonNoun::none;
+    return std::tuple(!each.is_staff, has_noun || table.is_of_people, has_noun && table.is_of_people,
                       count_keys_to(source, each.table));
   });
   Names prefixes;

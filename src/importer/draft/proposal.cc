@@ -30,6 +30,12 @@ bool lists_patients(const SourceTable& table) {
   return is_listed_noun(table_noun(table.name), "patient paciente paziente pacjent");
 }
 
+/// False for "user_exports", although a file of that name may list users.
+bool ends_in_person_noun(const std::string& table) {
+  const Words words = split_words(table);
+  return !words.empty() && person_noun(words.back()) != PersonNoun::none;
+}
+
 /// Builds the collection of one table, and adds its remarks to the proposal.
 class CollectionBuilder {
  public:
@@ -39,8 +45,7 @@ class CollectionBuilder {
         table_(source.tables[rows.table]),
         proposal_(proposal),
         out_{.name = "", .rows = rows} {
-    of_people_ = rows.path.empty() ||
-                 (person_noun(table_noun(table_.name)) != PersonNoun::none && topic_of(table_.name).category.empty()) ||
+    of_people_ = rows.path.empty() || (ends_in_person_noun(table_.name) && topic_of(table_.name).category.empty()) ||
                  (rows.is_one_per_person && topic_of(table_.name).category.empty());
     subject_columns_ = rows.path.empty() ? table_.primary_key : rows.path.front().columns;
   }
@@ -55,14 +60,15 @@ class CollectionBuilder {
     out_.reason = reason();
     out_.hides_from_referenced = !topic_of(table_.name).is_shared;
     for (const std::string& doubt : table_.doubts) proposal_.doubts.push_back({table_.label, doubt});
-    if (!out_.rows.doubt.empty()) proposal_.doubts.push_back({table_.label, out_.rows.doubt});
+    if (!out_.rows.doubt.empty()) proposal_.doubts.push_back({table_.label, out_.rows.doubt, Harm::wrong_owner});
     if (!source_.is_database() && !table_.sample_is_whole) {
       proposal_.doubts.push_back(
           {table_.label, "only the first rows were examined. The import's --dry-run checks all of them"});
     }
     if (is_commercial()) {
       proposal_.doubts.push_back(
-          {table_.label, "a person's erasure removes these rows. If a law requires keeping them, add a legal-hold"});
+          {table_.label, "a person's erasure removes these rows. If a law requires keeping them, add a legal-hold",
+           Harm::wrong_erasure});
     }
     note_rows_without_owner();
     note_soft_deletion();
@@ -80,7 +86,8 @@ class CollectionBuilder {
     for (const ForeignKey& key : table_.foreign_keys) {
       if (naming_column(key) != column || is_owner_key(key) || !table_.all_usable(key.columns)) continue;
       auto path = ownership_.path_to_person(key);
-      if (!path) continue;
+      // An account's own actor is no second person.
+      if (!path || (path->size() > 1 && (*path)[1] == key.reversed(out_.rows.table))) continue;
       // The import of a file cannot look an id up, and a reference needs a person who is stored already.
       const SourceTable& target = source_.tables[key.target];
       if (source_.is_database() ||
@@ -101,7 +108,10 @@ class CollectionBuilder {
   /// False if the columns only lead to a parent row, whose id the record must keep.
   bool owner_columns_name_person() const {
     const Path& path = out_.rows.path;
-    return path.empty() || out_.rows.is_pointed_at || ownership_.path_to_person(path.front());
+    if (path.empty() || out_.rows.is_pointed_at) return true;
+    // A person can have several accounts.
+    return ownership_.path_to_person(path.front()) &&
+           (path.size() == 1 || source_.tables[path.front().target].is_unique(path[1].columns));
   }
 
   Category category_at(std::size_t at) const {
@@ -246,7 +256,7 @@ class CollectionBuilder {
                                      ? other != owner
                                      : ownership_.leads_to_staff(path) && !ownership_.leads_to_staff(out_.rows.path);
     const bool is_clerk = refers_to_staff || relation == Relation::incidental || relation == Relation::creator;
-    const bool is_needed = table_.all_required(key.columns) || key.cascades;
+    const bool is_needed = table_.all_required(key.columns) || key.cascades();
     // One party's erasure must not take a purchase or a payment from the other.
     const bool stands_alone = out_.rows.is_one_per_person || of_people_ || is_commercial();
     const bool removes = is_needed && !is_clerk && !stands_alone;
@@ -254,9 +264,10 @@ class CollectionBuilder {
                                                  removes ? "removes the record" : "leaves the rest")};
     if (!table_.columns[at].category.empty()) category.name = table_.columns[at].category;
     if (!key.declared) {
-      proposal_.doubts.push_back(
-          {table_.label_of(at), fmt::format("only its {} that it holds ids of {}",
-                                            key.by_values ? "values suggest" : "name suggests", target.label)});
+      proposal_.doubts.push_back({table_.label_of(at),
+                                  fmt::format("only its {} that it holds ids of {}",
+                                              key.by_values ? "values suggest" : "name suggests", target.label),
+                                  Harm::wrong_reference});
     }
     out_.fields.push_back({names_.take(column, "column"), at, FieldType::subject, std::move(category), std::move(path),
                            removes ? OnErasure::remove : OnErasure::blank});
@@ -273,6 +284,12 @@ class CollectionBuilder {
     std::size_t from = out_.rows.table;
     for (const ForeignKey& key : out_.rows.path) {
       const SourceTable& table = source_.tables[std::exchange(from, key.target)];
+      if (key.is_reversed) {
+        proposal_.doubts.push_back(
+            {table_.label, fmt::format("rows whose {} is not in {} belong to nobody, and are not imported", table.label,
+                                       source_.tables[key.target].label_of(key.target_columns.back()))});
+        return;
+      }
       if (key.declared && !key.validated) {
         proposal_.doubts.push_back(
             {table_.label,
@@ -306,11 +323,12 @@ class CollectionBuilder {
     const SourceTable& people = source_.tables[path.back().target];
     if (out_.rows.is_pointed_at)
       return fmt::format("the row of {} that {} points to", table_.label,
-                         people.label_of(path.front().target_columns.back()));
+                         source_.tables[path.front().target].label_of(path.front().target_columns.back()));
     std::string out =
         fmt::format("each row of {} belongs to the person in {}", table_.label, column_names(table_, subject_columns_));
     for (std::size_t i = 1; i < path.size(); ++i)
-      out += " -> " + source_.tables[path[i - 1].target].label_of(path[i].columns.back());
+      out += path[i].is_reversed ? " <- " + source_.tables[path[i].target].label_of(path[i].target_columns.back())
+                                 : " -> " + source_.tables[path[i - 1].target].label_of(path[i].columns.back());
     const std::string_view guess = path.back().by_values ? ", by its values" : ", by its name";
     if (!people.is_implied) out += fmt::format(" ({}{})", people.label, path.back().declared ? "" : guess);
     return out_.key ? out : out + ", who has at most one";
@@ -329,7 +347,7 @@ class CollectionBuilder {
 
 std::string wanted_name(const Source& source, const Owned& rows) {
   const SourceTable& table = source.tables[rows.table];
-  if (rows.is_pointed_at) {
+  if (rows.is_pointed_at && rows.path.size() == 1) {
     const SourceTable& people = source.tables[rows.path.front().target];
     const std::string& column = people.columns[rows.path.front().target_columns.back()].name;
     return fmt::format("{} {}", people.name, fmt::join(identified_by(column).value_or(split_words(column)), " "));
@@ -362,7 +380,8 @@ void note_separate_people(const Source& source, Proposal& proposal) {
          fmt::format(
              "its people are separate subjects from those of {}{}. Somebody who is in both must be erased twice",
              source.tables[proposal.people.front().table].label,
-             each.id_prefix.empty() ? "" : fmt::format(", and their ids begin with '{}'", each.id_prefix))});
+             each.id_prefix.empty() ? "" : fmt::format(", and their ids begin with '{}'", each.id_prefix)),
+         Harm::wrong_people});
   }
 }
 
@@ -417,7 +436,8 @@ void note_patients(const Source& source, const Ownership& ownership, Proposal& p
     if (!lists_patients(table) && std::ranges::none_of(ownership.owned(), is_medical)) continue;
     proposal.doubts.push_back(
         {table.label,
-         "its people seem to be patients, so any row about them may be health data, whatever its columns are called"});
+         "its people seem to be patients, so any row about them may be health data, whatever its columns are called",
+         Harm::wrong_people});
   }
 }
 
@@ -427,7 +447,7 @@ Result<Proposal> propose(const Source& source) {
   const Ownership ownership(source);
   HF_CHECK(require_followed(source, ownership));
   HF_CHECK(require_logins_placed(source, ownership));
-  Proposal out{ownership.people(), category_of_ids(source, ownership.people()), {}, {}, {}, {}};
+  Proposal out{ownership.people(), category_of_ids(source, ownership.people()), {}, {}, {}, {}, ownership.owned()};
   note_separate_people(source, out);
   note_patients(source, ownership, out);
   Names names;

@@ -48,6 +48,7 @@ struct Proposal {
   std::vector<Remark> unsure;                   ///< columns that have the category "user"
   std::vector<Remark> doubts;                   ///< other guesses
   std::vector<Remark> left_out;                 ///< tables and columns
+  std::vector<Owned> owned{};                   ///< including tables for which the agreement has no room
 };
 
 /// `source` has its keys (keys.h). invalid "cli.draft.people" if no table leads to a person,

@@ -1,6 +1,7 @@
 // The tables from which an agreement is drafted, whether they come from files or from a database.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -36,14 +37,33 @@ struct SourceColumn {
   bool suits_lookup = false;  ///< people probably log in with it, and find-by accepts its values in all rows
 };
 
+/// What the database does with a row when the row that it references is deleted.
+enum class OnDelete : std::uint8_t {
+  refuse,  ///< NO ACTION and RESTRICT. A guessed key has this value too
+  cascade,
+  detach,  ///< SET NULL and SET DEFAULT
+};
+
 struct ForeignKey {
   Columns columns;
   std::size_t target = 0;  ///< position in Source::tables
   Columns target_columns;
-  bool cascades = false;   ///< deleting the target row deletes this one
-  bool declared = true;    ///< false if it was guessed
-  bool validated = false;  ///< the database guarantees that the target row exists
-  bool by_values = false;  ///< it was guessed because sampled values occur in the target
+  OnDelete on_delete = OnDelete::refuse;
+  bool declared = true;      ///< false if it was guessed
+  bool validated = false;    ///< the database guarantees that the target row exists
+  bool by_values = false;    ///< it was guessed because sampled values occur in the target
+  bool is_reversed = false;  ///< the target holds the foreign key
+
+  bool cascades() const { return on_delete == OnDelete::cascade; }
+  /// The same link from its target to `holder`, the table that has this key.
+  ForeignKey reversed(std::size_t holder) const {
+    return {.columns = target_columns,
+            .target = holder,
+            .target_columns = columns,
+            .declared = declared,
+            .is_reversed = true};
+  }
+  bool operator==(const ForeignKey&) const = default;
 };
 
 struct SourceTable {
@@ -75,10 +95,14 @@ struct SourceTable {
   bool is_unique_in_sample(const Columns& some) const;
 };
 
+/// What can follow if a remark is ignored, the worst first.
+enum class Harm : std::uint8_t { wrong_people, wrong_owner, wrong_erasure, wrong_reference, other };
+
 /// Something that the user should check, or that was left out.
 struct Remark {
   std::string where;  ///< a table, or "table.column"
   std::string what;
+  Harm harm = Harm::other;
 };
 
 struct Source {

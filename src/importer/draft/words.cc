@@ -141,9 +141,20 @@ bool is_listed_noun(std::string_view word, std::string_view list) {
   return any_word_of(list, [word](std::string_view each) { return is_same_noun(word, each); });
 }
 
+bool is_counter(const Words& words) {
+  if (words.size() < 2 || is_listed(words.back(), "id uid uuid guid")) return false;
+  const auto is_plural = [](const std::string& word) {
+    return is_listed(word, "people staff children") || (word.ends_with('s') && !word.ends_with("ss"));
+  };
+  constexpr std::string_view kCounts = "count cnt counter total anzahl nb", kNumbers = "n no nr num number numero";
+  return is_listed(words.front(), kCounts) || is_listed(words.back(), kCounts) ||
+         (is_listed(words.front(), kNumbers) && std::ranges::any_of(words, is_plural)) ||
+         (is_listed(words.back(), "num number") && is_plural(words[words.size() - 2]));
+}
+
 std::optional<Words> identified_by(std::string_view column) {
   Words words = split_words(column);
-  if (words.empty()) return std::nullopt;
+  if (words.empty() || is_counter(words)) return std::nullopt;
   if (is_listed(words.back(), kIdWords)) {
     words.pop_back();
     return words;

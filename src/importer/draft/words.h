@@ -28,6 +28,9 @@ bool is_same_noun(std::string_view one, std::string_view other);
 /// As is_listed, for the singular or the plural.
 bool is_listed_noun(std::string_view word, std::string_view list);
 
+/// True for "num_users", "users_number" and "user_count", but not for "num_client".
+bool is_counter(const Words& words);
+
 /// What a column identifies: customer for "customer_id", "id_customer" and "Customernumber", and no word for "id".
 /// Nothing if the name is not that of an identifier.
 std::optional<Words> identified_by(std::string_view column);

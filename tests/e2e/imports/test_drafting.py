@@ -6,6 +6,7 @@ import subprocess
 import time
 
 import pytest
+import yaml
 
 import workbooks
 from holdfast import BINARY, HANG_SECONDS, ROOT, run
@@ -77,6 +78,11 @@ def postgres():
 
 def of_schema(postgres, folder, name, *words):
     return Draft(folder, postgres.url(postgres.create((SCHEMAS / f"{name}.sql").read_text())), *words)
+
+
+def confirm_all(folder):
+    path = folder / "mirror.yaml"
+    path.write_text(path.read_text().replace("# - ", "- "))
 
 
 def test_from_spreadsheets_to_a_verified_read(tmp_path):
@@ -352,6 +358,72 @@ def test_rows_with_several_candidates_for_their_owner(postgres, tmp_path):
         assert any(each.startswith(where) and words in each for each in doubts), doubts
 
 
+USERS = """CREATE TABLE users (id int PRIMARY KEY, email text, password text);
+    INSERT INTO users VALUES (1, 'canary1@example.org'), (2, 'canary2@example.org');"""
+
+
+def rows_after_erasure(postgres, database, folder, *tables):
+    """Runs the drafted SQL for user 1, and rolls it back."""
+    statements = yaml.safe_load((folder / "mirror.yaml").read_text())["collections"]["users"]["people"]["erase"]["sql"]
+    script = "".join(f"PREPARE s AS {each}; EXECUTE s('1'); DEALLOCATE s;" for each in statements)
+    script += "".join(f"SELECT coalesce(string_agg(t::text, '' ORDER BY id), 'none') FROM {table} t;" for table in tables)
+    return postgres.sql(f"BEGIN; {script} ROLLBACK;", database).splitlines()
+
+
+@pytest.mark.parametrize("action", ["SET NULL", "SET DEFAULT", "RESTRICT"])
+def test_the_erasure_keeps_shared_rows_and_those_of_others(postgres, tmp_path, action):
+    database = postgres.create(USERS + f"""
+        CREATE TABLE crews (id int PRIMARY KEY, owner_id int REFERENCES users ON DELETE {action}); INSERT INTO crews VALUES (1, 1);
+        CREATE TABLE addresses (id int PRIMARY KEY); INSERT INTO addresses VALUES (1), (2);
+        ALTER TABLE users ADD crew_id int DEFAULT 1 REFERENCES crews ON DELETE CASCADE,
+            ADD home_id int DEFAULT 1 REFERENCES addresses, ADD work_id int REFERENCES addresses;
+        UPDATE users SET work_id = 2 WHERE id = 1;
+        CREATE TABLE posts (id int PRIMARY KEY, user_id int NOT NULL REFERENCES users, reply_to int REFERENCES posts);
+        CREATE TABLE reviews (id int PRIMARY KEY, user_id int REFERENCES users ON DELETE SET NULL);
+        INSERT INTO posts VALUES (1, 1, NULL), (2, 2, 1), (3, 1, 2); INSERT INTO reviews VALUES (1, 1);""")
+    Draft(tmp_path, postgres.url(database))
+    assert rows_after_erasure(postgres, database, tmp_path, "(SELECT id FROM users)", "crews", "addresses", "posts", "reviews") == [
+        "(2)", "(1,)", "(1)", "(2,2,)", "(1,)"]
+
+
+def test_another_person_s_row_blocks_the_erasure_until_confirmed(postgres, tmp_path):
+    database = postgres.create(USERS + """
+        CREATE TABLE posts (id int PRIMARY KEY, user_id int NOT NULL REFERENCES users);
+        CREATE TABLE post_comments (id int PRIMARY KEY, post_id int NOT NULL REFERENCES posts, created_by int REFERENCES users);
+        INSERT INTO posts VALUES (1, 1), (2, 2); INSERT INTO post_comments VALUES (1, 1, 2), (2, 2, 1), (3, 2, 2);""")
+    Draft(tmp_path, postgres.url(database))
+    with pytest.raises(AssertionError, match="post_comments_post_id_fkey"):
+        rows_after_erasure(postgres, database, tmp_path)
+    confirm_all(tmp_path)
+    assert rows_after_erasure(postgres, database, tmp_path, "posts", "post_comments") == ["(2,2)", "(3,2,2)"]
+
+
+def test_a_guessed_link_changes_nothing_until_confirmed(postgres, tmp_path):
+    database = postgres.create(USERS + """
+        CREATE TABLE posts (id int PRIMARY KEY, user_id int NOT NULL, editor_id int); INSERT INTO posts VALUES (1, 1, 2), (2, 2, 1);
+        CREATE TABLE post_parts (id int PRIMARY KEY, post_id int NOT NULL REFERENCES posts); INSERT INTO post_parts VALUES (1, 1);
+        CREATE TABLE user_exports (id int PRIMARY KEY, user_id int, name text);
+        CREATE TABLE rooms (id int PRIMARY KEY, num_users int, user_num int, users int); INSERT INTO rooms VALUES (1, 1, 1, 1);""")
+    draft = Draft(tmp_path, postgres.url(database))
+    assert list(draft.left_out) == ["rooms"] and "person in user_id" in draft.collections["user_exports"]["reason"]
+    assert rows_after_erasure(postgres, database, tmp_path, "posts", "post_parts") == ["(1,1,2)(2,2,1)", "(1,1)"]
+    confirm_all(tmp_path)
+    assert rows_after_erasure(postgres, database, tmp_path, "posts", "post_parts", "rooms") == ["(2,2,)", "none", "(1,1,1,1)"]
+    Draft(tmp_path, postgres.url(database), "--owner", "posts.user_id", "--force")
+    assert rows_after_erasure(postgres, database, tmp_path, "posts", "post_parts") == ["(2,2,1)", "none"]
+
+
+def test_people_act_through_accounts_and_actors(postgres, tmp_path):
+    database = postgres.create((SCHEMAS / "federated.sql").read_text())
+    with Draft(tmp_path, postgres.url(database)) as draft:
+        uploader, viewer = draft.export("1"), draft.export("2")
+        assert not draft.left_out and "canary-stream" not in uploader
+        assert all(text in uploader and text not in viewer for text in ("canary-clip", "canary-portrait"))
+        assert all(text in viewer and text not in uploader for text in ("canary-comment", "canary-complaint"))
+        assert draft.read("2")["follows"][0]["target_actor_id"] == "1"
+    assert rows_after_erasure(postgres, database, tmp_path, "actors", "portraits") == ["(22,canary2)(23,canary-remote)", "none"]
+
+
 def test_a_patient_s_visits_and_notes_are_health_data(postgres, tmp_path):
     draft = Draft(tmp_path, postgres.url(postgres.create("""
         CREATE TABLE patients (id int PRIMARY KEY, last_name text);
@@ -420,6 +492,7 @@ def test_the_mapping_takes_over_from_the_import_and_erases_a_person(postgres, tm
         return status
 
     with of_schema(postgres, tmp_path, name) as draft:
+        confirm_all(tmp_path)
         mirror = subprocess.Popen([BINARY, "mirror", "run", "--dir", "trial", "--as", "app"], cwd=tmp_path,
                                   env=ENVIRONMENT | {"PGPASSWORD": PASSWORD})
         try:

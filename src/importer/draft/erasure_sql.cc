@@ -1,0 +1,247 @@
+#include "importer/draft/erasure_sql.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "importer/draft/import_query.h"
+
+namespace holdfast::importer::draft {
+namespace {
+
+/// The number of paths through a schema can be exponential. A path that is not followed can only block an erasure.
+constexpr unsigned kVisitsPerTableMax = 8;
+
+/// The rows of `table` from which `path` leads to the person.
+struct Rows {
+  std::size_t table = 0;
+  Path path;
+  bool are_own = false;
+};
+
+/// Deletions that share one statement. PostgreSQL checks foreign keys at its end, so their order does not matter.
+struct Batch {
+  std::string question{};  ///< what the reviewer must confirm; empty if nothing
+  std::vector<std::string> deletions{};
+};
+
+/// Walks from the person's row to the rows that reference it, and on from every row that will be deleted.
+class ErasurePlanner {
+ public:
+  ErasurePlanner(const Source& source, const Proposal& proposal, std::size_t people)
+      : source_(source), proposal_(proposal), people_(people), links_to_(source.tables.size()) {
+    for (std::size_t at = 0; at < source.tables.size(); ++at) {
+      for (const ForeignKey& key : source.tables[at].foreign_keys) links_to_[key.target].push_back({at, &key});
+    }
+  }
+
+  std::vector<ErasureStep> plan() {
+    add_statement({people_, {}, true}, "");
+    return std::move(steps_);
+  }
+
+ private:
+  struct Link {
+    std::size_t table;
+    const ForeignKey* key;
+  };
+
+  void add_statement(const Rows& rows, std::string question) {
+    Batch batch{std::move(question)};
+    remove(rows, batch);
+    // A statement that is to be uncommented has one line.
+    const std::string_view gap = batch.question.empty() ? "\n" : " ";
+    std::string sql;
+    for (std::size_t i = 1; i < batch.deletions.size(); ++i) {
+      sql += fmt::format("{}d{} AS ({}){}{}", i == 1 ? "WITH " : "", i, batch.deletions[i - 1],
+                         i + 1 < batch.deletions.size() ? "," : "", gap);
+    }
+    steps_.push_back({batch.question, sql + batch.deletions.back(), !batch.question.empty()});
+  }
+
+  void remove(const Rows& rows, Batch& batch) {
+    const bool may_be_in_use = !rows.path.empty() && rows.path.front().is_reversed && !owner_of(rows.table);
+    if (!may_be_in_use) follow_links_to(rows, batch);
+    batch.deletions.push_back(deletion(rows) + (may_be_in_use ? unless_in_use(rows) : ""));
+  }
+
+  void follow_links_to(const Rows& rows, Batch& batch) {
+    if (!rows.are_own && ++visits_[{rows.table, batch.question.empty()}] > kVisitsPerTableMax) return;
+    for (const Link& link : links_to_[rows.table]) {
+      if (is_way_back(rows, link)) continue;
+      Rows next{link.table, {*link.key}};
+      next.path.insert(next.path.end(), rows.path.begin(), rows.path.end());
+      // A cycle, as of replies to replies, is followed once.
+      const bool repeats = std::ranges::count(rows.path, *link.key) > 0;
+      if (!repeats || link.key->on_delete == OnDelete::refuse) follow(std::move(next), rows.are_own, repeats, batch);
+    }
+    for (const Owned& each : proposal_.owned) {
+      if (!rows.are_own || !each.is_pointed_at || each.path.front().target != rows.table) continue;
+      const Rows next{each.table, each.path, true};
+      if (each.may_be_shared || cascades_to_people(next)) {
+        add_note(fmt::format("Rows of {} stay, because they may be shared.", source_.tables[each.table].label));
+      } else if (each.path.front().declared) {
+        remove(next, batch);
+      } else {
+        add_statement(next, guess_question(next));
+      }
+    }
+  }
+
+  /// Decides what happens to `rows`, whose first key references a row that will be deleted.
+  void follow(Rows rows, bool is_parent_own, bool repeats, Batch& batch) {
+    const ForeignKey& key = rows.path.front();
+    const Owned* owner = owner_of(rows.table);
+    const bool is_owner_key = owner && !owner->path.empty() && owner->path.front() == key;
+    const bool is_part = is_owner_key && !repeats && goes_with_parent(*owner);
+    rows.are_own = is_part && is_parent_own;
+    if (key.on_delete == OnDelete::detach) {
+      if (is_owner_key && is_parent_own)
+        add_note(fmt::format("The schema resets {}, so these rows and their contents stay.", link_name(rows)));
+    } else if (rows.are_own || (is_part && !batch.question.empty())) {
+      is_confirmed(rows) ? remove(rows, batch) : add_statement(rows, guess_question(rows));
+    } else if (key.cascades() && lists_people(rows.table)) {
+      add_note(fmt::format("{} cascades to people. An erasure that would remove another person is rolled back.",
+                           link_name(rows)));
+    } else if (key.cascades()) {
+      follow_links_to(rows, batch);
+    } else if (key.declared || is_owner_key || names_person(rows)) {
+      release(rows, is_owner_key, repeats, batch);
+    }
+  }
+
+  /// Handles references from rows that are shared or are other people's.
+  void release(const Rows& rows, bool is_owner_key, bool repeats, Batch& batch) {
+    const SourceTable& table = source_.tables[rows.table];
+    const Columns& columns = rows.path.front().columns;
+    const std::string own = own_condition(rows.table);
+    const auto nullable =
+        std::find_if(columns.rbegin(), columns.rend(), [&](std::size_t at) { return !table.columns[at].required; });
+    if (nullable != columns.rend()) {
+      const std::string question = is_confirmed(rows) ? batch.question : guess_question(rows);
+      std::string sql = fmt::format("UPDATE {} t SET {} = NULL WHERE {}", sql_name(table),
+                                    sql_identifier(table.columns[*nullable].name), condition(rows));
+      // The last statement must still find the person's own rows.
+      if (batch.question.empty() && !own.empty()) sql += fmt::format(" AND ({}) IS NOT TRUE", own);
+      if (is_owner_key && own.empty())
+        add_note(fmt::format("Rows of {} stay, because they may be shared.", table.label));
+      steps_.push_back({question, std::move(sql), !question.empty()});
+    } else if (repeats || cascades_to_people(rows)) {
+      add_note(fmt::format("{} cannot be cleared. Reassign these rows before an erasure.", link_name(rows)));
+    } else {
+      add_statement(
+          rows, fmt::format("{} {}. These rows may be shared or other people's: reassign them, or uncomment "
+                            "to delete them.",
+                            link_name(rows), rows.path.front().declared ? "blocks the erasure" : "has no foreign key"));
+      // The person's own rows would block a statement that runs before the last.
+      if (!batch.question.empty() && !own.empty() && rows.path.front().declared)
+        batch.deletions.push_back(fmt::format("{} AND {}", deletion(rows), own));
+    }
+  }
+
+  /// Keeps an address, for example, that a row of somebody else references too.
+  std::string unless_in_use(const Rows& rows) const {
+    const auto values = [this](std::size_t table, const Columns& columns) {
+      std::vector<std::string> out;
+      for (const std::size_t at : columns) out.push_back("t." + sql_identifier(source_.tables[table].columns[at].name));
+      return fmt::format("{}", fmt::join(out, ", "));
+    };
+    std::string out;
+    for (const auto& [table, key] : links_to_[rows.table]) {
+      const std::string own = own_condition(table);
+      out += fmt::format(" AND (({}) IN (SELECT {} FROM {} t{})) IS NOT TRUE", values(rows.table, key->target_columns),
+                         values(table, key->columns), sql_name(source_.tables[table]),
+                         own.empty() ? "" : fmt::format(" WHERE ({}) IS NOT TRUE", own));
+    }
+    return out;
+  }
+
+  /// The condition for the rows of `table` that the last statement deletes. Empty if it deletes none.
+  std::string own_condition(std::size_t table) const {
+    const Owned* const owner = owner_of(table);
+    const Owned* step = owner;
+    for (std::size_t i = 0; step && i <= owner->path.size(); ++i, step = owner_of(step->path.front().target)) {
+      if (step->table == people_) return condition({table, owner->path});
+      if (step->path.empty() || !goes_with_parent(*step) || !is_confirmed({step->table, step->path})) break;
+    }
+    return "";
+  }
+
+  bool goes_with_parent(const Owned& rows) const {
+    return !rows.may_be_shared && rows.path.front().on_delete != OnDelete::detach &&
+           !cascades_to_people({rows.table, rows.path});
+  }
+
+  bool cascades_to_people(const Rows& rows) const {
+    std::set<std::size_t> seen{rows.table};
+    for (std::vector<std::size_t> open{rows.table}; !open.empty();) {
+      const std::size_t table = open.back();
+      open.pop_back();
+      if (lists_people(table)) return true;
+      for (const Link& link : links_to_[table]) {
+        if (link.key->cascades() && !is_way_back(rows, link) && seen.insert(link.table).second)
+          open.push_back(link.table);
+      }
+    }
+    return false;
+  }
+
+  /// True for the foreign key against whose direction the rows were reached.
+  static bool is_way_back(const Rows& rows, const Link& link) {
+    return !rows.path.empty() && rows.path.front() == link.key->reversed(link.table);
+  }
+
+  bool is_confirmed(const Rows& rows) const {
+    const std::optional<std::size_t>& given = source_.tables[rows.table].owner_column;
+    return rows.path.front().declared || (given && rows.path.front().columns == Columns{*given});
+  }
+
+  bool names_person(const Rows& rows) const {
+    return rows.path.size() == 1 || std::ranges::any_of(proposal_.collections, [&](const ProposedCollection& each) {
+             return each.rows.table == rows.table &&
+                    std::ranges::count(each.fields, rows.path, &ProposedField::person) > 0;
+           });
+  }
+
+  /// Null if the table's rows have no owner, or can have several.
+  const Owned* owner_of(std::size_t table) const {
+    const auto found = std::ranges::find(proposal_.owned, table, &Owned::table);
+    return found == proposal_.owned.end() || found->may_have_several_owners ? nullptr : &*found;
+  }
+
+  bool lists_people(std::size_t table) const {
+    return std::ranges::count(proposal_.people, table, &PersonTable::table) > 0;
+  }
+  std::string condition(const Rows& rows) const { return person_condition(source_, proposal_, rows.table, rows.path); }
+  std::string deletion(const Rows& rows) const {
+    return fmt::format("DELETE FROM {} t WHERE {}", sql_name(source_.tables[rows.table]), condition(rows));
+  }
+  std::string link_name(const Rows& rows) const {
+    return source_.tables[rows.table].label_of(rows.path.front().columns.back());
+  }
+  std::string guess_question(const Rows& rows) const {
+    return fmt::format("The link from {} to {} is guessed. Uncomment to confirm it.", link_name(rows),
+                       source_.tables[rows.path.front().target].label);
+  }
+  void add_note(std::string note) {
+    if (std::ranges::count(steps_, note, &ErasureStep::note) == 0) steps_.push_back({std::move(note), ""});
+  }
+
+  const Source& source_;
+  const Proposal& proposal_;
+  std::size_t people_;
+  std::vector<std::vector<Link>> links_to_;  ///< for each table
+  std::map<std::pair<std::size_t, bool>, unsigned> visits_;
+  std::vector<ErasureStep> steps_;
+};
+
+}  // namespace
+
+std::vector<ErasureStep> erasure_steps(const Source& source, const Proposal& proposal, std::size_t people) {
+  return ErasurePlanner(source, proposal, people).plan();
+}
+
+}  // namespace holdfast::importer::draft
