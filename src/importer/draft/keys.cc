@@ -249,8 +249,16 @@ void link_by_table_names(Source& source, std::size_t from, const TableIndex& ind
     auto target = index.find(*entity, table.schema);
     // "target_account_id" names an account, but "stripe_customer_id" is another system's id.
     const bool has_role = relation_of(table.columns[at].name) != Relation::unknown;
-    if (!target && has_role) target = index.find({entity->back()}, table.schema);
-    if (!target && *entity == Words{"repo"}) target = index.find({"repository"}, table.schema);
+    if (has_role && (!target || (*target == from && table.primary_key != Columns{at})))
+      target = index.find({entity->back()}, table.schema);
+    // The "task_id" of "build_task_steps" names a row of "build_tasks", even if there is a table "tasks".
+    if (const Words own = table_words(table.name); own.size() > 1 && !may_name_person(table.columns[at].name)) {
+      const auto sibling = index.find({own.front(), joined(*entity)}, table.schema);
+      // "post_tags" has a "tag_id" itself, and only links to the tags.
+      if (sibling &&
+          std::ranges::count(source.tables[*sibling].columns, table.columns[at].name, &SourceColumn::name) == 0)
+        target = sibling;
+    }
     if (target && (*target != from || (has_role && table.primary_key != Columns{at})))
       try_link(source, from, at, *target);
   }

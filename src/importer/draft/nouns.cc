@@ -31,7 +31,7 @@ constexpr std::string_view kAddresseeWords =
     "flagged blockee ignored invitee mentioned other payee empfanger empfaenger destinataire destinatario";
 constexpr std::string_view kOwnerWords =
     "author owner sender from follower reporter reviewer buyer requester blocker uploader commenter payer voter "
-    "muter ignorer writer pusher act acting doer poster rater viewer visitor inviter autor auteur absender "
+    "muter ignorer writer publisher pusher act acting doer poster rater viewer visitor inviter autor auteur absender "
     "expediteur remitente";
 
 struct NamedTopic {

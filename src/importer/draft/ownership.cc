@@ -219,6 +219,13 @@ std::optional<Ownership::Candidate> Ownership::by_person(const SourceTable& tabl
   if (table.owner_column && std::ranges::count(key.columns, *table.owner_column) > 0)
     return Candidate{std::move(out.path), kChosen};
   const bool named = is_named_like(column, source_.tables[key.target]);
+  // A channel with both an account and an actor has an actor of its own, to which no account points.
+  const auto names_holder = [&](const ForeignKey& other) {
+    return other.target == out.path[1].target &&
+           is_named_like(table.columns[other.columns.back()].name, source_.tables[other.target]);
+  };
+  if (out.path.size() > 1 && out.path[1].is_reversed && std::ranges::any_of(table.foreign_keys, names_holder))
+    return std::nullopt;
   switch (named ? Relation::unknown : relation_of(column)) {
     case Relation::incidental:
       return std::nullopt;
@@ -233,9 +240,10 @@ std::optional<Ownership::Candidate> Ownership::by_person(const SourceTable& tabl
       break;
     case Relation::unknown:
       out.score += named ? kNamedLikeTable : kUnknownRole;
-      // The "head_id" of a faculty does not own it.
-      out.may_be_shared = !named && !hints_at_person(column) && !key.cascades() && key.declared &&
-                          table.primary_key != key.columns && topic_of(table.name).category.empty();
+      // The "head_id" of a faculty does not own it, nor does the optional "featured_user_id" of a page.
+      out.may_be_shared = !named && !key.cascades() && key.declared && table.primary_key != key.columns &&
+                          (hints_at_person(column) ? !required && identified_by(column).value_or(Words()).size() > 1
+                                                   : !required || topic_of(table.name).category.empty());
       break;
     case Relation::owner:
       out.score += kOwnerRole;
@@ -285,6 +293,11 @@ std::optional<Ownership::Candidate> Ownership::by_parent(std::size_t at, const F
   if (const auto own = columns_about_others(table, key); !own.empty()) {
     out.doubt = fmt::format("its rows are assigned to the person of {}, but {} may be about somebody else",
                             parent.label, fmt::join(own, ", "));
+  } else if (relation != Relation::owner &&
+             is_listed_noun(table_noun(table.name), "comment reply review rating like vote reaction viewer visitor")) {
+    out.doubt = fmt::format(
+        "its rows are assigned to the person of {}, but may come from other people. If so, use --owner or --exclude",
+        parent.label);
   } else if (!required && !is_close) {
     out.doubt = fmt::format("only the optional {} connects it to a person. If it holds no personal data, use --exclude",
                             column);
@@ -324,7 +337,7 @@ void Ownership::note_rival(const SourceTable& table, Candidate& best, const Cand
   if (best.score == kChosen || own == other) return;
   const bool is_indirect = !stands_for_person(own.target) && !leads_to_staff(rival.path);
   const bool may_be_writer = is_indirect && (stands_for_person(other.target) || holds_contributions(table));
-  best.may_be_shared = best.may_be_shared || may_be_writer;
+  best.may_be_shared = best.may_be_shared || (is_indirect && stands_for_person(other.target));
   if (!may_be_writer && (rival.score < best.score || !best.doubt.empty())) return;
   best.doubt = fmt::format("its rows are assigned to the person in {}. If they belong to the person in {}, use --owner",
                            table.columns[own.columns.back()].name, table.columns[other.columns.back()].name);

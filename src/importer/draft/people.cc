@@ -132,6 +132,9 @@ bool belongs_to_others(const Source& source, std::size_t at, const std::set<std:
     if (table.all_required(key.columns) && !identity.password && is_same_noun(table_noun(table.name), "user") &&
         identified_by(column) == Words{"user"})
       return true;
+    // A "user_registration" with a "user_id" repeats that user's details.
+    const Words words = table_words(table.name);
+    if (noun == PersonNoun::none && words.size() > 1 && identified_by(column) == Words{words.front()}) return true;
     const Relation relation = relation_of(column);
     const bool may_own = relation == Relation::unknown || relation == Relation::owner;
     return !has_own_people && may_own &&

@@ -70,6 +70,11 @@ class CollectionBuilder {
           {table_.label, "a person's erasure removes these rows. If a law requires keeping them, add a legal-hold",
            Harm::wrong_erasure});
     }
+    if (!out_.rows.path.empty() && out_.rows.path.front().on_delete == OnDelete::detach) {
+      proposal_.doubts.push_back({table_.label,
+                                  "the database keeps these rows and their contents when their person is deleted",
+                                  Harm::wrong_erasure});
+    }
     note_rows_without_owner();
     note_soft_deletion();
     return std::move(out_);
@@ -465,6 +470,7 @@ Result<Proposal> propose(const Source& source) {
     if (!placed.contains(at) && !source.tables[at].is_implied)
       out.left_out.push_back({source.tables[at].label, ownership.why_left_out(at)});
   }
+  std::ranges::stable_sort(out.doubts, {}, &Remark::harm);
   if (!out.collections.empty()) return out;
   const auto telling =
       std::ranges::find_if(out.left_out, [](const Remark& each) { return each.what != kNoLinkToPerson; });

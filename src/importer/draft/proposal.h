@@ -46,7 +46,7 @@ struct Proposal {
   Category id_category;
   std::vector<ProposedCollection> collections;  ///< those of the tables of people come first
   std::vector<Remark> unsure;                   ///< columns that have the category "user"
-  std::vector<Remark> doubts;                   ///< other guesses
+  std::vector<Remark> doubts;                   ///< other guesses, the most harmful first
   std::vector<Remark> left_out;                 ///< tables and columns
   std::vector<Owned> owned{};                   ///< including tables for which the agreement has no room
 };

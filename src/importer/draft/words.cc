@@ -125,6 +125,7 @@ bool any_listed(std::span<const std::string> words, std::string_view list) {
 std::string_view noun_stem(std::string_view word) {
   constexpr std::size_t kStemMin = 4;
   if (word == "people") return "person";
+  if (word == "repo" || word == "repos") word = "repository";
   if (word.size() == kStemMin && word.ends_with('s')) word.remove_suffix(1);
   while (word.size() > kStemMin && (word.find_last_of("aeiouys") == word.size() - 1 || word.ends_with("en"))) {
     word.remove_suffix(1);

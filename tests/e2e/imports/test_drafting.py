@@ -352,6 +352,8 @@ def test_rows_with_several_candidates_for_their_owner(postgres, tmp_path):
     draft = Draft(tmp_path, url)
     doubts = [f"{each['where']}: {each['reason']}" for each in draft.report["to_check"]]
     assert list(draft.left_out) == ["client"]
+    harmless = ["not imported" in each for each in doubts]
+    assert harmless == sorted(harmless), "the most harmful come first"
     assert "belongs to the person in customer_id" in draft.collections["orders"]["reason"]
     assert "belongs to the person in rater_id" in draft.collections["ratings"]["reason"]
     for where, words in (("comments", "ip, name may be about somebody else"), ("views", "ip may be about another"), ("articles", "not imported")):
@@ -421,7 +423,7 @@ def test_people_act_through_accounts_and_actors(postgres, tmp_path):
         assert all(text in uploader and text not in viewer for text in ("canary-clip", "canary-portrait"))
         assert all(text in viewer and text not in uploader for text in ("canary-comment", "canary-complaint"))
         assert draft.read("2")["follows"][0]["target_actor_id"] == "1"
-    assert rows_after_erasure(postgres, database, tmp_path, "actors", "portraits") == ["(22,canary2)(23,canary-remote)", "none"]
+    assert rows_after_erasure(postgres, database, tmp_path, "actors", "portraits") == ["(22,canary2)(23,canary-remote)(24,)", "none"]
 
 
 def test_a_patient_s_visits_and_notes_are_health_data(postgres, tmp_path):
