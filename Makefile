@@ -20,7 +20,7 @@ BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD
 export PYTHON := /usr/bin/python3
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 
-.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-release test-sanitized test-debian13 test-postgres17 test-readme demo demo-app demo-workload demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
+.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-release test-sanitized test-debian13 test-postgres18 test-readme demo demo-app demo-workload demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
 
 help:
 	@echo 'make demo [KEEP=1]     install, make the quick build, and show the main story; KEEP=1 leaves the server running; TOUR=1 shows everything'
@@ -124,7 +124,7 @@ everything: deps
 test-full:
 	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full test test-more 'test-sanitized HOLDFAST_FULL=1 FUZZ_SECONDS=60' \
 	  'test-release HOLDFAST_FULL=1' 'lint ALL=1' 'soak RUNS=500 SEED=1' tsan 'soak-cluster HOLDFAST_FULL=1' \
-	  'test-kubernetes HOLDFAST_FULL=1' test-postgres17 test-image test-reproducible test-readme test-debian13
+	  'test-kubernetes HOLDFAST_FULL=1' test-postgres18 test-image test-reproducible test-readme test-debian13
 	@echo 'make test-full: no test failed'
 
 # Before a ctest: what it runs syncs as slowly as SLOW_SYNC_MS says.
@@ -167,10 +167,10 @@ $(ON_RELEASE): export HOLDFAST_FAULTY_FS := $(CURDIR)/build/release/tests/libfau
 PYTEST := $(PYTHON) -B -m pytest -q -p no:cacheprovider
 
 # The folder is outside the checkout, which may be closed to the user postgres.
-test-postgres17: quick deps-more
-	@command -v micromamba >/dev/null || { echo 'This needs micromamba, to install PostgreSQL 17 from conda-forge.' >&2; exit 1; }
-	prefix=$$(mktemp -d); trap 'rm -r "$$prefix"' EXIT; chmod 755 "$$prefix"; micromamba create -q -y -p "$$prefix/env" -c conda-forge postgresql=17; \
-	  HOLDFAST_FULL= HOLDFAST_POSTGRES=$$prefix/env/bin tests/in_memory.sh $(PYTEST) tests/e2e/imports/test_mirror.py
+test-postgres18: quick deps-more
+	@command -v micromamba >/dev/null || { echo 'This needs micromamba, to install PostgreSQL 18 from conda-forge.' >&2; exit 1; }
+	prefix=$$(mktemp -d); trap 'rm -r "$$prefix"' EXIT; chmod 755 "$$prefix"; micromamba create -q -y -p "$$prefix/env" -c conda-forge postgresql=18; \
+	  HOLDFAST_FULL= HOLDFAST_POSTGRES=$$prefix/env/bin tests/in_memory.sh $(PYTEST) tests/e2e/imports/test_mirror*.py
 
 test-kubernetes: build deps-kubernetes
 	$(PYTEST) -x tests/kubernetes
