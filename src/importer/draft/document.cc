@@ -66,8 +66,8 @@ std::string wrapped(const std::string& start, const std::vector<std::string>& it
   return out.append(end).append("\n");
 }
 
-const std::string& party_with(const Answers& answers, Role role) {
-  return std::ranges::find(answers.parties, role, &DraftParty::role)->name;
+const DraftParty& depositor_of(const Answers& answers) {
+  return *std::ranges::find(answers.parties, answers.depositor, &DraftParty::name);
 }
 
 void write_head(std::string& out, const Proposal& proposal, const Answers& answers) {
@@ -80,12 +80,15 @@ void write_head(std::string& out, const Proposal& proposal, const Answers& answe
   lines.add("  country: " + country_code(answers.country), "");
   if (is_in_eea(answers.country)) lines.add("  region: EEA", "parties outside it count as abroad");
   lines.add("  id-category: " + proposal.id_category.name, proposal.id_category.reason);
-  lines.add(fmt::format("  served-by: [{}]", answers.depositor), "forwards people's requests for export and erasure");
+  // Whoever forwards an export sees all of it.
+  const DraftParty& serving =
+      answers.withholds_from_depositor() ? answers.party_with(Role::trustee) : depositor_of(answers);
+  lines.add(fmt::format("  served-by: [{}]", serving.name), "forwards people's requests for export and erasure");
   if (answers.has_mirror) {
     lines.add(fmt::format("  mirrored-by: {{party: {}, erase-within: 7d}}", answers.depositor),
               "remove this if you only import");
   }
-  lines.add(fmt::format("auditors: [{}]", party_with(answers, Role::overseer)),
+  lines.add(fmt::format("auditors: [{}]", answers.party_with(Role::overseer).name),
             "the public log does not show whom an entry is about");
   lines.append_to(out);
 }
@@ -98,7 +101,8 @@ void write_parties(std::string& out, const Answers& answers) {
     if (!party.legal_name.empty()) out += fmt::format("    legal-name: {}\n", in_quotes(party.legal_name));
     if (!party.contact.empty()) out += fmt::format("    contact: {}\n", in_quotes(party.contact));
     out += party.role == Role::recipient
-               ? fmt::format("    operated-by: {}  # who runs the application\n", party_with(answers, Role::operator_))
+               ? fmt::format("    operated-by: {}  # who runs the application, and sees its data\n",
+                             answers.app_host().name)
                : "    key: \"\"\n";
   }
 }
@@ -190,7 +194,7 @@ void write_collections(std::string& out, const Source& source, const Proposal& p
                          comment(reason_of_key(table, *key)));
     }
     write_fields(out, table, collection);
-    write_lookups(out, collection);
+    if (!answers.withholds_from_depositor()) write_lookups(out, collection);
     write_withholdings(out, collection);
   }
 }
@@ -214,16 +218,21 @@ void write_flows(std::string& out, const Source& source, const Proposal& proposa
     if (!gives.empty())
       out += fmt::format("  # {}\n  {}:\n    to: {}\n{}    gives:\n{}", why, name, answers.depositor, terms, gives);
   };
-  std::string ordinary = given_in_clear(proposal, [](const Category& each) {
+  const std::string ordinary = given_in_clear(proposal, [](const Category& each) {
     return each.is_sure() && !is_secret(each.name) && !is_sensitive(each.name);
   });
   // An agreement needs a flow.
   const ProposedCollection& first = proposal.collections.front();
-  if (ordinary.empty()) ordinary = fmt::format("      {}: {{{}: redacted}}\n", first.name, first.fields.front().name);
+  const std::string redacted = fmt::format("      {}: {{{}: redacted}}\n", first.name, first.fields.front().name);
   out += "\nflows:\n";
+  if (answers.withholds_from_depositor()) {
+    add(kServiceFlow, "The depositor counts as abroad, so it gets no value back.", "    use: essential.service\n",
+        redacted);
+    return;
+  }
   add(kServiceFlow,
       "The depositor reads its data back. Without a 'basis' such as contract, people who object are left out.",
-      "    use: essential.service\n" + finds_line(proposal), ordinary);
+      "    use: essential.service\n" + finds_line(proposal), ordinary.empty() ? redacted : ordinary);
   // An application with a database checks passwords there.
   if (!source.is_database()) {
     add("login", "Only this flow gives passwords and tokens.", "    use: essential.service.authentication\n",
@@ -235,17 +244,48 @@ void write_flows(std::string& out, const Source& source, const Proposal& proposa
       given_in_clear(proposal, [](const Category& each) { return is_sensitive(each.name); }));
 }
 
+void write_prohibitions(std::string& out, const Answers& answers) {
+  std::string lines;
+  for (const auto& [country, categories] : answers.prohibited) {
+    for (const std::string& category : categories)
+      lines +=
+          fmt::format("  - {{never: {}, to: {{country: {}}}, unless: aggregate}}\n", category, country_code(country));
+  }
+  if (lines.empty()) return;
+  out += "\n# A party is abroad. To give it more than aggregates, change 'unless' to token or generalised.\n";
+  out += "prohibitions:\n" + lines;
+}
+
 void write_rules(std::string& out, const Answers& answers) {
   if (answers.rules && answers.rules->hash) {
-    out += fmt::format(
-        "\n# The subjects are in the EEA, so personal data may leave it only as chapter V of the GDPR allows.\n"
-        "under:\n  - {{rules: {}@{}, sha256: {}}}\n",
-        answers.rules->name, answers.rules->version, to_hex(answers.rules->hash->view()));
+    out += "\n# This rule pack has the law on sending the subjects' data abroad.\n";
+    if (answers.breaks_rules)
+      out += "# CHECK: the draft breaks it. Uncomment it, and 'holdfast agreement check' shows how.\n";
+    out += fmt::format("{0}under:\n{0}  - {{rules: {1}@{2}, sha256: {3}}}\n", answers.breaks_rules ? "# " : "",
+                       answers.rules->name, answers.rules->version, to_hex(answers.rules->hash->view()));
   }
   out += "\nchanges:\n  agreement: {signed-by: [operator, trustee, overseer]}\n  suspend: {signed-by: overseer}\n";
 }
 
 }  // namespace
+
+const DraftParty& Answers::party_with(Role role) const { return *std::ranges::find(parties, role, &DraftParty::role); }
+
+bool Answers::is_abroad(const DraftParty& party) const {
+  return party.country != country && !(is_in_eea(country) && is_in_eea(party.country));
+}
+
+const DraftParty& Answers::app_host() const {
+  const DraftParty &app = depositor_of(*this), &company = party_with(Role::operator_),
+                   &trustee = party_with(Role::trustee);
+  if (app.role != Role::recipient) return app;
+  const bool trustee_keeps_it_home = is_abroad(company) && !is_abroad(app) && !is_abroad(trustee);
+  return trustee_keeps_it_home && !allows_abroad ? trustee : company;
+}
+
+bool Answers::withholds_from_depositor() const {
+  return !allows_abroad && (is_abroad(depositor_of(*this)) || is_abroad(app_host()));
+}
 
 bool is_in_eea(const std::string& country) {
   agreement::Node region;
@@ -262,6 +302,7 @@ std::string write_document(const Source& source, const Proposal& proposal, const
   write_parties(out, answers);
   write_collections(out, source, proposal, answers);
   write_flows(out, source, proposal, answers);
+  write_prohibitions(out, answers);
   write_rules(out, answers);
   if (!proposal.left_out.empty()) out += "\n# Left out:\n";
   for (const Remark& each : proposal.left_out) out += comment(fmt::format("  {}: {}", each.where, each.what)) + "\n";

@@ -1,6 +1,7 @@
 // Writes a proposal as an agreement in YAML, with the reasons as comments.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -27,6 +28,16 @@ struct Answers {
   std::string depositor;
   std::optional<agreement::PackReference> rules{};
   bool has_mirror = false;
+  bool allows_abroad = false;
+  bool breaks_rules = false;                                     ///< `rules` is then only a comment
+  std::map<std::string, std::vector<std::string>> prohibited{};  ///< categories, by country
+
+  const DraftParty& party_with(agreement::Role role) const;
+  bool is_abroad(const DraftParty& party) const;
+  /// Who runs the depositor, and so sees what it reads. A signer runs itself.
+  const DraftParty& app_host() const;
+  /// True if the depositor gets no value back, because the value would go abroad.
+  bool withholds_from_depositor() const;
 };
 
 bool is_in_eea(const std::string& country);

@@ -196,8 +196,8 @@ def test_keys_come_from_the_working_directory_or_from_files(tmp_path):
 def test_a_party_in_a_third_country_is_reported(tmp_path):
     (tmp_path / "people.csv").write_text(PEOPLE)
     assert "rules: gdpr-transfers@" in Draft(tmp_path, "people.csv").text
-    draft = Draft(tmp_path, "people.csv", "--party-country", "app=US", "--force")
-    assert "gdpr-transfers" not in draft.text and "safeguard" in json.dumps(draft.report["to_check"])
+    draft = Draft(tmp_path, "people.csv", "--party-country", "app=US", "--allow-abroad", "--force")
+    assert "\nunder:" not in draft.text and "safeguard" in json.dumps(draft.report["to_check"])
 
 
 @pytest.mark.skipif(not CHINOOK.exists(), reason="the folder of third parties' data is not here")

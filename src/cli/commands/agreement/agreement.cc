@@ -24,6 +24,7 @@
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/plain.h"
+#include "cli/commands/agreement/abroad.h"
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/agreement/agreement_new.h"
 #include "cli/commands/agreement/agreement_sign.h"
@@ -81,16 +82,20 @@ Result<int> report_findings(const std::string& path, const agreement::Checked& c
                             const std::vector<NewerRules>& newer = {},
                             std::string_view verdict = "to fix; nobody should sign this yet") {
   const auto& findings = checked.findings;
+  // A malformed document has no plan to analyse.
+  const agreement::PlanPtr& plan = checked.plan ? checked.plan : checked.broken;
   if (as_json) {
     print_json(json::object{{"ok", false},
                             {"file", path},
                             {"findings", findings_as_json(findings)},
+                            {"abroad", plan ? json::value(analysis::ways_json(ways_abroad(plan))) : json::value()},
                             {"rules", rules_as_json(checked.rules, nullptr)},
                             {"newer_rules", newer_rules_as_json(newer)}});
     return exit_error;
   }
   for (const auto& finding : findings) print_line(path + ":" + finding.text());
   print_rules(checked.rules);
+  if (plan) print_ways_abroad(plan);
   print_line(fmt::format("{}: {} {}", path,
                          findings.size() == 1 ? "one problem" : fmt::format("{} problems", findings.size()), verdict));
   print_newer_rules(path, newer);
@@ -101,7 +106,7 @@ Result<int> report_findings(const std::string& path, const agreement::Checked& c
 Result<int> report_lint(const std::string& path, const agreement::PlanPtr& plan, bool as_json) {
   const auto findings = analysis::lint(analysis::analyse(plan));
   if (!findings.empty()) {
-    return report_findings(path, {nullptr, findings, nullptr, {}}, as_json, {},
+    return report_findings(path, {plan, findings, nullptr, {}}, as_json, {},
                            "to review before you sign; the check passes without --strict");
   }
   if (!as_json)
@@ -140,6 +145,7 @@ Result<int> check(const std::string& path, const std::string& rules, bool strict
                             {"collections", plan.collections.size()},
                             {"flows", plan.flows.size()},
                             {"limits", plan.limits.size()},
+                            {"abroad", analysis::ways_json(ways_abroad(checked.plan))},
                             {"notes", json::value_from(analysis::check_notes(plan))},
                             {"keys_needed", findings_as_json(keys_needed)},
                             {"rules", rules_as_json(checked.rules, &plan)},
@@ -154,6 +160,7 @@ Result<int> check(const std::string& path, const std::string& rules, bool strict
       "{}: agreement {} version {} holds: {}, {}, {}, {}{}", path, plan.agreement, plan.version,
       counted(plan.parties.size(), "party", "parties"), counted(plan.collections.size(), "collection", "collections"),
       counted(plan.flows.size(), "flow", "flows"), counted(plan.limits.size(), "limit", "limits"), verdict));
+  print_ways_abroad(checked.plan);
   print_rules(checked.rules);
   print_newer_rules(path, newer);
   for (const std::string& note : analysis::check_notes(plan)) print_line("  note: " + note);

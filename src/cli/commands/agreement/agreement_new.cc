@@ -12,6 +12,7 @@
 
 #include "agreement/syntax/yaml.h"
 #include "base/plain.h"
+#include "cli/commands/agreement/abroad.h"
 #include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/agreement/draft_answers.h"
 #include "cli/commands/agreement/draft_keys.h"
@@ -34,7 +35,7 @@ namespace {
 struct NewOptions {
   std::vector<std::string> sources, schemas;
   std::string out = "agreement.yaml", script, timezone, rules;
-  bool force = false, no_sample = false;
+  bool force = false, no_sample = false, allow_abroad = false;
   importer::draft::FileOptions files;
   importer::draft::Corrections corrections;
   AnswerFlags answers;
@@ -49,6 +50,7 @@ struct Drafted {
   std::vector<std::string> imports;
   std::string read, caller;
   std::string mapping;  ///< its path; empty if none was written
+  bool has_mirror = false;
 };
 
 Result<void> require_new_outputs(const NewOptions& options) {
@@ -138,20 +140,50 @@ std::vector<std::string> certified_parties(const WorkDir& dir) {
   return out;
 }
 
-/// Adopts the rules on transfers where they apply. If the parties break them, the user must choose a safeguard.
+/// What the draft assumes about foreign parties, and what still reaches them.
+std::vector<importer::draft::Remark> remarks_on_abroad(const importer::draft::Answers& answers,
+                                                       const agreement::PlanPtr& plan) {
+  std::vector<importer::draft::Remark> out;
+  for (const analysis::Way& way : ways_abroad(plan)) out.push_back({"abroad", way.text});
+  if (answers.withholds_from_depositor()) {
+    out.push_back({"parties", fmt::format("'{}' is abroad or run from there, so it can import, but cannot read values, "
+                                          "forward people's requests or run a mirror. --allow-abroad permits these",
+                                          answers.depositor)});
+  } else if (answers.app_host().role == agreement::Role::trustee && answers.app_host().name != answers.depositor) {
+    out.push_back(
+        {"parties", fmt::format("the operator is abroad, in {}, so the draft says that the trustee runs '{}'. "
+                                "If the operator runs it, it sees the data: use --allow-abroad",
+                                answers.party_with(agreement::Role::operator_).country, answers.depositor)});
+  }
+  if (answers.rules && answers.breaks_rules) {
+    out.push_back({"parties", fmt::format("what goes abroad breaks the rule pack {}, so the draft has it only as a "
+                                          "comment. {}, and adopt the pack",
+                                          answers.rules->name,
+                                          importer::draft::is_in_eea(answers.country)
+                                              ? "Give the foreign parties a 'safeguard'"
+                                              : "Choose parties outside the countries of concern")});
+  }
+  return out;
+}
+
+/// Adopts the rules on transfers where they apply, and prohibits what does not reach a foreign party's country anyway.
 Result<std::string> write_draft(Drafted& drafted, importer::draft::Answers answers, const std::string& rules) {
   if (importer::draft::is_in_eea(answers.country)) answers.rules = server::newest_pack_in(rules, "gdpr-transfers");
+  if (answers.country == "US") answers.rules = server::newest_pack_in(rules, "us-28cfr202");
   std::string document = importer::draft::write_document(drafted.source, drafted.proposal, answers);
   if (document.size() > agreement::kDocumentBytesMax) {
     return fail(Code::invalid, "cli.draft.source", drafted.source.name,
                 "the draft would exceed 1 MiB; leave tables out with --schema or --exclude");
   }
-  if (!answers.rules || !check_without_keys(document, rules).broken) return document;
-  drafted.proposal.doubts.push_back(
-      {"parties",
-       "personal data reaches a country outside the EEA without an adequacy decision, so the draft does not "
-       "adopt the rule pack gdpr-transfers. Give that party a 'safeguard', and adopt the pack"});
-  answers.rules.reset();
+  const agreement::Checked checked = check_without_keys(document, rules);
+  const agreement::PlanPtr& plan = checked.plan ? checked.plan : checked.broken;
+  if (!plan) return document;  // The caller reports its findings.
+  answers.breaks_rules = !checked.plan;
+  for (const importer::draft::DraftParty& party : answers.parties) {
+    if (answers.is_abroad(party)) answers.prohibited[party.country] = categories_kept_from(plan, party.country);
+  }
+  const std::vector<importer::draft::Remark> remarks = remarks_on_abroad(answers, plan);
+  drafted.proposal.doubts.insert(drafted.proposal.doubts.begin(), remarks.begin(), remarks.end());
   return importer::draft::write_document(drafted.source, drafted.proposal, answers);
 }
 
@@ -272,7 +304,7 @@ void print_draft(const Drafted& drafted, const NewOptions& options) {
   print_line("");
   print_keys(drafted.keyed, options.out);
   print_line("To try it with test data: " + dev_command(drafted, options));
-  const bool has_mirror = !drafted.mapping.empty() && options.script.empty();
+  const bool has_mirror = !drafted.mapping.empty() && drafted.has_mirror;
   if (has_mirror) {
     print_line(
         fmt::format("\nReview how {0} erases a person in your database. Once the agreement is in force, copy the "
@@ -329,7 +361,9 @@ Result<int> draft_agreement(const NewOptions& options, bool as_json) {
   HF_TRY(drafted.proposal, importer::draft::propose(drafted.source));
   defaults.name = importer::draft::Names().take(drafted.source.name, "data");
   HF_TRY(importer::draft::Answers answers, collect_answers(options.answers, defaults));
-  answers.has_mirror = drafted.source.is_database() && options.script.empty();
+  answers.allows_abroad = options.allow_abroad;
+  answers.has_mirror = drafted.source.is_database() && options.script.empty() && !answers.withholds_from_depositor();
+  drafted.has_mirror = answers.has_mirror;
   HF_TRY(const std::string document, write_draft(drafted, answers, options.rules));
   HF_TRY(drafted.keyed, with_keys(document, "the draft, which was not written", options.keys, options.rules));
   add_commands(drafted, options, answers.depositor);
@@ -373,6 +407,8 @@ void add_agreement_new(CLI::App& group, Session& session) {
   command->add_option("--output,-o", options->out, "Output file")->capture_default_str();
   command->add_option("--script", options->script, "Write the import commands to this shell script");
   command->add_flag("--force", options->force, "Replace output files that exist");
+  command->add_flag("--allow-abroad", options->allow_abroad,
+                    "Let the app read its data in the clear even if it or the operator is abroad");
   add_key_source_options(*command, options->keys);
   add_rules_option(*command, options->rules);
   add_answer_options(*command, options->answers);

@@ -1,0 +1,20 @@
+// What an agreement lets reach other countries, for `agreement check` and `agreement new`.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "agreement/plan.h"
+#include "analysis/ways.h"
+
+namespace holdfast::cli {
+
+/// Every way to a party outside the home region, directly or through others, and every way that is open to anybody.
+std::vector<analysis::Way> ways_abroad(const agreement::PlanPtr& plan);
+/// Prints a line for each of those ways, or says that there is none.
+void print_ways_abroad(const agreement::PlanPtr& plan);
+
+/// The broadest categories of the stored data that no channel carries to `country`: "user", or some of its children.
+std::vector<std::string> categories_kept_from(const agreement::PlanPtr& plan, const std::string& country);
+
+}  // namespace holdfast::cli
