@@ -7,6 +7,7 @@ import re
 import subprocess
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from typing import Any
 
@@ -31,6 +32,9 @@ MIXED_CHANGES = f"""DO $$BEGIN FOR i IN 1..{ROWS // 40} LOOP
   UPDATE views SET video = 'changed' WHERE event = ANY (ARRAY(SELECT (i * 4 + n) * 7919::bigint % {ROWS} FROM generate_series(1, 3) n));
   DELETE FROM views WHERE event = i * 4 * 7919::bigint % {ROWS};
   COMMIT; END LOOP; END$$; UPDATE profile SET zip = 'done' WHERE subject = 'p0'"""
+APP_QUERIES = """SELECT zip FROM profile WHERE subject = 'p1'; UPDATE profile SET zip = pg_backend_pid() WHERE subject = 'p1';
+SELECT video FROM views WHERE event = 1; UPDATE views SET watched = watched + 1 WHERE event = 1;"""
+MIGRATION = "ALTER TABLE profile ADD added text; ALTER TABLE views ADD added text;"
 
 
 def create_database(postgres: Any, views: pathlib.Path | None) -> Any:
@@ -114,6 +118,35 @@ def transaction_megabytes(bench: Any, postgres: Any, rows: int) -> float:
         return int(re.findall(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{mirror.process.pid}/status").read_text())[0]) / 1024
 
 
+def slowest_seconds(postgres: Any, database: str, statements: str) -> float:
+    return max(map(float, re.findall(r"^Time: ([\d.]+) ms", postgres.sql("\\timing on\n" + statements, database), re.MULTILINE))) / 1000
+
+
+def views_read(mirror: Any) -> int:
+    """How far the copy of the views is. The profiles are copied before them."""
+    path = mirror.state / "status.json"
+    found = re.match(r"copying views: ([\d,]+)", json.loads(path.read_text())["activity"]) if path.exists() else None
+    return int(found[1].replace(",", "")) if found else 0
+
+
+def longest_wait_seconds(bench: Any, postgres: Any, views: pathlib.Path) -> float:
+    """The app reads and writes throughout a first copy, and migrates both tables after a third of it. The migration's own wait counts too."""
+    database, waits, migration = create_database(postgres, views), list[float](), None
+    with ThreadPoolExecutor() as pool, new_mirror(bench, postgres, database) as mirror:
+        copy, deadline = pool.submit(catch_up_seconds, mirror), time.time() + 1800
+        while not copy.done():
+            assert time.time() < deadline, "the copy does not complete: " + mirror.log.read_text()
+            if not migration and ROWS / 3 <= views_read(mirror) < ROWS * 0.8:
+                migration = pool.submit(slowest_seconds, postgres, database, MIGRATION)
+            waits.append(slowest_seconds(postgres, database, APP_QUERIES))
+            time.sleep(0.1)
+        bench.say(f"the copy with a migration took {copy.result():.0f} s")
+        assert migration, "the copy was too short for a migration in its middle; raise MIRROR_ROWS"
+        waits.append(migration.result())
+        mirror.settle()  # This compares every row with the vault.
+    return max(waits)
+
+
 def measure(bench: Any) -> None:
     views, row = bench.folder / "rows.csv", bench.table.row
     write_views(views, 0, ROWS, PEOPLE)
@@ -124,10 +157,12 @@ def measure(bench: Any) -> None:
             subscriber = Postgres(SETTINGS)
         with subscriber:
             results = [follow(bench, postgres, subscriber, views) for _ in bench.rounds("the mirror, an import and a subscriber", 3)]
+        waits = [longest_wait_seconds(bench, postgres, views) for _ in bench.rounds("a migration during the first copy", 3)]
         large, small = (transaction_megabytes(bench, postgres, rows) for rows in (ROWS, ROWS // 10))
     copied, imported, followed, replicated, latencies = map(list, zip(*results))
     row("mirror_copy", f"the mirror's first copy of {ROWS:,} rows", "rows/s", copied, "holdfast import of them", imported, reach=0.9)
     row("mirror_catch_up", f"catching up on {ROWS // 4:,} mixed changes", "changes/s", followed, "PostgreSQL's logical subscriber", replicated,
         reach=0.5)
     row("mirror_latency", "p99 from a commit to a flow, at 1,000 changes a second", "s", latencies, reach=1, less=True)
+    row("mirror_app_wait", f"the app's longest query during a copy of {ROWS:,} rows with a migration", "s", [max(waits)], reach=2, less=True)
     row("mirror_memory", f"peak memory for one transaction of {ROWS:,} rows", "MB", [large], f"{ROWS // 10:,} rows", [small], reach=1.2, less=True)
