@@ -21,6 +21,13 @@ groups:
         annotations:
           summary: "{{ $labels.mirror }} waits for a confirmation"
           action: "holdfast mirror status prints what waits, and the command that confirms it"
+      - alert: HoldfastMirrorNeedsAttention
+        expr: holdfast_mirror_attention + holdfast_mirror_failed_erasures > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.mirror }} cannot erase somebody in the app, or a migration needs a change of its mapping or publication"
+          action: "holdfast mirror status names the cause"
       - alert: HoldfastMirrorRejectsRows
         expr: holdfast_mirror_rejected_rows > 0
         for: 15m

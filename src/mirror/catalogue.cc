@@ -7,7 +7,8 @@ namespace {
 
 /// One row for each column. The key is the index of the replica identity, or under FULL any unique index without nulls.
 /// A deferrable one does not count (PostgreSQL manual, ALTER TABLE, "REPLICA IDENTITY"). Each partition has an
-/// identity of its own. The query takes no lock on a table.
+/// identity of its own, and a new one inherits only a primary key. PostgreSQL 18 refuses updates if the identity has an
+/// unpublished generated column. The query takes no lock on a table.
 constexpr const char* kCatalogueQuery = R"(
   WITH RECURSIVE named AS MATERIALIZED (SELECT name, to_regclass(name)::oid AS oid FROM unnest($1::text[]) name),
   tree(root, oid, attached) AS (
@@ -19,7 +20,7 @@ constexpr const char* kCatalogueQuery = R"(
           JOIN pg_depend d ON d.classid = w.tableoid AND d.objid = w.oid AND d.refclassid = 'pg_class'::regclass),
   parts AS MATERIALIZED (
     SELECT root, c.oid, attached, c.relkind, c.relpersistence, c.relreplident, c.relfilenode, c.relispartition, (
-      SELECT array_agg(a.attname::text ORDER BY a.attname)
+      SELECT array_agg(a.attname::text ORDER BY array_position(i.indkey::int2[], a.attnum))
       FROM pg_index i JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum = ANY ((i.indkey::int2[])[:i.indnkeyatts - 1])
       WHERE i.indrelid = c.oid AND i.indisvalid AND i.indisunique AND i.indpred IS NULL AND i.indexprs IS NULL
         AND CASE c.relreplident WHEN 'd' THEN i.indisprimary AND i.indimmediate WHEN 'i' THEN i.indisreplident
@@ -33,15 +34,22 @@ constexpr const char* kCatalogueQuery = R"(
            WHEN bool_or(p.relkind NOT IN ('r', 'p') OR p.relpersistence <> 'p') THEN 'it is foreign or unlogged'
            WHEN r.relispartition THEN 'it is a partition; map the partitioned table instead'
            WHEN r.relkind = 'r' AND count(*) > 1 THEN 'other tables inherit from it'
-           WHEN r.key IS NULL OR bool_or(p.key IS DISTINCT FROM r.key AND p.relreplident <> 'f')
+           WHEN r.relkind = 'p' AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = p.root AND indisprimary AND indimmediate)
+             THEN 'a new partition would have no replica identity; add a primary key that is not deferrable'
+           WHEN current_setting('server_version_num')::int >= 180000 AND bool_or(p.relreplident = 'f' AND EXISTS (
+                  SELECT FROM pg_attribute WHERE attrelid = p.oid AND attgenerated <> '' AND NOT attisdropped))
+             THEN 'its replica identity FULL includes a generated column; use ALTER TABLE … REPLICA IDENTITY DEFAULT'
+           WHEN r.key IS NULL OR bool_or((p.key @> r.key AND p.key <@ r.key) IS NOT TRUE AND p.relreplident <> 'f')
              THEN 'it has no replica identity that names a row; add a primary key that is not deferrable, or use '
                   'ALTER TABLE … REPLICA IDENTITY USING INDEX' END AS obstacle,
       md5(string_agg(concat_ws(' ', p.oid, p.attached, CASE WHEN p.relkind <> 'm' THEN p.relfilenode END), ',' ORDER BY p.oid))
-        || ARRAY(SELECT relfilenode FROM viewed v JOIN pg_class USING (oid) WHERE v.root = p.root AND relkind = 'r' ORDER BY 1)::text AS storage
+        || ARRAY(SELECT relfilenode FROM viewed v JOIN pg_class USING (oid) WHERE v.root = p.root AND relkind = 'r' ORDER BY 1)::text AS storage,
+      string_agg(concat_ws(' ', p.oid, p.root, p.attached, p.relfilenode, chr(10)), '' ORDER BY p.oid) AS partitions
     FROM parts p JOIN parts r ON r.root = p.root AND r.oid = p.root GROUP BY p.root, r.key, r.relkind, r.relispartition)
   SELECT name, c.oid, format('%s.%I', c.relnamespace::regnamespace, c.relname), c.relowner::regrole, obstacle, storage,
          m.oid, coalesce(to_jsonb(m) ->> 'prqual', to_jsonb(m) ->> 'prattrs') IS NOT NULL,
-         a.attname, format_type(a.atttypid, a.atttypmod), a.attnum, a.atttypid, a.attgenerated <> '', a.attname::text = ANY (key)
+         a.attname, format_type(a.atttypid, a.atttypmod), a.attnum, a.atttypid, a.attgenerated <> '', array_position(key, a.attname::text),
+         CASE WHEN a.attnum = min(a.attnum) OVER (PARTITION BY name) THEN partitions END
   FROM named JOIN tables ON root = named.oid JOIN pg_class c ON c.oid = root
        JOIN pg_attribute a ON a.attrelid = root AND a.attnum > 0 AND NOT a.attisdropped
        LEFT JOIN pg_publication_rel m ON m.prrelid = root AND m.prpubid = (SELECT oid FROM pg_publication WHERE pubname = $2)
@@ -98,8 +106,7 @@ Result<Connection> connect_to_source(const Mapping& mapping, const importer::pos
 Result<Catalogue> read_catalogue(Connection& source, const Mapping& mapping) {
   Catalogue out;
   for (const CollectionMapping& collection : mapping.collections) {
-    out[collection.table];
-    for (const Join& join : collection.joins) out[join.table];
+    for (const std::string& name : collection.tables()) out[name];
   }
   std::string names = "{}";
   for (const auto& [name, table] : out) append_to_array(names, name);
@@ -108,9 +115,10 @@ Result<Catalogue> read_catalogue(Connection& source, const Mapping& mapping) {
     const auto text = [&row](std::size_t i) { return row[i].value_or(""); };
     const auto number = [&row](std::size_t i) { return static_cast<std::uint32_t>(to_number(row[i])); };
     Table& table = out[text(0)];
-    if (table.oid == 0) table = {number(1), text(2), text(3), text(4), text(5), text(6), row[7] == "t", {}, {}};
-    table.columns.push_back({text(8), text(9), number(10), number(11), row[12] == "t"});
-    if (row[13] == "t") table.key.push_back(table.columns.back());
+    if (table.oid == 0)
+      table = {number(1), text(2), text(3), text(4), text(5), text(6), row[7] == "t", {}, {}, text(14)};
+    table.columns.push_back({text(8), text(9), number(10), number(11), row[12] == "t", number(13)});
+    if (row[13]) table.key.push_back(table.columns.back());
   }
   return out;
 }

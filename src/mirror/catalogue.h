@@ -11,11 +11,13 @@ namespace holdfast::mirror {
 
 using importer::postgres::Cell;
 using importer::postgres::Connection;
+using importer::postgres::quote_identifier;
 
 struct Column {
   std::string name, type;
   std::uint32_t number = 0, type_oid = 0;
   bool is_generated = false;
+  std::uint32_t key_position = 0;  ///< in the key's index, from 1
   bool operator==(const Column&) const = default;
 };
 
@@ -29,6 +31,7 @@ struct Table {
   std::string membership;    ///< names its entry in the publication; empty if it has none
   bool is_filtered = false;  ///< that entry has a row filter or a column list
   std::vector<Column> columns, key;
+  std::string partitions;  ///< the storage of the table and of each partition: a line each, which begins with the OID
 
   bool is_followed() const { return obstacle.empty() && !membership.empty() && !is_filtered; }
   bool operator==(const Table&) const = default;

@@ -16,12 +16,15 @@ constexpr std::chrono::milliseconds kReportInterval{200};
 
 }  // namespace
 
-ChangeStream::ChangeStream(Connection replication, const Catalogue& catalogue) : connection_(std::move(replication)) {
+ChangeStream::ChangeStream(Connection replication, const Catalogue& catalogue, const Watchdog& watchdog)
+    : connection_(std::move(replication)), watchdog_(watchdog) {
   for (const auto& [name, table] : catalogue) {
     if (table.is_followed()) tables_[table.oid] = &table;
   }
   thread_ = std::jthread([this](const std::stop_token& stop) {
     Result<void> outcome = receive(stop);
+    // PostgreSQL may be waiting for this connection, and the session may be waiting for the vault.
+    const Connection closed = std::move(connection_);
     const std::lock_guard lock(mutex_);
     outcome_ = std::move(outcome);
     changed_.notify_all();
@@ -42,6 +45,7 @@ Result<void> ChangeStream::report_if_due() {
   const auto time = std::chrono::steady_clock::now();
   if (time < next_report_) return {};
   next_report_ = time + kReportInterval;
+  HF_CHECK(watchdog_.check_replication());
   return connection_.send(
       importer::postgres::status_update(static_cast<std::uint64_t>(confirmed_), SystemClock().now()));
 }

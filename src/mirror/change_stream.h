@@ -8,7 +8,7 @@
 #include <unordered_map>
 
 #include "importer/postgres/pgoutput.h"
-#include "mirror/catalogue.h"
+#include "mirror/watchdog.h"
 
 namespace holdfast::mirror {
 
@@ -28,8 +28,8 @@ struct Changes {
 
 class ChangeStream {
  public:
-  /// `replication` has run START_REPLICATION. The catalogue must outlive this.
-  ChangeStream(Connection replication, const Catalogue& catalogue);
+  /// `replication` has run START_REPLICATION. The other arguments must outlive this.
+  ChangeStream(Connection replication, const Catalogue& catalogue, const Watchdog& watchdog);
 
   /// Returns what has arrived, which may be nothing after `patience`. Errors: of Connection; corrupt "mirror.stream".
   Result<Changes> take(std::chrono::milliseconds patience);
@@ -44,6 +44,7 @@ class ChangeStream {
 
   // The thread's own:
   Connection connection_;
+  const Watchdog& watchdog_;
   std::map<std::uint32_t, const Table*> tables_;
   std::map<std::uint32_t, std::vector<std::size_t>> key_columns_;
   importer::postgres::ReplicationMessage message_;

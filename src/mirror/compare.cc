@@ -6,6 +6,7 @@
 #include "mirror/mirror.h"
 #include "mirror/row_source.h"
 #include "mirror/state.h"
+#include "mirror/watchdog.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -77,7 +78,7 @@ struct Comparison {
     });
   }
 
-  void check(const RowSource& source, const ListedRecord& record) {
+  void check(const RowSource& source, const std::vector<std::string>& unfilled, const ListedRecord& record) {
     const auto expected =
         scratch.rows("SELECT hashes FROM expected WHERE subject = ? AND key = ?", {record.subject, record.key});
     scratch.run("DELETE FROM expected WHERE subject = ? AND key = ?", {record.subject, record.key});
@@ -90,7 +91,13 @@ struct Comparison {
     Difference difference{expected.empty() ? Difference::Kind::only_in_vault : Difference::Kind::values,
                           source.mapping().name,
                           {record.subject, record.key}};
-    if (expected.empty() ? !has_values : expected[0][0].is_null || expected[0][0].text == stored) return;
+    // The vault still has the values of a column that was renamed or dropped.
+    for (const std::string& field : unfilled) {
+      if (record.digests.contains(field)) difference.fields.push_back(field);
+    }
+    if (difference.fields.empty() &&
+        (expected.empty() ? !has_values : expected[0][0].is_null || expected[0][0].text == stored))
+      return;
     const std::string hashes = expected.empty() ? "" : expected[0][0].text;
     for (std::size_t at = 0; at < hashes.size(); at += kHashDigits) {
       if (hashes.compare(at, kHashDigits, stored, at, kHashDigits) != 0)
@@ -115,8 +122,10 @@ struct Comparison {
     if (is_bad_value(read)) read.error().where = source.mapping().name;
     HF_CHECK(std::move(read));
     HF_CHECK(scratch.commit());
+    const bool is_shared = source.collection().depositors.size() > 1;
+    const auto unfilled = is_shared ? std::vector<std::string>() : source.unfilled_fields();
     HF_CHECK(vault.list(source.mapping().name, true, [&](const ListedRecord& record) {
-      return progress(rows), check(source, record), Result<void>();
+      return progress(rows), check(source, unfilled, record), Result<void>();
     }));
     constexpr const char* kLeft = "SELECT subject, key, hashes FROM expected LIMIT 1000";
     for (auto left = scratch.rows(kLeft); !left.empty(); left = scratch.rows(kLeft)) {
@@ -127,6 +136,14 @@ struct Comparison {
       }
     }
     return scratch.commit();
+  }
+
+  Result<void> run_all(std::vector<RowSource>& sources) {
+    for (const RowSource& source : sources) {
+      if (source.mapping().is_people) HF_CHECK(read_people(source));
+    }
+    for (RowSource& source : sources) HF_CHECK(run(source));
+    return {};
   }
 };
 
@@ -144,10 +161,11 @@ Result<std::uint64_t> compare(const Mapping& mapping, VaultClient& vault, const 
   for (const CollectionMapping& mapped : mapping.collections) {
     HF_TRY(const auto* const collection, find_collection(*plan, mapped));
     HF_TRY(RowSource source, RowSource::create(database, catalogue, mapping, mapped, *collection));
-    if (mapped.is_people) HF_CHECK(comparison.read_people(source));
     sources.push_back(std::move(source));
   }
-  for (RowSource& source : sources) HF_CHECK(comparison.run(source));
+  HF_TRY(const auto watchdog, Watchdog::start(mapping, database));
+  if (auto compared = comparison.run_all(sources); !compared)
+    return tl::unexpected(watchdog->explain(compared.error()));
   return comparison.rows;
 }
 

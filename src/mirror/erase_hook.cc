@@ -1,84 +1,152 @@
 #include "mirror/erase_hook.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <poll.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <csignal>
 
 #include "base/file.h"
 #include "base/json.h"
 #include "base/plain.h"
 #include "fetch/http_client.h"
+#include "mirror/erase_sql.h"
+#include "mirror/placeholders.h"
+#include "mirror/watchdog.h"
+#include "workload/host/process.h"
 
 namespace holdfast::mirror {
 namespace {
 
-/// The connection's advice is for reading.
-Result<void> as_hook_result(Result<std::vector<importer::postgres::Row>> done) {
-  if (done) return {};
-  Error error = std::move(done).error();
-  if (error.slug == "cli.postgres.denied")
-    error.what = error.what.substr(0, error.what.rfind(';')) + "; grant the role what 'erase' needs";
-  if (error.what.find("SQLSTATE 23503") != std::string::npos)
-    error.what =
-        "a foreign key still references one of the rows; delete or clear the referencing rows first in 'erase'";
-  return tl::unexpected<Error>(std::move(error));
+constexpr int kProgramTimeoutMs = 300'000;
+
+std::set<std::string> placeholders_of(const EraseHook& hook) {
+  return placeholders_in(fmt::format("{} {}", hook.url, fmt::join(hook.program, " ")));
 }
 
-Result<void> run_statements(Connection& database, const EraseHook& hook, const std::string& id) {
-  HF_CHECK(database.run_script("BEGIN READ WRITE; SET LOCAL statement_timeout = '5min'"));
-  for (const std::string& statement : hook.statements) {
-    Result<void> done = as_hook_result(database.query(statement, {id}));
-    if (done) continue;
-    HF_CHECK(database.run_script("ROLLBACK"));
-    return done;
+/// The columns that a call needs, in the order of their names. It is empty if the id suffices.
+std::string columns_sql(const EraseHook& hook) {
+  std::string out;
+  for (const std::string& name : placeholders_of(hook)) {
+    if (name != "id") out += (out.empty() ? "t." : ", t.") + quote_identifier(name);
   }
-  return as_hook_result(database.run_script("COMMIT"));
+  return out;
 }
 
-Result<void> call_endpoint(fetch::HttpClient& http, const EraseHook& hook, const std::string& id) {
-  fetch::Request request{hook.method, hook.url, {{"Content-Type", "application/json"}}, R"({"id":)"};
-  append_json_string(request.body, id);
+/// Reads them just before the call, because a name can pass to somebody else. They are empty if the person's row is
+/// gone.
+Result<PlaceholderValues> read_placeholders(Connection& database, const Catalogue& catalogue,
+                                            const CollectionMapping& people, const std::string& id) {
+  PlaceholderValues out{{"id", id}};
+  const std::string columns = columns_sql(people.erase);
+  if (columns.empty()) return out;
+  HF_TRY(const std::string from, from_sql(catalogue, people));
+  const std::string own =
+      fmt::format("SELECT DISTINCT {} FROM {} WHERE {} = $1", columns, from, enclosed(people.subject));
+  HF_TRY(const auto rows, database.query(own, {id}));
+  if (rows.empty()) return PlaceholderValues();
+  const std::set<std::string> names = placeholders_of(people.erase);
+  HF_TRY(const auto namesakes,
+         database.query(fmt::format("SELECT FROM {} WHERE {} AND ({}) IN ({}) AND {} <> $1 AND {} LIMIT 1", from,
+                                    !names.contains("id"), columns, own, enclosed(people.subject), is_kept_sql(people)),
+                        {id}));
+  if (rows.size() > 1 || !namesakes.empty()) {
+    return fail(Code::conflict, "mirror.erase", "",
+                "the columns in 'erase' do not tell this person from another; use unique ones, or erase them by hand");
+  }
+  auto cell = rows.front().begin();
+  for (const std::string& name : names) {
+    if (name != "id") out[name] = cell++->value_or("");
+  }
+  return out;
+}
+
+Result<void> call_endpoint(const EraseHook& hook, const PlaceholderValues& values) {
+  HF_TRY(std::string url, fill_url(hook.url, values));
+  fetch::Request request{hook.method, std::move(url), {{"Content-Type", "application/json"}}, R"({"id":)"};
+  append_json_string(request.body, values.at("id"));
   request.body += '}';
-  if (const std::size_t at = request.url.find("{id}"); at != std::string::npos) {
-    // A server would resolve these as steps of the path, however they are encoded (RFC 3986, 6.2.2).
-    if (id == "." || id == "..")
-      return fail(Code::invalid, "mirror.erase", "", "this id cannot be part of a URL; erase the person by hand");
-    request.url.replace(at, 4, percent_encode(id));
-  }
   if (!hook.token_file.empty()) {
-    HF_TRY(const std::string token, read_file(hook.token_file, 16'384));
+    auto token = read_file(hook.token_file, 16'384);
+    if (!token)
+      return fail(Code::unavailable, "mirror.erase", "", "'token-file' cannot be read: " + token.error().text());
+    if (token->starts_with("\xEF\xBB\xBF")) token->erase(0, 3);
     request.headers.emplace_back("Authorization",
-                                 "Bearer " + to_plain(token.substr(0, token.find_last_not_of(" \r\n") + 1)));
+                                 "Bearer " + to_plain(token->substr(0, token->find_last_not_of(" \r\n") + 1)));
   }
-  const auto response = http.send(request);
+  const auto response = fetch::HttpClient().send(request);
   if (response && response->ok()) return {};
   return fail(Code::unavailable, "mirror.erase", "",
               response ? fmt::format("the app's endpoint returned HTTP {}", response->status)
                        : fmt::format("the app's endpoint cannot be reached ({})", response.error().slug));
 }
 
-}  // namespace
-
-Result<void> check_hook(Connection& source, const EraseHook& hook) {
-  if (!hook.token_file.empty()) HF_CHECK(read_file(hook.token_file, 16'384));
-  for (const std::string& statement : hook.statements) {
-    if (::strncasecmp(statement.c_str(), "call ", 5) == 0) continue;  // A procedure has no plan.
-    HF_CHECK(as_hook_result(source.query("PREPARE erase AS " + statement)));
-    const Result<void> planned = as_hook_result(source.run_script("EXPLAIN EXECUTE erase(NULL)"));
-    HF_CHECK(source.run_script("DEALLOCATE erase"));
-    HF_CHECK(planned);
-  }
-  return {};
+Result<void> check_program(const std::string& path) {
+  if (::access(path.c_str(), X_OK) == 0) return {};
+  return fail(Code::invalid, "mirror.erase", "",
+              fmt::format("cannot run {}: {}; give the program's full path", to_plain(path),
+                          std::generic_category().message(errno)));
 }
 
-std::vector<Result<void>> run_hook(const Mapping& mapping, const EraseHook& hook, const std::vector<std::string>& ids) {
-  std::vector<Result<void>> out(ids.size());
-  if (!hook.url.empty()) {
-    fetch::HttpClient http;
-    for (std::size_t i = 0; i < ids.size(); ++i) out[i] = call_endpoint(http, hook, ids[i]);
-  } else if (!hook.statements.empty()) {
-    auto database = connect_to_source(mapping);
-    for (std::size_t i = 0; i < ids.size(); ++i)
-      out[i] = database ? run_statements(*database, hook, ids[i]) : tl::unexpected<Error>(database.error());
+Result<void> call_program(const EraseHook& hook, const PlaceholderValues& values) {
+  HF_CHECK(check_program(hook.program.front()));
+  workload::Command command;
+  command.inherits_environment = true;
+  for (const std::string& word : hook.program) {
+    HF_TRY(command.words.emplace_back(), fill_argument(word, values));
   }
+  // The output could quote the person's data.
+  const Descriptor nowhere(::open("/dev/null", O_RDWR | O_CLOEXEC));
+  HF_TRY(const pid_t child, workload::spawn(command, nowhere.get(), nowhere.get()));
+  const Descriptor process(static_cast<int>(::syscall(SYS_pidfd_open, child, 0)));
+  pollfd ended{process.get(), POLLIN, 0};
+  const bool is_late = process && ::poll(&ended, 1, kProgramTimeoutMs) == 0;
+  if (is_late) ::kill(-child, SIGKILL);
+  const int code = workload::wait_for_exit(child);
+  if (code == 0) return {};
+  return fail(Code::unavailable, "mirror.erase", "",
+              is_late ? "the app's program did not end within 5 minutes"
+                      : fmt::format("the app's program exited with {}; run it by hand to see its output", code));
+}
+
+Result<void> erase_one(Connection& database, const Mapping& mapping, const Catalogue& catalogue,
+                       const CollectionMapping& people, const std::string& id) {
+  if (!people.erase.calls_app()) return SqlErasure{database, mapping, catalogue, people, id}.commit();
+  HF_TRY(const PlaceholderValues values, read_placeholders(database, catalogue, people, id));
+  if (values.empty()) return {};
+  return people.erase.url.empty() ? call_program(people.erase, values) : call_endpoint(people.erase, values);
+}
+
+}  // namespace
+
+Result<void> check_hook(Connection& source, const Catalogue& catalogue, const CollectionMapping& people) {
+  const EraseHook& hook = people.erase;
+  if (!hook.program.empty()) HF_CHECK(check_program(hook.program.front()));
+  if (const std::string columns = columns_sql(hook); !columns.empty()) {
+    HF_TRY(const std::string from, from_sql(catalogue, people));
+    HF_CHECK(source.query(fmt::format("SELECT DISTINCT {} FROM {} WHERE false", columns, from)));
+  }
+  return check_statements(source, hook.statements);
+}
+
+std::vector<Result<void>> run_hook(const Mapping& mapping, const CollectionMapping& people,
+                                   const std::vector<std::string>& ids) {
+  std::vector<Result<void>> out;
+  const auto erase_all = [&]() -> Result<void> {
+    if (people.erase.statements.empty() && !people.erase.calls_app()) return {};
+    HF_TRY(Connection database, connect_to_source(mapping));
+    HF_TRY(const auto watchdog, Watchdog::start(mapping, database));
+    HF_TRY(const Catalogue catalogue, read_catalogue(database, mapping));
+    for (const std::string& id : ids) {
+      Result<void>& erased = out.emplace_back(erase_one(database, mapping, catalogue, people, id));
+      if (!erased) erased.error() = watchdog->explain(erased.error());
+    }
+    return {};
+  };
+  const Result<void> outcome = erase_all();
+  out.resize(ids.size(), outcome);
   return out;
 }
 

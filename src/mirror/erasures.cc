@@ -27,7 +27,23 @@ bool Erasures::has_deleted_people() {
               .is_null;
 }
 
-Result<void> Erasures::erase_deleted(std::deque<TableSync>& tables, const std::function<Result<void>()>& check) {
+/// True if a call to the app may have caused changes after `current_at`: it is running or has just ended, the person's
+/// row has just gone, or a background job may be working towards that row.
+bool Erasures::is_app_erasing(UnixMillis current_at) {
+  constexpr UnixMillis kBackgroundJob = 600'000;
+  constexpr const char* kCalls = R"(
+    SELECT 1 FROM people WHERE stage = 'requested' AND hold = 'approved' AND collection = ?1
+      AND (retry_at <= ?2 OR since >= ?3 OR problem IS NOT NULL AND ?4 >= ?3 OR
+           since >= ?3 - ?5 AND EXISTS (SELECT 1 FROM rows WHERE rows.subject = people.subject AND collection = ?1)) LIMIT 1)";
+  return std::ranges::any_of(mapping_.people(), [&](const CollectionMapping& people) {
+    const std::int64_t tag = agreement::tag_of(people.name);
+    return people.erase.calls_app() &&
+           !state_.value(kCalls, {tag, now(), current_at, hook_ended_at_, kBackgroundJob}).is_null;
+  });
+}
+
+Result<void> Erasures::erase_deleted(std::deque<TableSync>& tables, UnixMillis current_at,
+                                     const std::function<Result<void>()>& check) {
   constexpr const char* kPage =
       "SELECT subject FROM people WHERE stage = 'deleted' AND hold IS ? AND subject > ? ORDER BY subject LIMIT 1000";
   std::map<std::int64_t, std::string> prefixes;
@@ -48,6 +64,8 @@ Result<void> Erasures::erase_deleted(std::deque<TableSync>& tables, const std::f
   for (auto ids = state_.texts(kPage, {{}, ""}); !ids.empty(); ids = state_.texts(kPage, {{}, ids.back()}))
     HF_CHECK(look_for(ids));
   HF_CHECK(check());
+  if (is_app_erasing(current_at))
+    state_.run("UPDATE people SET hold = 'bystanders' WHERE stage = 'deleted' AND hold IS NULL");
   approve("deleted", "deletions");
   const auto approved = state_.texts(kPage, {"approved", ""});
   HF_CHECK(look_for(approved));
@@ -140,18 +158,18 @@ Result<void> Erasures::run_hooks() {
   if (hook_.valid()) {
     if (hook_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return {};
     const std::vector<Result<void>> results = hook_.get();
+    hook_ended_at_ = now();
     // A hook that has succeeded is not repeated, because the id could belong to a new account by then.
     for (std::size_t i = 0; i < results.size(); ++i) {
       state_.run(
-          "UPDATE people SET problem = ?1, retry_at = iif(?1 IS NULL, NULL, ?2 + min(600000, 1000 + ?2 - since)) WHERE "
-          "subject = ?3",
+          "UPDATE people SET problem = ?1, retry_at = iif(?1 IS NULL, NULL, ?2 + min(600000, 1000 + ?2 - since)), "
+          "since = iif(?1 IS NULL, ?2, since) WHERE subject = ?3",
           {results[i] ? State::Argument() : results[i].error().what, now(), in_hook_[i]});
     }
     in_hook_.clear();
     HF_CHECK(state_.commit());
   }
-  for (const CollectionMapping& people : mapping_.collections) {
-    if (!people.is_people) break;
+  for (const CollectionMapping& people : mapping_.people()) {
     // If the mapping's prefix has changed, the rest of an old id may be somebody else's.
     std::vector<std::string> ids = state_.texts(
         "SELECT subject FROM people WHERE stage = 'requested' AND hold = 'approved' AND collection = ? "
@@ -161,7 +179,7 @@ Result<void> Erasures::run_hooks() {
     HF_CHECK(state_.commit());
     in_hook_ = ids;
     for (std::string& id : ids) id.erase(0, people.id_prefix.size());
-    hook_ = std::async(std::launch::async, run_hook, std::cref(mapping_), std::cref(people.erase), std::move(ids));
+    hook_ = std::async(std::launch::async, run_hook, std::cref(mapping_), std::cref(people), std::move(ids));
     break;
   }
   return {};

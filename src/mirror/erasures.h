@@ -15,8 +15,9 @@ class Erasures {
   // ---- to the vault
   bool has_deleted_people();
   /// Call it only between transactions. It looks for each deleted person once more, and erases them unless they are
-  /// too many. `check` runs before anything becomes final.
-  Result<void> erase_deleted(std::deque<TableSync>& tables, const std::function<Result<void>()>& check);
+  /// too many, or may have gone with somebody else. `check` runs before anything becomes final.
+  Result<void> erase_deleted(std::deque<TableSync>& tables, UnixMillis current_at,
+                             const std::function<Result<void>()>& check);
   /// Completes the erasures that have become final, also after a crash.
   Result<void> finish_erasing();
   /// Notes what the vault has and the state does not, as after an earlier import or a restore. A copy then claims what
@@ -33,11 +34,13 @@ class Erasures {
 
  private:
   void approve(std::string_view stage, std::string_view pause);
+  bool is_app_erasing(UnixMillis current_at);
   void note_request(const std::string& id, UnixMillis due);
 
   State& state_;
   VaultClient& vault_;
   const Mapping& mapping_;
+  UnixMillis hook_ended_at_ = now();
   std::vector<std::string> in_hook_;
   std::future<std::vector<Result<void>>> hook_;
 };

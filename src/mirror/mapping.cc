@@ -7,6 +7,7 @@
 #include "agreement/syntax/terms.h"
 #include "base/file.h"
 #include "importer/postgres/url.h"
+#include "mirror/placeholders.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -26,10 +27,25 @@ bool is_sql_name(std::string_view name) {
          name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string_view::npos;
 }
 
+std::vector<std::string> read_program(const Node& node, Findings& findings) {
+  std::vector<std::string> out;
+  for (const Node& item : node.items) {
+    if (const std::string* const text = text_of(item, "an argument, in quotes if it has braces", findings))
+      out.push_back(*text);
+  }
+  if (out.empty() || !placeholders_in(out.front()).empty() ||
+      placeholders_in(fmt::to_string(fmt::join(out, " "))).empty()) {
+    findings.add(kMappingError, node.at,
+                 "expected a list of a program's path and its arguments, of which one names the person, as in "
+                 "[/usr/bin/app, delete-user, \"{id}\"]");
+  }
+  return out;
+}
+
 EraseHook read_hook(const Node& node, Findings& findings) {
   EraseHook out;
   if (node.text == "by hand") return out;
-  const Terms terms(node, "erase", {"sql", "url", "method", "token-file"}, findings);
+  const Terms terms(node, "erase", {"sql", "url", "method", "token-file", "program"}, findings);
   if (const Node* const sql = terms.optional("sql")) {
     each_text(*sql, "SQL statements", true, findings, [&](const Node& item) {
       if (out.statements.emplace_back(item.text).find("$1") == std::string::npos)
@@ -40,8 +56,15 @@ EraseHook read_hook(const Node& node, Findings& findings) {
   read_text(terms.optional("method"), out.method, findings);
   read_text(terms.optional("token-file"), out.token_file, findings);
   const bool has_url = out.url.starts_with("http://") || out.url.starts_with("https://");
-  if (out.statements.empty() ? !has_url : !out.url.empty())
-    findings.add(kMappingError, node.at, "expected either 'sql' or an http(s) 'url', or the words 'by hand'");
+  const Node* const program = terms.optional("program");
+  if (program) out.program = read_program(*program, findings);
+  if (has_url == out.url.empty() || int{has_url} + int{!out.statements.empty()} + int{program != nullptr} != 1)
+    findings.add(kMappingError, node.at,
+                 "expected one of 'sql', an http(s) 'url' and 'program', or the words 'by hand'");
+  // People choose their own names, and must not choose who gets the token.
+  for (const std::string& name : placeholders_in(out.url.substr(0, out.url.find_first_of("/?", 8)))) {
+    if (name != "id") findings.add(kMappingError, node.at, "a column can stand only in the URL's path or query");
+  }
   return out;
 }
 
@@ -50,7 +73,8 @@ void read_people(const Node& node, CollectionMapping& out, Findings& findings) {
   out.is_people = true;
   read_text(terms.optional("deleted-when"), out.deleted_when, findings);
   read_text(terms.optional("id-prefix"), out.id_prefix, findings);
-  if (const Node* const erase = terms.required("erase", "how the app erases a person: {sql: …}, {url: …} or 'by hand'"))
+  if (const Node* const erase =
+          terms.required("erase", "how the app erases a person: {url: …}, {program: …}, {sql: …} or 'by hand'"))
     out.erase = read_hook(*erase, findings);
   if (!out.key.empty())
     findings.add(kMappingError, node.at, "a table of people has one row for each, so it has no key");
@@ -89,9 +113,10 @@ CollectionMapping read_collection(const Node::Member& member, Findings& findings
 }
 
 Mapping read_root(const Node& root, Findings& findings) {
-  const Terms terms(root, "a mapping file",
-                    {"mirror", "source", "name", "timezone", "erasures-per-hour", "poll-seconds", "collections"},
-                    findings);
+  const Terms terms(
+      root, "a mapping file",
+      {"mirror", "source", "name", "timezone", "erasures-per-hour", "poll-seconds", "ignore-tables", "collections"},
+      findings);
   const auto number = [&](std::string_view term, std::int64_t usual) {
     const Node* const node = terms.optional(term);
     return node ? static_cast<std::int64_t>(number_of(*node, "a whole number", 1'000'000'000, findings).value_or(0))
@@ -111,6 +136,8 @@ Mapping read_root(const Node& root, Findings& findings) {
   read_text(terms.optional("timezone"), out.timezone, findings);
   out.erasures_per_hour = number("erasures-per-hour", out.erasures_per_hour);
   out.poll = std::chrono::seconds(std::max<std::int64_t>(1, number("poll-seconds", out.poll.count())));
+  if (const Node* const ignored = terms.optional("ignore-tables"))
+    each_text(*ignored, "tables", true, findings, [&](const Node& item) { out.ignored_tables.push_back(item.text); });
   const Node* const collections = terms.required("collections", "the table of each collection");
   if (!collections) return out;
   each_named(*collections, "collections", 1000, findings,
@@ -123,8 +150,22 @@ Mapping read_root(const Node& root, Findings& findings) {
 
 }  // namespace
 
+std::vector<std::string> CollectionMapping::tables() const {
+  std::vector<std::string> out{table};
+  for (const Join& join : joins) out.push_back(join.table);
+  return out;
+}
+
+std::span<const CollectionMapping> Mapping::people() const {
+  return {collections.begin(), std::ranges::partition_point(collections, &CollectionMapping::is_people)};
+}
+
 Result<Mapping> read_mapping(const std::string& path) {
   HF_TRY(std::string text, read_file(path, agreement::kDocumentBytesMax));
+  return parse_mapping(std::move(text), path);
+}
+
+Result<Mapping> parse_mapping(std::string text, const std::string& path) {
   agreement::normalise_saved_text(text);
   Findings findings;
   const auto root = agreement::read_yaml(text, findings);

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -15,10 +16,14 @@ struct Join {
   std::string alias, table, on;
 };
 
-/// How the app erases a person. With neither statements nor a URL, somebody does it by hand.
+/// How the app erases a person. Without statements, a URL or a program, somebody does it by hand.
 struct EraseHook {
   std::vector<std::string> statements;
   std::string url, method = "POST", token_file;
+  std::vector<std::string> program;  ///< its path, then its arguments
+
+  /// True if the mirror can neither predict nor undo what the hook does.
+  bool calls_app() const { return !url.empty() || !program.empty(); }
 };
 
 /// The expressions are SQL, in which the table is called `t`.
@@ -31,6 +36,9 @@ struct CollectionMapping {
   bool is_people = false;  ///< each row is a person, and deleting it erases them
   std::string id_prefix;
   EraseHook erase;
+
+  /// Its own table, then the joined ones.
+  std::vector<std::string> tables() const;
 };
 
 struct Mapping {
@@ -41,9 +49,14 @@ struct Mapping {
   std::int64_t erasures_per_hour = 100;
   std::chrono::seconds poll{60};
   std::vector<CollectionMapping> collections;  ///< those of people come first
+  std::vector<std::string> ignored_tables;
+
+  std::span<const CollectionMapping> people() const;
 };
 
 /// Call it before there are threads, because it loads a time zone. Errors: of read_file; invalid "mirror.mapping".
 Result<Mapping> read_mapping(const std::string& path);
+/// `path` is for messages.
+Result<Mapping> parse_mapping(std::string text, const std::string& path);
 
 }  // namespace holdfast::mirror

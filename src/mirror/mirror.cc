@@ -11,9 +11,11 @@ Result<void> run_session(Mirror& mirror) {
   HF_TRY(Connection control, connect_to_source(mirror.mapping));
   HF_TRY(Connection reader, connect_to_source(mirror.mapping));
   HF_CHECK(reader.run_script("SET default_transaction_read_only = on"));
-  Session session(mirror, std::move(control), std::move(reader));
-  HF_CHECK(session.start());
-  return session.follow();
+  HF_TRY(const auto watchdog, Watchdog::start(mirror.mapping, reader));
+  Session session(mirror, std::move(control), std::move(reader), *watchdog);
+  Result<void> ended = session.start();
+  if (ended) ended = session.follow();
+  return tl::unexpected(watchdog->explain(std::move(ended).error()));
 }
 
 }  // namespace
@@ -21,6 +23,7 @@ Result<void> run_session(Mirror& mirror) {
 Result<void> Mirror::report() {
   HF_TRY(std::vector<std::string> lines, write_status(folder, state, mapping, health));
   for (const std::string& problem : health.problems) lines.push_back("error: " + problem);
+  for (const std::string& text : health.attention) lines.push_back("attention: " + text);
   for (const std::string& warning : health.warnings) lines.push_back("warning: " + warning);
   for (const std::string& line : lines) {
     if (!logged.contains(line)) log(line);
@@ -51,9 +54,11 @@ Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient&
     mirror.state.rollback();
     mirror.state.people_changed();
     const Error& error = ended.error();
-    if (mirror.health.current_at != before) delay = kDelayMin;
+    if (mirror.health.current_at != before || has_yielded(error)) delay = kDelayMin;
     mirror.health.activity = "reconnecting";
-    if (is_restart(error)) {
+    if (has_yielded(error)) {
+      log("gave way to a statement that waits for a lock, such as a migration");
+    } else if (is_restart(error)) {
       log(error.what);
     } else {
       mirror.health.problems = {to_plain(error.text(), "\n")};

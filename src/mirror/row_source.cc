@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <numeric>
 #include <ranges>
 
@@ -12,23 +11,6 @@
 
 namespace holdfast::mirror {
 namespace {
-
-using importer::postgres::quote_identifier;
-
-/// The line feed ends a comment.
-std::string enclosed(std::string_view sql) { return fmt::format("({}\n)", sql); }
-
-bool has_word(std::string_view sql, std::string_view word) {
-  const auto is_letter = [sql](std::size_t at) {
-    return at < sql.size() && (std::isalnum(static_cast<unsigned char>(sql[at])) != 0 || sql[at] == '_');
-  };
-  for (std::size_t at = 0; at + word.size() <= sql.size(); ++at) {
-    if (!is_letter(at - 1) && (word.ends_with('(') || !is_letter(at + word.size())) &&
-        ::strncasecmp(&sql[at], word.data(), word.size()) == 0)
-      return true;
-  }
-  return false;
-}
 
 /// The import's advice names its options.
 Error about_mapping(Error error) {
@@ -86,16 +68,9 @@ Result<const agreement::Collection*> find_collection(const agreement::Plan& plan
 }
 
 Result<void> RowSource::find_tables(const Catalogue& catalogue) {
-  std::vector<Join> all{{"t", mapped_->table, ""}};
-  all.insert(all.end(), mapped_->joins.begin(), mapped_->joins.end());
-  for (const Join& join : all) {
-    const Table& table = *tables_.emplace_back(&catalogue.at(join.table));
-    if (table.oid == 0)
-      return fail(Code::invalid, "mirror.mapping", "",
-                  "the database has no table " + to_plain(join.table) + "; correct the mapping");
-    from_ += from_.empty()
-                 ? table.name + " t"
-                 : fmt::format(" LEFT JOIN {} {} ON {}", table.name, quote_identifier(join.alias), enclosed(join.on));
+  HF_TRY(from_, from_sql(catalogue, *mapped_));
+  for (const std::string& name : mapped_->tables()) {
+    const Table& table = *tables_.emplace_back(&catalogue.at(name));
     if (table.is_followed()) continue;
     why_polled_ = fmt::format("replication does not carry {}: {}", tables_.size() == 1 ? "the table" : table.name,
                               table.obstacle.empty() ? "it is not published" : table.obstacle);
@@ -131,8 +106,7 @@ Result<RowSource> RowSource::create(Connection& source, const Catalogue& catalog
     return fail(Code::invalid, "mirror.mapping", "",
                 "the mapping needs a 'key' exactly if the agreement's collection has one");
   auto outputs = out.choose_fields(mapping);
-  const std::string is_kept = fmt::format("({} OR {}) IS NOT TRUE", enclosed(mapped.deleted_when),
-                                          mapped.is_people ? enclosed(mapped.anonymised_when) : "false");
+  const std::string is_kept = is_kept_sql(mapped);
   for (auto& [field, sql] : outputs) {
     out.fields_.push_back(field);
     // An expression need not work on the rows that the mapping leaves out.
@@ -207,10 +181,20 @@ std::string RowSource::format() const {
   return out;
 }
 
-std::string RowSource::basis() const {
+std::vector<std::string> RowSource::unfilled_fields() const {
+  std::vector<std::string> out;
+  for (const agreement::Field& field : collection_->fields) {
+    if (!field.is_file() && std::ranges::count(fields_, field.name) == 0 &&
+        std::ranges::count(mapped_->fields, field.name, &std::pair<std::string, std::string>::first) == 0)
+      out.push_back(field.name);
+  }
+  return out;
+}
+
+std::string RowSource::basis(bool with_storage) const {
   std::string out = fmt::format("{}{} {} {} {}", select_, format(), timezone_, mapped_->is_people, mapped_->id_prefix);
   for (const Table* const table : tables_) {
-    out += table->storage;
+    if (with_storage) out += table->storage;
     for (const Column& column : table->columns) {
       if (uses(column)) out += fmt::format(" {} {} {}", column.number, column.name, column.type);
     }
@@ -242,6 +226,23 @@ Selection RowSource::by_subjects(std::span<const std::string> ids) const {
     if (id.starts_with(mapped_->id_prefix))
       append_to_array(out.parameters.front(), id.substr(mapped_->id_prefix.size()));
   }
+  return out;
+}
+
+Selection RowSource::in_key_order(std::optional<std::string> id) const {
+  const std::vector<Column>& key = tables_.front()->key;
+  std::vector<Cell> cells;
+  const bool resumes = id && split_copy_line(*id, cells) && cells.size() == key.size();
+  Selection out;
+  std::map<std::uint32_t, std::string> columns, values;
+  for (std::size_t i = 0; i < key.size(); ++i) {
+    columns[key[i].key_position] = "t." + quote_identifier(key[i].name);
+    values[key[i].key_position] = fmt::format("${}::{}", i + 1, key[i].type);
+    if (resumes) out.parameters.emplace_back(cells[i].text);
+  }
+  const std::string order = fmt::format("{}", fmt::join(std::views::values(columns), ", "));
+  if (resumes) out.where = fmt::format("({}) > ({})", order, fmt::join(std::views::values(values), ", "));
+  out.where += " ORDER BY " + order;
   return out;
 }
 
@@ -295,6 +296,18 @@ Result<void> RowSource::read_ids(Connection& source, const Selection& selection,
                   selection.parameters.empty() ? tables_.front()->name + " t" : from_, selection.where),
       selection.parameters,
       [&](std::span<Cell> cells) { return take(take_row_id(cells, cells.size())), Result<void>(); });
+}
+
+/// The role may read only the partitioned table, so the partition's constraint selects the rows.
+Result<void> RowSource::read_partition_ids(Connection& source, std::size_t table, const std::string& partition,
+                                           const std::function<void(const std::string&)>& take) const {
+  HF_TRY(const auto found, source.query("SELECT pg_get_partition_constraintdef($1)", {partition}));
+  const std::string constraint = found.at(0)[0].value_or("true");
+  if (table == 0) return read_ids(source, {constraint}, take);
+  const std::string keys = fmt::format("SELECT {} FROM {} {} WHERE {}", key_sql(table), tables_[table]->name,
+                                       quote_identifier(mapped_->joins[table - 1].alias), constraint);
+  HF_TRY(const auto any, source.query(keys + " LIMIT 1"));
+  return read_ids(source, {fmt::format("$1 AND ({}) IN ({})", key_sql(table), keys), {any.empty() ? "f" : "t"}}, take);
 }
 
 Result<void> RowSource::find_failing(Connection& source, FailingRows& out, std::int64_t first,

@@ -5,7 +5,7 @@
 #include <span>
 
 #include "importer/postgres/row_converter.h"
-#include "mirror/catalogue.h"
+#include "mirror/mapped_sql.h"
 
 namespace holdfast::mirror {
 
@@ -38,9 +38,6 @@ using FailingRows = std::map<std::int64_t, std::string>;
 /// Each step of the search for them scans the table.
 inline constexpr std::size_t kFailingRowsMax = 10;
 
-/// PostgreSQL could not compute or encode a value of some row.
-inline bool is_bad_value(const Result<void>& read) { return !read && read.error().slug == "cli.postgres.value"; }
-
 class RowSource {
  public:
   /// It borrows its arguments, except the connection. Errors: those of Connection and RowConverter::create; invalid
@@ -65,11 +62,15 @@ class RowSource {
   /// Everything beside a row's line that decides what the vault stores.
   std::string format() const;
   /// If this changes, the stream does not tell all that has changed.
-  std::string basis() const;
+  std::string basis(bool with_storage = true) const;
+  /// The fields that neither the mapping nor a column of the same name fills.
+  std::vector<std::string> unfilled_fields() const;
 
   /// `table` is a position in tables(), and `ids` name rows of that table.
   Selection by_rows(std::size_t table, std::span<const std::string> ids) const;
   Selection by_subjects(std::span<const std::string> ids) const;
+  /// The rows in the order of their key, after the row `id` if it is given. Not for a polled source.
+  Selection in_key_order(std::optional<std::string> id) const;
   /// Together these select all rows, and the failing ones without their fields.
   std::vector<Selection> all_rows(const FailingRows& failing) const;
   std::string link_to(std::size_t table, std::string_view id) const;
@@ -79,6 +80,10 @@ class RowSource {
   /// Evaluates no field, so it also works where read() fails on a value. Not for a polled source.
   Result<void> read_ids(Connection& source, const Selection& selection,
                         const std::function<void(const std::string&)>& take) const;
+
+  /// The ids of the rows that are in this partition of one of tables(), or join a row of it.
+  Result<void> read_partition_ids(Connection& source, std::size_t table, const std::string& partition,
+                                  const std::function<void(const std::string&)>& take) const;
 
   /// Adds the failing rows whose hash is in this range, by bisection. Fails as read() does if there are too many, or if
   /// the subject or the key itself fails.

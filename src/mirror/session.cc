@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/plain.h"
+#include "mirror/new_tables.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -49,7 +50,7 @@ Result<void> Session::scan(TableSync& table, bool is_copy) {
     const std::string text =
         fmt::format("{}: {} read", source.mapping().name, counted(static_cast<std::uint64_t>(rows), "row", "rows"));
     if (is_copy && (is_last || rows % (1 << 20) == 0)) mirror_.log(text);
-    // A table that was rewritten looks empty to an older snapshot.
+    // A table that was rewritten looks empty to a statement that has waited for it.
     return is_last ? check_catalogue() : report_progress("copying " + text);
   });
   std::vector<std::string>& problems = mirror_.health.problems;
@@ -60,8 +61,7 @@ Result<void> Session::scan(TableSync& table, bool is_copy) {
     return {};
   }
   HF_CHECK(scanned);
-  state_.run("UPDATE copies SET basis = ?1, last_basis = ?1 WHERE collection = ?2",
-             {state_.hash(source.basis()), source.tag()});
+  table.note_copied();
   return state_.commit();
 }
 
@@ -88,6 +88,8 @@ Result<void> Session::check_everything() {
   if (slot.publication != slot_.publication) return restart("the publication has changed");
   if (state_.setting("repair").text == "asked") return restart("a repair was requested");
   HF_CHECK(check_catalogue());
+  HF_TRY(mirror_.health.attention, find_new_tables(control_, state_, mirror_.mapping, catalogue_));
+  if (!publication_hazard_.empty()) mirror_.health.attention.push_back(publication_hazard_);
   for (const CollectionMapping* const mapped : broken_) {
     if (open_source(*mapped)) return restart(mapped->name + " can be read again");
   }
@@ -138,7 +140,7 @@ Result<bool> Session::settle(bool is_between_transactions) {
     // Somebody who has also asked the vault needs the app's hook, and not only a soft delete.
     return mirror_.erasures.receive_notices([this] { return check_vault(); });
   };
-  if (erases) HF_CHECK(mirror_.erasures.erase_deleted(tables_, check));
+  if (erases) HF_CHECK(mirror_.erasures.erase_deleted(tables_, mirror_.health.current_at, check));
   bool is_settled = !erases;
   for (TableSync& table : tables_) {
     HF_TRY(const bool has_removed, is_between_transactions ? table.send_removals() : false);

@@ -28,9 +28,13 @@ inline bool is_restart(const Error& error) { return error.slug == "mirror.restar
 
 class Session {
  public:
-  /// `control` never has a transaction, so it sees the present while `reader` copies a snapshot.
-  Session(Mirror& mirror, Connection control, Connection reader)
-      : mirror_(mirror), state_(mirror.state), control_(std::move(control)), reader_(std::move(reader)) {}
+  /// `control` never has a transaction, so it sees the present while `reader` streams a table.
+  Session(Mirror& mirror, Connection control, Connection reader, const Watchdog& watchdog)
+      : mirror_(mirror),
+        state_(mirror.state),
+        control_(std::move(control)),
+        reader_(std::move(reader)),
+        watchdog_(watchdog) {}
 
   /// Checks both sides, and copies what the stream cannot deliver (session_start.cc).
   Result<void> start();
@@ -43,6 +47,7 @@ class Session {
   Result<void> open_vault();
   Result<void> open_tables(bool is_strict);
   Result<RowSource> open_source(const CollectionMapping& mapped);
+  Result<void> check_lost_columns(const RowSource& source);
   void add_warnings(const RowSource& source);
   void forget_unmapped();
   Result<void> open_slot(Connection replication);
@@ -63,11 +68,13 @@ class Session {
   Mirror& mirror_;
   State& state_;
   Connection control_, reader_;
+  const Watchdog& watchdog_;
   agreement::PlanPtr plan_;
   Catalogue catalogue_;
   Slot slot_;
   std::deque<TableSync> tables_;
   std::vector<const CollectionMapping*> broken_;  ///< those that cannot be read
+  std::string publication_hazard_;                ///< what keeps the publication from breaking the app's updates
   std::unique_ptr<ChangeStream> stream_;
 
   std::int64_t applied_ = 0;  ///< the position up to which the vault has everything

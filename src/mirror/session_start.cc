@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "base/file.h"
 #include "base/plain.h"
 #include "mirror/erase_hook.h"
 #include "mirror/mirror.h"
+#include "mirror/new_tables.h"
 #include "mirror/session.h"
 
 namespace holdfast::mirror {
@@ -33,10 +35,32 @@ Result<void> Session::open_vault() {
   return fail(Code::unavailable, "mirror.pause", "", "the first copy waits for confirmation");
 }
 
+/// A field that the mapping does not name would keep its old values when its column is renamed or dropped.
+Result<void> Session::check_lost_columns(const RowSource& source) {
+  const std::string setting = fmt::format("fields {}", source.tag());
+  State::Value filled = state_.setting(setting);
+  // The state of an earlier release has only the columns of the first copy.
+  if (filled.is_null) filled = state_.value("SELECT columns FROM copies WHERE collection = ?", {source.tag()});
+  const Table& table = *source.tables().front();
+  for (const std::string& field : source.unfilled_fields()) {
+    if (filled.text.find("\n" + field + "\n") == std::string::npos ||
+        std::ranges::count(table.columns, field, &Column::name) > 0)
+      continue;
+    return fail(
+        Code::invalid, "mirror.mapping", source.mapping().name,
+        fmt::format("the field {} has lost its column in {}; give its new expression under 'fields' in the mapping, "
+                    "or null to stop mirroring it",
+                    field, to_plain(table.name)));
+  }
+  state_.set(setting, fmt::format("\n{}\n", fmt::join(source.fields(), "\n")));
+  return {};
+}
+
 Result<RowSource> Session::open_source(const CollectionMapping& mapped) {
   HF_TRY(const auto* const collection, find_collection(*plan_, mapped));
   auto source = RowSource::create(control_, catalogue_, mirror_.mapping, mapped, *collection);
   if (!source) source.error().where = mapped.name;
+  if (source) HF_CHECK(check_lost_columns(*source));
   return source;
 }
 
@@ -73,10 +97,11 @@ void Session::add_warnings(const RowSource& source) {
     if (!sql.empty() && std::ranges::count(source.fields(), field) == 0)
       warn(fmt::format("the agreement has no field {}, so it is not mirrored", field));
   }
-  for (const agreement::Field& field : source.collection().fields) {
-    if (!field.is_file() && !is_named(field.name) && std::ranges::count(source.fields(), field.name) == 0)
-      warn(fmt::format("no column fills the field {}; add it to 'fields' in the mapping", field.name));
-  }
+  for (const std::string& field : source.unfilled_fields())
+    warn(fmt::format("no column fills the field {}; add it to 'fields' in the mapping", field));
+  // The app may write the file only after the mirror has started.
+  if (const std::string& token = source.mapping().erase.token_file; !token.empty() && !read_file(token, 16'384))
+    warn(fmt::format("the 'token-file' {} could not be read at the start; erasures wait until it can", token));
 }
 
 /// Once the mirror has run, a collection that a migration breaks must not stop the others.
@@ -84,7 +109,7 @@ Result<void> Session::open_tables(bool is_strict) {
   Health& health = mirror_.health;
   for (const CollectionMapping& mapped : mirror_.mapping.collections) {
     if (is_strict) HF_CHECK(open_source(mapped));
-    if (auto hook = check_hook(control_, mapped.erase); !hook) {
+    if (auto hook = check_hook(control_, catalogue_, mapped); !hook) {
       hook.error().where = mapped.name + ", erase";
       if (is_strict) return hook;
       health.warnings.push_back(hook.error().text());
@@ -94,7 +119,11 @@ Result<void> Session::open_tables(bool is_strict) {
     HF_TRY(const Slot slot, read_slot(control_, mirror_.mapping));
     const bool is_same = slot.publication == state_.setting("publication").text;
     if (is_strict || !is_same || published.error().code == Code::unavailable) return published;
-    health.warnings.push_back(published.error().what);
+    const auto is_hazard = [](const auto& each) {
+      return !each.second.membership.empty() && !each.second.is_followed();
+    };
+    (std::ranges::any_of(catalogue_, is_hazard) ? publication_hazard_ : health.warnings.emplace_back()) =
+        published.error().what;
   }
   HF_TRY(catalogue_, read_catalogue(control_, mirror_.mapping));
   HF_TRY(const std::string unpublish, unmapped_tables_statement(control_, mirror_.mapping, catalogue_));
@@ -130,7 +159,8 @@ void Session::forget_unmapped() {
   std::string hooks;
   for (const CollectionMapping& mapped : mirror_.mapping.collections) {
     tags.insert(agreement::tag_of(mapped.name));
-    hooks += fmt::format("{}{}", mapped.erase.url, fmt::join(mapped.erase.statements, ";"));
+    hooks += fmt::format("{}{}{}", mapped.erase.url, fmt::join(mapped.erase.program, " "),
+                         fmt::join(mapped.erase.statements, ";"));
   }
   for (const auto& row : state_.rows("SELECT collection FROM copies")) {
     if (tags.contains(row[0].number)) continue;
@@ -181,7 +211,7 @@ Result<void> Session::open_slot(Connection replication) {
     announce("creating the replication slot, which waits for running transactions");
     HF_CHECK(state_.commit());
     HF_CHECK(mirror_.report());
-    HF_CHECK(create_slot(replication, reader_, mapping, slot_));
+    HF_CHECK(create_slot(replication, control_, mapping));
     HF_TRY(slot_, read_slot(control_, mapping));
     state_.set("position", slot_.confirmed);
     state_.set("partial until", {});
@@ -191,9 +221,8 @@ Result<void> Session::open_slot(Connection replication) {
   state_.set("publication", slot_.publication);
   state_.set("members", members);
   HF_CHECK(state_.commit());
-  HF_CHECK(replication.run_script(fmt::format(
-      R"(START_REPLICATION SLOT "{0}" LOGICAL 0/0 (proto_version '1', publication_names '"{0}"'))", mapping.name)));
-  stream_ = std::make_unique<ChangeStream>(std::move(replication), catalogue_);
+  HF_CHECK(start_replication(replication, mapping, catalogue_));
+  stream_ = std::make_unique<ChangeStream>(std::move(replication), catalogue_, watchdog_);
   applied_ = slot_.confirmed;
   return {};
 }
@@ -228,7 +257,16 @@ Result<void> Session::copy() {
   for (TableSync& table : tables_) {
     const RowSource& source = table.source();
     const State::Value basis = state_.value("SELECT basis FROM copies WHERE collection = ?", {source.tag()});
-    if (basis.number == state_.hash(source.basis())) continue;
+    HF_TRY(const bool is_copied, basis.number == state_.hash(source.basis()) ? true : table.adopt_new_partitions());
+    if (is_copied) {
+      table.note_copied();
+      continue;
+    }
+    if (table.can_resume()) {
+      announce("resuming the copy of " + source.mapping().name);
+      HF_CHECK(scan(table, true));
+      continue;
+    }
     if (!basis.is_null) {
       state_.set(
           "last copy",
@@ -251,7 +289,6 @@ Result<void> Session::copy() {
     announce("copying " + source.mapping().name);
     HF_CHECK(scan(table, true));
   }
-  HF_CHECK(reader_.run_script("COMMIT"));
   return {};
 }
 
@@ -266,10 +303,12 @@ Result<void> Session::start() {
   health.problems.clear();
   health.warnings.clear();
   if (!slot_.limits_log) {
-    health.warnings.emplace_back(
-        "while the mirror is stopped, PostgreSQL keeps its log without limit and can fill its disk. Set one: "
-        "ALTER SYSTEM SET max_slot_wal_keep_size = '20GB'; SELECT pg_reload_conf();");
+    HF_TRY(const Hosting hosting, read_hosting(control_));
+    health.warnings.push_back(
+        "while the mirror is stopped, PostgreSQL keeps its log without limit and can fill its disk. Set one, in MB: " +
+        setting_advice(hosting, "max_slot_wal_keep_size", "20480"));
   }
+  HF_CHECK(remember_tables(control_, state_, mirror_.mapping, is_first_run));
   forget_unmapped();
   recover_sent_rows(state_);
   state_.run("UPDATE retries SET due = 0");

@@ -2,27 +2,33 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 
 #include "base/plain.h"
+#include "mirror/watchdog.h"
 
 namespace holdfast::mirror {
 namespace {
 
-/// What a superuser must do. A mirror that counted as a synchronous standby would make the app's commits wait for it,
-/// while it waits for them.
-constexpr const char* kSettingsQuery = R"(
-  SELECT advice FROM (VALUES
-    (pg_is_in_recovery(), '-- This server is a standby. Name the primary in the mapping.'),
-    (current_setting('wal_level') <> 'logical', 'ALTER SYSTEM SET wal_level = logical;  -- then restart PostgreSQL'),
-    (current_setting('max_wal_senders') = '0', 'ALTER SYSTEM SET max_wal_senders = 10;  -- then restart PostgreSQL'),
+/// What an administrator must do: change a setting, or follow the text.
+constexpr std::string_view kSettingsQuery = R"(
+  SELECT setting, text FROM (VALUES
+    (pg_is_in_recovery(), NULL, '-- This server is a standby. Name the primary in the mapping.'),
+    (current_setting('wal_level') <> 'logical', 'wal_level', 'logical'),
+    (current_setting('max_wal_senders') = '0', 'max_wal_senders', '10'),
     (current_setting('max_replication_slots')::int <= (SELECT count(*) FROM pg_replication_slots WHERE slot_name <> $1),
-     format('ALTER SYSTEM SET max_replication_slots = %s;  -- then restart PostgreSQL', current_setting('max_replication_slots')::int + 1)),
-    (current_setting('synchronous_standby_names') ~ '\*|\mholdfast\M',
-     '-- synchronous_standby_names would match the mirror. List the standbys by name.'),
-    ($2 AND (SELECT NOT (rolreplication OR rolsuper) FROM pg_roles WHERE rolname = current_user),
-     format('ALTER ROLE %I REPLICATION;', current_user))
-  ) checks (applies, advice) WHERE applies)";
+     'max_replication_slots', (current_setting('max_replication_slots')::int + 1)::text),
+    ({}, NULL, '-- synchronous_standby_names would match the mirror. List the standbys by name.'),
+    ($2 AND (SELECT NOT (rolreplication OR rolsuper) FROM pg_roles WHERE rolname = current_user)
+        AND pg_has_role(to_regrole('rds_replication'), 'USAGE') IS NOT TRUE, NULL, format($3::text, current_user))
+  ) checks (applies, setting, text) WHERE applies)";
+
+constexpr const char* kHostingQuery = R"(
+  SELECT coalesce(current_setting('rds.logical_replication', true), to_regrole('rds_replication')::text, to_regrole('rds_superuser')::text),
+         coalesce(current_setting('cloudsql.logical_decoding', true), to_regrole('cloudsqlsuperuser')::text))";
+
+constexpr std::chrono::milliseconds kSlotPoll{100};
 
 constexpr const char* kGrantsQuery = R"(
   SELECT format('GRANT %s ON %s TO %I;', privilege, string_agg(DISTINCT name, ', '), current_user)
@@ -52,7 +58,7 @@ std::string as_owner(const Catalogue& catalogue) {
   for (const auto& [name, table] : catalogue) {
     if (table.oid != 0) owners.insert(table.owner);
   }
-  return fmt::format("-- As a superuser, or as the tables' owner ({}) with CREATE on the database:\n",
+  return fmt::format("-- As the tables' owner ({}) with CREATE on the database, or as a superuser:\n",
                      fmt::join(owners, ", "));
 }
 
@@ -92,7 +98,10 @@ Result<std::string> publication_statements(Connection& source, const Mapping& ma
   const std::string name = importer::postgres::quote_identifier(mapping.name);
   std::string out;
   if (found.empty()) {
-    out = fmt::format("CREATE PUBLICATION {} WITH (publish_via_partition_root = true);\n", name);
+    // Without this option, PostgreSQL 18 refuses updates once a table with the identity FULL gets a generated column.
+    HF_TRY(const auto version, source.query("SHOW server_version_num"));
+    out = fmt::format("CREATE PUBLICATION {} WITH (publish_via_partition_root = true{});\n", name,
+                      to_number(version.at(0)[0]) >= 180000 ? ", publish_generated_columns = stored" : "");
   } else if (found[0][0] != "t") {
     out = fmt::format(
         "ALTER PUBLICATION {} SET (publish = 'insert, update, delete, truncate', publish_via_partition_root = true);\n",
@@ -106,14 +115,71 @@ Result<std::string> publication_statements(Connection& source, const Mapping& ma
   return out;
 }
 
+/// PostgreSQL's process for an interrupted start keeps creating the slot until the running transactions end. It then
+/// needs a moment to notice that its client is gone.
+Result<void> drop_old_slot(Connection& source, const Mapping& mapping) {
+  for (int polls_in_use = 0; polls_in_use < 50; std::this_thread::sleep_for(kSlotPoll)) {
+    HF_TRY(const auto slot,
+           source.query("SELECT active, confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = $1",
+                        {mapping.name}));
+    if (slot.empty()) return {};
+    if (slot[0][0] == "f") HF_CHECK(source.query("SELECT pg_drop_replication_slot($1)", {mapping.name}));
+    if (slot[0][1]) ++polls_in_use;
+  }
+  return fail(Code::conflict, "mirror.running", mapping.name, "a mirror is using this slot; stop it first");
+}
+
+/// True if the column's name and values are the same bytes in every server encoding.
+bool is_always_ascii(const Column& column) {
+  const auto types = {"smallint", "integer", "bigint", "numeric", "uuid", "date", "timestamp"};
+  const std::string type = column.type.substr(0, column.type.find_first_of(" ("));
+  return std::ranges::count(types, type) > 0 &&
+         std::ranges::all_of(column.name, [](unsigned char c) { return c < 0x80; });
+}
+
 }  // namespace
+
+Result<Hosting> read_hosting(Connection& source) {
+  HF_TRY(const auto rows, source.query(kHostingQuery));
+  return rows.at(0)[0] ? Hosting::rds : rows.at(0)[1] ? Hosting::cloud_sql : Hosting::self;
+}
+
+/// Amazon RDS User Guide, "Performing logical replication for Amazon RDS for PostgreSQL"; Google Cloud,
+/// "Configure a Cloud SQL for PostgreSQL database for CDC".
+std::string setting_advice(Hosting hosting, std::string_view name, std::string_view value) {
+  const bool restarts = name != "max_slot_wal_keep_size", is_level = name == "wal_level";
+  switch (hosting) {
+    case Hosting::rds:
+      return fmt::format("-- Set {} to {} in a custom parameter group of the instance or cluster{}.",
+                         is_level ? "rds.logical_replication" : name, is_level ? "1" : value,
+                         restarts ? ", and reboot it" : "");
+    case Hosting::cloud_sql:
+      return fmt::format("-- Set the instance's database flag {} to {}{}.",
+                         is_level ? "cloudsql.logical_decoding" : name, is_level ? "on" : value,
+                         restarts ? ", and restart it" : ", if your version has it");
+    case Hosting::self:
+      break;
+  }
+  return fmt::format("ALTER SYSTEM SET {} = {}; {}", name, value,
+                     restarts ? " -- then restart PostgreSQL" : "SELECT pg_reload_conf();");
+}
 
 Result<Connection> check_prerequisites(Connection& source, const Mapping& mapping, const Catalogue& catalogue,
                                        bool is_first_run) {
   auto replication = connect_to_source(mapping, {{"replication", "database"}});
-  HF_TRY(const auto settings, source.query(kSettingsQuery, {mapping.name, replication ? "f" : "t"}));
-  std::string steps = settings.empty() ? "" : "-- As a superuser:\n";
-  for (const auto& row : settings) steps += row[0].value_or("") + "\n";
+  HF_TRY(const Hosting hosting, read_hosting(source));
+  HF_TRY(const auto settings,
+         source.query(fmt::format(kSettingsQuery, kMatchesStandbyNames),
+                      {mapping.name, replication ? "f" : "t",
+                       hosting == Hosting::rds ? "GRANT rds_replication TO %I;" : "ALTER ROLE %I REPLICATION;"}));
+  const std::string_view administrator = hosting == Hosting::self  ? "a superuser"
+                                         : hosting == Hosting::rds ? "the master user of RDS"
+                                                                   : "a member of cloudsqlsuperuser";
+  std::string steps = settings.empty() ? "" : fmt::format("-- As {}:\n", administrator);
+  for (const auto& row : settings) {
+    const std::string setting = row[0].value_or(""), text = row[1].value_or("");
+    steps += (setting.empty() ? text : setting_advice(hosting, setting, text)) + "\n";
+  }
   HF_TRY(const auto grants,
          source.query(kGrantsQuery, needed_privileges(mapping, is_first_run ? catalogue : Catalogue())));
   if (!steps.empty() || !grants.empty()) {
@@ -163,14 +229,29 @@ Result<std::string> identify_source(Connection& replication) {
                      database.at(0).at(0).value_or(""));
 }
 
-Result<void> create_slot(Connection& replication, Connection& reader, const Mapping& mapping, const Slot& old) {
-  if (old.exists) HF_CHECK(reader.query("SELECT pg_drop_replication_slot($1)", {mapping.name}));
+Result<void> create_slot(Connection& replication, Connection& source, const Mapping& mapping) {
+  HF_CHECK(drop_old_slot(source, mapping));
   HF_CHECK(replication.run_script("SET lock_timeout = 0"));
-  HF_TRY(const auto slot, replication.run_script(fmt::format(
-                              R"(CREATE_REPLICATION_SLOT "{}" LOGICAL pgoutput EXPORT_SNAPSHOT)", mapping.name)));
-  HF_CHECK(
-      reader.run_script(fmt::format("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT '{}'",
-                                    slot.at(0).at(2).value_or(""))));
+  // A copy in the slot's snapshot would keep its locks on all tables until the last one is done.
+  HF_CHECK(replication.run_script(
+      fmt::format(R"(CREATE_REPLICATION_SLOT "{}" LOGICAL pgoutput NOEXPORT_SNAPSHOT)", mapping.name)));
+  // A commit from before the slot's start is invisible while it waits for a synchronous standby.
+  HF_TRY(const auto newest, source.query("SELECT pg_current_xact_id()"));
+  for (;; std::this_thread::sleep_for(kSlotPoll)) {
+    HF_TRY(const auto oldest, source.query("SELECT pg_snapshot_xmin(pg_current_snapshot())"));
+    if (to_number(oldest.at(0)[0]) >= to_number(newest.at(0)[0])) return {};
+  }
+}
+
+Result<void> start_replication(Connection& replication, const Mapping& mapping, const Catalogue& catalogue) {
+  // The stream has every column, and ends for good at a value that cannot be converted to UTF-8. The mirror uses only
+  // the keys, so it asks for no conversion unless they need one.
+  HF_TRY(const auto encoding, replication.run_script("SHOW server_encoding"));
+  const auto has_ascii_key = [](const auto& each) { return std::ranges::all_of(each.second.key, is_always_ascii); };
+  if (encoding.at(0)[0] == "SQL_ASCII" || std::ranges::all_of(catalogue, has_ascii_key))
+    HF_CHECK(replication.run_script("SET client_encoding = 'SQL_ASCII'"));
+  HF_CHECK(replication.run_script(fmt::format(
+      R"(START_REPLICATION SLOT "{0}" LOGICAL 0/0 (proto_version '1', publication_names '"{0}"'))", mapping.name)));
   return {};
 }
 

@@ -14,6 +14,12 @@ Result<Connection> check_prerequisites(Connection& source, const Mapping& mappin
 /// fail. Errors: invalid "mirror.prerequisites" with the statements, if the role may not run them.
 Result<void> update_publication(Connection& source, const Mapping& mapping, const Catalogue& catalogue);
 
+/// Managed services allow neither ALTER SYSTEM nor a superuser.
+enum class Hosting : std::uint8_t { self, rds, cloud_sql };
+Result<Hosting> read_hosting(Connection& source);
+/// How an administrator changes a setting of the server there, as SQL or as an SQL comment.
+std::string setting_advice(Hosting hosting, std::string_view name, std::string_view value);
+
 struct Slot {
   bool exists = false;
   bool is_usable = false;  ///< it still has the log that it needs
@@ -31,9 +37,10 @@ Result<std::string> unmapped_tables_statement(Connection& source, const Mapping&
 /// The system identifier, the timeline and the database.
 Result<std::string> identify_source(Connection& replication);
 
-/// Replaces the slot, and begins a transaction on `reader` in the new slot's snapshot. It waits for the transactions
-/// that are running.
-Result<void> create_slot(Connection& replication, Connection& reader, const Mapping& mapping, const Slot& old);
+/// Replaces the slot. It waits for the transactions that are running, so later queries see whatever the slot does not
+/// deliver. Errors: conflict "mirror.running".
+Result<void> create_slot(Connection& replication, Connection& source, const Mapping& mapping);
+Result<void> start_replication(Connection& replication, const Mapping& mapping, const Catalogue& catalogue);
 
 /// Returns a line for each thing that it dropped. Errors: conflict "mirror.running"; invalid "mirror.prerequisites".
 Result<std::vector<std::string>> remove_slot_and_publication(const Mapping& mapping);

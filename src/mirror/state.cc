@@ -36,7 +36,7 @@ constexpr const char* kSchema = R"(
   CREATE INDEX IF NOT EXISTS held_removals ON removals (hold, collection, row);
 
   -- The stage is NULL for a live person. The app has 'deleted' them, the mirror is 'erasing' them in the vault, or
-  -- they 'requested' it there. An erasure proceeds once its hold is 'approved'.
+  -- they 'requested' it there. An erasure proceeds once its hold is 'approved'. `since` is the time of its last step.
   CREATE TABLE IF NOT EXISTS people (subject TEXT PRIMARY KEY, collection INT, pseudonym TEXT, stage TEXT, hold TEXT,
     since INT, deadline INT, retry_at INT, problem TEXT) WITHOUT ROWID;
   CREATE INDEX IF NOT EXISTS leaving ON people (stage, hold) WHERE stage IS NOT NULL;

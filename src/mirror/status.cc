@@ -25,14 +25,19 @@ struct Pause {
   std::array<const char*, 2> confirm;
 };
 
-constexpr std::array<Pause, 7> kPauses{{
+constexpr std::array<Pause, 8> kPauses{{
     {"deletions",
      "the app deleted more people than 'erasures-per-hour' allows. Confirming erases them in the vault",
      "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold = 'deletions'",
      {"UPDATE people SET hold = 'approved' WHERE stage = 'deleted' AND hold = 'deletions'"}},
+    {"bystanders",
+     "people were deleted while the app erased somebody else, perhaps by a cascade. If they did not ask for it, put "
+     "their rows back. Confirming erases them in the vault",
+     "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold = 'bystanders'",
+     {"UPDATE people SET hold = 'approved' WHERE stage = 'deleted' AND hold = 'bystanders'"}},
     {"missing-people",
-     "people are gone without a DELETE, as after a TRUNCATE or a lost slot, or by the mapping's 'where'. Confirming "
-     "erases them in the vault",
+     "people are gone without a DELETE: from a polled table or view, after a TRUNCATE or a lost slot, or by the "
+     "mapping's 'where'. Confirming erases them in the vault",
      "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold = 'missing'",
      {"UPDATE people SET hold = 'approved' WHERE stage = 'deleted' AND hold = 'missing'"}},
     {"missing-rows",
@@ -65,6 +70,8 @@ constexpr std::array<Pause, 7> kPauses{{
 }};
 
 constexpr std::chrono::milliseconds kStatusPoll{20};
+/// A mirror that keeps up proves it at least every 10 s.
+constexpr UnixMillis kCurrentLagMax = 15'000;
 
 tl::unexpected<Error> file_error(const std::string& path) {
   return fail(Code::unavailable, "mirror.state", path,
@@ -186,6 +193,8 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
       {"rows_without_person",
        state.value("SELECT count(*) FROM (SELECT 1 FROM rows WHERE subject IS NULL LIMIT 100000)").number},
       {"pending_erasures", state.value("SELECT count(*) FROM people WHERE stage = 'requested'").number},
+      {"failed_erasures",
+       state.value("SELECT count(*) FROM people WHERE stage = 'requested' AND problem IS NOT NULL").number},
       {"overdue_erasures",
        state.value("SELECT count(*) FROM people WHERE stage = 'requested' AND deadline < ?", {now()}).number}};
   std::string metrics;
@@ -195,6 +204,7 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
   };
   for (const auto& member : status) gauge(member.key(), member.value().as_int64());
   gauge("current_timestamp_seconds", health.current_at / 1000);
+  gauge("attention", health.attention.size());
   gauge("pauses", pauses.size());
   json::array rejected, without_person;
   for (const CollectionMapping& each : mapping.collections) {
@@ -216,6 +226,8 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
                  {"updated_at_ms", now()},
                  {"current_at_ms", health.current_at},
                  {"problems", json::value_from(health.problems)},
+                 {"attention", json::value_from(health.attention)},
+                 {"copying", is_copying},
                  {"warnings", json::value_from(health.warnings)},
                  {"pauses", pauses},
                  {"rejected", rejected},
@@ -255,6 +267,9 @@ Result<json::object> read_status(const std::string& folder) {
   out["running"] = is_running(folder);
   out["lag_seconds"] =
       current_at == 0 ? json::value() : json::value(std::max<UnixMillis>(now() - current_at, 0) / 1000);
+  const bool is_current = out["running"] == true && json_items(out, "problems").empty() &&
+                          json_member(out, "copying") != true && now() - current_at <= kCurrentLagMax;
+  out["current"] = is_current;
   return std::move(out);
 }
 
@@ -266,9 +281,19 @@ Result<json::object> await_status(const std::string& folder) {
     const bool is_taken = ::access(request_path(folder, "refresh").c_str(), F_OK) != 0;
     HF_TRY(json::object status, read_status(folder));
     const bool is_stuck = number_in(status, "updated_at_ms") > asked && status["problems"] != json::array();
-    if (status["running"] == false || is_stuck || (is_taken && number_in(status, "current_at_ms") > asked))
-      return status;
+    if (status["running"] == false || is_stuck) return status;
+    if (!is_taken || number_in(status, "current_at_ms") <= asked) continue;
+    status["current"] = true;  // The vault has what the caller waited for, however long that took.
+    return status;
   }
+}
+
+Verdict verdict_of(const json::object& status) {
+  if (json_member(status, "running") != true || !json_items(status, "problems").empty()) return Verdict::failing;
+  const std::uint64_t open = json_count(status, "rejected_rows") + json_count(status, "overdue_erasures") +
+                             json_count(status, "failed_erasures") + json_object(status, "pauses").size() +
+                             json_items(status, "attention").size();
+  return open == 0 && json_member(status, "current") == true ? Verdict::well : Verdict::needs_attention;
 }
 
 Result<void> confirm_pause(const std::string& folder, const std::string& pause, std::int64_t count) {

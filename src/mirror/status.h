@@ -15,7 +15,8 @@ struct Health {
   std::string activity = "starting";
   UnixMillis current_at = 0;  ///< the vault has every change that was committed before this time
   std::int64_t retained_bytes = 0;
-  std::vector<std::string> problems;  ///< each stops a collection, or the whole mirror
+  std::vector<std::string> problems;   ///< each stops a collection, or the whole mirror
+  std::vector<std::string> attention;  ///< each needs an administrator, but stops nothing
   std::vector<std::string> warnings;
 };
 
@@ -29,10 +30,12 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
 Result<bool> take_requests(const std::string& folder, State& state);
 
 // ---- for the administrator
-/// With the members `running` and `lag_seconds`. Errors: not_found "mirror.status".
+/// With the members `running`, `lag_seconds` and `current`. Errors: not_found "mirror.status".
 Result<boost::json::object> read_status(const std::string& folder);
 /// Returns the status once the mirror has caught up with the present, or cannot.
 Result<boost::json::object> await_status(const std::string& folder);
+enum class Verdict : std::uint8_t { well, needs_attention, failing };
+Verdict verdict_of(const boost::json::object& status);
 /// Lets a pause go ahead if it affects at most `count`. Errors: conflict "mirror.pause"; unavailable "mirror.stopped".
 Result<void> confirm_pause(const std::string& folder, const std::string& pause, std::int64_t count);
 /// Has the mirror send every row again, and remove what the database does not have.

@@ -58,8 +58,11 @@ void TableSync::read_later(const std::string& id) {
 
 void TableSync::release(const std::string& id, const Stored& stored, Loss loss) {
   const bool is_people = source_.mapping().is_people, is_new = cause_ == Cause::new_copy;
-  const bool is_held =
-      cause_ >= Cause::copy && (is_people || loss == Loss::missing || (is_new && loss == Loss::excluded));
+  // A poll cannot tell a deleted person from one whom a view now hides, unless it has seen the row as not live.
+  const bool has_vanished = cause_ == Cause::poll && is_people && loss == Loss::missing &&
+                            state_.value("SELECT 1 FROM seen WHERE row = ?", {id + '\t'}).is_null;
+  const bool is_held = has_vanished || (cause_ >= Cause::copy &&
+                                        (is_people || loss == Loss::missing || (is_new && loss == Loss::excluded)));
   const State::Argument hold = or_null(is_held ? "missing" : "");
   const std::string& subject = stored.record.subject;
   if (stored.has_record) {
@@ -69,6 +72,8 @@ void TableSync::release(const std::string& id, const Stored& stored, Loss loss) 
     has_removals_ = true;
   }
   if (!is_people) return;
+  if (loss == Loss::missing || cause_ == Cause::change)
+    state_.run("UPDATE people SET since = ? WHERE subject = ? AND stage = 'requested'", {now(), subject});
   state_.run(
       "UPDATE people SET stage = 'deleted', hold = ?1 WHERE subject = ?2 AND collection = ?3 AND stage IS NULL AND NOT "
       "EXISTS "
@@ -223,7 +228,7 @@ Result<void> TableSync::read(const Selection& selection, const OnSeen& on_seen) 
     if (row.is_live) reject_row(state_, source_.tag(), row.id, 10, duplicate());
     return {};
   });
-  if (outcome || is_bad_value(outcome)) HF_CHECK(outbox.finish());
+  if (outcome || is_bad_value(outcome) || is_interrupted(outcome)) HF_CHECK(outbox.finish());
   return outcome;
 }
 
@@ -301,67 +306,6 @@ Result<void> TableSync::look_for(std::span<const std::string> subjects) {
   }
   // Either the id cannot occur in this table, or its row cannot be read. Somebody must decide which.
   hold_erasure(subjects.front());
-  return {};
-}
-
-void TableSync::drop_unseen() {
-  for (std::string from;;) {
-    const auto ids = state_.texts(
-        "SELECT row FROM rows WHERE collection = ? AND row >= ? AND row NOT IN seen ORDER BY row LIMIT 8192",
-        {source_.tag(), from});
-    if (ids.empty()) break;
-    for (const std::string& id : ids) drop(id);
-    from = ids.back();
-  }
-  state_.run("DELETE FROM retries WHERE collection = ? AND row NOT IN seen", {source_.tag()});
-  state_.run("DELETE FROM seen");
-}
-
-void TableSync::forget_rows() {
-  begin(Cause::copy);
-  state_.run("DELETE FROM seen");
-  drop_unseen();
-  state_.run("UPDATE removals SET row = NULL WHERE collection = ?", {source_.tag()});
-}
-
-Result<void> TableSync::scan(bool is_copy, const std::function<Result<void>(std::int64_t, bool)>& check) {
-  const State::Value last = state_.value("SELECT last_basis FROM copies WHERE collection = ?", {source_.tag()});
-  begin(!is_copy ? Cause::poll : last.number == state_.hash(source_.basis()) ? Cause::copy : Cause::new_copy);
-  state_.run("DELETE FROM seen");
-  is_first_copy_ = state_.value("SELECT 1 FROM rows WHERE collection = ? LIMIT 1", {source_.tag()}).is_null;
-  std::int64_t count = 0;
-  const auto note = [this](const std::string& id) {
-    return is_first_copy_ || state_.run("INSERT OR IGNORE INTO seen VALUES (?)", {id}) > 0;
-  };
-  const OnSeen on_seen = [&](const std::string& id) -> Result<bool> {
-    if (++count % 4096 == 0) HF_CHECK(check(count, false));
-    return note(id);
-  };
-  const auto read_all = [&]() -> Result<void> {
-    for (const Selection& part : source_.all_rows(failing_)) HF_CHECK(read(part, on_seen));
-    return {};
-  };
-  for (const auto& [hash, why] : std::exchange(failing_, {}))
-    HF_CHECK(source_.find_failing(reader_, failing_, hash, hash));
-  Result<void> outcome = read_all();
-  if (is_bad_value(outcome)) HF_CHECK(reader_.run_script("ROLLBACK"));  // The error has ended the slot's snapshot.
-  if (is_bad_value(outcome) && !source_.is_polled()) {
-    outcome = source_.read_ids(reader_, {}, [&](const std::string& id) {
-      note(id);
-      read_later(id);
-    });
-  }
-  if (is_bad_value(outcome) && source_.is_polled() && failing_.size() < kFailingRowsMax) {
-    failing_.clear();
-    HF_CHECK(source_.find_failing(reader_, failing_));
-    begin(cause_);
-    state_.run("DELETE FROM seen");
-    count = 0;
-    outcome = read_all();
-  }
-  HF_CHECK(outcome);
-  HF_CHECK(check(count, true));
-  if (!is_first_copy_) drop_unseen();
   return {};
 }
 

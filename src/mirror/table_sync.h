@@ -20,7 +20,14 @@ class TableSync {
 
   /// Reads all rows. With `is_copy`, the stream has not vouched for the deletions that it finds, so they wait for
   /// confirmation. `check` gets the count of rows now and then, and runs once more before any counts as missing.
-  Result<void> scan(bool is_copy, const std::function<Result<void>(std::int64_t rows, bool is_last)>& check);
+  using Check = std::function<Result<void>(std::int64_t rows, bool is_last)>;
+  Result<void> scan(bool is_copy, const Check& check);
+  /// True if the database has interrupted the last copy, and scan() will continue it.
+  bool can_resume();
+  /// Records that the stream now tells all changes.
+  void note_copied();
+  /// If only partitions were added since the last copy, it queues their rows and returns true.
+  Result<bool> adopt_new_partitions();
   /// Forgets how the rows were named, before a copy that names them otherwise.
   void forget_rows();
   Result<void> apply(const Changes& changes);
@@ -51,6 +58,9 @@ class TableSync {
 
   void begin(Cause cause);
   Result<void> read(const Selection& selection, const OnSeen& on_seen);
+  Result<void> scan_followed(const Check& check, std::int64_t& count);
+  Result<void> scan_polled(const Check& check, std::int64_t& count);
+  std::string layout() const;
   Result<void> read_rows(std::span<const std::string> ids, const ChangedRows* changed);
   Result<void> read_joined(std::size_t table, const ChangedRows& changed);
   Result<void> take(SourceRow& row, Outbox& outbox);

@@ -1,6 +1,9 @@
 """A shop's PostgreSQL, a vault, and the mirror between them. The mirror's role is neither a superuser nor the tables' owner."""
+import contextlib
+import http.server
 import json
 import subprocess
+import threading
 
 from holdfast import BINARY, disclose, run
 from postgres import PASSWORD
@@ -74,6 +77,25 @@ def with_shop(text):
     return with_mirror(text).replace("\nflows:\n", COLLECTIONS) + "  suspend: {signed-by: overseer}\n"
 
 
+@contextlib.contextmanager
+def app_endpoint(respond):
+    """Yields the URL of an app on loopback. `respond` gets each request, and returns its status."""
+    class App(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            self.body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+            self.send_response(respond(self))
+            self.end_headers()
+
+        do_DELETE = do_POST
+
+    with http.server.HTTPServer(("127.0.0.1", 0), App) as app:
+        threading.Thread(target=app.serve_forever, args=(0.05,), daemon=True).start()
+        try:
+            yield f"http://127.0.0.1:{app.server_port}"
+        finally:
+            app.shutdown()
+
+
 class Mirror:
     """The process and its commands."""
 
@@ -125,14 +147,14 @@ class Mirror:
 
 
 class Shop(Mirror):
-    def __init__(self, postgres, server):
+    def __init__(self, postgres, server, options=""):
         super().__init__(server.start(adopt=False), server.folder / "mirror.yaml")
         self.server.adopt(edit=with_shop)
         self.server.adopted = True
         # The mirror must find the server again after a restart.
         config = self.server.dir / "holdfast.yaml"
         config.write_text(config.read_text().replace("127.0.0.1:0", self.server.url.removeprefix("https://"), 1))
-        self.postgres, self.database = postgres, postgres.create(SCHEMA + ROWS)
+        self.postgres, self.database = postgres, postgres.create(SCHEMA + ROWS, options)
         if not postgres.sql("SELECT 1 FROM pg_roles WHERE rolname = 'mirror'"):
             postgres.sql(f"CREATE ROLE mirror LOGIN REPLICATION PASSWORD '{PASSWORD}'")
         self.sql(PUBLISH.format(name=self.database))

@@ -50,6 +50,16 @@ tl::unexpected<Error> statement_error(const PGconn* connection, const PGresult* 
   const bool is_about_statement = !error_field(result, PG_DIAG_STATEMENT_POSITION).empty() || kind == "42" ||
                                   kind == "0A" || kind == "25" || kind == "3F" || kind == "55";
   if (is_about_statement) return fail(Code::invalid, "cli.postgres.query", where, "PostgreSQL reports: " + message);
+  if (const std::string_view table = error_field(result, PG_DIAG_TABLE_NAME); kind == "23" && !table.empty()) {
+    const bool is_foreign_key = state == "23503" || state == "23001";
+    const std::string_view name = error_field(result, state == "23502" ? PG_DIAG_COLUMN_NAME : PG_DIAG_CONSTRAINT_NAME);
+    return fail(Code::invalid, "cli.postgres.value", where,
+                fmt::format("{} {} of {}.{} forbids the change; delete or change that table's rows first",
+                            is_foreign_key     ? "the foreign key"
+                            : state == "23502" ? "the required column"
+                                               : "the constraint",
+                            to_plain(name), to_plain(error_field(result, PG_DIAG_SCHEMA_NAME)), to_plain(table)));
+  }
   const bool is_encoding = state == "22021" || state == "22P05";
   return fail(Code::invalid, "cli.postgres.value", where,
               fmt::format("PostgreSQL failed with SQLSTATE {}. Its message may quote a person's data, so it is not "

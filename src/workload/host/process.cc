@@ -56,7 +56,8 @@ struct ChildSetup {
   }
   if (is_ready && close_range(STDERR_FILENO + 1, ~0U, 0) == 0) {
     const std::array<const char*, 3> environment{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", nullptr};
-    execve(setup.words[0], setup.words, const_cast<char* const*>(environment.data()));
+    execve(setup.words[0], setup.words,
+           setup.command.inherits_environment ? environ : const_cast<char* const*>(environment.data()));
   }
   constexpr std::string_view kMessage = "holdfast: the program could not be started in its namespaces\n";
   [[maybe_unused]] const ssize_t written = write(STDERR_FILENO, kMessage.data(), kMessage.size());

@@ -32,6 +32,7 @@ struct Command {
   /// A folder that an isolated child sees at kExposedFolder, with the mounts below it. Root of a user namespace could
   /// not reach it through the private folders above it.
   std::string exposed{};
+  bool inherits_environment = false;
 };
 
 /// Without `errors`, both its outputs go to `output`. Errors: unavailable "workload.system".

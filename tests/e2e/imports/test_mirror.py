@@ -1,5 +1,4 @@
 """holdfast mirror: following a database, pauses, erasure in both directions, and changes of either side."""
-import http.server
 import json
 import os
 import random
@@ -7,14 +6,13 @@ import re
 import shutil
 import signal
 import subprocess
-import threading
 import time
 
 import pytest
 import yaml
 
 from holdfast import ROOT, Holdfast, run
-from mirroring import ERASE, SETTINGS, Shop, with_shop
+from mirroring import ERASE, SETTINGS, Shop, app_endpoint, with_shop
 from postgres import MISSING, PASSWORD, Postgres
 
 pytestmark = pytest.mark.skipif(MISSING is not None, reason=MISSING or "")
@@ -188,21 +186,17 @@ def test_an_erasure_reaches_the_app_and_stale_rows_do_not_undo_it(shop):
 def test_an_endpoint_erases_and_the_notice_waits_for_the_rows(shop, tmp_path):
     calls = []
 
-    class App(http.server.BaseHTTPRequestHandler):
-        def do_POST(self):
-            calls.append((self.path, self.headers["Authorization"], json.loads(self.rfile.read(int(self.headers["Content-Length"])))))
-            self.send_response(503 if len(calls) == 1 else 202)
-            self.end_headers()
+    def respond(request):
+        calls.append((request.path, request.headers["Authorization"], request.body))
+        return 503 if len(calls) == 1 else 202
 
-    with http.server.HTTPServer(("127.0.0.1", 0), App) as app:
-        threading.Thread(target=app.serve_forever, args=(0.05,), daemon=True).start()
+    with app_endpoint(respond) as url:
         (tmp_path / "token").write_text("sesame\r\n")
         shop.edit(ERASE,
-                  f"{{url: 'http://127.0.0.1:{app.server_port}/users/{{id}}', token-file: {tmp_path}/token}}\n    anonymised-when: t.email IS NULL")
+                  f"{{url: '{url}/users/{{id}}', token-file: {tmp_path}/token}}\n    anonymised-when: t.email IS NULL")
         shop.start().wait()
         shop.erase(5)
         shop.wait(lambda status: "waiting for the app" in str(status["erasures"]))
-        app.shutdown()
     assert calls == [("/users/5", "Bearer sesame", {"id": "5"})] * 2
     shop.sql("UPDATE users SET gone = true WHERE id = 5; UPDATE orders SET buyer = NULL WHERE buyer = 5")
     assert shop.wait()["erasures"][0]["tables"] == ["users"] and shop.notices() == 1

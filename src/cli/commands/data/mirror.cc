@@ -1,4 +1,4 @@
-// holdfast mirror run|status|confirm|compare|remove
+// holdfast mirror run|status|confirm|preview|compare|remove
 #include "mirror/mirror.h"
 
 #include <fmt/format.h>
@@ -11,6 +11,7 @@
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/data/import_database.h"
+#include "cli/commands/data/mirror_preview.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
@@ -23,7 +24,7 @@ namespace {
 constexpr std::size_t kMirrorLinesShown = 20, kDifferencesKept = 1000;
 
 struct MirrorOptions {
-  std::string mapping = "mirror.yaml", state, pause;
+  std::string mapping = "mirror.yaml", state, pause, subject;
   std::int64_t count = 0;
   bool waits = false, repairs = false;
   ClientOptions client;
@@ -82,7 +83,9 @@ void print_mirror_status(const boost::json::object& status, const std::string& f
   line("mirror", json_member(status, "running") == true ? json_text(status, "activity")
                                                         : "NOT RUNNING; the figures are from when it stopped");
   line("lag",
-       json_member(status, "lag_seconds").is_null() ? "the first copy is not complete" : count("lag_seconds") + " s");
+       json_member(status, "lag_seconds").is_null()
+           ? "the first copy is not complete"
+           : count("lag_seconds") + (json_member(status, "current") == true ? " s" : " s; the vault is NOT CURRENT"));
   line("retained WAL", size_text(json_count(status, "retained_wal_bytes")));
   line("rejected rows", count("rejected_rows"));
   std::size_t shown = 0;
@@ -109,6 +112,7 @@ void print_mirror_status(const boost::json::object& status, const std::string& f
                            shell_word(to_plain(pause.key())), shell_word(folder)));
   }
   for (const auto& problem : json_items(status, "problems")) print_line("\nERROR: " + plain_item(problem));
+  for (const auto& text : json_items(status, "attention")) print_line("\nATTENTION: " + plain_item(text));
   for (const auto& warning : json_items(status, "warnings")) print_line("\nwarning: " + plain_item(warning));
 }
 
@@ -116,12 +120,17 @@ Result<int> show_mirror(const MirrorOptions& options, bool as_json) {
   HF_TRY(const auto status,
          options.waits ? mirror::await_status(options.folder()) : mirror::read_status(options.folder()));
   as_json ? print_json(status) : print_mirror_status(status, options.folder());
-  if (json_member(status, "running") != true || !json_items(status, "problems").empty()) return exit_unavailable;
-  return json_count(status, "rejected_rows") + json_count(status, "overdue_erasures") +
-                     json_object(status, "pauses").size() >
-                 0
-             ? exit_error
-             : exit_ok;
+  const mirror::Verdict verdict = mirror::verdict_of(status);
+  return verdict == mirror::Verdict::well      ? exit_ok
+         : verdict == mirror::Verdict::failing ? exit_unavailable
+                                               : exit_error;
+}
+
+Result<int> preview_mirror(const MirrorOptions& options, bool as_json) {
+  HF_TRY(const mirror::Mapping mapping, load_mapping(options));
+  HF_TRY(const mirror::Preview preview, mirror::preview_erasure(mapping, options.subject));
+  print_erasure_preview(preview, options.subject, as_json);
+  return preview.obstacle.empty() ? exit_ok : exit_error;
 }
 
 Result<int> confirm_mirror(const MirrorOptions& options, bool as_json) {
@@ -204,8 +213,9 @@ void add_mirror(CLI::App& program, Session& session) {
         add_command(*group, session, name, what,
                     fmt::format("  holdfast mirror {0} {1}\n  holdfast mirror {0} {2}", name, first, second),
                     [&session, options, action] { return action(*options, session.json); });
+    if (name == "preview") command->add_option("ID", options->subject, "The person's subject id")->required();
     if (name != "confirm") command->add_option("MAPPING", options->mapping, "Mapping file")->capture_default_str();
-    if (name != "remove")
+    if (name != "remove" && name != "preview")
       command->add_option("--state", options->state,
                           "Folder of the mirror's state (default: mirror.state for mirror.yaml)");
     return command;
@@ -223,6 +233,8 @@ void add_mirror(CLI::App& program, Session& session) {
   confirm->add_option("COUNT", options->count, "The most people or rows that it may affect")
       ->required()
       ->check(whole_number());
+  add("preview", "Show what erasing a person would delete or change, without doing it", "42", "42 shop.yaml --json",
+      preview_mirror);
   CLI::App* compare = add("compare", "List the values that differ between the database and the vault",
                           "mirror.yaml --as app", "mirror.yaml --as app --repair", compare_mirror);
   compare->add_flag("--repair", options->repairs,

@@ -1,0 +1,10 @@
+// The output of `holdfast mirror preview`.
+#pragma once
+
+#include "mirror/preview.h"
+
+namespace holdfast::cli {
+
+void print_erasure_preview(const mirror::Preview& preview, const std::string& subject, bool as_json);
+
+}  // namespace holdfast::cli
