@@ -47,10 +47,14 @@ class Driver:
         assert self.process.wait(timeout=HANG_SECONDS) == 0
 
 
-def start_driver(language, installed, **environment):
-    """`installed` has driver.mjs and driver.py, and the clients in node_modules/ and python/."""
-    command = ["node", str(installed / "driver.mjs")] if language == "typescript" else [sys.executable, str(installed / "driver.py")]
+def client_environment(installed, **environment):
     clean = {name: value for name, value in os.environ.items() if not name.startswith("HOLDFAST_") and not name.lower().endswith("_proxy")}
     clean.pop("NODE_EXTRA_CA_CERTS", None)  # Reading these takes most of Node's start, and the tests bring their own.
     clean["XDG_CONFIG_HOME"] = str(installed)  # hides the developer's own profile
-    return Driver(language, command, {**clean, "PYTHONPATH": str(installed / "python"), **environment})
+    return {**clean, "PYTHONPATH": str(installed / "python"), **environment}
+
+
+def start_driver(language, installed, **environment):
+    """`installed` has driver.mjs and driver.py, and the clients in node_modules/ and python/."""
+    command = ["node", str(installed / "driver.mjs")] if language == "typescript" else [sys.executable, str(installed / "driver.py")]
+    return Driver(language, command, client_environment(installed, **environment))

@@ -1,14 +1,16 @@
 // Collects writes for many people, and sends them in batches.
 
-import { type HoldfastError, Invalid, type Problem, errorOf, noAnswer } from "./errors.js";
+import { HoldfastError, Invalid, type Problem, errorOf, noAnswer } from "./errors.js";
 import { parsed, requireText } from "./json.js";
 import { versionIn } from "./release.js";
 import type { CallOptions } from "./transport.js";
+import { UnreportedWrites } from "./unreported.js";
 import { type Kept, type Write, type WriteResult, writeText } from "./writes.js";
 
 /** The server reads this much before it responds. */
 const BATCH_WRITES = 2048;
 const BATCH_BYTES = 1 << 20;
+const PENDING = "unconfirmed (the process exited first)";
 
 export interface QueuedWrite<Collections> {
   subject: string;
@@ -57,6 +59,8 @@ export class Writer<Collections> {
   #failure: { error: unknown } | undefined;
   /** The flushes that wait at one time share it, so that none succeeds because another took the error. */
   #rejection: { error?: HoldfastError } = {};
+  readonly #rejectedWrites = new UnreportedWrites();
+  readonly #unconfirmedWrites = new UnreportedWrites();
 
   constructor(send: (body: string, erases: boolean) => Promise<string>, onOutcome?: (outcome: WriteOutcome<Collections>) => void) {
     this.#send = send;
@@ -82,7 +86,10 @@ export class Writer<Collections> {
     await this.#batches.at(-1)?.finished;
     this.#requireRunning();
     if (!rejection.error) return;
-    if (this.#rejection === rejection) this.#rejection = {};
+    if (this.#rejection === rejection) {
+      this.#rejection = {};
+      this.#rejectedWrites.clear();
+    }
     throw rejection.error;
   }
 
@@ -94,11 +101,14 @@ export class Writer<Collections> {
   #noteRejection({ subject, error }: WriteOutcome<Collections>): void {
     if (!error) return;
     const { status, code, where, detail } = error;
+    this.#rejectedWrites.add(`rejected (${code})`, 1);
     this.#rejection.error ??= errorOf({ status, code, where, detail: `a write for subject ${JSON.stringify(subject)} was rejected: ${detail}` });
   }
 
   #requireRunning(): void {
-    if (this.#failure) throw this.#failure.error;
+    if (!this.#failure) return;
+    this.#unconfirmedWrites.clear();
+    throw this.#failure.error;
   }
 
   // The write is queued before the first await, so concurrent calls keep their order.
@@ -108,6 +118,7 @@ export class Writer<Collections> {
     const line = `{"subject":${JSON.stringify(queued.subject)},${text.slice(1)}\n`;
     const batch = this.#openBatch();
     batch.writes.push(queued);
+    this.#unconfirmedWrites.add(PENDING, 1);
     batch.body += line;
     batch.bytes += Buffer.byteLength(line);
     await this.#batches.at(-3)?.finished;
@@ -132,11 +143,15 @@ export class Writer<Collections> {
         const { line, error, outcome, etag, receipt, done, kept } = parsed<OutcomeLine>(texts[index] ?? "");
         if (line !== index + 1) throw noAnswer(200);
         const result = error ? { error: errorOf(error) } : { outcome, receipt: receipt ?? done, ...versionIn(etag), ...(kept && { kept }) };
+        this.#unconfirmedWrites.add(PENDING, -1);
         this.#onOutcome({ ...queued, ...result });
       }
       this.#batches.shift();
     } catch (error) {
       this.#failure = { error };
+      const cause = error instanceof HoldfastError ? error.code : error instanceof Error ? error.name : "error";
+      this.#unconfirmedWrites.clear();
+      this.#unconfirmedWrites.add(`unconfirmed (${cause})`, this.unconfirmed.length);
     }
   }
 }

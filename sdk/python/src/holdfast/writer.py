@@ -1,7 +1,13 @@
 """Collects writes for many people, and sends them in batches."""
 from __future__ import annotations
 
+import atexit
+import functools
+import os
+import sys
 import threading
+import weakref
+from collections import Counter
 from dataclasses import dataclass, field
 from typing import Any, Callable, Dict, List, Optional, Tuple
 
@@ -50,6 +56,10 @@ class Writer:
         # It holds at most one error. Each thread keeps the list of its first unflushed write, so that no other flush hides that error.
         self._rejection: List[HoldfastError] = []
         self._thread = threading.local()
+        # It counts, by error code, the rejected writes that no flush has raised an error for.
+        self._unreported: Counter[str] = Counter()
+        self._is_failure_reported = False
+        self._sending_pid: Optional[int] = None
 
     def write(self, subject: str, write: Write) -> None:
         """Queues a write, and blocks while the next batch is full."""
@@ -69,6 +79,7 @@ class Writer:
             if rejection:
                 if rejection is self._rejection:
                     self._rejection = []
+                    self._unreported.clear()
                 raise rejection[0]
 
     @property
@@ -83,11 +94,32 @@ class Writer:
     def __exit__(self, *_: object) -> None:
         self.flush()
 
+    def __del__(self) -> None:
+        self._report()
+
+    def _report(self) -> None:
+        """Waits for the queued writes, and prints the errors that no call has raised. Subjects stay out of the app's log."""
+        if self._sending_pid != os.getpid():  # A forked child leaves its parent's writes to the parent.
+            return
+        sender = self._sender
+        if sender and sender.is_alive() and sender is not threading.current_thread():
+            sender.join()
+        with self._changed:
+            problems = [f"{count} rejected ({code})" for code, count in self._unreported.items()]
+            self._unreported.clear()
+            if self._failure is not None and not self._is_failure_reported:
+                self._is_failure_reported = True
+                cause = self._failure.code if isinstance(self._failure, HoldfastError) else type(self._failure).__name__
+                problems.append(f"{len(self.unconfirmed)} unconfirmed ({cause})")
+        if problems:
+            print(f"holdfast: writes were not flushed: {', '.join(problems)}. Call the writer's flush() to get the error.", file=sys.stderr)
+
     def _wait_for(self, condition: Callable[[], bool]) -> None:
         if threading.current_thread() is self._sender:
             raise Invalid(0, "client.value", "`on_outcome` cannot use its own writer, which waits for it; collect the outcome instead")
         self._changed.wait_for(lambda: self._failure is not None or condition())
         if self._failure is not None:
+            self._is_failure_reported = True
             raise self._failure
 
     def _add(self, subject: str, write: Optional[Write]) -> None:
@@ -99,6 +131,9 @@ class Writer:
             self._taken += 1
             vars(self._thread).setdefault("rejection", self._rejection)
             if self._sender is None:  # It is not a daemon, so the process sends what is queued before it exits.
+                self._sending_pid = os.getpid()
+                _writers.add(self)
+                _hook_worker_exit(self._sending_pid)
                 self._sender = threading.Thread(target=self._send_all, name="holdfast-writer", daemon=False)
                 self._sender.start()
 
@@ -106,6 +141,7 @@ class Writer:
         if error := outcome.error:
             named = error_of(error.status, error.code, f"a write for subject {outcome.subject!r} was rejected: {error.detail}", error.where)
             with self._changed:
+                self._unreported[error.code] += 1
                 if not self._rejection:
                     self._rejection.append(named)
 
@@ -130,3 +166,20 @@ class Writer:
             with self._changed:
                 self._failure = failure
                 self._changed.notify_all()
+
+
+_writers: weakref.WeakSet[Writer] = weakref.WeakSet()
+
+
+@atexit.register  # Handlers run in reverse order, so an app's own handler can still flush.
+def _report_all() -> None:
+    for writer in list(_writers):
+        writer._report()
+
+
+@functools.lru_cache(maxsize=None)
+def _hook_worker_exit(pid: int) -> None:
+    """Runs once for each pid. A forked worker of `multiprocessing` skips `atexit`, but runs that module's finalisers."""
+    util = sys.modules.get("multiprocessing.util")
+    if util and sys.modules["multiprocessing"].parent_process():
+        util.Finalize(None, _report_all, exitpriority=-1)
