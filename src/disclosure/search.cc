@@ -17,7 +17,7 @@ using SearchKind = agreement::Index::Search;
 
 constexpr std::size_t kIndexedWordsMax = 1000, kPrefixedWordsMax = 64, kSearchedWordsMax = 16, kSearchBytesMax = 1000;
 constexpr int kPrefixLengthMax = 20;
-constexpr UChar32 kDiaeresis = 0x308;
+constexpr UChar32 kDiaeresis = 0x308, kTatweel = 0x640;
 /// Normalising a run of marks takes quadratic time. UAX #15, section 13, has the same bound.
 constexpr int kMarksInRowMax = 30;
 
@@ -42,14 +42,73 @@ icu::UnicodeString with_bounded_marks(const icu::UnicodeString& text) {
   return out;
 }
 
-/// Unicode does not decompose a letter with a stroke. The capital of the Turkish ı is I.
-UChar32 plain_letter(UChar32 c) {
-  constexpr std::u32string_view kMarked = U"łøđħı’", kPlain = U"lodhi'";
-  const std::size_t at = kMarked.find(static_cast<char32_t>(c));
-  return at == std::u32string_view::npos ? c : static_cast<UChar32>(kPlain[at]);
+/// Characters that people type for each other, but that Unicode's normalisation keeps apart.
+constexpr std::pair<std::u16string_view, std::u16string_view> kVariants[] = {
+    {u"ł", u"l"},
+    {u"ø", u"o"},
+    {u"đ", u"d"},
+    {u"ħ", u"h"},
+    {u"ı", u"i"},
+    {u"’‘‛ʼʻʽʹʾʿˈˊˋꞌ\u055a\u05f3", u"'"},  // The last two are the Armenian apostrophe and the Hebrew geresh.
+    {u"“”\u05f4", u"\""},                  // gershayim, within Hebrew abbreviations
+    {u"\u05f0", u"\u05d5\u05d5"},          // Yiddish double vav
+    {u"\u05f1", u"\u05d5\u05d9"},          // Yiddish vav yod
+    {u"\u05f2", u"\u05d9\u05d9"},          // Yiddish double yod
+    {u"\u0671", u"\u0627"},                // alef wasla: alef
+    {u"\u0649\u06cc", u"\u064a"},          // alef maksura and Farsi yeh: yeh
+    {u"\u0629\u06d5", u"\u0647"},          // teh marbuta, and the base of heh with yeh above: heh
+    {u"\u06a9", u"\u0643"},                // keheh: kaf
+};
+
+void append_plain(icu::UnicodeString& text, UChar32 c) {
+  if (c >= 0x80 && U_IS_BMP(c)) {
+    for (const auto& [variants, plain] : kVariants) {
+      if (variants.find(static_cast<char16_t>(c)) == std::u16string_view::npos) continue;
+      for (const char16_t each : plain) text.append(each);
+      return;
+    }
+  }
+  text.append(c);
 }
 
-/// Without case, width, and the accents of Latin and Greek letters. In other scripts, a mark makes another letter.
+/// In other scripts, a mark makes another letter.
+bool has_optional_marks(UChar32 c) {
+  return uscript_hasScript(c, USCRIPT_LATIN) || uscript_hasScript(c, USCRIPT_GREEK) ||
+         uscript_hasScript(c, USCRIPT_ARABIC) || uscript_hasScript(c, USCRIPT_HEBREW);
+}
+
+/// NFKC splits these Thai and Lao characters, but ICU's dictionaries spell words with the whole ones.
+struct SplitCharacter {
+  char16_t first, second, whole;
+};
+constexpr SplitCharacter kSplitCharacters[] = {
+    {0xe4d, 0xe32, 0xe33},  // Thai sara am
+    {0xecd, 0xeb2, 0xeb3},  // Lao am
+    {0xeab, 0xe99, 0xedc},  // Lao ho no
+    {0xeab, 0xea1, 0xedd},  // Lao ho mo
+};
+
+bool is_tone_mark(char16_t c) { return (c >= 0xe48 && c <= 0xe4b) || (c >= 0xec8 && c <= 0xecb); }
+
+/// Joins the split characters, and drops the tatweel, which only stretches an Arabic word.
+icu::UnicodeString in_dictionary_spelling(const icu::UnicodeString& text) {
+  icu::UnicodeString out;
+  for (int i = 0; i < text.length(); ++i) {
+    char16_t c = text[i];
+    for (const auto& [first, second, whole] : kSplitCharacters) {
+      if (c != second) continue;
+      // Somebody who types am as two characters may put the tone mark between them.
+      const int at = out.length() - (is_tone_mark(text[i - 1]) && u_charType(first) == U_NON_SPACING_MARK ? 2 : 1);
+      if (at < 0 || out[at] != first) continue;
+      out.remove(at, 1);
+      c = whole;
+    }
+    if (c != kTatweel) out.append(c);
+  }
+  return out;
+}
+
+/// Without case, width, optional marks and variant spellings.
 icu::UnicodeString folded_for_search(std::string_view utf8) {
   auto text = icu::UnicodeString::fromUTF8({utf8.data(), static_cast<std::int32_t>(utf8.size())});
   if (static_cast<std::size_t>(text.length()) == utf8.size()) {
@@ -64,10 +123,10 @@ icu::UnicodeString folded_for_search(std::string_view utf8) {
       const UChar32 c = decomposed.char32At(i);
       if (drops_accents && u_charType(c) == U_NON_SPACING_MARK) continue;
       if (c == kDiaeresis && text.endsWith(u"е", 1)) continue;  // Russian is mostly typed with е for ё.
-      drops_accents = uscript_hasScript(c, USCRIPT_LATIN) || uscript_hasScript(c, USCRIPT_GREEK);
-      text.append(plain_letter(c));
+      drops_accents = has_optional_marks(c);
+      append_plain(text, c);
     }
-    text = normalised(icu::Normalizer2::getNFCInstance, text);
+    text = in_dictionary_spelling(normalised(icu::Normalizer2::getNFCInstance, text));
   }
   // ICU 72 keeps these within a word, so "anna" would find neither "@anna" nor "Anna's".
   return text.findAndReplace(u'@', u' ').findAndReplace(u'\'', u' ');
@@ -137,7 +196,7 @@ std::vector<std::string> searched_prefixes(const icu::UnicodeString& text) {
 std::string search_version() {
   UVersionInfo version;
   u_getVersion(version);
-  return fmt::format("search 2, ICU {}", fmt::join(version, "."));
+  return fmt::format("search 3, ICU {}", fmt::join(version, "."));
 }
 
 std::vector<std::string> indexed_terms(SearchKind kind, std::string_view text) {

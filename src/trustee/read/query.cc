@@ -4,6 +4,7 @@
 
 #include "agreement/sections/indexes.h"
 #include "base/hash.h"
+#include "disclosure/search.h"
 #include "trustee/files/record_links.h"
 #include "trustee/held.h"
 #include "trustee/read/cursor.h"
@@ -81,6 +82,8 @@ Hash question_of(const IndexRead& read, std::span<const std::vector<Bytes>> valu
   for (const std::vector<Bytes>& parts : values) {
     for (const Bytes& part : parts) put_sized(text, part);
   }
+  // A rebuilt index orders ties differently, so an earlier cursor would skip records.
+  if (!read.request.words.empty()) put_sized(text, disclosure::search_version());
   const auto& [low, high] = read.request.range;
   if (read.request.words.empty() && read.request.range == vault::SortRange()) return sha256(text);
   return sha256({sha256(text).view(), fmt::format("{} {}\n{}", low, high, fmt::join(read.request.words, "\n"))});

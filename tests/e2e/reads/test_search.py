@@ -90,7 +90,16 @@ def test_queries_and_counts_agree_with_a_model(site: VideoSite, seed: int) -> No
     ("by-prefixes", "Zoë Miller", ["zo", "MIL zoe", "zoe m"], ["iller", "zoey", "zoe x"]),
     ("by-prefixes", "王小明 김민수 さくら", ["王", "王小明", "김", "김민", "さ"], ["李"]),
     ("by-prefixes", "ж" * 20 + "a", ["ж" * 19, "ж" * 20 + "b"], ["ж" * 19 + "b"]),
-], ids=["chinese", "japanese", "voicing", "thai", "turkish", "nfd", "folding", "punctuation", "names", "cjk-names", "long-prefix"])
+    ("by-words", "พรุ่งนี้ต้องไปทำงานแต่เช้า แมวสีดำนอนอยู่บนโต๊ะ", ["ทำงาน", "ไป", "ดำ", "ด\u0e4d\u0e32"], ["ดา"]),
+    ("by-words", "ฉันดื่มน\u0e4d\u0e49\u0e32ทุกวัน", ["น้ำ", "น\u0e49\u0e4d\u0e32"], ["นำ", "น้า"]),
+    ("by-words", "ແມວສີດຳນອນຢູ່ກັບໝາ", ["ແມວ", "ນອນ", "ສີດຳ", "ສີດ\u0ecd\u0eb2", "ໝາ", "\u0eab\u0ea1າ"], ["ມາ"]),
+    ("by-words", "مُحَمَّد أحمد جمـــيل مدرسة كتاب علي", ["محمد", "احمد", "أَحْمَد", "جميل", "مدرسه", "کتاب", "علی"], ["حمد", "حميل"]),
+    ("by-words", "שָׁלוֹם בֵּית־סֵפֶר צה״ל ג׳ירפה", ["שלום", "ספר", 'צה"ל', "ג'ירפה"], ["שלם"]),
+    ("by-words", "Oʼbrien Hawaiʻi мʼясо", [*(f"o{mark}brien" for mark in "'’‘‛ʼʻʹ´`′＇Ꞌ"), "brien", "hawai'i", "м'ясо"], ["hawa"]),
+    ("by-words", "कुल", ["कुल"], ["कल"]),
+    ("by-prefixes", "مُحَمَّد שָׂרָה คำแก้ว D‘Arcy", ["مح", "שר", "คำ", "d'ar"], ["คา"]),
+], ids=["chinese", "japanese", "voicing", "thai", "turkish", "nfd", "folding", "punctuation", "names", "cjk-names", "long-prefix",
+        "thai-am", "thai-split-am", "lao", "arabic", "hebrew", "apostrophes", "hindi", "marked-names"])
 def test_words_are_split_and_folded(site: VideoSite, index: str, text: str, hits: list[str], misses: list[str]) -> None:
     site.app.put("posts", "linguist", "language", topic="language", tags=[text])
     assert [search for search in hits + misses if keys(site.app, index, "language", search=search)] == hits
