@@ -1,0 +1,157 @@
+"""Drafts, mirrors and erases one person in random schemas. The expectations come only from the generator's owners and foreign keys.
+
+HOLDFAST_FULL=1 runs 200 seeds, and HOLDFAST_SEED sets the first. A seed's folder keeps its schema.sql and the drafts."""
+import contextlib
+import json
+import os
+import re
+import subprocess
+
+import pytest
+
+from holdfast import BINARY, Holdfast, run
+from mirroring import SETTINGS, Mirror
+from postgres import MISSING, PASSWORD, Postgres
+from random_schema import BLOCKING, MARKER, Schema
+
+pytestmark = pytest.mark.skipif(MISSING is not None, reason=MISSING or "")
+FIRST_SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
+SEEDS = range(FIRST_SEED, FIRST_SEED + (200 if os.environ.get("HOLDFAST_FULL") else 5))
+
+
+@pytest.fixture(scope="module")
+def postgres():
+    with Postgres(SETTINGS + "autovacuum = off") as one:
+        yield one
+
+
+class DevServer(Holdfast):
+    """`holdfast dev` creates the keys, signs and adopts in one process."""
+
+    def __init__(self, folder):
+        self.folder, self.dir, self.log = folder, folder / "trial", open(folder / "server.log", "ab")
+        self.process = subprocess.Popen([BINARY, "dev", folder / "agreement.yaml", "--keep", self.dir, "--json"], stdout=subprocess.PIPE,
+                                        stderr=self.log)
+        assert self.process.stdout.readline(), (folder / "server.log").read_text()
+        self.ready = json.loads((self.dir / "ready.json").read_text())
+
+
+@contextlib.contextmanager
+def drafted_mirror(postgres, database, folder):
+    def drop_database():
+        server.wait_for(lambda: not postgres.sql("SELECT 1 FROM pg_replication_slots WHERE active"))
+        postgres.sql(f"DROP DATABASE {database} WITH (FORCE)")
+
+    run("agreement", "new", postgres.url(database), "--country", "DE", "--app", "app-us", cwd=folder)
+    with contextlib.ExitStack() as stack:
+        server = DevServer(folder)
+        stack.callback(server.kill)
+        stack.callback(drop_database)
+        mirror = Mirror(server, folder / "mirror.yaml").start()
+        stack.callback(mirror.kill)
+        server.wait_for(lambda: (mirror.state / "status.json").exists() or mirror.process.poll() is not None)
+        yield mirror
+
+
+def read_exports(client, schema):
+    """The rows in each person's export. A person whom the vault does not have is left out."""
+    rows, exports = {row.marker: row for row in schema.rows}, {}
+    for person in schema.people.rows:
+        answer = client.call("GET", f"/v1/subjects/{person.values['id']}/export")
+        assert answer.status in (200, 404, 410), answer.body
+        if answer.status == 200:
+            exports[person] = {rows[marker] for marker in MARKER.findall(answer.body.decode())}
+    return exports
+
+
+def read_database(postgres, database, schema):
+    """The values of each row that is left."""
+    rows = {row.marker: row for row in schema.rows}
+    lines = postgres.sql("".join(f"SELECT to_json(t) FROM {table.name} t;" for table in schema.tables), database).splitlines()
+    return {rows[values["description"]]: values for values in map(json.loads, lines)}
+
+
+def erase(mirror, client, person):
+    """Returns the mirror's status once it has acknowledged the erasure, or has tried it and got no further."""
+    def is_decided(status):
+        if status["erasures"]:
+            return not status["erasures"][0]["detail"].startswith(("not started", "no row is left"))
+        return status["pauses"] or not client.call("GET", "/v1/notices").json()["waiting"]
+
+    assert client.call("DELETE", f"/v1/subjects/{person.values['id']}").headers["Holdfast-Mirror"] == "app-us"
+    mirror.wait(is_decided)
+    # The first status can precede the changes that the erasure itself made.
+    return mirror.wait(is_decided)
+
+
+def rows_of(schema, person, *meanings):
+    return {row for row in schema.rows if person in row.people(*meanings)}
+
+
+def export_faults(schema, exports):
+    for person in schema.people.rows:
+        exported = exports.get(person, set())
+        yield f"the export of {person} has unrelated rows", exported - rows_of(schema, person, "recipient", "partner")
+        declared = {row for row in rows_of(schema, person) if all(link.on_delete for _, link in row.chain())}
+        yield f"the export of {person} lacks rows that declared keys lead to", declared - exported
+
+
+def harm_in_database(schema, person, left):
+    gone, own = set(schema.rows) - set(left), rows_of(schema, person, "partner")
+    yield "other people were deleted", gone & set(schema.people.rows) - {person}
+    yield "others' rows were deleted without a cascade", gone - schema.cascade(gone & own)
+    declared = {row for row in own for link, target in row.targets.items()
+                if link.on_delete and person in target.people() and all(step.on_delete for _, step in target.chain())}
+    yield "rows were deleted on a guess", gone & own - schema.cascade(gone & (declared | {person}))
+    for row, values in left.items():
+        cleared = {link.column: None for link, target in row.targets.items() if link.on_delete and target in gone}
+        yield f"columns of {row} changed", {name for name, value in (row.values | cleared).items() if values[name] != value}
+
+
+def harm_in_vault(schema, person, left, before, after):
+    yield "the erased person still has records", after.get(person)
+    may_go = schema.cascade(rows_of(schema, person, "partner")) | rows_of(schema, person, "recipient")
+    # A row without its parent has no owner. harm_in_database judges the parent's deletion.
+    may_go |= {row for row in schema.rows if any(step not in left for step, _ in row.chain())}
+    for other in set(before) - {person}:
+        must_stay = before[other] & rows_of(schema, other) - may_go | {other}
+        yield f"the vault lost records of {other}", must_stay - after.get(other, set())
+        yield f"the export of {other} gained rows", after.get(other, set()) - before[other]
+
+
+def unreported_rows(schema, person, left, status):
+    erasure = next(iter(status["erasures"]), {"detail": "", "tables": []})
+    named = set(re.findall(r"\w+", erasure["detail"]))
+    if person in left:
+        reached = schema.cascade(rows_of(schema, person, "partner"))
+        blocking = {row.table.name for row in schema.referring(reached, *BLOCKING)}
+        if reached & set(schema.people.rows) - {person}:
+            blocking.add(schema.people.name)
+        yield f"the mirror names none of the blocking tables {sorted(blocking)}", set() if blocking & named else {person}
+        yield "a blocked erasure deleted rows", set(schema.rows) - set(left)
+        return
+    named |= set(re.findall(r"\w+", " ".join(erasure["tables"])))
+    # With ON DELETE SET NULL, the schema asks to keep a row without its owner.
+    staying = {row for row in rows_of(schema, person) & set(left)
+               if not any(link.on_delete == "SET NULL" and step in left and left[step][link.column] is None for step, link in row.chain())}
+    yield "rows stay, and no pending erasure names their table", {row for row in staying if row.table.name not in named}
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_an_erasure_removes_one_person_and_harms_nobody_else(postgres, tmp_path, monkeypatch, seed):
+    monkeypatch.setenv("PGPASSWORD", PASSWORD)
+    schema = Schema(seed)
+    person = schema.random.choice(schema.people.rows)
+    (tmp_path / "schema.sql").write_text(schema.sql())
+    database = postgres.create(schema.sql())
+    with drafted_mirror(postgres, database, tmp_path) as mirror:
+        client = mirror.server.client("app-us")
+        mirror.wait(lambda status: not status["problems"] and not status["rejected_rows"])
+        before = read_exports(client, schema)
+        status = erase(mirror, client, person)
+        after, left = read_exports(client, schema), read_database(postgres, database, schema)
+    print(f"seed {seed}: erasing {person} deleted {len(schema.rows) - len(left)} of {len(schema.rows)} rows; pending: {status['erasures']}")
+    checks = [*export_faults(schema, before), *harm_in_database(schema, person, left), *harm_in_vault(schema, person, left, before, after),
+              *unreported_rows(schema, person, left, status), ("the mirror paused", status["pauses"])]
+    faults = [f"{what}: {', '.join(sorted(map(str, found)))}" for what, found in checks if found]
+    assert not faults, "\n".join([f"see {tmp_path}", *faults])

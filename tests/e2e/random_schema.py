@@ -1,0 +1,180 @@
+"""Seeded random schemas and rows whose owners are known by construction. Nothing here depends on how Holdfast drafts or erases."""
+import dataclasses
+import random
+import re
+import uuid
+
+PEOPLE = 6
+MARKER = re.compile(r"mark-\w+-\d+")
+BLOCKING = ("NO ACTION", "RESTRICT")
+COUNTERS = ("num_users", "user_count", "num_members", "max_users", "total_customers", "num_posts", "likes")
+
+
+@dataclasses.dataclass(eq=False)
+class Link:
+    """A column with another row's id. Its `meaning` is one of these:
+
+    owner      the row belongs to whoever owns the target
+    recipient  the target's owner may see the row, as with a message
+    partner    the row is also theirs, as with a follow
+    mention    the target's owner has no claim to the row
+    """
+    column: str
+    target: "Table"
+    meaning: str
+    on_delete: str | None  # None if no foreign key is declared
+    is_required: bool
+
+
+@dataclasses.dataclass(eq=False)
+class Table:
+    name: str
+    links: list[Link] = dataclasses.field(default_factory=list)
+    rows: list["Row"] = dataclasses.field(default_factory=list)
+    constraint: str = "PRIMARY KEY (id)"
+
+
+@dataclasses.dataclass(eq=False)
+class Row:
+    table: Table
+    values: dict[str, str | int | None]
+    targets: dict[Link, "Row"] = dataclasses.field(default_factory=dict)
+
+    @property
+    def marker(self) -> str:
+        return str(self.values["description"])
+
+    def __repr__(self) -> str:
+        return self.marker
+
+    def chain(self) -> list[tuple["Row", Link]]:
+        """The steps from this row to its owner."""
+        return next(([(self, link), *target.chain()] for link, target in self.targets.items() if link.meaning == "owner"), [])
+
+    def people(self, *meanings: str) -> set["Row"]:
+        """The row's owner, if it has one, and the people behind links of these meanings."""
+        if "email" in self.values:
+            return {self}
+        return {person for link, target in self.targets.items() if link.meaning in ("owner", *meanings) for person in target.people()}
+
+
+class Schema:
+    """An app's tables. Integer ids start at 1 in each, and counters have the same range, so a wrong link always finds rows."""
+
+    def __init__(self, seed: int) -> None:
+        self.random, self.tables = random.Random(seed), list[Table]()
+        pick = self.random.choice
+        # Apps have habits. With an even mix in every schema, nearly every erasure would be blocked.
+        self.actions: list[str | None] = ["CASCADE", "SET NULL", *BLOCKING, None]
+        self.actions += [pick(["CASCADE", "CASCADE", "CASCADE", "SET NULL", "NO ACTION", None])] * pick([0, 8, 30])
+        self.id_type = pick(["integer", "integer", "bigint", "uuid"])
+        self.people = self.add_table(pick(["users", "users", "members", "customers"]), PEOPLE)
+        for number, row in enumerate(self.people.rows):
+            row.values |= {"email": f"p{number}@example.org", "first_name": "Ada", "last_name": "Quill"}
+        self.actors = self.add_profiles() if self.chance(0.4) else self.people
+        for name in self.random.sample(["posts", "videos", "albums", "orders", "projects"], pick([1, 2, 3])):
+            self.add_content(name)
+        for add in self.random.sample([self.add_messages, self.add_follows, self.add_rooms, self.add_teams, self.add_inviter], pick([1, 2, 3, 4])):
+            add()
+        self.random.shuffle(self.tables)
+        self.rows = [row for table in self.tables for row in table.rows]
+
+    def chance(self, probability: float) -> bool:
+        return self.random.random() < probability
+
+    def add_table(self, name: str, count: int = 2 * PEOPLE, counter_chance: float = 0.3) -> Table:
+        table = Table(name)
+        counters = [self.random.choice(COUNTERS)] if self.chance(counter_chance) else []
+        for number in range(1, count + 1):
+            key = str(uuid.UUID(int=self.random.getrandbits(128), version=4)) if self.id_type == "uuid" else number
+            table.rows.append(Row(table, {"id": key, "description": f"mark-{name}-{number}"}))
+            table.rows[-1].values |= {counter: self.random.randint(1, PEOPLE) for counter in counters}
+        self.tables.append(table)
+        return table
+
+    def link(self, table: Table, target: Table, meaning: str, column: str = "", is_optional: bool = False, is_unique: bool = False) -> None:
+        action = self.random.choice(self.actions)
+        is_required = not is_optional and action != "SET NULL" and self.chance(0.7)
+        link = Link(column or f"{target.name[:-1]}_id", target, meaning, action, is_required)
+        table.links.insert(self.random.randint(0, len(table.links)), link)
+        draw = self.random.sample if is_unique else self.random.choices
+        for row, other in zip(table.rows, draw(target.rows, k=len(table.rows))):
+            row.values[link.column] = None
+            if not is_optional or self.chance(0.7):
+                row.targets[link], row.values[link.column] = other, other.values["id"]
+        if is_unique:
+            table.constraint += f", UNIQUE ({link.column})"
+
+    def link_author(self, table: Table) -> None:
+        target = self.random.choice([self.people, self.actors])
+        self.link(table, target, "owner", self.random.choice(["", "", "author_id", "owner_id"]) if target is self.people else "")
+
+    def add_profiles(self) -> Table:
+        table = self.add_table(self.random.choice(["profiles", "accounts", "actors"]), PEOPLE)
+        self.link(table, self.people, "owner", is_unique=True)
+        return table
+
+    def add_content(self, name: str) -> None:
+        """A person's rows, their parts, and what other people add to them."""
+        table = parent = self.add_table(name)
+        self.link_author(table)
+        if self.chance(0.3):
+            self.link(table, self.people, "mention", self.random.choice(["updated_by", "approved_by_id"]), is_optional=True)
+        for part in ("items", "files")[:self.random.randint(0, 2)]:
+            child = self.add_table(f"{name[:-1]}_{part}")
+            self.link(child, parent, "owner")
+            parent = child
+        if self.chance(0.6):
+            reactions = self.add_table(f"{name[:-1]}_{self.random.choice(['comments', 'reviews', 'votes'])}")
+            self.link_author(reactions)
+            self.link(reactions, table, "mention")
+            if self.chance(0.3):
+                self.link(reactions, reactions, "mention", "parent_id", is_optional=True)
+
+    def add_messages(self) -> None:
+        table = self.add_table("messages")
+        self.link(table, self.people, "owner", "sender_id")
+        self.link(table, self.people, "recipient", "recipient_id")
+
+    def add_follows(self) -> None:
+        table = self.add_table("follows")
+        self.link(table, self.actors, "owner")
+        self.link(table, self.actors, "partner", f"target_{self.actors.name[:-1]}_id")
+
+    def add_rooms(self) -> None:
+        """Rows that people share and nobody owns."""
+        rooms = self.add_table(self.random.choice(["rooms", "products", "tags"]), counter_chance=1)
+        if self.chance(0.4):
+            self.link(rooms, self.people, "mention", "updated_by", is_optional=True)
+        subscriptions = self.add_table("subscriptions")
+        self.link(subscriptions, self.people, "owner")
+        self.link(subscriptions, rooms, "mention")
+
+    def add_teams(self) -> None:
+        teams = self.add_table("teams", 4)
+        self.link(teams, self.people, "owner", "owner_id")
+        self.link(self.people, teams, "mention", is_optional=True)
+
+    def add_inviter(self) -> None:
+        self.link(self.people, self.people, "mention", "invited_by_id", is_optional=True)
+
+    def sql(self) -> str:
+        tables, rows, keys = [], [], []
+        for table in self.tables:
+            links = {link.column: self.id_type + " NOT NULL" * link.is_required for link in table.links}
+            others = {name: "integer" if name in COUNTERS else "text" for name in table.rows[0].values if name not in ("id", *links)}
+            columns = {"id": self.id_type, **links, **others}
+            tables.append(f"CREATE TABLE {table.name} ({', '.join(map(' '.join, columns.items()))}, {table.constraint});")
+            values = (", ".join("NULL" if row.values[name] is None else repr(row.values[name]) for name in columns) for row in table.rows)
+            rows.append(f"INSERT INTO {table.name} VALUES ({'), ('.join(values)});")
+            keys += [f"ALTER TABLE {table.name} ADD FOREIGN KEY ({link.column}) REFERENCES {link.target.name} ON DELETE {link.on_delete};"
+                     for link in table.links if link.on_delete]
+        return "\n".join(tables + rows + keys) + "\n"
+
+    def referring(self, targets: set[Row], *actions: str) -> set[Row]:
+        return {row for row in self.rows for link, target in row.targets.items() if link.on_delete in actions and target in targets}
+
+    def cascade(self, rows: set[Row]) -> set[Row]:
+        """These rows, and all that the declared cascades delete with them."""
+        more = self.referring(rows, "CASCADE") - rows
+        return self.cascade(rows | more) if more else rows
