@@ -11,6 +11,7 @@
 #include "disclosure/unicode.h"
 #include "importer/draft/categories.h"
 #include "importer/draft/nouns.h"
+#include "importer/draft/ownership.h"
 #include "importer/draft/people.h"
 #include "importer/table/column_names.h"
 
@@ -304,6 +305,25 @@ void link_owner(Source& source, std::size_t from, std::size_t at, const std::vec
   table.foreign_keys.push_back(std::move(key));
 }
 
+/// --owner says that a column leads to a person, so a guess that leads it to nobody is wrong.
+void replace_guesses_against_owner(Source& source, const std::vector<PersonTable>& people) {
+  const auto has_owner = [](const SourceTable& table) { return table.owner_column.has_value(); };
+  if (people.empty() || std::ranges::none_of(source.tables, has_owner)) return;
+  const std::vector<Owned> owned = Ownership(source).owned();
+  for (std::size_t at = 0; at < source.tables.size(); ++at) {
+    const std::optional<std::size_t> column = source.tables[at].owner_column;
+    if (!column) continue;
+    const auto is_wrong = [&, columns = Columns{*column}](const ForeignKey& key) {
+      return !key.declared && key.columns == columns && !has_owner(source.tables[key.target]) &&
+             std::ranges::count(owned, key.target, &Owned::table) == 0;
+    };
+    // An "order_id" holds no person's id, even if the orders lead to nobody.
+    if (hints_at_person(source.tables[at].columns[*column].name) &&
+        std::erase_if(source.tables[at].foreign_keys, is_wrong) > 0)
+      link_owner(source, at, *column, people);
+  }
+}
+
 /// Links "author_id", the column that --owner names, and in files a column that is named like the people's id.
 void link_to_people(Source& source, std::size_t from, const std::vector<PersonTable>& people) {
   const SourceTable& table = source.tables[from];
@@ -497,6 +517,7 @@ void infer_keys(Source& source) {
       link_remaining(source, at, people);
     }
   }
+  if (!of_files) replace_guesses_against_owner(source, people);
 }
 
 }  // namespace holdfast::importer::draft

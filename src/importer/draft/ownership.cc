@@ -175,7 +175,7 @@ bool Ownership::stands_for_person(std::size_t at) const {
 /// True for a team or a room, which has members besides its owner.
 bool Ownership::is_group(const SourceTable& table, bool is_named_after_owner) const {
   constexpr std::string_view kGroups =
-      "team group organization organisation org company tenant workspace space room channel project board community "
+      "team group organization organisation org company tenant workspace space room channel community "
       "forum department club guild category";
   if (!is_named_after_owner && is_listed_noun(table_noun(table.name), kGroups)) return true;
   for (std::size_t at = 0; at < source_.tables.size(); ++at) {

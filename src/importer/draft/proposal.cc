@@ -70,11 +70,7 @@ class CollectionBuilder {
           {table_.label, "a person's erasure removes these rows. If a law requires keeping them, add a legal-hold",
            Harm::wrong_erasure});
     }
-    if (!out_.rows.path.empty() && out_.rows.path.front().on_delete == OnDelete::detach) {
-      proposal_.doubts.push_back({table_.label,
-                                  "the database keeps these rows and their contents when their person is deleted",
-                                  Harm::wrong_erasure});
-    }
+    note_rows_that_stay();
     note_rows_without_owner();
     note_soft_deletion();
     return std::move(out_);
@@ -282,6 +278,20 @@ class CollectionBuilder {
     const std::size_t at = out_.key && !out_.key->columns.empty() ? out_.key->columns.back() : subject_columns_.back();
     out_.fields.push_back({names_.take(table_.columns[at].name, "column"), at, table_.columns[at].type,
                            category_of_rows(table_, of_people_)});
+  }
+
+  void note_rows_that_stay() {
+    if (out_.rows.path.empty() || !source_.is_database()) return;
+    const ForeignKey& key = out_.rows.path.front();
+    if (key.on_delete == OnDelete::detach) {
+      proposal_.doubts.push_back({table_.label,
+                                  "the database keeps these rows and their contents when their person is deleted",
+                                  Harm::wrong_erasure});
+    } else if (!key.declared && !table_.owner_column) {
+      proposal_.doubts.push_back({table_.label,
+                                  "the link is guessed, so the mapping deletes no row until you confirm it there",
+                                  Harm::wrong_erasure});
+    }
   }
 
   void note_rows_without_owner() {

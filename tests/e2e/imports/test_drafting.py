@@ -415,6 +415,13 @@ def test_a_guessed_link_changes_nothing_until_confirmed(postgres, tmp_path):
     assert rows_after_erasure(postgres, database, tmp_path, "posts", "post_parts") == ["(2,2,1)", "none"]
 
 
+def test_an_option_overrides_a_guess_and_the_doubts_come_first(postgres, tmp_path):
+    url = postgres.url(postgres.create(USERS + """
+        CREATE TABLE posters (id int PRIMARY KEY, width int); CREATE TABLE notes (id int PRIMARY KEY, poster_id int, body text);"""))
+    said = holdfast(tmp_path, "agreement", "new", url, "--country", "DE", "--owner", "notes.poster_id").stdout
+    assert said.index("To check") < said.index("person in poster_id (users") < said.index("the app's own deletion")
+
+
 def test_people_act_through_accounts_and_actors(postgres, tmp_path):
     database = postgres.create((SCHEMAS / "federated.sql").read_text())
     with Draft(tmp_path, postgres.url(database)) as draft:

@@ -293,24 +293,26 @@ void print_draft(const Drafted& drafted, const NewOptions& options) {
   print_line(fmt::format("{}: drafted {} with {}. Its comments give the reason for each.", options.out,
                          counted(proposal.collections.size(), "collection", "collections"),
                          counted(fields, "field", "fields")));
+  print_remarks("To check:", proposal.doubts);
+  print_line("\nCollections:");
   for (const importer::draft::ProposedCollection& each : proposal.collections)
     print_line(to_plain(fmt::format("  {:{}}  {}", each.name, width, each.reason)));
   print_remarks(
       "Category uncertain, so stored as 'user' and excluded from all flows. Edit the draft, or use --category "
       "TABLE.COLUMN=CATEGORY:",
       proposal.unsure);
-  print_remarks("To check:", proposal.doubts);
   print_remarks("Left out:", proposal.left_out);
   print_line("");
   print_keys(drafted.keyed, options.out);
   print_line("To try it with test data: " + dev_command(drafted, options));
   const bool has_mirror = !drafted.mapping.empty() && drafted.has_mirror;
   if (has_mirror) {
-    print_line(
-        fmt::format("\nReview how {0} erases a person in your database. Once the agreement is in force, copy the "
-                    "tables and follow them:\n"
-                    "  holdfast mirror run {0} {1}",
-                    shell_word(drafted.mapping), drafted.caller));
+    print_line(fmt::format(
+        "\nReview how {0} erases a person. Prefer the app's own deletion, as an HTTP call or a program.\n"
+        "The drafted SQL follows only declared foreign keys; 'holdfast mirror preview ID' shows its effect.\n"
+        "Once the agreement is in force, copy the tables and follow them:\n"
+        "  holdfast mirror run {0} {1}",
+        shell_word(drafted.mapping), drafted.caller));
   }
   print_line(
       fmt::format("\n{} import in this order{}:",
