@@ -121,13 +121,18 @@ class ErasurePlanner {
     const auto nullable =
         std::find_if(columns.rbegin(), columns.rend(), [&](std::size_t at) { return !table.columns[at].required; });
     if (nullable != columns.rend()) {
-      const std::string question = is_confirmed(rows) ? batch.question : guess_question(rows);
+      std::string question = is_confirmed(rows) ? batch.question : guess_question(rows);
       std::string sql = fmt::format("UPDATE {} t SET {} = NULL WHERE {}", sql_name(table),
                                     sql_identifier(table.columns[*nullable].name), condition(rows));
       // The last statement must still find the person's own rows.
       if (batch.question.empty() && !own.empty()) sql += fmt::format(" AND ({}) IS NOT TRUE", own);
-      if (is_owner_key && own.empty())
-        add_note(fmt::format("Rows of {} stay, because they may be shared.", table.label));
+      // Without their owner, the rows would stay for good and no pending erasure would name them.
+      if (is_owner_key && own.empty() && question.empty()) {
+        question = fmt::format(
+            "{} blocks the erasure. Uncomment to keep the rows as shared ones, or use --owner if they are the "
+            "person's.",
+            link_name(rows));
+      }
       steps_.push_back({question, std::move(sql), !question.empty()});
     } else if (repeats || cascades_to_people(rows)) {
       add_note(fmt::format("{} cannot be cleared. Reassign these rows before an erasure.", link_name(rows)));

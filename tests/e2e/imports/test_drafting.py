@@ -384,6 +384,10 @@ def test_the_erasure_keeps_shared_rows_and_those_of_others(postgres, tmp_path, a
         CREATE TABLE reviews (id int PRIMARY KEY, user_id int REFERENCES users ON DELETE SET NULL);
         INSERT INTO posts VALUES (1, 1, NULL), (2, 2, 1), (3, 1, 2); INSERT INTO reviews VALUES (1, 1);""")
     Draft(tmp_path, postgres.url(database))
+    if action == "RESTRICT":
+        with pytest.raises(AssertionError, match="crews_owner_id_fkey"):
+            rows_after_erasure(postgres, database, tmp_path)
+        confirm_all(tmp_path)
     assert rows_after_erasure(postgres, database, tmp_path, "(SELECT id FROM users)", "crews", "addresses", "posts", "reviews") == [
         "(2)", "(1,)", "(1)", "(2,2,)", "(1,)"]
 
