@@ -88,8 +88,10 @@ else()
 endif()
 holdfast_room(trustee_loops DIR trustee/loops USES sealed sealed_ring evidence evidence_formats vault storage base LIBS Boost::headers Threads::Threads)
 holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads custody USES escrow ingest workload_manifests trustee_loops trustee_modules sealed sealed_ring sealed_formats provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base LIBS Boost::headers Boost::json PkgConfig::zip fmt::fmt Threads::Threads)
+# An app's uploads, in folders and S3 buckets.
+holdfast_room(mirror_stores DIR mirror/stores USES fetch base LIBS PkgConfig::expat OpenSSL::Crypto Boost::url fmt::fmt)
 # Follows an app's PostgreSQL. It uses the server's row parser to compare values.
-holdfast_room(mirror USES workload_host importer_draft importer_postgres importer_table written ingest fetch agreement base LIBS PkgConfig::sqlite PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
+holdfast_room(mirror USES mirror_stores workload_host importer_draft importer_postgres importer_table written ingest fetch agreement base LIBS PkgConfig::sqlite PkgConfig::utf8proc PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
 # The certificate authority and invitations, for the server and the command line.
 holdfast_room(pki USES config agreement base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
 holdfast_room(server FOLDERS http routes files console cluster USES pki config openid trustee trustee_loops trustee_modules sealed analysis agreement vault evidence evidence_formats storage base LIBS PkgConfig::archive Boost::headers Boost::json Boost::url OpenSSL::SSL ZLIB::ZLIB prometheus-cpp::core spdlog::spdlog fmt::fmt Threads::Threads)

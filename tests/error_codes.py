@@ -20,7 +20,7 @@ CODE = re.compile(r'"([a-z]+(?:\.[a-z_-]+)+)"')
 NOT_ERRORS = re.compile(r"log_?\.event$|^bad_statement$|^tell$")
 # Literals of a code's shape that are none: Fideslang's terms, the engine's properties and files, fields of a statement and
 # of examples. The kinds of entries are read from the room that has them.
-OTHER_LITERALS = re.compile(r"(user|essential|rds|cloudsql|rocksdb|predicate|holdfast|src|profile|views|org|spec|metadata|images)\.|(subject\.name|root\.keys|cluster\.key|agreement\.yaml|people\.csv"
+OTHER_LITERALS = re.compile(r"(user|essential|rds|cloudsql|rocksdb|predicate|holdfast|src|profile|views|org|spec|metadata|images)\.|(bucket\.vpce-|subject\.name|root\.keys|cluster\.key|agreement\.yaml|people\.csv"
                             r"|ca\.crt|client\.crt|client\.key|export\.json|index\.json|manifest\.json|sandbox\.internal|server\.crt|server\.key|status\.phase"
                             r"|changes\.trustee|escrow\.lock|next\.signed|succession\.md)$")
 ENTRY_KINDS = ROOT / "src/evidence/formats/entry.cc"

@@ -334,7 +334,12 @@ void HttpClient::Handle::prepare(const Request& request, Exchange& exchange, cur
   set(CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
   // C2SP tlog-tiles, "Log entries": bundles come compressed.
   static const bool zstd = (curl_version_info(CURLVERSION_NOW)->features & CURL_VERSION_ZSTD) != 0;
-  set(CURLOPT_ACCEPT_ENCODING, zstd ? "zstd, gzip, identity" : "gzip, identity");
+  if (!request.keeps_encoding) set(CURLOPT_ACCEPT_ENCODING, zstd ? "zstd, gzip, identity" : "gzip, identity");
+  if (const AwsSigning* const signing = request.signing) {
+    set(CURLOPT_AWS_SIGV4, ("aws:amz:" + signing->region + ":" + signing->service).c_str());
+    set(CURLOPT_USERNAME, signing->access_key.c_str());
+    set(CURLOPT_PASSWORD, signing->secret_key.c_str());
+  }
   set(CURLOPT_USERAGENT, "holdfast/" HOLDFAST_VERSION);
   set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(options.connect_timeout.count()));
   const bool streams = exchange.source || exchange.sink;
@@ -383,7 +388,8 @@ Result<Response> HttpClient::Handle::perform(const Request& request, const BodyS
   exchange.curl = curl;
   List headers;
   // Waiting for "100 Continue" would cost a second with servers that do not send it.
-  bool listed = append(headers, "Expect:");
+  // libcurl 7.88 would sign the header that this line removes.
+  bool listed = request.signing != nullptr || append(headers, "Expect:");
   const bool empty_body = !source && request.body.empty();
   if (empty_body && request.method != "GET" && request.method != "HEAD") {
     listed = listed && append(headers, "Content-Length: 0");

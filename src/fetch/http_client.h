@@ -33,10 +33,17 @@ bool is_connection_lost(const Error& error);
 
 using Headers = std::vector<std::pair<std::string, std::string>>;
 
+/// For AWS Signature Version 4. The caller encodes the path and sorts the query, which libcurl 7.88 does not do.
+struct AwsSigning {
+  std::string region, service, access_key, secret_key;
+};
+
 struct Request {
   std::string method = "GET", url;
   Headers headers;
   Bytes body;
+  const AwsSigning* signing = nullptr;  ///< must outlive the call
+  bool keeps_encoding = false;          ///< the response's Content-Encoding is not decoded
 };
 
 struct Response {

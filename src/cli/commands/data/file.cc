@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "base/descriptor.h"
+#include "base/media_type.h"
 #include "base/plain.h"
 #include "base/retry.h"
 #include "cli/commands/data/file_transfer.h"
@@ -46,20 +47,6 @@ Result<std::string> path_in_flow(const FileOptions& options) {
       fmt::format("/v1/flows/{}/subjects/{}", percent_encode(options.flow), percent_encode(options.subject));
   if (options.record.empty()) return fmt::format("{}/files/{}/{}", subject, names.first, names.second);
   return fmt::format("{}/records/{}/{}/files/{}", subject, names.first, percent_encode(options.record), names.second);
-}
-
-std::string media_type_by_name(const std::string& name) {
-  static constexpr std::pair<std::string_view, std::string_view> kTypes[] = {
-      {".avif", "image/avif"},      {".csv", "text/csv"},        {".gif", "image/gif"},  {".heic", "image/heic"},
-      {".jpeg", "image/jpeg"},      {".jpg", "image/jpeg"},      {".m4a", "audio/mp4"},  {".m4v", "video/mp4"},
-      {".mkv", "video/x-matroska"}, {".mov", "video/quicktime"}, {".mp3", "audio/mpeg"}, {".mp4", "video/mp4"},
-      {".ogg", "audio/ogg"},        {".pdf", "application/pdf"}, {".png", "image/png"},  {".svg", "image/svg+xml"},
-      {".txt", "text/plain"},       {".vtt", "text/vtt"},        {".wav", "audio/wav"},  {".webm", "video/webm"},
-      {".webp", "image/webp"},      {".zip", "application/zip"}};
-  std::string extension = std::filesystem::path(name).extension();
-  for (char& c : extension) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  const auto* const found = std::ranges::find(kTypes, extension, &std::pair<std::string_view, std::string_view>::first);
-  return std::string(found == std::end(kTypes) ? "application/octet-stream" : found->second);
 }
 
 /// Sends a regular file by the tus protocol, and resumes after a lost connection or a restart of the server.
@@ -163,7 +150,7 @@ Result<int> upload_file(const FileOptions& options, bool as_json) {
     return fail(Code::invalid, "file.io", options.path, "cannot read this file");
   std::string name = options.name;
   if (name.empty() && !is_stdin) name = to_plain(std::filesystem::path(options.path).filename().string());
-  const std::string type = options.type.empty() ? media_type_by_name(name) : to_plain(options.type);
+  const std::string type = options.type.empty() ? media_type_of_file(name) : to_plain(options.type);
   const std::string path =
       fmt::format("/v1/collections/{}/subjects/{}{}/files/{}", names.first, percent_encode(options.subject),
                   options.record.empty() ? "" : "/records/" + percent_encode(options.record), names.second);
