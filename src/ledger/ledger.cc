@@ -147,6 +147,9 @@ class Effects {
   void operator()(const NoticesAcknowledged& acknowledged) const {
     if (state_.judge(entry_)) state_.notices.acknowledge(entry_.party, acknowledged.through);
   }
+  void operator()(const NoticesReported& reported) const {
+    if (!state_.partial && state_.judge(entry_)) state_.notices.report(entry_.party, reported);
+  }
 
   void operator()(const EscrowFetched&) const {
     if (state_.judge(entry_)) state_.custody.keyholders[entry_.party].fetched = {index_, at_};
@@ -200,7 +203,7 @@ class WithheldEffects {
                       AggregateReleased, RecordCorrected, RecordRemoved, SubjectsListed, LookupMissed, SubjectObjected,
                       SubjectConsented, ChoiceWithdrawn, SessionOpened, OrderGiven, EmergencyEnded,
                       TicketEnded, NoticesAcknowledged, QueryAnswered, HoldPlaced, CertificateUsed, EscrowFetched,
-                      EscrowStored, HandoverStarted, HandoverStopped> auto&) const {}
+                      EscrowStored, HandoverStarted, HandoverStopped, NoticesReported> auto&) const {}
 
  private:
   Ledger::State& state_;
@@ -267,6 +270,9 @@ bool Ledger::restricted(const Pseudonym& subject) const { return state_->restric
 bool Ledger::erasing(const Pseudonym& subject) const { return state_->erasing.contains(subject); }
 bool Ledger::erased(const Pseudonym& subject) const { return state_->erased.contains(subject); }
 const Notices& Ledger::notices() const { return state_->notices; }
+std::string Ledger::mirror() const {
+  return plan() && plan()->mirrored_by ? plan()->parties[plan()->mirrored_by->party].name : "";
+}
 bool Ledger::any_erased() const { return state_->erased.size() > 0; }
 
 const std::map<Hash, Ledger::SubmittedModule>& Ledger::submitted_modules() const { return state_->submitted; }

@@ -100,6 +100,7 @@ class Ledger {
   bool any_erased() const;
   std::vector<Pseudonym> erasures_unfinished() const;  ///< sorted
   const Notices& notices() const;                      ///< of erasures, for recipients
+  std::string mirror() const;                          ///< the party in `mirrored-by`; empty without one
   const Interruptions& interruptions() const;          ///< ledger/governance/interruptions.h
   const Custody& custody() const;                      ///< ledger/governance/custody.h
 

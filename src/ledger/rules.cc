@@ -276,6 +276,12 @@ class Rules {
     if (is_partial()) return {};
     return state_.notices.may_acknowledge(entry_.party, acknowledged);
   }
+  Result<void> operator()(const NoticesReported& reported) const {
+    HF_CHECK(version_not_ahead());
+    if (!is_partial()) return state_.notices.may_report(entry_.party, reported);
+    HF_CHECK(parse_outcome(reported.outcome));
+    return {};
+  }
 
   Result<void> operator()(const WorkloadStarted&) const { return of_workload(); }
   Result<void> operator()(const WorkloadStopped&) const { return of_workload(); }

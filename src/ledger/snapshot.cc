@@ -312,6 +312,7 @@ Result<Ledger> Ledger::decode(SnapshotReader& in, DocumentReader documents, std:
   }
   if (!in.is_finished()) state.custody.decode(in);
   if (!in.is_finished()) return corrupt();
+  state.notices.recount(state.erased);
   return out;
 }
 

@@ -567,6 +567,11 @@ void Counter::count(const Heard& heard, const NoticesAcknowledged& acknowledged)
                     : fmt::format("{} by {}", acknowledged.notices, heard.entry.party));
 }
 
+void Counter::count(const Heard& heard, const NoticesReported& reported) {
+  const std::string claim = fmt::format("{}, as claimed by {}", reported.outcome, heard.entry.party);
+  upkeep(heard, heard.entry.is_withheld() ? claim : fmt::format("{} {}", reported.erasures.size(), claim));
+}
+
 void Counter::follow_ticket(const ledger::Ledger& ledger) {
   const auto* const each = ledger.ticket(*std::exchange(ticket_changed_, std::nullopt));
   if (!each || each->asked_at >= options_.period.until) return;

@@ -65,6 +65,7 @@ class Counter final : public verify::Listener {
   void count(const Heard& heard, const evidence::TicketAsked& asked);
   void count(const Heard& heard, const evidence::TicketEnded& ended);
   void count(const Heard& heard, const evidence::NoticesAcknowledged& acknowledged);
+  void count(const Heard& heard, const evidence::NoticesReported& reported);
   void count(const Heard& heard, const evidence::ErasureAsked& asked);
   void count(const Heard& heard, const evidence::ErasureDone& done);
   void count(const Heard& heard, const evidence::ServerStarted& started);

@@ -418,6 +418,7 @@ json::object report_json(const Report& report) {
                            })},
       {"tickets", each(report.tickets, [&](const Ticket& one) { return ticket_json(one, partial); })},
       {"notices", unless_withheld(partial, ledger::backlogs_json(report.evidence.notices))},
+      {"erasure_outcomes", unless_withheld(partial, ledger::outcomes_json(report.evidence.outcomes))},
       {"witnesses", json::value_from(report.evidence.cosigned_by)},
       {"replaced_keys", verify::replaced_keys_json(report.evidence)},
       {"changes", changes_json(report)},

@@ -301,6 +301,7 @@ Result<void> Auditor::finish() {
   if (!report_.partial) {
     report_.erasures_unfinished = ledger_.erasures_unfinished().size();
     report_.notices = ledger_.notices().backlogs(ledger_.time(0));
+    report_.outcomes = ledger_.notices().outcomes(ledger_.mirror());
   }
   if (ledger_.plan()) {
     for (const auto& objection : ledger_.plan()->objections) report_.warnings.push_back(objection.finding.text());

@@ -82,6 +82,7 @@ struct Report {
   std::uint64_t erasures_unfinished = 0;
   std::vector<ledger::Ledger::Emergency> unreviewed;  ///< emergencies that stand, or are over and were not reviewed
   std::vector<ledger::NoticeBacklog> notices;         ///< of erasures, not acknowledged at the time of the newest entry
+  std::vector<ledger::OutcomeCounts> outcomes;        ///< of erasures, since the beginning
   std::vector<ReplacedKey> replaced_keys;             ///< in the entries of this run
   std::uint64_t against_choices = 0;  ///< releases that their subject had objected, or not consented, to; findings too
   /// True if entries were judged without their private parts, so that ledger::kPrivateChecks were skipped. Tallies then

@@ -64,7 +64,8 @@ constexpr std::array<std::string_view, std::variant_size_v<EventKinds>> kKinds =
                                                                              "escrow.fetched",
                                                                              "escrow.stored",
                                                                              "handover.started",
-                                                                             "handover.stopped"};
+                                                                             "handover.stopped",
+                                                                             "notices.reported"};
 
 template <class T, class Kind>
 concept Is = std::same_as<std::remove_const_t<T>, Kind>;
@@ -556,6 +557,17 @@ void members(Json& json, E& entry, T& event) {
   json.secret("through", event.through);
 }
 
+template <class Json, class E, Is<NoticesReported> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json.secret("erasures", event.erasures);
+  middle(json, entry);
+  json("outcome", event.outcome);
+  json("party", entry.party);
+  json.commitment();
+  json.salt();
+}
+
 template <class Json, class E, Is<WorkloadStarted> T>
 void members(Json& json, E& entry, T& event) {
   head(json, entry);
@@ -680,7 +692,7 @@ void members(Json& json, E& entry, T& event) {
 /// The kinds that have private members although they name no subject.
 template <class T>
 concept AlwaysPrivate = Is<T, NoticesAcknowledged> || Reserves<T> || Is<T, WorkloadTraffic> || Is<T, WorkloadBlocked> ||
-    Is<T, WorkloadLogRead> || Is<T, WorkloadChecked>;
+    Is<T, WorkloadLogRead> || Is<T, WorkloadChecked> || Is<T, NoticesReported>;
 
 /// The kind named in `json`, before anything else of it is known. The last occurrence is the entry's own: what comes
 /// after it are strings, in which a quotation mark has a backslash before it.

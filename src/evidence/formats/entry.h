@@ -284,6 +284,11 @@ struct NoticesAcknowledged {
   std::uint64_t through = 0;  ///< the erasure.done of the newest; all that waited before it are meant too
   std::uint64_t notices = 0;  ///< how many these are
 };
+/// "notices.reported": a recipient states the outcome of some of its notices. Its other notices are unaffected.
+struct NoticesReported {
+  std::string outcome;                  ///< one of ledger::kOutcomeWords
+  std::vector<std::uint64_t> erasures;  ///< private: the erasure.done of each, ascending
+};
 
 // A confined workload is submitted, shown, released and withdrawn with the entries of a module. Its gateway then logs
 // the following under the workload's party. The workload controls host names and byte counts, so those are private.
@@ -363,7 +368,7 @@ using EventKinds =
                  OrderGiven, EmergencyEnded, TicketAsked, TicketEnded, NoticesAcknowledged, WorkloadStarted,
                  WorkloadStopped, WorkloadConnected, WorkloadReserved, WorkloadTraffic, WorkloadBlocked,
                  WorkloadLogRead, QueryAnswered, HoldPlaced, CertificateUsed, WorkloadChecked, EscrowFetched,
-                 EscrowStored, HandoverStarted, HandoverStopped>;
+                 EscrowStored, HandoverStarted, HandoverStopped, NoticesReported>;
 
 /// One event of any kind. The special members are out of line, because each file that copied or moved the variant would
 /// compile thousands of functions for it.

@@ -148,7 +148,8 @@ const std::vector<Event>& one_of_each() {
       EscrowFetched{},
       EscrowStored{.backup = 77},
       HandoverStarted{{kDigest, "newco", "https://new.example:8443"}},
-      HandoverStopped{{kDigest, "newco", "https://new.example:8443"}}};
+      HandoverStopped{{kDigest, "newco", "https://new.example:8443"}},
+      NoticesReported{"residue-found", {1077, 1079}}};
   return events;
 }
 

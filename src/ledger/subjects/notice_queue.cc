@@ -10,11 +10,35 @@ void NoticeQueue::push_back(const Notice& notice) {
 }
 
 void NoticeQueue::pop_through(std::uint64_t through) {
-  for (; !empty() && front().entry <= through; ++first_) {
-    const auto term = deadlines_.find(front().due - front().erased);
+  const std::size_t count = count_through(through);
+  drop_deadlines(count);
+  advance_to(first_ + count);
+}
+
+void NoticeQueue::remove(std::span<const std::uint64_t> entries) {
+  if (entries.empty()) return;
+  const std::size_t count = count_through(entries.back());
+  drop_deadlines(count);
+  std::size_t kept = first_ + count;
+  for (std::size_t i = count; i-- > 0;) {
+    const Notice notice = (*this)[i];
+    if (std::ranges::binary_search(entries, notice.entry)) continue;
+    all_.set(--kept, notice);
+    deadlines_[notice.due - notice.erased].push_front(notice.due);
+  }
+  advance_to(kept);
+}
+
+void NoticeQueue::drop_deadlines(std::size_t count) {
+  for (std::size_t i = 0; i < count; ++i) {
+    const auto term = deadlines_.find((*this)[i].due - (*this)[i].erased);
     term->second.pop_front();
     if (term->second.empty()) deadlines_.erase(term);
   }
+}
+
+void NoticeQueue::advance_to(std::size_t first) {
+  first_ = first;
   if (empty()) *this = {};
   all_.release_before(first_);
 }
@@ -32,9 +56,9 @@ std::size_t NoticeQueue::count_through(std::uint64_t through) const {
   return low;
 }
 
-bool NoticeQueue::contains(std::uint64_t entry) const {
+const Notice* NoticeQueue::find(std::uint64_t entry) const {
   const std::size_t count = count_through(entry);
-  return count > 0 && (*this)[count - 1].entry == entry;
+  return count > 0 && (*this)[count - 1].entry == entry ? &(*this)[count - 1] : nullptr;
 }
 
 std::size_t NoticeQueue::count_overdue(UnixMillis now) const {

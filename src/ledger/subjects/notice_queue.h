@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <span>
 
 #include "base/clock.h"
 #include "ledger/snapshot_io.h"
@@ -30,9 +31,12 @@ class NoticeQueue {
   void push_back(const Notice& notice);
   /// Removes the notices up to and including the entry `through`.
   void pop_through(std::uint64_t through);
+  /// Removes these notices, which must be in the queue and ascending. It moves each older notice that stays.
+  void remove(std::span<const std::uint64_t> entries);
   /// How many pop_through() would remove.
   std::size_t count_through(std::uint64_t through) const;
-  bool contains(std::uint64_t entry) const;
+  const Notice* find(std::uint64_t entry) const;  ///< null if it is not in the queue
+  bool contains(std::uint64_t entry) const { return find(entry) != nullptr; }
   std::size_t count_overdue(UnixMillis now) const;
   UnixMillis earliest_due() const;  ///< the queue must not be empty
 
@@ -40,6 +44,9 @@ class NoticeQueue {
   void decode(SnapshotReader& in);  ///< into an empty one
 
  private:
+  void drop_deadlines(std::size_t count);  ///< of the oldest notices
+  void advance_to(std::size_t first);
+
   Chunked<Notice> all_;
   std::size_t first_ = 0;  ///< those before it are acknowledged
   /// The deadlines by the time that was allowed. Each list is therefore sorted. None is empty.

@@ -17,4 +17,15 @@ inline boost::json::array backlogs_json(const std::vector<NoticeBacklog>& backlo
   return out;
 }
 
+inline boost::json::array outcomes_json(const std::vector<OutcomeCounts>& outcomes) {
+  boost::json::array out;
+  for (const OutcomeCounts& each : outcomes) {
+    boost::json::object counts;
+    for (std::size_t i = 0; i < each.counts.size(); ++i) counts[kOutcomeWords[i]] = each.counts[i];
+    out.push_back(
+        boost::json::object{{"party", each.party}, {"counts", std::move(counts)}, {"caveat", outcome_caveat()}});
+  }
+  return out;
+}
+
 }  // namespace holdfast::ledger

@@ -1,4 +1,9 @@
 // Notices, by which recipients learn of erasures.
+#include <algorithm>
+#include <boost/json.hpp>
+
+#include "base/json.h"
+#include "base/json_access.h"
 #include "server/http/fields.h"
 #include "server/http/query.h"
 #include "server/routes/routes.h"
@@ -6,6 +11,8 @@
 
 namespace holdfast::server {
 namespace {
+
+constexpr std::size_t kOutcomeBytesMax = 32768;
 
 Task<void> list_notices(Service& service, Exchange& exchange) {
   static constexpr std::string_view kKnown[] = {"after"};
@@ -29,6 +36,26 @@ Task<void> acknowledge_notices(Service& service, Exchange& exchange) {
   co_return Result<void>{};
 }
 
+Task<void> report_outcome(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(exchange.require_media(kJson));
+  HF_CO_TRY(const std::string body, co_await exchange.body(kOutcomeBytesMax));
+  boost::system::error_code error;
+  const boost::json::value parsed = boost::json::parse(body, error);
+  const boost::json::array& items = json_items(parsed, "notices");
+  const auto is_index = [](const boost::json::value& item) { return item.is_int64() && item.get_int64() >= 0; };
+  if (error || json_members(body) != 2 || !std::ranges::all_of(items, is_index)) {
+    co_return fail(Code::invalid, "notice.report", "",
+                   "expected a JSON object with only 'outcome', a word, and 'notices', a list of whole numbers");
+  }
+  std::vector<std::uint64_t> notices;
+  for (const boost::json::value& item : items) notices.push_back(static_cast<std::uint64_t>(item.get_int64()));
+  std::string outcome = holdfast::json_string(parsed, "outcome");
+  HF_CO_TRY(std::string done, co_await service.trustee.rights().report_outcome(exchange.caller(), std::move(outcome),
+                                                                               std::move(notices)));
+  exchange.answer(200, kJson, std::move(done));
+  co_return Result<void>{};
+}
+
 }  // namespace
 
 std::vector<Operation> notice_routes() {
@@ -38,6 +65,7 @@ std::vector<Operation> notice_routes() {
        Discloses::by(Via::notices),
        Audience::certificate,
        acknowledge_notices},
+      {{"POST", "/v1/notices/outcomes"}, Discloses::by(Via::notices), Audience::certificate, report_outcome},
   };
 }
 

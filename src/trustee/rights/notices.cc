@@ -15,7 +15,7 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::size_t kNoticesAtOnce = 500;
+using ledger::kNoticesAtOnce;
 
 /// The agreement in force is not asked: a party that has left it still has its copies.
 Result<void> require_recipient(const Caller& caller) {
@@ -51,8 +51,7 @@ json::array notices_json(const ledger::Ledger& ledger, UnixMillis now) {
 }
 
 std::string Rights::mirror() const {
-  const auto active = impl_->state->active();
-  return active && active->plan->mirrored_by ? active->plan->parties[active->plan->mirrored_by->party].name : "";
+  return impl_->state->ledger([](const ledger::Ledger& ledger) { return ledger.mirror(); });
 }
 
 Task<std::string> Rights::notices(Caller caller, std::uint64_t after) {
@@ -86,6 +85,28 @@ Task<std::string> Rights::acknowledge_notices(Caller caller, std::uint64_t throu
       HF_CHECK(trustee_.ready());  // after a failed write the ledger knows an acknowledgement that is not on disk
     } else {
       HF_TRY(const auto appended, impl_->append_now(caller.name, evidence::NoticesAcknowledged{through, count}));
+      out["receipt"] = appended.index;
+    }
+    return json::serialize(out);
+  });
+}
+
+Task<std::string> Rights::report_outcome(Caller caller, std::string outcome, std::vector<std::uint64_t> notices) {
+  co_return co_await await_job(impl_->role.leader().giving_orders, [&]() -> Result<std::string> {
+    HF_CHECK(require_recipient(caller));
+    HF_CHECK(impl_->active());
+    evidence::NoticesReported said{std::move(outcome), std::move(notices)};
+    HF_TRY(const ledger::Outcome parsed, ledger::check_report(said));
+    HF_CHECK(require_notices_listed(*impl_, caller.name));
+    impl_->state->ledger([&](const ledger::Ledger& ledger) {
+      std::erase_if(said.erasures,
+                    [&](std::uint64_t entry) { return !ledger.notices().is_news(caller.name, entry, parsed); });
+    });
+    json::object out{{"recorded", said.erasures.size()}};
+    if (said.erasures.empty()) {
+      HF_CHECK(trustee_.ready());  // as in acknowledge_notices
+    } else {
+      HF_TRY(const auto appended, impl_->append_now(caller.name, std::move(said)));
       out["receipt"] = appended.index;
     }
     return json::serialize(out);

@@ -59,6 +59,12 @@ class Rights {
   /// The caller has erased its copies of all up to that notice. Answers {"acknowledged":3,"receipt":1080}, and no
   /// receipt if none of them waits any more. not_found "notice.unknown".
   Task<std::string> acknowledge_notices(Caller caller, std::uint64_t through);
+  /// Records the outcome of these notices alone, and skips those for which it is no news. Returns
+  /// {"recorded":3,"receipt":1080}, without a receipt if all were skipped. Errors: those of ledger::check_report.
+  Task<std::string> report_outcome(Caller caller, std::string outcome, std::vector<std::uint64_t> notices);
+  /// How far each recipient is with the erasure that gave this Erasure::token, as JSON. The token is the only
+  /// credential. not_found "erasure.token.unknown"; conflict "erasure.token.restored".
+  Task<std::string> erasure_progress(std::string token);
 
  private:
   Trustee& trustee_;
