@@ -807,6 +807,7 @@ paths:
                   etag: {type: string, description: 'Absent after `create` and `remove`, and possibly if a later line replaces the record'}
                   asked: {type: integer, description: The receipt number of the erasure request}
                   done: {type: integer, description: The receipt number of the completed erasure}
+                  token: {$ref: '#/components/schemas/ErasureToken'}
                   held: {type: boolean, description: Present and false if the erased subject had no records}
                   kept: {$ref: '#/components/schemas/Kept'}
                   replayed: {type: boolean, description: Present and true if an earlier attempt erased the subject}
@@ -1019,6 +1020,7 @@ paths:
                 properties:
                   asked: {type: integer, description: The receipt number of the erasure request. Both `asked` and `done` are 0 if the erasure was already logged and an old copy of the keys had restored the subject}
                   done: {type: integer, description: The receipt number of the completed erasure}
+                  token: {$ref: '#/components/schemas/ErasureToken'}
                   held: {type: boolean, description: 'Present and false if the subject had no records, only choices or a restriction'}
                   kept: {$ref: '#/components/schemas/Kept'}
                   replayed: {type: boolean, description: Present and true if the receipt numbers are those of an earlier request with the same idempotency key}
@@ -1064,6 +1066,7 @@ paths:
                   line: {type: integer, description: 'The line number, if the line does not name a subject'}
                   asked: {type: integer, description: The receipt number of the erasure request}
                   done: {type: integer, description: The receipt number of the completed erasure}
+                  token: {$ref: '#/components/schemas/ErasureToken'}
                   held: {type: boolean, description: 'Present and false if the subject had no records, only choices or a restriction'}
                   kept: {$ref: '#/components/schemas/Kept'}
                   replayed: {type: boolean, description: Present and true if the receipt numbers are those of an earlier request with the same idempotency key}
@@ -2895,6 +2898,74 @@ paths:
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/notices/outcomes:
+    post:
+      tags: [governing]
+      operationId: reportOutcome
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: State the outcome of some notices, and leave the others pending
+      description: Each outcome except `incomplete` acknowledges the listed notices. See docs/notices.md.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [outcome, notices]
+              additionalProperties: false
+              properties:
+                outcome: {$ref: '#/components/schemas/ErasureOutcome'}
+                notices: {type: array, minItems: 1, maxItems: 500, items: {type: integer, minimum: 0}, description: In ascending order}
+            example: {outcome: checked, notices: [1077, 1079]}
+      responses:
+        '200':
+          description: The outcome was logged. Notices that are not pending, or have this outcome already, are skipped. If all are, there is no receipt number.
+          content:
+            application/json:
+              schema: {type: object, required: [recorded], properties: {recorded: {type: integer}, receipt: {type: integer}}}
+              example: {recorded: 2, receipt: 1080}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/erasures/{token}:
+    parameters: [{name: token, in: path, required: true, schema: {$ref: '#/components/schemas/ErasureToken'}, example: eR2x9}]
+    get:
+      tags: [subjects]
+      operationId: erasureProgress
+      security: []
+      summary: See whether the app and each recipient have finished an erasure (no client certificate required)
+      description: If a restore has lost the erasure's entry, the response is 409 `erasure.token.restored`. See docs/subject-requests.md.
+      responses:
+        '200':
+          description: The parties that were notified. Others may hold a copy too.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [erased, legal_hold, recipients]
+                properties:
+                  erased: {type: string, format: date-time, description: When the vault finished}
+                  legal_hold: {type: boolean, description: True if the erasure kept records under a legal hold}
+                  recipients:
+                    type: array
+                    items:
+                      type: object
+                      required: [party, app, finished]
+                      properties:
+                        party: {type: string}
+                        app: {type: boolean, description: True for the party in `mirrored-by` at the time of the erasure}
+                        finished: {type: boolean, description: True once the party has acknowledged its notice. See `outcome` for what may remain}
+                        due: {type: string, format: date-time, description: Present until it has finished}
+                        overdue: {type: boolean}
+                        outcome: {$ref: '#/components/schemas/ErasureOutcome'}
+                        caveat: {type: string, description: 'Whose claim the outcome is, and what was not searched'}
+              example: {erased: '2026-11-23T22:42:00.007Z', legal_hold: false, recipients: [{party: bytedance, app: false, finished: true}]}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/enrolments:
     post:
       tags: [governing]
@@ -2993,6 +3064,13 @@ paths:
                       type: object
                       required: [party, waiting, overdue, due]
                       properties: {party: {type: string}, waiting: {type: integer}, overdue: {type: integer}, due: {type: string, format: date-time}}
+                  erasure_outcomes:
+                    type: array
+                    description: What the mirror, and any other party that states outcomes, claims about its erasures over the whole log
+                    items:
+                      type: object
+                      required: [party, counts, caveat]
+                      properties: {party: {type: string}, counts: {type: object, additionalProperties: {type: integer}}, caveat: {type: string}}
         '503': {$ref: '#/components/responses/Unavailable'}
     post:
       tags: [governing]
@@ -4014,6 +4092,10 @@ components:
         receipt: {type: integer}
         salt: {type: string}
         data: {type: object, additionalProperties: true, description: 'The fields, in the forms that the flow specifies. It is the last member'}
+    ErasureOutcome: {type: string, enum: [checked, residue-found, partly-checked, not-checked, incomplete]}
+    ErasureToken:
+      type: string
+      description: For the person. With it, `GET /v1/erasures/{token}` shows whether the app and each recipient have finished. Absent if `done` is 0
     Kept:
       type: array
       description: The records that outlast the erasure under a legal hold, by collection. Absent if there are none

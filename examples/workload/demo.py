@@ -160,7 +160,7 @@ class Demo(SiteDemo):
         browser.follow("Delete my data …")
         browser.click("dialog input[type=checkbox]")
         browser.follow("Delete permanently")
-        browser.shows("Your data has been deleted")
+        browser.shows("The trustee has deleted your records")
         print(f"Chromium opened mira's page, which showed {MIRRORED_ADDRESS}, and deleted her data.")
         wait_for(lambda: self.list_users(browser) == ["admin"], "mira to disappear from Django's users")
         expect(not is_in_admin_log(), "no entry about mira in Django's admin log")

@@ -300,6 +300,13 @@ class Page {
     out["replaced_keys"] = verify::replaced_keys_json(evidence);
     out["has_notices"] = !notices.empty();
     out["notices"] = std::move(notices);
+    json::array outcomes;
+    for (const ledger::OutcomeCounts& each : evidence.outcomes) {
+      outcomes.push_back(json::object{{"party", each.party}, {"text", each.text()}});
+    }
+    out["has_outcomes"] = !outcomes.empty() || evidence.kinds.contains("notices.reported");
+    out["outcomes"] = std::move(outcomes);
+    out["outcome_caveat"] = ledger::outcome_caveat();
     if (report_.not_listed > 0) out["not_listed"] = counted(report_.not_listed, "entry", "entries");
   }
 
@@ -626,6 +633,7 @@ class Page {
                                     : doing.kind == "order.given"      ? "Order issued"
                                     : doing.kind == "emergency.ended"  ? "Emergency ended"
                                     : doing.kind == "workload.checked" ? "Cluster checked"
+                                    : doing.kind == "notices.reported" ? "Erasure outcome"
                                     : doing.kind == "escrow.fetched"   ? "Backup sent to escrow"
                                     : doing.kind == "handover.started" ? "Handover started"
                                     : doing.kind == "handover.stopped" ? "Stopped for the handover"

@@ -103,7 +103,7 @@ test("a person erases themselves, after a warning, and gets a receipt that holds
   await page.getByText(/Data already released to (app-us and bytedance|bytedance and app-us) is not deleted/).waitFor();
   await page.getByRole("checkbox").check();
   await now.click();
-  await page.getByRole("heading", { name: "Your data has been deleted" }).waitFor();
+  await page.getByRole("heading", { name: "The trustee has deleted your records" }).waitFor();
   const receipt = await saved(page, () => page.getByRole("button", { name: "Save the receipt" }).click());
   const entry = await saved(page, () => page.getByRole("button", { name: "Save the log entry" }).click());
   await page.goto(`${server.url}#/evidence`);

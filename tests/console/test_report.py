@@ -103,6 +103,8 @@ def used(tmp_path_factory):
         assert app.call("DELETE", "/v1/subjects/s3").status == 200
         assert app.call("DELETE", "/v1/subjects/s2").status == 200
         [notice] = operator.call("GET", "/v1/notices").json()["notices"]
+        outcome = json.dumps({"outcome": "incomplete", "notices": [notice["notice"]]})
+        assert operator.call("POST", "/v1/notices/outcomes", outcome, {"Content-Type": "application/json"}).status == 200
         assert operator.call("POST", f"/v1/notices/{notice['notice']}/acknowledgement").status == 200
         if "console_url" in holdfast.ready:
             link = holdfast.client("treasury").call("POST", "/v1/console/links").json()["url"].split("#/enter/")[1]

@@ -94,7 +94,7 @@ test("a person hears who is told of their erasure, and the evidence says when th
   await page.getByText("We will notify bytedance to delete the data they received").waitFor();
   await page.getByRole("checkbox").check();
   await page.getByRole("button", { name: "Delete permanently" }).click();
-  await page.getByRole("heading", { name: "Your data has been deleted" }).waitFor();
+  await page.getByRole("heading", { name: "The trustee has deleted your records" }).waitFor();
   const { notices: [{ notice }] } = await callAs("bytedance", "/v1/notices", "GET");
   const { receipt } = await callAs("bytedance", `/v1/notices/${notice}/acknowledgement`);
   await page.goto(`${server.url}#/evidence?entry=${receipt}`);

@@ -154,7 +154,7 @@ def test_a_subjects_rights(hf):
     hf.unrestrict(subject)
     assert hf.get("account", subject)["data"]["profile"]["name"] == "Ada Example"
     erased = hf.erase(subject)
-    assert erased["done"] > erased["asked"] > 0
+    assert erased["done"] > erased["asked"] > 0 and erased["token"].startswith("e")
     with pytest.raises(Problem, match="vault.subject.unknown"):
         hf.erase(subject)
 

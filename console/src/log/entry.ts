@@ -47,6 +47,9 @@ export interface Entry {
   /** Of a ticket for a workload's output. `flow` then names the workload, and `subjects` is 0. */
   engineer?: string;
   notices?: number;
+  /** Of `notices.reported`. */
+  outcome?: string;
+  erasures?: number[];
   hash?: string;
   product?: string;
   ending?: string;

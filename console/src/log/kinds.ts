@@ -54,6 +54,7 @@ export const KINDS = [
   "escrow.stored",
   "handover.started",
   "handover.stopped",
+  "notices.reported",
 ] as const;
 export type Kind = (typeof KINDS)[number];
 
@@ -112,6 +113,7 @@ export const MEMBERS: Record<Kind, string> = {
   "escrow.stored": "backup",
   "handover.started": "document to url",
   "handover.stopped": "document to url",
+  "notices.reported": "erasures outcome private? salt?",
 };
 
 /** The members that a split entry of each kind has in its private part. */
@@ -140,6 +142,7 @@ export const PRIVATE_MEMBERS: ReadonlyMap<string, readonly string[]> = new Map([
   ["workload.log-read", ["size", "salt"]],
   ["hold.placed", ["records", "subject", "salt"]],
   ["workload.checked", ["findings", "listener", "salt"]],
+  ["notices.reported", ["erasures", "salt"]],
 ]);
 
 /** The kinds that have private members although they name no subject. */
@@ -152,4 +155,5 @@ export const ALWAYS_PRIVATE: readonly string[] = [
   "workload.blocked",
   "workload.log-read",
   "workload.checked",
+  "notices.reported",
 ];

@@ -125,6 +125,7 @@ export interface ChangeTold {
   order?: string;
   flow?: string;
   notices?: number;
+  outcome?: string;
   workload?: string;
   result?: string;
   sha256?: string;
@@ -383,6 +384,9 @@ export class Reporter {
         return;
       case "workload.checked":
         this.changes.push({ entry: index, kind, at, by: party, workload: entry.workload ?? "", result: entry.result ?? "" });
+        return;
+      case "notices.reported":
+        this.changes.push({ entry: index, kind, at, by: party, outcome: entry.outcome ?? "", ...(entry.erasures && { notices: entry.erasures.length }) });
         return;
       case "notices.acknowledged":
         this.changes.push({ entry: index, kind, at, by: party, ...(entry.notices !== undefined && { notices: entry.notices }) });

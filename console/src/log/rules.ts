@@ -36,6 +36,7 @@ const MAY_CARRY_OLDER_VERSION: ReadonlySet<string> = new Set<Kind>([
   "emergency.ended",
   "ticket.ended",
   "notices.acknowledged",
+  "notices.reported",
 ]);
 const USES_OF_FLOW = new Set<Kind>(["released", "aggregate.released", "lookup.missed", "query.answered", "run.failed"]);
 const UNIT_BYTES: Record<string, number> = { B: 1, KiB: 1 << 10, MiB: 1 << 20 };
@@ -217,6 +218,7 @@ export class Rules {
       // A stranger can be refused, and a party that has left the agreement can still acknowledge its notices.
       case "refused":
       case "notices.acknowledged":
+      case "notices.reported":
         return true;
     }
   }

@@ -20,6 +20,7 @@ import { BorderPicture } from "./border-picture";
 import { isOfWorkload, type Lane, lanesOf, type Recipient } from "./lanes";
 import { isStopped, useStanding } from "./orders/standing";
 import { Stopped } from "./orders/stopped";
+import { ErasureOutcomes } from "./erasure-outcomes";
 import { MirrorNotice } from "./mirror-notice";
 import { closedBy, WorkloadTraffic } from "./workloads/endpoints";
 
@@ -189,6 +190,7 @@ function Crossing({ log }: { log: Open }): VNode {
           <WorkloadTraffic plan={plan} standing={isNow ? orders.standing : undefined} traffic={{ passages: counted.passages, earlier, since, until }} country={country} />
         </>
       )}
+      <ErasureOutcomes log={log} />
     </>
   );
 }

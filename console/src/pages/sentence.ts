@@ -3,6 +3,7 @@ import type { Plan } from "../agreement/plan";
 import type { Entry, Kind } from "../log/entry";
 import { isKind, isRestore } from "../log/entry";
 import { minutesOf } from "../log/lasts";
+import { isOutcome } from "../log/outcomes";
 import { isAboutPerson, isWithheld } from "../log/private";
 import { capital, plain } from "../parts/plain";
 import type { Words } from "../text";
@@ -119,6 +120,10 @@ function ofKind(entry: Entry, words: Words, plans: Plan[]): string {
       return t.says.asked(party, flow, entry.subjects ?? 0, number(entry.subjects ?? 0), plain(entry.purpose ?? ""));
     case "ticket.ended":
       return t.says.endedTicket(party, plain(String(entry.ticket)));
+    case "notices.reported": {
+      const count = entry.erasures?.length ?? entry.notices;
+      return t.erasures.reported(party, isOutcome(entry.outcome) ? t.erasures.outcomes[entry.outcome][0]! : plain(String(entry.outcome)), count ? number(count) : "");
+    }
     case "notices.acknowledged":
       return t.says.acknowledged(party, entry.notices ?? 0, number(entry.notices ?? 0));
     case "subject.objected":

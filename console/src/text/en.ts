@@ -2,6 +2,7 @@ import type { Wish } from "../pages/orders/order";
 import { notChecked, ruleFindings } from "./checker-en";
 import { custody } from "./custody-en";
 import { dataModel } from "./data-model-en";
+import { erasures } from "./erasures-en";
 import { files } from "./files-en";
 import { parties } from "./parties-en";
 import { workloads } from "./workloads-en";
@@ -121,7 +122,7 @@ export const en = {
     "session.key": "The current agreement lists a different key for this party. Choose that key.",
     "session.party": "The current agreement lists no key for this party. Sign in with a link from holdfast console.",
     "session.stale": "The agreement has changed since you signed in. Sign in again.",
-    "subject.erased": "This data has been deleted or is being deleted.",
+    "subject.erased": "The trustee has deleted this data, or is deleting it.",
     "ticket.answered": "This ticket has already been answered or ended.",
     "ticket.approver": "The agreement names a different approver for this ticket.",
     "ticket.engineer": "Shorten the engineer’s name, and use plain text.",
@@ -573,7 +574,7 @@ export const en = {
     "run.failed": "Sealed module failed", "agreement.adopted": "Agreement adopted", "order.given": "Order issued", "emergency.ended": "Emergency access ended", "ticket.asked": "Ticket requested", "ticket.ended": "Ticket ended", "subject.exported": "Personal data exported",
     "subject.restricted": "Use restricted", "subject.unrestricted": "Restriction lifted",
     "subject.objected": "Objection recorded", "subject.consented": "Consent recorded", "choice.withdrawn": "Choice withdrawn", "erasure.asked": "Erasure requested", "erasure.done": "Erasure completed",
-    "hold.placed": "Legal hold placed", "notices.acknowledged": "Erasures confirmed", "record.corrected": "Record corrected", "record.removed": "Record removed", "subjects.listed": "Subject ids listed", "retention.swept": "Expired data deleted",
+    "hold.placed": "Legal hold placed", "notices.acknowledged": "Erasures confirmed", "notices.reported": "Erasure outcome claimed", "record.corrected": "Record corrected", "record.removed": "Record removed", "subjects.listed": "Subject ids listed", "retention.swept": "Expired data deleted",
     "module.submitted": "Module submitted", "module.shown": "Module viewed", "module.released": "Module released", "module.withdrawn": "Module withdrawn",
     "module.log-read": "Module log read", "job.started": "Job started", "job.finished": "Job finished", "job.failed": "Job failed",
     "job.cancelled": "Job cancelled", "server.started": "Server started", "session.opened": "Console sign-in", "root-key.rotated": "Root key rotated", "backup.taken": "Backup created",
@@ -751,6 +752,7 @@ export const en = {
   dataModel,
   files,
   custody,
+  erasures,
   parties,
 
   modules: {
@@ -844,7 +846,7 @@ export const en = {
         count: "Receives exact counts that include your records", "shared-exports": "Passes on other people’s exports, with the records that you share with them",
         "change-feed": "Can see whose data changes, and when", "deposit-results": "Can find out your stored values by testing guesses when it adds data",
         references: "Can tell from its log entries or counts which records name the same person",
-        choices: "Can read and change your choices, and end a pause", "request-results": "Can tell, when it forwards a request, whether you have data here and what a legal hold keeps",
+        choices: "Can read and change your choices, and end a pause", "request-results": "Can tell, when it forwards a request, whether you have data here, what a legal hold keeps, and who is notified of a deletion",
         notices: "Is notified when your data is deleted, if it received any", custody: "Stores your data and its encryption keys", receipts: "Reads the private parts of its own log entries",
         audit: "Reads all log entries about you, linked by a pseudonym", log: "Reads each log entry’s type, party and time, but not your pseudonym",
         destination: "Can receive any data that the app’s server holds", "published-port": "Can fetch any data that the app’s server holds",
@@ -929,7 +931,7 @@ export const en = {
       text: "This deletes your records here and destroys their encryption key. You cannot undo it. Audit log entries remain under a pseudonym, as do statistics and models already made. A backup of the key remains until the trustee deletes it.",
       open: "Delete my data …",
       sure: "Delete all your records?",
-      gone: (what: string) => `This permanently deletes: ${what}.`,
+      gone: (what: string) => `This permanently deletes from the trustee’s store: ${what}.`,
       app: "The app may stop recognising you, and you may lose your account there.",
       stays: (parties: string) => `Data already released to ${parties} is not deleted. Ask them to delete it too.`,
       told: (parties: string) => `We will notify ${parties} to delete the data they received. They must confirm the deletion.`,
@@ -938,7 +940,7 @@ export const en = {
       now: "Delete permanently",
       keep: "Keep my data",
       going: "Deleting. This takes a few seconds …",
-      done: "Your data has been deleted",
+      done: "The trustee has deleted your records",
       doneText: (time: string) => `Your records and their encryption key were deleted on ${time}. You are signed out.`,
       receipt: (index: string) => `The deletion is entry ${index} in the public audit log. The entry does not name you, but someone who knows your pseudonym or the time of your request may link it to you.`,
       saveReceipt: "Save the receipt",

@@ -2,6 +2,7 @@ import { notChecked, ruleFindings } from "./checker-fr";
 import { custody } from "./custody-fr";
 import { dataModel } from "./data-model-fr";
 import type { Texts } from "./en";
+import { erasures } from "./erasures-fr";
 import { files } from "./files-fr";
 import { parties } from "./parties-fr";
 import { workloads } from "./workloads-fr";
@@ -121,7 +122,7 @@ const texts: Texts = {
     "session.key": "L’accord en vigueur désigne une autre clé pour cette partie. Choisissez celle-là.",
     "session.party": "L’accord en vigueur ne désigne aucune clé pour cette partie. Connectez-vous par un lien de holdfast console.",
     "session.stale": "L’accord a changé depuis votre connexion. Reconnectez-vous.",
-    "subject.erased": "Ces données sont déjà supprimées, ou en cours de suppression.",
+    "subject.erased": "Le tiers de confiance a supprimé ces données, ou est en train de le faire.",
     "ticket.answered": "Ce ticket a reçu une réponse ou a pris fin entre-temps.",
     "ticket.approver": "Selon l’accord, c’est à une autre partie de répondre à ce ticket.",
     "ticket.engineer": "Raccourcissez le nom de l’ingénieur, en texte simple.",
@@ -565,7 +566,7 @@ const texts: Texts = {
     "run.failed": "Échec d’un programme scellé", "agreement.adopted": "Accord adopté", "order.given": "Ordre donné", "emergency.ended": "Urgence terminée", "ticket.asked": "Ticket demandé", "ticket.ended": "Ticket terminé", "subject.exported": "Propres données emportées",
     "subject.restricted": "Usage restreint", "subject.unrestricted": "Restriction levée",
     "subject.objected": "Opposition à un usage", "subject.consented": "Consentement à un usage", "choice.withdrawn": "Choix retiré", "erasure.asked": "Effacement demandé", "erasure.done": "Effacé",
-    "hold.placed": "Conservation légale", "notices.acknowledged": "Effacements confirmés", "record.corrected": "Fiche corrigée", "record.removed": "Fiche retirée", "subjects.listed": "Liste de personnes", "retention.swept": "Vieilles données supprimées",
+    "hold.placed": "Conservation légale", "notices.acknowledged": "Effacements confirmés", "notices.reported": "Résultat d’effacement déclaré", "record.corrected": "Fiche corrigée", "record.removed": "Fiche retirée", "subjects.listed": "Liste de personnes", "retention.swept": "Vieilles données supprimées",
     "module.submitted": "Programme soumis", "module.shown": "Programme montré", "module.released": "Programme approuvé", "module.withdrawn": "Programme retiré",
     "module.log-read": "Journal d’un programme lu", "job.started": "Calcul commencé", "job.finished": "Calcul terminé", "job.failed": "Calcul échoué",
     "job.cancelled": "Calcul annulé", "server.started": "Serveur démarré", "session.opened": "Connexion à la console", "root-key.rotated": "Clé racine changée", "backup.taken": "Sauvegarde faite",
@@ -739,6 +740,7 @@ const texts: Texts = {
   dataModel,
   files,
   custody,
+  erasures,
   parties,
 
   modules: {
@@ -830,7 +832,7 @@ const texts: Texts = {
         count: "Reçoit des comptages exacts qui incluent vos fiches", "shared-exports": "Transmet les exports d’autres personnes, avec les fiches que vous avez en commun",
         "change-feed": "Peut suivre quelles personnes ont des données qui changent, et quand", "deposit-results": "Peut découvrir vos valeurs enregistrées en testant des hypothèses lorsqu’il dépose des données",
         references: "Voit à ses entrées du journal ou à ses comptages quelles fiches désignent la même personne",
-        choices: "Peut lire et modifier vos choix, et mettre fin à une pause", "request-results": "Voit, en transmettant une demande, si l’on vous connaît et ce que garde une conservation légale",
+        choices: "Peut lire et modifier vos choix, et mettre fin à une pause", "request-results": "Voit, en transmettant une demande, si l’on vous connaît, ce que garde une conservation légale et qui est avisé d’une suppression",
         notices: "Apprend que vos données sont supprimées, s’il en a reçu", custody: "Garde vos données et leurs clés", receipts: "Lit les parties privées de ses propres entrées",
         audit: "Lit toutes les entrées sur vous, reliées par un pseudonyme", log: "Lit le type, la partie et l’heure de chaque entrée, mais pas qui elle concerne",
         destination: "Peut recevoir toute donnée que détient le serveur de l’application", "published-port": "Peut obtenir toute donnée que détient le serveur de l’application",
@@ -911,10 +913,10 @@ const texts: Texts = {
 
     erase: {
       title: "Tout supprimer",
-      text: "Vos fiches sont supprimées et leur clé de chiffrement est détruite. Vous ne pouvez pas l’annuler. Les entrées du journal restent sous un pseudonyme, comme les statistiques et les modèles déjà calculés. Une sauvegarde de la clé subsiste jusqu’à ce que le tiers de confiance la supprime.",
+      text: "Vos fiches sont supprimées ici et leur clé de chiffrement est détruite. Vous ne pouvez pas l’annuler. Les entrées du journal restent sous un pseudonyme, comme les statistiques et les modèles déjà calculés. Une sauvegarde de la clé subsiste jusqu’à ce que le tiers de confiance la supprime.",
       open: "Supprimer mes données …",
       sure: "Supprimer tout ce qui vous concerne ?",
-      gone: (what) => `Ceci est détruit pour toujours : ${what}.`,
+      gone: (what) => `Le tiers de confiance détruit pour toujours : ${what}.`,
       app: "L’application ne vous connaîtra peut-être plus. Vous pourriez y perdre votre compte.",
       told: (parties) => `Nous demandons à ${parties} de supprimer les données déjà reçues, et de le confirmer.`,
       stays: (parties) => `Ce que ${parties} a déjà reçu reste là-bas. Demandez-leur de le supprimer aussi.`,
@@ -923,7 +925,7 @@ const texts: Texts = {
       now: "Tout supprimer maintenant",
       keep: "Garder mes données",
       going: "Suppression. Cela prend quelques secondes …",
-      done: "Vos données sont supprimées",
+      done: "Le tiers de confiance a supprimé vos fiches",
       doneText: (time) => `Vos fiches et leur clé de chiffrement ont été supprimées le ${time}. Vous êtes déconnecté.`,
       receipt: (index) => `La suppression est inscrite dans les preuves publiques, entrée ${index}. L’entrée ne vous nomme pas, mais qui connaît votre pseudonyme ou l’heure de votre demande peut la relier à vous.`,
       saveReceipt: "Enregistrer le reçu",

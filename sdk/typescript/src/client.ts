@@ -163,6 +163,8 @@ export interface Erasure {
   done: number;
   /** Absent if nothing was kept, and if `done` is 0. */
   kept?: Kept[];
+  /** For the person: `GET /v1/erasures/{token}` shows whether the app and each recipient have finished. Absent if `done` is 0. */
+  token?: string;
 }
 
 export interface ImportSummary {
@@ -719,7 +721,7 @@ export class Holdfast<Flows extends object = AnyFlows, Collections extends objec
   }
 
   /**
-   * Erases a subject (GDPR 17). When it answers, nothing of them can be read any more, except what is `kept`. Both numbers are
+   * Erases a subject (GDPR 17). When it answers, the vault has only what is `kept`. A mirrored app and recipients finish later. Both numbers are
    * indices of entries; 0 where a try before had done it and its answer was lost.
    */
   async erase(subject: string, options?: CallOptions): Promise<Erasure> {

@@ -604,7 +604,8 @@ std::string describe(const Plan& plan, const Channel& channel) {
     case ChannelKind::choices:
       return "reads and changes subjects' choices, and lifts restrictions";
     case ChannelKind::request_results:
-      return "sees from restrictions, objections and erasures whether an id is known, and what a legal hold keeps";
+      return "sees from restrictions, objections and erasures whether an id is known, and what a legal hold keeps. "
+             "An erasure's receipt also shows which recipients were notified, and their outcomes";
     case ChannelKind::notices:
       return fmt::format("is notified when a person whose data it received by flow '{}' is erased", flow);
     case ChannelKind::custody:

@@ -64,5 +64,43 @@ TEST_F(NoticesTest, the_duty_outlasts_the_term_and_a_snapshot) {
   EXPECT_EQ(ledger.notices().waiting("acme").front().subject, ana);
 }
 
+TEST_F(NoticesTest, an_outcome_leaves_the_other_notices_and_their_deadlines) {
+  std::vector<std::uint64_t> done;
+  for (const char last : {'0', '1', '2', '3', '4'}) {
+    const Pseudonym who = *Pseudonym::from(std::string("0123456789abcde") + last);
+    give(last % 2 == 0 ? "quick" : "slow", who);
+    done.push_back(erase(who));
+    now += 1;
+  }
+  EXPECT_EQ(put("acme", NoticesReported{"gone", {done[0]}}), "notice.outcome");
+  EXPECT_EQ(put("acme", NoticesReported{"checked", {done[0], done[0]}}), "notice.list");
+  EXPECT_EQ(put("app", NoticesReported{"checked", {done[0]}}), "notice.unknown");
+  EXPECT_EQ(put("acme", NoticesReported{"incomplete", {done[1], done[2], done[3]}}), "");
+  EXPECT_EQ(put("acme", NoticesReported{"incomplete", {done[1]}}), "notice.unknown");
+  EXPECT_EQ(put("acme", NoticesReported{"checked", {done[0], done[3]}}), "");
+  const NoticeBacklog left = ledger.notices().backlogs(now + 2 * kDay).at(0);
+  EXPECT_EQ(left.waiting, 3u);
+  EXPECT_EQ(left.overdue, 2u);
+  EXPECT_EQ(left.due, now - 3 + 2 * kDay);
+
+  auto restored = Ledger::restore(ledger.snapshot(), reader());
+  ASSERT_TRUE(restored) << restored.error().text();
+  EXPECT_EQ(restored->snapshot(), ledger.snapshot());
+  ledger = *std::move(restored);
+  EXPECT_EQ(ledger.notices().outcomes("").at(0).text(), "2 checked, 2 incomplete");
+  EXPECT_EQ(put("acme", NoticesAcknowledged{done[4], 3}), "");
+  EXPECT_EQ(ledger.notices().outcomes("").at(0).text(), "2 checked, 3 not checked");
+}
+
+TEST_F(NoticesTest, a_snapshot_without_outcomes_still_counts_a_mirrors_acknowledgements) {
+  give("slow", ana);
+  erase(ben);
+  EXPECT_EQ(put("acme", NoticesAcknowledged{erase(ana), 1}), "");
+  const auto restored = Ledger::restore(ledger.snapshot(), reader());
+  ASSERT_TRUE(restored);
+  EXPECT_TRUE(restored->notices().outcomes("app").empty());
+  EXPECT_EQ(restored->notices().outcomes("acme").at(0).text(), "1 not checked");
+}
+
 }  // namespace
 }  // namespace holdfast::ledger

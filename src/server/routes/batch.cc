@@ -52,6 +52,7 @@ void append_error(std::string& out, const Error& error, std::string_view where) 
 
 void append_erasure(std::string& out, const trustee::Erasure& done) {
   fmt::format_to(std::back_inserter(out), R"("asked":{},"done":{})", done.asked, done.done);
+  if (!done.token.empty()) out += R"(,"token":")" + done.token + '"';
   if (!done.had_records) out += R"(,"held":false)";
   if (!done.kept.empty()) out += R"(,"kept":[)" + done.kept + "]";
   if (done.is_replayed) out += R"(,"replayed":true)";

@@ -56,6 +56,13 @@ Task<void> report_outcome(Service& service, Exchange& exchange) {
   co_return Result<void>{};
 }
 
+Task<void> erasure_progress(Service& service, Exchange& exchange) {
+  HF_CO_TRY(std::string progress, co_await service.trustee.rights().erasure_progress(exchange.parameter(0)));
+  exchange.set_field("Cache-Control", "no-store");
+  exchange.answer(200, kJson, std::move(progress));
+  co_return Result<void>{};
+}
+
 }  // namespace
 
 std::vector<Operation> notice_routes() {
@@ -66,6 +73,7 @@ std::vector<Operation> notice_routes() {
        Audience::certificate,
        acknowledge_notices},
       {{"POST", "/v1/notices/outcomes"}, Discloses::by(Via::notices), Audience::certificate, report_outcome},
+      {{"GET", "/v1/erasures/{token}"}, Discloses::by(Via::request_results), Audience::link, erasure_progress},
   };
 }
 

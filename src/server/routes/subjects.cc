@@ -13,6 +13,7 @@
 #include "server/routes/subject_limits.h"
 #include "server/routes/written_erasure.h"
 #include "trustee/errors.h"
+#include "trustee/rights/erasure_token.h"
 #include "trustee/rights/rights.h"
 #include "trustee/workloads/workloads.h"
 #include "trustee/write/spelling.h"
@@ -158,7 +159,13 @@ Result<T> of_all_spellings(std::span<const Result<T>> results) {
     if (!each && !vault::is_unknown(each.error())) return each;
     if (each) chosen = &each;
   }
-  return *chosen;
+  Result<T> out = *chosen;
+  if constexpr (std::is_same_v<T, trustee::Erasure>) {
+    for (const Result<T>& each : results) {
+      if (each && &each != chosen) out->token = trustee::join_erasure_tokens(out->token, each->token);
+    }
+  }
+  return out;
 }
 
 bool has_matched(const trustee::Erasure& done) { return done.had_records; }

@@ -1,5 +1,6 @@
 #include "server/routes/written_erasure.h"
 
+#include "trustee/rights/erasure_token.h"
 #include "trustee/write/idempotency.h"
 #include "trustee/write/spelling.h"
 
@@ -31,6 +32,8 @@ struct ErasureRound {
   void merge(std::vector<ErasureResult> results, ErasuresSoFar& out) const {
     for (std::size_t i = 0; i < results.size(); ++i) {
       std::optional<ErasureResult>& best = out[owners[i]];
+      if (best && *best && results[i])
+        (*best)->token = results[i]->token = trustee::join_erasure_tokens((*best)->token, results[i]->token);
       if (!best || rank_of(results[i]) >= rank_of(*best)) best.emplace(std::move(results[i]));
     }
   }

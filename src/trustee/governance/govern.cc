@@ -166,7 +166,7 @@ Result<std::string> Trustee::status(const Caller& caller) const {
       out["emergencies"] = std::move(emergencies);
     }
     if (json::array tickets = tickets_json(ledger, now, false); !tickets.empty()) out["tickets"] = std::move(tickets);
-    if (json::array waiting = notices_json(ledger, now); !waiting.empty()) out["notices"] = std::move(waiting);
+    add_notices_json(out, ledger, now);
     for (const auto& budget : ledger.budgets(now)) {
       limits.push_back(json::object{{"limit", budget.limit},
                                     {"text", budget.text},

@@ -138,7 +138,7 @@ Result<std::string> orders_json(const Trustee::Impl& self) {
       out["emergencies"] = std::move(emergencies);
     }
     if (json::array tickets = tickets_json(ledger, now, false); !tickets.empty()) out["tickets"] = std::move(tickets);
-    if (json::array waiting = notices_json(ledger, now); !waiting.empty()) out["notices"] = std::move(waiting);
+    add_notices_json(out, ledger, now);
   });
   return json::serialize(out);
 }

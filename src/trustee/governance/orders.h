@@ -1,6 +1,7 @@
 #pragma once
 
 #include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
 
 #include "ledger/ledger.h"
 #include "trustee/trustee.h"
@@ -19,7 +20,7 @@ boost::json::array emergencies_json(const ledger::Ledger& ledger, UnixMillis now
 /// Tickets that wait or are open, or with `all` also what became of the last others.
 boost::json::array tickets_json(const ledger::Ledger& ledger, UnixMillis now, bool all);
 
-/// How many notices of erasures wait for each recipient, and how many of them are overdue.
-boost::json::array notices_json(const ledger::Ledger& ledger, UnixMillis now);
+/// Adds "notices", those that wait for each recipient, and "erasure_outcomes". It omits an empty list.
+void add_notices_json(boost::json::object& out, const ledger::Ledger& ledger, UnixMillis now);
 
 }  // namespace holdfast::trustee

@@ -5,6 +5,7 @@
 
 #include "base/priority.h"
 #include "trustee/impl.h"
+#include "trustee/rights/erasure_token.h"
 #include "trustee/rights/legal_holds.h"
 #include "trustee/rights/rights.h"
 #include "trustee/upkeep/recovery.h"
@@ -107,8 +108,9 @@ class Together {
     HF_TRY(const auto stored, self_.responses->find(self_.responses->slot_of(*asked.request, asked.subject), nullptr));
     if (stored) {
       ByteReader reader(*stored);
-      results_[place] =
-          Erasure{reader.varint(), reader.varint(), reader.varint() != 0, true, Bytes(reader.take(reader.left()))};
+      Erasure first{reader.varint(), reader.varint(), reader.varint() != 0, true, Bytes(reader.take(reader.left()))};
+      HF_TRY(first.token, reissue_erasure_token(self_, first));
+      results_[place] = std::move(first);
       return true;
     }
     auto first_use = first_uses_.find(asked.request.get());
@@ -251,6 +253,7 @@ class Together {
       if (leaving_[i].receipts.asked == 0) continue;
       if (*answer) {
         leaving_[i].receipts.done = (*answer)->index;
+        leaving_[i].receipts.token = issue_erasure_token(self_, leaving_[i].receipts, leaving_[i].erasure.pseudonym);
       } else {
         failed[i] = &answer->error();
         self_.role.leader().key_upkeep.retry_erasures();

@@ -46,8 +46,11 @@ Result<json::array> with_proofs(const evidence::Log& log, const std::vector<ledg
 
 }  // namespace
 
-json::array notices_json(const ledger::Ledger& ledger, UnixMillis now) {
-  return ledger::backlogs_json(ledger.notices().backlogs(ledger.time(now)));
+void add_notices_json(json::object& out, const ledger::Ledger& ledger, UnixMillis now) {
+  const auto backlogs = ledger.notices().backlogs(ledger.time(now));
+  if (!backlogs.empty()) out["notices"] = ledger::backlogs_json(backlogs);
+  const auto outcomes = ledger.notices().outcomes(ledger.mirror());
+  if (!outcomes.empty()) out["erasure_outcomes"] = ledger::outcomes_json(outcomes);
 }
 
 std::string Rights::mirror() const {

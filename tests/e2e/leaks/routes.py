@@ -309,6 +309,16 @@ def notices(search, party):
     yield Request()
 
 
+@route("reportOutcome", channel="notices")
+def report_outcome(search, party):
+    yield Request({}, json.dumps({"outcome": "incomplete", "notices": [search.known["notice"]]}), JSON)
+
+
+@route("erasureProgress", channel="request-results")
+def erasure_progress(search, party):
+    yield Request({"token": search.known["erasure"]})
+
+
 @route("acknowledgeNotices", channel="notices")
 def acknowledge(search, party):
     yield Request({"notice": search.known["notice"]})

@@ -145,7 +145,7 @@ class Search:
         self.must(serving, "PUT", f"/v1/subjects/{world.id('objector')}/choices/{USE}", '{"choice": "objected"}', JSON)
         self.must(copier, "GET", f"/v1/flows/copies/subjects/{world.id('erased')}")
         self.exports["erased"] = self.export("erased")
-        self.must(serving, "DELETE", f"/v1/subjects/{world.id('erased')}")
+        self.known["erasure"] = self.must(serving, "DELETE", f"/v1/subjects/{world.id('erased')}").json()["token"]
         self.known["notice"] = self.must(copier, "GET", "/v1/notices").json()["notices"][0]["notice"]
 
     def prepare_documents(self):

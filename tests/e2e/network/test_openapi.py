@@ -3,6 +3,7 @@ import base64
 import hashlib
 import json
 import re
+import shutil
 
 import jsonschema
 import pytest
@@ -436,8 +437,13 @@ def exercise_enrolment(call, one, party, nobody):
 def exercise_notices(call, one, app, nobody):
     one.deposit(app, "told")
     call(app, "GET", "/v1/flows/parcels/subjects/told")
-    one.cli("erase", "told", "--yes")
+    token = call(app, "DELETE", "/v1/subjects/told").json()["token"]
     notice = call(app, "GET", "/v1/notices").json()["notices"][0]["notice"]
+    for client, word, headers in ((nobody, "checked", JSON), (one.subject_client("told"), "checked", JSON), (app, "gone", JSON),
+                                  (app, "checked", NDJSON), (app, "incomplete", JSON)):
+        call(client, "POST", "/v1/notices/outcomes", json.dumps({"outcome": word, "notices": [notice]}), headers)
+    for path in (f"/v1/erasures/{token}", "/v1/erasures/e", "/v1/orders"):
+        call(nobody, "GET", path)
     for client, name in ((nobody, notice), (one.subject_client("told"), notice), (app, "x"), (app, notice + 1), (app, notice)):
         call(client, "GET", "/v1/notices")
         call(client, "POST", f"/v1/notices/{name}/acknowledgement")
@@ -463,9 +469,17 @@ def exercise_guards(call, one, app, operator, nobody):
         call(operator, "POST", "/v1/tickets", json.dumps({"flow": "desk", "purpose": signer}), key)
         call(operator, "POST", f"/v1/proposals/{proposal}/signatures", one.signed(3, signers=(signer,), edit=with_sums).read_bytes(),
              {**key, "Content-Type": "text/plain"})
+    one.deposit(app, "lost")
     one.stop()
+    shutil.copytree(one.dir / "data", one.folder / "before-erasure")
+    lost = one.start(adopt=False).client("app-us").call("DELETE", "/v1/subjects/lost").json()["token"]
+    one.stop()
+    shutil.rmtree(one.dir / "data")
+    shutil.move(one.folder / "before-erasure", one.dir / "data")
     run("store", "mark-restored", "--dir", one.dir)
     call(one.start(adopt=False).client("app-us"), "POST", "/v1/notices/1/acknowledgement")
+    call(one.client("app-us"), "POST", "/v1/notices/outcomes", '{"outcome": "checked", "notices": [1]}', JSON)
+    call(one.client(), "GET", f"/v1/erasures/{lost}")
 
 
 def exercise_rates(call, subject):

@@ -46,9 +46,10 @@ class Requests:
         self.write_many()
         for flow in self.flows:  # The limits have been spent by now, and the party's own writes can be read.
             self.read_batch(flow)
-        # The cleanup after an erasure runs in the background, so no request follows these.
+        # The cleanup after an erasure runs in the background, so no request for records follows these.
         self.call("eraseMany", {}, lines(PEOPLE[-2:]), NDJSON)
-        self.call("erase", {"subject": "leaver"})
+        erased = self.call("erase", {"subject": "leaver"})
+        self.call("erasureProgress", {"token": erased.json().get("token", "none")})
 
     # ---- guesses
     def kind(self, collection, field):
@@ -147,6 +148,7 @@ class Requests:
     def read_notices(self):
         answer = self.call("notices", {})
         notices = answer.json()["notices"] if answer.status == 200 else ()
+        self.call("reportOutcome", {}, json.dumps({"outcome": "incomplete", "notices": [notices[0]["notice"] if notices else 0]}), JSON)
         self.call("acknowledgeNotices", {"notice": notices[0]["notice"] if notices else 0})
 
     # ---- collections

@@ -11,6 +11,7 @@ import { callJson, leave, refusalOf, signOut } from "../../session/session";
 import { Shared } from "../../shared";
 import { refresh, useLog, useWords } from "../../state";
 import { attachedByOthers, forecastErasure, type Hold } from "./erasure";
+import { ErasureProgress } from "./erasure-receipt";
 import type { Held } from "./held";
 import { Holds } from "./holds";
 import { SaveArchive } from "./save-archive";
@@ -25,6 +26,7 @@ function useMirrorErasure(): string {
 interface Done {
   /** The entry that says that the erasure is done. */
   index: number;
+  token: string;
   at: string;
   holds: Hold[];
   keptReferences: string[];
@@ -34,8 +36,7 @@ interface Done {
 const erased = new Shared<Done | undefined>(undefined);
 export const useErased = (): Done | undefined => erased.use();
 
-export function Erased({ index, at, holds, keptReferences }: Done): VNode {
-  const mirrorErasure = useMirrorErasure();
+export function Erased({ index, token, at, holds, keptReferences }: Done): VNode {
   const { t: { myData: { erase: t }, dataModel: { mine } }, moment, number } = useWords();
   const log = useLog(), heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => { heading.current?.focus(); scrollTo(0, 0); void refresh(); }, []);
@@ -44,7 +45,6 @@ export function Erased({ index, at, holds, keptReferences }: Done): VNode {
     <section class="panel empty">
       <h1 ref={heading} tabIndex={-1}>{t.done}</h1>
       <p>{t.doneText(moment(at))}</p>
-      {mirrorErasure && <p>{mirrorErasure}</p>}
       {holds.length > 0 && (
         <>
           <h2>{mine.erase.kept}</h2>
@@ -53,9 +53,10 @@ export function Erased({ index, at, holds, keptReferences }: Done): VNode {
           <p><button type="button" onClick={() => save("kept.json", "application/json", JSON.stringify({ done: index, kept: holds }, null, 1))}>{mine.erase.save}</button></p>
         </>
       )}
+      {token && <ErasureProgress token={token} />}
       <p>{t.receipt(number(index))}</p>
       <p class="buttons">
-        <button type="button" class="main" disabled={!isThere} onClick={() => void ask("proof", { index }).then((proof) => save(`${index}.tlog-proof`, "text/plain", proof))}>{t.saveReceipt}</button>
+        <button type="button" disabled={!isThere} onClick={() => void ask("proof", { index }).then((proof) => save(`${index}.tlog-proof`, "text/plain", proof))}>{t.saveReceipt}</button>
         <button type="button" disabled={!isThere} onClick={() => void ask("entries", { from: index, to: index + 1 }).then(([entry]) => entry && save(`${index}.entry`, "text/plain", entry))}>{t.saveEntry}</button>
       </p>
       <p class="soft">{t.receiptText}</p>
@@ -88,8 +89,8 @@ function Sure({ held, hasFiles, close, saveAll }: Properties & { close: () => vo
     setGoing(true);
     setRefusal(undefined);
     try {
-      const { done, kept = [] } = await callJson<{ done: number; kept?: Hold[] }>(`v1/subjects/${encodeURIComponent(held.subject)}`, { method: "DELETE" });
-      erased.set({ index: done, at: new Date().toISOString(), holds: kept, keptReferences });
+      const { done, token = "", kept = [] } = await callJson<{ done: number; token?: string; kept?: Hold[] }>(`v1/subjects/${encodeURIComponent(held.subject)}`, { method: "DELETE" });
+      erased.set({ index: done, token, at: new Date().toISOString(), holds: kept, keptReferences });
       await signOut().catch(() => leave()); // there is nobody left to be signed in
     } catch (error) {
       setGoing(false);

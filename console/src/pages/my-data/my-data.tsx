@@ -7,12 +7,13 @@ import { save } from "../../parts/save";
 import { Busy, WithLog } from "../../parts/states";
 import { WithWho } from "../../parts/with-who";
 import { call, useCall, useSession, type Who } from "../../session/session";
-import { type Open, useWords } from "../../state";
+import { type Open, useRoute, useWords } from "../../state";
 import { Channels } from "./channels";
 import { CollectionCard } from "./collection";
 import { Contacts } from "./contacts";
 import { Destinations } from "./destinations";
 import { Erase, Erased, useErased } from "./erase";
+import { ErasureReceipt } from "./erasure-receipt";
 import { type Collection, type FieldTypes, hasFiles, type Held, readHeld, toCsv } from "./held";
 import { Keyholders } from "./keyholders";
 import { OwnVerdict, useOwnEntries } from "./own-entries";
@@ -132,7 +133,8 @@ function Mine({ who }: { who: Who }): VNode {
 }
 
 export default function MyData(): VNode {
-  const erased = useErased(), session = useSession();
+  const erased = useErased(), session = useSession(), token = useRoute().get("receipt");
+  if (token) return <ErasureReceipt token={token} />;
   if (erased && session.phase === "out") return <Erased {...erased} />;
   return <WithWho isFor={({ subject }) => subject !== ""}>{(who) => <Mine who={who} />}</WithWho>;
 }

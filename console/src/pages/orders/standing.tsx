@@ -26,7 +26,7 @@ export interface OrdersTold {
   notices?: Notices[];
 }
 /** What the log calls the changes of what stands. */
-const CHANGES = ["order.given", "emergency.ended", "agreement.adopted", "notices.acknowledged"].map((kind) => ({ kind }));
+const CHANGES = ["order.given", "emergency.ended", "agreement.adopted", "notices.acknowledged", "notices.reported"].map((kind) => ({ kind }));
 const endsOf = ({ suspended, emergencies = [], notices = [] }: OrdersTold): (string | undefined)[] =>
   [...[...suspended, ...emergencies].map(({ until }) => until), ...notices.map(({ due }) => due)];
 

@@ -21,6 +21,7 @@ import { save } from "../../parts/save";
 import { Busy, TroublePanel, WithLog } from "../../parts/states";
 import { linkTo, type Open, replaceRoute, useAnswer, useRoute, useWords } from "../../state";
 import { kindOf, sentence } from "../sentence";
+import { ErasureOutcomes } from "../erasure-outcomes";
 import { MirrorNotice } from "../mirror-notice";
 import { WorkloadTraffic } from "../workloads/endpoints";
 import { Bars } from "./bars";
@@ -150,7 +151,7 @@ function Changes({ changes, log }: { changes: ChangeTold[]; log: Open }): VNode 
   const { t: common, moment, list, number, party } = words;
   const t = common.report;
   const nameOf = (key: string): string => log.adoptions.flatMap(({ plan }) => plan.parties).find((one) => one.key === key)?.name ?? key.split("+")[0]!;
-  const says = (change: ChangeTold): string => (["agreement.adopted", "order.given", "emergency.ended", "workload.checked"].includes(change.kind) || change.notices !== undefined
+  const says = (change: ChangeTold): string => (["agreement.adopted", "order.given", "emergency.ended", "workload.checked", "notices.reported"].includes(change.kind) || change.notices !== undefined
     ? sentence({ ...change, party: change.by, agreement: change.version ?? 0 } as Entry, words)
     : `${kindOf({ kind: change.kind, ...(change.name && { module: change.name }) }, words, log.adoptions.map(({ plan }) => plan))}${change.name ? common.colon + plain(change.name) : ""}${change.version ? `, ${t.version(change.version)}` : ""}`);
   return (
@@ -217,6 +218,7 @@ function Whole({ told, forged, unrevealed, restores, gaps, traffic, log, since, 
       <CountryNotice plans={[plan, ...earlier]} more={common.parties.countries.report} />
       <dl class="tiles panel">{tiles.map(([name, value]) => <div key={name}><dt>{name}</dt><dd>{value}</dd></div>)}</dl>
       <Bars since={since} until={until} days={days} />
+      <ErasureOutcomes log={log} />
 
       <h2>{t.received}</h2>
       <CountryTotals totals={told.countries} plans={[plan, ...earlier]} link={linkFor} />

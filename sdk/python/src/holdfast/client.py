@@ -119,6 +119,8 @@ class Erasure:
     asked: int = 0
     done: int = 0
     kept: List[Kept] = field(default_factory=list, hash=False)
+    #: For the person: `GET /v1/erasures/{token}` shows whether the app and each recipient have finished. None if `done` is 0.
+    token: Optional[str] = None
 
 
 @dataclass(frozen=True)
@@ -837,7 +839,7 @@ class Holdfast:
         return cast("Dict[str, str]", answer.said()["choices"])
 
     def erase(self, subject: str) -> Erasure:
-        """Erases a subject (GDPR 17). When it answers, nothing of them can be read any more, except what is `kept`."""
+        """Erases a subject (GDPR 17). When it answers, the vault has only what is `kept`. A mirrored app and recipients finish later."""
         lost: List[HoldfastError] = []
 
         def on_retry(error: HoldfastError) -> None:

@@ -4,10 +4,12 @@
 #include <boost/json.hpp>
 #include <memory>
 
+#include "base/json_access.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
+#include "ledger/subjects/outcome.h"
 
 namespace holdfast::cli {
 namespace {
@@ -30,6 +32,16 @@ void print_rows(const json::array& rows) {
   if (rows.empty()) print_line("  none");
 }
 
+void print_outcomes(const json::array& rows) {
+  for (const json::value& row : rows) {
+    ledger::OutcomeCounts each{json_text(row, "party")};
+    for (std::size_t i = 0; i < each.counts.size(); ++i)
+      each.counts[i] = json_count(json_object(row, "counts"), ledger::kOutcomeWords[i]);
+    print_line(fmt::format("   {} claims: {}", each.party, each.text()));
+  }
+  print_line(fmt::format("   {}", ledger::outcome_caveat()));
+}
+
 void print_status(const json::object& status) {
   for (const auto& [name, value] : status) {
     const std::string_view label = name;
@@ -42,7 +54,7 @@ void print_status(const json::object& status) {
       }
     } else if (const json::array* rows = value.if_array()) {
       print_line(label);
-      print_rows(*rows);
+      label == "erasure_outcomes" ? print_outcomes(*rows) : print_rows(*rows);
     } else {
       print_line(fmt::format("{:20} {}", label, text_of(value)));
     }

@@ -146,6 +146,7 @@ json::object to_json(const verify::Report& report, const RunSummary& summary) {
                    {"erasures_unfinished", if_known(report.erasures_unfinished)},
                    {"emergencies_unreviewed", std::move(unreviewed)},
                    {"notices", ledger::backlogs_json(report.notices)},
+                   {"erasure_outcomes", report.partial ? json::value() : ledger::outcomes_json(report.outcomes)},
                    {"replaced_keys", verify::replaced_keys_json(report)},
                    {"restores", restores_json(summary)},
                    {"releases_against_choices", if_known(report.against_choices)},
@@ -260,6 +261,10 @@ void print_report(const verify::Report& report, const RunSummary& summary) {
                            counted(each.overdue, "erasure notice", "erasure notices"),
                            to_rfc3339(each.due).substr(0, 19)));
   }
+  for (const auto& each : report.outcomes) {
+    print_line(fmt::format("ERASURES  {} claims: {}", to_plain(each.party), each.text()));
+  }
+  if (!report.outcomes.empty()) print_line(fmt::format("  {}", ledger::outcome_caveat()));
   for (const std::string& warning : report.warnings) {
     print_line("WARNING  the agreement in force fails a check that has since been corrected: " + to_plain(warning));
   }

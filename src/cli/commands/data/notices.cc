@@ -1,4 +1,4 @@
-// holdfast notices list|acknowledge
+// holdfast notices list|acknowledge|progress
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
@@ -17,6 +17,7 @@ namespace json = boost::json;
 
 struct NoticeOptions {
   std::uint64_t through = 0;
+  std::string token;
   ClientOptions client;
 };
 
@@ -42,6 +43,24 @@ void print_acknowledged(const json::object& told) {
   print_line(count == 0 ? "no pending notices up to this number"
                         : fmt::format("{} acknowledged; receipt {}", counted(count, "notice", "notices"),
                                       json_count(told, "receipt")));
+}
+
+void print_progress(const json::object& told) {
+  print_line(fmt::format("erased in the vault at {:.19} UTC{}", json_text(told, "erased"),
+                         json_member(told, "legal_hold") == true ? ", except for records under a legal hold" : ""));
+  std::string caveat;
+  for (const json::value& each : json_items(told, "recipients")) {
+    const std::string outcome = json_text(each, "outcome");
+    const std::string state = json_member(each, "finished") == true
+                                  ? "says that it has finished"
+                                  : fmt::format("NOT FINISHED, due at {:.19} UTC", json_text(each, "due"));
+    print_line(fmt::format("  {}{}: {}{}", json_text(each, "party"),
+                           json_member(each, "app") == true ? " (the app)" : "", state,
+                           outcome.empty() ? "" : "; outcome: " + outcome));
+    if (!outcome.empty()) caveat = json_text(each, "caveat");
+  }
+  if (!caveat.empty()) print_line(caveat);
+  print_line("An app or a recipient that is not listed was not notified, and may still have a copy.");
 }
 
 Result<int> call_notices(const ClientOptions& options, const std::string& method, const std::string& path, bool as_json,
@@ -79,6 +98,16 @@ void add_notices(CLI::App& program, Session& session) {
                    "Number of the latest completed notice; all earlier notices are acknowledged too")
       ->required();
   add_client_options(*confirms, options->client);
+  CLI::App* follows =
+      add_command(*group, session, "progress", "Show whether the app and each recipient have finished an erasure",
+                  "  holdfast notices progress TOKEN --as app-us\n"
+                  "  holdfast notices progress TOKEN --as app-us --json | jq .recipients",
+                  [&session, options] {
+                    return call_notices(options->client, "GET", "/v1/erasures/" + percent_encode(options->token),
+                                        session.json, print_progress);
+                  });
+  follows->add_option("TOKEN", options->token, "Token from the erasure's receipt")->required();
+  add_client_options(*follows, options->client);
 }
 
 }  // namespace holdfast::cli

@@ -7,6 +7,7 @@
 #include <memory>
 #include <unordered_set>
 
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/data/file_transfer.h"
 #include "cli/commands/data/subject_list.h"
@@ -43,8 +44,8 @@ bool lists_workloads(const std::string& exported) {
 void warn_of_unreached(std::string_view workloads, std::string_view mirror) {
   if (!mirror.empty()) {
     fmt::print(stderr,
-               "note: the database of '{}' follows through its mirror; 'holdfast status' shows what is pending. Its "
-               "backups{} are not erased\n",
+               "note: the database of '{}' follows through its mirror, and may not have finished; 'holdfast notices "
+               "progress' shows that. Its backups{} are not erased\n",
                to_plain(mirror), workloads.empty() ? "" : ", and the workloads' other data,");
     return;
   }
@@ -218,6 +219,18 @@ void print_kept(const std::string& response) {
   }
 }
 
+void print_token(const std::string& response) {
+  boost::system::error_code wrong;
+  const boost::json::value receipt = boost::json::parse(response, wrong);
+  const std::string token = json_text(receipt, "token");
+  if (token.empty()) return;
+  print_line(
+      fmt::format("Give the person this receipt, after the console's address. It shows whether the app and the "
+                  "notified recipients have finished:\n  #/my-data?receipt={0}\nTo see that yourself:\n"
+                  "  holdfast notices progress {0}",
+                  token));
+}
+
 Result<int> erase(const SubjectOptions& options, bool as_json) {
   if (options.subject.empty() == options.from.empty()) {
     return fail(Code::invalid, "cli.erase.whom", "",
@@ -240,6 +253,7 @@ Result<int> erase(const SubjectOptions& options, bool as_json) {
                     "An export before an erasure lists who received what.",
                     entry));
     print_kept(answer.body);
+    print_token(answer.body);
   }
   warn_of_unreached(answer.header("holdfast-workloads"), answer.header("holdfast-mirror"));
   return exit_ok;

@@ -1,0 +1,81 @@
+import type { VNode } from "preact";
+
+import type { Outcome } from "../../log/outcomes";
+import { plain } from "../../parts/plain";
+import { RefusalPanel } from "../../parts/refusal";
+import { save } from "../../parts/save";
+import { callJson, useCall } from "../../session/session";
+import { linkTo, useWords } from "../../state";
+
+interface Recipient {
+  party: string;
+  app: boolean;
+  finished: boolean;
+  due?: string;
+  overdue?: boolean;
+  outcome?: Outcome;
+}
+/** The response of `GET /v1/erasures/{token}`. */
+interface Progress {
+  erased: string;
+  legal_hold: boolean;
+  recipients: Recipient[];
+}
+
+function RecipientRow({ party, app, finished, due, overdue, outcome }: Recipient): VNode {
+  const { t: all, moment } = useWords();
+  const t = all.erasures.receipt;
+  const state = finished ? t.confirmed : t.waiting;
+  return (
+    <li>
+      <b>{app ? t.app(plain(party)) : plain(party)}</b>
+      <br />
+      {outcome ? t.outcomes[outcome] : state}. {due && (overdue ? t.overdue : t.due)(moment(due))}
+    </li>
+  );
+}
+
+/** Who has finished an erasure. Without `isAlone`, the page around it says what the trustee itself did. */
+export function ErasureProgress({ token, isAlone = false }: { token: string; isAlone?: boolean }): VNode {
+  const { t: all, moment } = useWords();
+  const t = all.erasures.receipt;
+  const { value, refusal, again } = useCall(() => callJson<Progress>(`v1/erasures/${encodeURIComponent(token)}`), [token]);
+  const link = new URL(linkTo("my-data", { receipt: token }), location.href).href;
+  const final = refusal && (t.refusals as Record<string, string>)[refusal.code];
+  if (final) return <p role="alert">{final}</p>;
+  return (
+    <>
+      {isAlone && value && <p>{t.erased(moment(value.erased))} {value.legal_hold && t.kept}</p>}
+      <h2>{t.others}</h2>
+      {refusal && <RefusalPanel refusal={refusal} />}
+      {!value && !refusal && <p role="status">{t.looking}</p>}
+      {value && (
+        <>
+          {value.recipients.length === 0 && <p>{t.none}</p>}
+          <ul class="rules" aria-live="polite">
+            {value.recipients.map((one) => <RecipientRow key={one.party} {...one} />)}
+          </ul>
+          <p class="soft">
+            {value.recipients.length > 0 && t.claim} {value.recipients.some(({ outcome }) => outcome) && all.erasures.unsearched} {t.unlisted}
+          </p>
+        </>
+      )}
+      <p>{t.keep}</p>
+      <p><a href={link}><code>{link}</code></a></p>
+      <p class="buttons">
+        <button type="button" class="main" onClick={() => save("deletion-receipt.txt", "text/plain", `${link}\n`)}>{t.save}</button>
+        <button type="button" onClick={again}>{t.again}</button>
+      </p>
+    </>
+  );
+}
+
+export function ErasureReceipt({ token }: { token: string }): VNode {
+  const { t } = useWords();
+  return (
+    <section class="panel empty">
+      <h1>{t.erasures.receipt.title}</h1>
+      <ErasureProgress key={token} token={token} isAlone />
+    </section>
+  );
+}

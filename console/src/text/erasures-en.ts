@@ -1,0 +1,46 @@
+/** The outcomes of erasures, and a person's receipt. */
+export const erasures = {
+  title: "Erasures in the app",
+  since: "Since the log began, according to the server.",
+  /** The name of each outcome, and what the party claims by it. */
+  outcomes: {
+    checked: ["Checked", "The mapped rows and files are gone, and a search of the database found no trace."],
+    "residue-found": ["Residue found", "The mapped rows and files are gone, but the person’s details occur elsewhere in the database."],
+    "partly-checked": ["Partly checked", "The mapped rows and files are gone, but the search was incomplete."],
+    "not-checked": ["Not checked", "The notice was acknowledged without a check."],
+    incomplete: ["Incomplete", "The app has deleted the person, but mapped rows or files remain."],
+  },
+  claim: "An outcome is the mirroring party’s own claim, which the trustee cannot check.",
+  unsearched: "Not searched: unmapped files (such as git history), the database’s own files, caches, logs, CDNs and backups.",
+  reported: (party: string, outcome: string, count: string): string => `${party} claims the outcome “${outcome}” for erasures${count && `: ${count}`}`,
+
+  receipt: {
+    title: "Your deletion receipt",
+    erased: (time: string): string => `The trustee deleted your records on ${time}.`,
+    kept: "Some records were kept under a legal hold, as you were told at that time.",
+    others: "Copies that others hold",
+    looking: "Checking who has finished …",
+    app: (party: string): string => `The app (${party})`,
+    waiting: "Not finished yet",
+    due: (time: string): string => `It must confirm by ${time}.`,
+    overdue: (time: string): string => `It is late: it had to confirm by ${time}.`,
+    confirmed: "Says that it has deleted its copy",
+    outcomes: {
+      checked: "Says that it has deleted your data, and that a search found no more",
+      "residue-found": "Says that it has deleted your account, but that some of your details remain. Ask it to remove them",
+      "partly-checked": "Says that it has deleted your account, but could not search everywhere",
+      "not-checked": "Has closed your request without checking that your data is gone",
+      incomplete: "Not finished yet: some of your records or files remain",
+    },
+    claim: "The trustee cannot check what they say.",
+    none: "The trustee has not notified anyone else of this deletion.",
+    unlisted: "An app or a recipient that is not listed here was not notified, and may still have a copy. Ask it to delete that copy.",
+    again: "Check again",
+    keep: "Keep this link to check later. It works without signing in, so anyone who has it can see this list. It does not show who you are.",
+    save: "Save the link",
+    refusals: {
+      "erasure.token.unknown": "This server does not recognise the receipt. Check that you have the whole link.",
+      "erasure.token.restored": "The server was restored from an older backup, and can no longer confirm this deletion. Ask the app or the trustee to delete your data again.",
+    },
+  },
+};

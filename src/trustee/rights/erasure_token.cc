@@ -1,0 +1,157 @@
+// A token is "e" and, in base64url, a nonce with the AES-GCM encryption of:
+//   u64 index of erasure.done | the start of its pseudonym | u8 1 if a legal hold was placed | the mirror's party
+// The nonce is a MAC of that plaintext, so equal erasures have equal tokens. A full stop joins several tokens.
+#include "trustee/rights/erasure_token.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <map>
+
+#include "trustee/impl.h"
+#include "trustee/rights/rights.h"
+#include "vault/keys/cipher.h"
+
+namespace holdfast::trustee {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::string_view kTokenPurpose = "erasure tokens";
+constexpr std::size_t kPseudonymStartBytes = 8;
+constexpr std::size_t kJoinedTokensMax = 32;
+
+struct TokenContent {
+  std::uint64_t done = 0;
+  Bytes pseudonym_start;  ///< A restored log can have another erasure at the same index.
+  bool has_hold = false;
+  std::string mirror;  ///< at the time of the erasure
+};
+
+std::string seal_token(const vault::Vault& vault, const Erasure& erasure, const Pseudonym& subject,
+                       std::string_view mirror) {
+  Bytes plain;
+  put_u64(plain, erasure.done);
+  plain.append(subject.view().substr(0, kPseudonymStartBytes)).append(1, erasure.kept.empty() ? '\0' : '\1');
+  plain += mirror;
+  const Hash mac = hmac_sha256(vault.derive_secret("nonces of erasure tokens").view(), plain);
+  Bytes sealed(mac.view().substr(0, vault::kNonceBytes));
+  vault::Nonce nonce{};
+  std::ranges::copy(sealed, nonce.begin());
+  vault::encrypt(vault.derive_secret(kTokenPurpose), nonce, {}, plain, sealed);
+  return "e" + to_base64url(sealed);
+}
+
+Result<std::vector<TokenContent>> open_tokens(const vault::Vault& vault, std::string_view joined) {
+  std::vector<TokenContent> out;
+  for (std::size_t start = 0; start <= joined.size();) {
+    const std::string_view token = joined.substr(start, joined.find('.', start) - start);
+    Bytes plain;
+    if (out.size() == kJoinedTokensMax || !token.starts_with('e') ||
+        !vault::unseal(vault.derive_secret(kTokenPurpose), {}, from_base64url(token.substr(1)).value_or(""), plain)) {
+      return fail(Code::not_found, "erasure.token.unknown", "",
+                  "this is not the token of an erasure on this server; check that it is complete");
+    }
+    ByteReader in(plain);
+    out.push_back({in.u64(), Bytes(in.take(kPseudonymStartBytes)), in.u8() != 0, Bytes(in.take(in.left()))});
+    start += token.size() + 1;
+  }
+  return out;
+}
+
+Result<evidence::Entry> logged_erasure(const evidence::Log& log, std::uint64_t index, ByteView pseudonym_start) {
+  if (index < log.size()) {
+    HF_TRY(const Bytes record, log.record(index));
+    HF_TRY(evidence::Entry entry, evidence::Entry::decode(record));
+    if (std::holds_alternative<evidence::ErasureDone>(entry.event) && entry.subject() != nullptr &&
+        entry.subject()->view().starts_with(pseudonym_start)) {
+      return entry;
+    }
+  }
+  return fail(Code::conflict, "erasure.token.restored", "",
+              "the server was restored from a backup that lacks this erasure, and cannot confirm it; request the "
+              "erasure again");
+}
+
+/// Of a party's notices about one person, the receipt shows the one with the most left to do.
+int work_left(const ledger::NoticeProgress& progress) {
+  if (!progress.outcome) return progress.due ? 4 : 2;
+  switch (*progress.outcome) {
+    case ledger::Outcome::checked:
+      return 0;
+    case ledger::Outcome::partly_checked:
+      return 1;
+    case ledger::Outcome::not_checked:
+      return 2;
+    case ledger::Outcome::residue_found:
+      return 3;
+    case ledger::Outcome::incomplete:
+      break;
+  }
+  return 5;
+}
+
+json::object recipient_progress_json(const ledger::NoticeProgress& progress, std::string_view mirror, UnixMillis now) {
+  json::object out{{"party", progress.party}, {"app", progress.party == mirror}, {"finished", !progress.due}};
+  if (progress.due) {
+    out["due"] = to_rfc3339(*progress.due);
+    out["overdue"] = *progress.due <= now;
+  }
+  if (progress.outcome) {
+    out["outcome"] = ledger::kOutcomeWords[ledger::index_of(*progress.outcome)];
+    out["caveat"] = ledger::outcome_caveat();
+  }
+  return out;
+}
+
+Result<std::string> erasure_progress_json(const Trustee::Impl& self, const std::vector<TokenContent>& tokens) {
+  std::map<std::string, ledger::NoticeProgress> by_party;
+  UnixMillis erased = 0;
+  for (const TokenContent& token : tokens) {
+    HF_TRY(const evidence::Entry entry, logged_erasure(self.log(), token.done, token.pseudonym_start));
+    erased = std::max(erased, entry.at);
+    const auto notified = self.state->ledger([&](const ledger::Ledger& ledger) {
+      return ledger.notices().progress(token.done, *entry.subject(), token.mirror);
+    });
+    for (const ledger::NoticeProgress& each : notified) {
+      ledger::NoticeProgress& shown = by_party.try_emplace(each.party, each).first->second;
+      if (work_left(each) > work_left(shown)) shown = each;
+    }
+  }
+  json::array recipients;
+  for (const auto& [party, each] : by_party)
+    recipients.push_back(recipient_progress_json(each, tokens.front().mirror, self.clock.now()));
+  return json::serialize(json::object{{"erased", to_rfc3339(erased)},
+                                      {"legal_hold", std::ranges::any_of(tokens, &TokenContent::has_hold)},
+                                      {"recipients", std::move(recipients)}});
+}
+
+}  // namespace
+
+std::string issue_erasure_token(const Trustee::Impl& self, const Erasure& erasure, const Pseudonym& subject) {
+  const std::string mirror = self.state->ledger([](const ledger::Ledger& ledger) { return ledger.mirror(); });
+  return seal_token(*self.vault, erasure, subject, mirror);
+}
+
+Result<std::string> reissue_erasure_token(const Trustee::Impl& self, const Erasure& erasure) {
+  if (erasure.done == 0) return std::string();
+  HF_TRY(const evidence::Entry entry, logged_erasure(self.log(), erasure.done, {}));
+  // A later version's mirror may never have been told to erase its database, so the token does not call it the app.
+  const std::string mirror = self.state->ledger(
+      [&](const ledger::Ledger& ledger) { return ledger.plan()->version == entry.agreement ? ledger.mirror() : ""; });
+  return seal_token(*self.vault, erasure, *entry.subject(), mirror);
+}
+
+std::string join_erasure_tokens(const std::string& first, const std::string& second) {
+  if (first.empty() || second.empty()) return first + second;
+  return std::min(first, second) + "." + std::max(first, second);
+}
+
+Task<std::string> Rights::erasure_progress(std::string token) {
+  HF_CO_TRY(const std::vector<TokenContent> tokens, open_tokens(*impl_->vault, token));
+  co_return co_await await_job(impl_->jobs, [&]() -> Result<std::string> {
+    HF_CHECK(trustee_.ready());  // after a failed write the ledger knows an acknowledgement that is not on disk
+    return erasure_progress_json(*impl_, tokens);
+  });
+}
+
+}  // namespace holdfast::trustee
