@@ -150,6 +150,12 @@ TEST_F(Bucket, ListsVersionsAndMarkersOfAllPages) {
   EXPECT_EQ(list({"ann"}), "refused");
 }
 
+TEST_F(Bucket, FindsAKeyThatItsThumbnailsPushOffAShortPage) {
+  respond({page(version("p/ann-1"), "p/ann-1"), page(version("p/ann") + version("p/ann-1"))});
+  EXPECT_EQ(list({"ann"}), "ann:1;");
+  EXPECT_THAT(request(1), testing::Not(HasSubstr("key-marker")));
+}
+
 TEST_F(Bucket, ListsAServerWithoutVersions) {
   respond({TestServer::ok("<Error><Code>NotImplemented</Code></Error>", "501 No"),
            TestServer::ok("<ListBucketResult><Name>b</Name><IsTruncated>false</IsTruncated><Contents><Key>p/ann</Key></"

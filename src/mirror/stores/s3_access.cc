@@ -14,7 +14,8 @@ namespace {
 
 bool is_virtual_host_of_aws(std::string_view host) {
   // A PrivateLink endpoint begins with the literal word "bucket".
-  return (host.ends_with(".amazonaws.com") || host.ends_with(".amazonaws.com.cn")) && !host.starts_with("bucket.vpce-") &&
+  return (host.ends_with(".amazonaws.com") || host.ends_with(".amazonaws.com.cn")) &&
+         !host.starts_with("bucket.vpce-") &&
          (host.find(".s3.") != std::string_view::npos || host.find(".s3-") != std::string_view::npos);
 }
 
@@ -72,8 +73,11 @@ Result<S3Credentials> read_s3_credentials(const StoreAddress& address) {
     out = parse_credentials(*text);
   }
   if (!out.access_key.empty() && !out.secret_key.empty()) return out;
-  return store_failure(address, file.empty() ? "set 'credentials-file', or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
-      : file + " needs aws_access_key_id and aws_secret_access_key, under [default] or the profile in AWS_PROFILE");
+  return store_failure(
+      address,
+      file.empty()
+          ? "set 'credentials-file', or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+          : file + " needs aws_access_key_id and aws_secret_access_key, under [default] or the profile in AWS_PROFILE");
 }
 
 }  // namespace holdfast::mirror::stores

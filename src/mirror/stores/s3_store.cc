@@ -18,7 +18,7 @@ namespace {
 
 /// S3's limit, for both a listing and a deletion.
 constexpr std::size_t kKeysPerRequest = 1000;
-/// The listing of one key also returns the longer keys that begin with it, so its pages are short.
+/// The listing of one key also returns the longer keys that begin with it, so a short page is tried first.
 constexpr std::size_t kVersionsPerRequest = 20;
 constexpr std::size_t kKeyBytesMax = 1024;
 constexpr int kRequestAttempts = 3;
@@ -56,14 +56,27 @@ class S3Store final : public FileStore {
   Result<void> list(const FileLocation& location, const Take& take) override {
     HF_TRY(const std::string key, key_of(location));
     bool has_own = false, has_longer = false;
-    HF_CHECK(each_page(key, location.is_prefix ? kKeysPerRequest : kVersionsPerRequest, [&](const ListingPage& page) {
+    // In S3 a key precedes all longer ones, but SeaweedFS fills a page with "a-1" and "a.jpg" before it reaches "a".
+    const auto is_past_key = [&](const ListingPage& page) {
+      return !location.is_prefix && !page.objects.empty() && page.objects.back().path >= key + '/';
+    };
+    const auto take_page = [&](const ListingPage& page) {
       for (const StoredObject& object : page.objects) {
         const bool is_own = location.is_prefix || object.path == key;
         (is_own ? has_own : has_longer) = true;
         if (is_own && !take({object.path.substr(url_->prefix.size()), object.version})) return false;
       }
-      return !has_longer;  // A key sorts before all longer ones.
-    }));
+      return !is_past_key(page);
+    };
+    bool is_complete = false;
+    if (!location.is_prefix) {
+      HF_CHECK(each_page(key, kVersionsPerRequest, [&](const ListingPage& page) {
+        is_complete = !page.is_truncated || is_past_key(page);
+        if (is_complete) take_page(page);
+        return false;
+      }));
+    }
+    if (!is_complete) HF_CHECK(each_page(key, kKeysPerRequest, take_page));
     if (has_own || !has_longer) return {};
     HF_TRY(const bool is_folder, has_any(key + '/'));
     if (is_folder) return refused_location(kPathIsFolder);
