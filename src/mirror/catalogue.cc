@@ -49,7 +49,7 @@ constexpr const char* kCatalogueQuery = R"(
   SELECT name, c.oid, format('%s.%I', c.relnamespace::regnamespace, c.relname), c.relowner::regrole, obstacle, storage,
          m.oid, coalesce(to_jsonb(m) ->> 'prqual', to_jsonb(m) ->> 'prattrs') IS NOT NULL,
          a.attname, format_type(a.atttypid, a.atttypmod), a.attnum, a.atttypid, a.attgenerated <> '', array_position(key, a.attname::text),
-         CASE WHEN a.attnum = min(a.attnum) OVER (PARTITION BY name) THEN partitions END
+         CASE WHEN a.attnum = min(a.attnum) OVER (PARTITION BY name) THEN partitions END, c.relkind IN ('v', 'm')
   FROM named JOIN tables ON root = named.oid JOIN pg_class c ON c.oid = root
        JOIN pg_attribute a ON a.attrelid = root AND a.attnum > 0 AND NOT a.attisdropped
        LEFT JOIN pg_publication_rel m ON m.prrelid = root AND m.prpubid = (SELECT oid FROM pg_publication WHERE pubname = $2)
@@ -67,10 +67,14 @@ Result<bool> is_pooler(const std::string& url) {
 
 }  // namespace
 
-void append_to_array(std::string& array, std::string_view item) {
+void append_to_array(std::string& array, std::optional<std::string_view> item) {
   array.pop_back();
+  if (!item) {
+    array += array.size() == 1 ? "NULL}" : ",NULL}";
+    return;
+  }
   array += array.size() == 1 ? "\"" : ",\"";
-  for (const char c : item) {
+  for (const char c : *item) {
     if (c == '"' || c == '\\') array += '\\';
     array += c;
   }
@@ -116,7 +120,7 @@ Result<Catalogue> read_catalogue(Connection& source, const Mapping& mapping) {
     const auto number = [&row](std::size_t i) { return static_cast<std::uint32_t>(to_number(row[i])); };
     Table& table = out[text(0)];
     if (table.oid == 0)
-      table = {number(1), text(2), text(3), text(4), text(5), text(6), row[7] == "t", {}, {}, text(14)};
+      table = {number(1), text(2), text(3), text(4), text(5), text(6), row[7] == "t", {}, {}, text(14), row[15] == "t"};
     table.columns.push_back({text(8), text(9), number(10), number(11), row[12] == "t", number(13)});
     if (row[13]) table.key.push_back(table.columns.back());
   }

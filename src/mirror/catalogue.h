@@ -32,6 +32,7 @@ struct Table {
   bool is_filtered = false;  ///< that entry has a row filter or a column list
   std::vector<Column> columns, key;
   std::string partitions;  ///< the storage of the table and of each partition: a line each, which begins with the OID
+  bool is_view = false;
 
   bool is_followed() const { return obstacle.empty() && !membership.empty() && !is_filtered; }
   bool operator==(const Table&) const = default;
@@ -45,7 +46,7 @@ Result<Catalogue> read_catalogue(Connection& source, const Mapping& mapping);
 Result<Connection> connect_to_source(const Mapping& mapping, const importer::postgres::Parameters& further = {});
 
 /// Adds an item to the text of an array. Start with "{}".
-void append_to_array(std::string& array, std::string_view item);
+void append_to_array(std::string& array, std::optional<std::string_view> item);
 /// 0 for NULL.
 std::int64_t to_number(const std::optional<std::string>& text);
 

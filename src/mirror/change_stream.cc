@@ -16,8 +16,9 @@ constexpr std::chrono::milliseconds kReportInterval{200};
 
 }  // namespace
 
-ChangeStream::ChangeStream(Connection replication, const Catalogue& catalogue, const Watchdog& watchdog)
-    : connection_(std::move(replication)), watchdog_(watchdog) {
+ChangeStream::ChangeStream(Connection replication, const Catalogue& catalogue, const Watchdog& watchdog,
+                           StreamedColumns streamed)
+    : connection_(std::move(replication)), watchdog_(watchdog), streamed_(std::move(streamed)) {
   for (const auto& [name, table] : catalogue) {
     if (table.is_followed()) tables_[table.oid] = &table;
   }
@@ -68,6 +69,7 @@ Result<void> ChangeStream::receive(const std::stop_token& stop) {
         break;
       case ReplicationMessage::Kind::change:
         add_change();
+        add_version();
         if (open_.events >= kBatchEvents) HF_CHECK(hand_over(stop));
         break;
       case ReplicationMessage::Kind::truncate:
@@ -94,12 +96,28 @@ Result<void> ChangeStream::receive(const std::stop_token& stop) {
 void ChangeStream::add_relation() {
   const auto table = tables_.find(message_.tables.front());
   if (table == tables_.end()) return;
-  std::vector<std::size_t>& places = key_columns_[table->first] = {};
-  for (const Column& column : table->second->key) {
-    const auto sent =
-        std::ranges::find(message_.columns, std::string_view(column.name), &ReplicationMessage::Column::name);
-    if (sent == message_.columns.end() || !sent->is_key || sent->type != column.type_oid) return places.clear();
-    places.push_back(static_cast<std::size_t>(sent - message_.columns.begin()));
+  const auto places_of = [this](const std::vector<Column>& columns, bool is_key) {
+    std::vector<std::size_t> out;
+    for (const Column& column : columns) {
+      const auto sent =
+          std::ranges::find(message_.columns, std::string_view(column.name), &ReplicationMessage::Column::name);
+      if (sent == message_.columns.end() || (is_key && (!sent->is_key || sent->type != column.type_oid)))
+        return std::vector<std::size_t>();
+      out.push_back(static_cast<std::size_t>(sent - message_.columns.begin()));
+    }
+    return out;
+  };
+  key_columns_[table->first] = places_of(table->second->key, true);
+  streamed_places_[table->first] = places_of(streamed_[table->first], false);
+}
+
+void ChangeStream::add_version() {
+  const std::vector<std::size_t>& places = streamed_places_[message_.tables.front()];
+  if (places.empty() || std::ranges::max(places) >= message_.new_row.size()) return;
+  auto& version = open_.versions[message_.tables.front()].emplace_back();
+  for (const std::size_t place : places) {
+    const Cell& cell = message_.new_row[place];
+    version.push_back(cell.is_null ? std::nullopt : std::optional<std::string>(cell.text));
   }
 }
 
@@ -141,6 +159,8 @@ Result<void> ChangeStream::hand_over(const std::stop_token& stop) {
     all.merge(rows);
     for (const auto& [id, is_deleted] : rows) all[id] = is_deleted;
   }
+  for (auto& [table, versions] : open_.versions)
+    std::ranges::move(versions, std::back_inserter(ready_.versions[table]));
   ready_.truncated.merge(open_.truncated);
   ready_.unreadable.merge(open_.unreadable);
   ready_.transactions.insert(ready_.transactions.end(), open_.transactions.begin(), open_.transactions.end());

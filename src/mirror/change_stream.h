@@ -15,9 +15,14 @@ namespace holdfast::mirror {
 /// The ids of changed rows. True if the last change deleted the row.
 using ChangedRows = std::unordered_map<std::string, bool>;
 
+/// By table.
+using StreamedColumns = std::map<std::uint32_t, std::vector<Column>>;
+
 /// Which rows have changed. Their values are read from the tables.
 struct Changes {
   std::map<std::uint32_t, ChangedRows> rows;  ///< by table
+  /// The StreamedColumns of each row that was inserted or updated.
+  std::map<std::uint32_t, std::vector<importer::postgres::Row>> versions;
   std::set<std::uint32_t> truncated;
   std::set<std::uint32_t> unreadable;  ///< tables whose changes came with another key than the catalogue has now
   std::vector<std::uint32_t> transactions;
@@ -28,8 +33,8 @@ struct Changes {
 
 class ChangeStream {
  public:
-  /// `replication` has run START_REPLICATION. The other arguments must outlive this.
-  ChangeStream(Connection replication, const Catalogue& catalogue, const Watchdog& watchdog);
+  /// `replication` has run START_REPLICATION. The catalogue and the watchdog must outlive this.
+  ChangeStream(Connection replication, const Catalogue& catalogue, const Watchdog& watchdog, StreamedColumns streamed);
 
   /// Returns what has arrived, which may be nothing after `patience`. Errors: of Connection; corrupt "mirror.stream".
   Result<Changes> take(std::chrono::milliseconds patience);
@@ -40,13 +45,15 @@ class ChangeStream {
   Result<void> report_if_due();
   void add_relation();
   void add_change();
+  void add_version();
   Result<void> hand_over(const std::stop_token& stop);
 
   // The thread's own:
   Connection connection_;
   const Watchdog& watchdog_;
   std::map<std::uint32_t, const Table*> tables_;
-  std::map<std::uint32_t, std::vector<std::size_t>> key_columns_;
+  std::map<std::uint32_t, std::vector<std::size_t>> key_columns_, streamed_places_;
+  StreamedColumns streamed_;
   importer::postgres::ReplicationMessage message_;
   Changes open_;  ///< of the transaction that is arriving
   std::chrono::steady_clock::time_point next_report_;

@@ -113,7 +113,8 @@ Result<void> call_program(const EraseHook& hook, const PlaceholderValues& values
 
 Result<void> erase_one(Connection& database, const Mapping& mapping, const Catalogue& catalogue,
                        const CollectionMapping& people, const std::string& id) {
-  if (!people.erase.calls_app()) return SqlErasure{database, mapping, catalogue, people, id}.commit();
+  if (!people.erase.calls_app())
+    return SqlErasure{database, mapping, catalogue, people, people.erase.statements, id}.commit();
   HF_TRY(const PlaceholderValues values, read_placeholders(database, catalogue, people, id));
   if (values.empty()) return {};
   return people.erase.url.empty() ? call_program(people.erase, values) : call_endpoint(people.erase, values);
@@ -128,6 +129,7 @@ Result<void> check_hook(Connection& source, const Catalogue& catalogue, const Co
     HF_TRY(const std::string from, from_sql(catalogue, people));
     HF_CHECK(source.query(fmt::format("SELECT DISTINCT {} FROM {} WHERE false", columns, from)));
   }
+  HF_CHECK(check_statements(source, people.clean_up));
   return check_statements(source, hook.statements);
 }
 

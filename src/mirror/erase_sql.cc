@@ -39,7 +39,7 @@ Result<void> add_writes(Connection& database, std::int64_t sign, Writes& out) {
 /// The usual erasure writes one row in the tables of people: the person's own. PostgreSQL's counters prove that without
 /// a scan. Returns false if they do not.
 Result<bool> run_if_only_own_row(const SqlErasure& erasure) {
-  const auto& [database, mapping, catalogue, people, id] = erasure;
+  const auto& [database, mapping, catalogue, people, statements, id] = erasure;
   std::vector<std::uint32_t> tables;
   for (const CollectionMapping& each : mapping.people()) {
     const Table& table = catalogue.at(each.table);
@@ -82,8 +82,7 @@ Result<void> SqlErasure::begin(Snapshot snapshot) const {
 Result<Writes> SqlErasure::run_statements() const {
   Writes out;
   HF_CHECK(add_writes(database, -1, out));
-  for (const std::string& statement : people.erase.statements)
-    HF_CHECK(as_hook_result(database.query(statement, {id})));
+  for (const std::string& statement : statements) HF_CHECK(as_hook_result(database.query(statement, {id})));
   // Deferred triggers would otherwise run after the guard.
   HF_CHECK(as_hook_result(database.run_script("SET CONSTRAINTS ALL IMMEDIATE")));
   HF_CHECK(add_writes(database, 1, out));
@@ -115,8 +114,8 @@ Result<void> SqlErasure::check_others(const Census& before) const {
     if (lost == 0) continue;
     return fail(
         Code::conflict, "mirror.erase.guard", "",
-        fmt::format("'erase' would also remove {} from {}, so it is rolled back; 'holdfast mirror preview' shows "
-                    "the rows. Correct 'erase', or detach those people first",
+        fmt::format("the SQL would also remove {} from {}, so it is rolled back; 'holdfast mirror preview' shows "
+                    "the rows. Correct the SQL, or detach those people first",
                     counted(static_cast<std::uint64_t>(lost), "other person", "other people"), to_plain(table->table)));
   }
   return {};

@@ -1,4 +1,4 @@
-// Runs the statements of `erase`, and rolls them back if they remove anybody else.
+// Runs the statements of `erase` or `clean-up`, and rolls them back if they remove anybody else.
 #pragma once
 
 #include "mirror/mapped_sql.h"
@@ -18,6 +18,7 @@ struct SqlErasure {
   const Mapping& mapping;
   const Catalogue& catalogue;
   const CollectionMapping& people;
+  const std::vector<std::string>& statements;
   const std::string& id;  ///< the app's own, without a prefix
 
   /// Errors: those of Connection; conflict "mirror.erase.guard".

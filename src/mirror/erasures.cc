@@ -75,6 +75,21 @@ Result<void> Erasures::erase_deleted(std::deque<TableSync>& tables, UnixMillis c
   return finish_erasing();
 }
 
+/// The person's notices wait until the check of what the app still has of them ends.
+void Erasures::begin_check(const std::string& id) {
+  state_.run(
+      "INSERT OR IGNORE INTO checks (subject, collection, since) SELECT subject, collection, ? FROM people WHERE "
+      "subject = ?",
+      {now(), id});
+  for (const CollectionMapping& mapped : mapping_.collections) {
+    if (mapped.joins.empty()) continue;
+    state_.run(
+        "INSERT OR IGNORE INTO joined_rows SELECT subject, collection, row FROM rows WHERE subject = ? AND collection "
+        "= ?",
+        {id, std::int64_t{agreement::tag_of(mapped.name)}});
+  }
+}
+
 Result<void> Erasures::finish_erasing() {
   while (true) {
     const auto ids = state_.texts("SELECT subject FROM people WHERE stage = 'erasing' LIMIT 1000");
@@ -85,6 +100,7 @@ Result<void> Erasures::finish_erasing() {
     HF_CHECK(vault_.erase(ids));
     for (const std::string& id : ids) {
       state_.run("INSERT OR IGNORE INTO tombstones VALUES (?, 1)", {state_.hash(id)});
+      begin_check(id);
       state_.forget(id);
     }
     HF_CHECK(state_.purge());
@@ -123,6 +139,10 @@ Result<void> Erasures::adopt_records(const RowSource& source, const std::functio
 }
 
 void Erasures::note_request(const std::string& id, UnixMillis due) {
+  begin_check(id);
+  state_.run("UPDATE checks SET deadline = ? WHERE subject = ?", {due, id});
+  if (state_.person(id).stage == Person::Stage::unknown) return;  // The mirror has erased them itself.
+  state_.run("DELETE FROM file_copies WHERE subject = ?", {id});
   state_.run(
       "UPDATE people SET stage = 'requested', hold = NULL, since = ?, deadline = ?, retry_at = 0 "
       "WHERE subject = ? AND stage IS NOT 'requested'",
@@ -154,7 +174,7 @@ Result<void> Erasures::receive_notices(const std::function<Result<void>()>& chec
   return {};
 }
 
-Result<void> Erasures::run_hooks() {
+Result<void> Erasures::run_hooks(UnixMillis files_known_at) {
   if (hook_.valid()) {
     if (hook_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return {};
     const std::vector<Result<void>> results = hook_.get();
@@ -165,6 +185,7 @@ Result<void> Erasures::run_hooks() {
           "UPDATE people SET problem = ?1, retry_at = iif(?1 IS NULL, NULL, ?2 + min(600000, 1000 + ?2 - since)), "
           "since = iif(?1 IS NULL, ?2, since) WHERE subject = ?3",
           {results[i] ? State::Argument() : results[i].error().what, now(), in_hook_[i]});
+      state_.run("UPDATE checks SET due = 0 WHERE subject = ?", {in_hook_[i]});
     }
     in_hook_.clear();
     HF_CHECK(state_.commit());
@@ -173,8 +194,8 @@ Result<void> Erasures::run_hooks() {
     // If the mapping's prefix has changed, the rest of an old id may be somebody else's.
     std::vector<std::string> ids = state_.texts(
         "SELECT subject FROM people WHERE stage = 'requested' AND hold = 'approved' AND collection = ? "
-        "AND retry_at <= ? AND instr(subject, ?) = 1 LIMIT 20",
-        {std::int64_t{agreement::tag_of(people.name)}, now(), people.id_prefix});
+        "AND retry_at <= ? AND instr(subject, ?) = 1 AND since < ? LIMIT 20",
+        {std::int64_t{agreement::tag_of(people.name)}, now(), people.id_prefix, files_known_at});
     if (ids.empty()) continue;
     HF_CHECK(state_.commit());
     in_hook_ = ids;
@@ -185,23 +206,13 @@ Result<void> Erasures::run_hooks() {
   return {};
 }
 
-Result<void> Erasures::acknowledge(UnixMillis current_at) {
-  auto done = state_.texts(
-      "SELECT subject FROM people WHERE stage = 'requested' AND since < ? AND NOT EXISTS "
-      "(SELECT 1 FROM rows WHERE rows.subject = people.subject) LIMIT 10000",
-      {current_at});
-  std::erase_if(done, [this](const std::string& id) { return std::ranges::count(in_hook_, id) > 0; });
-  for (const std::string& id : done) state_.forget(id);
-  // An acknowledgement covers all earlier notices.
-  const State::Value through = state_.value(
-      "SELECT max(number) FROM notices WHERE number < coalesce((SELECT number FROM notices LEFT JOIN pseudonyms USING "
-      "(pseudonym) "
-      "WHERE hold IS NOT NULL OR subject IS NOT NULL ORDER BY number), 1 << 62)");
-  HF_CHECK(done.empty() ? state_.commit() : state_.purge());
-  if (through.is_null) return {};
-  HF_CHECK(vault_.acknowledge(through.number));
-  state_.run("DELETE FROM notices WHERE number <= ?", {through.number});
-  return {};
+bool Erasures::has_request_since(UnixMillis time) {
+  return !state_
+              .value(
+                  "SELECT 1 FROM people WHERE stage = 'requested' AND hold = 'approved' AND retry_at = 0 AND since >= "
+                  "?",
+                  {time})
+              .is_null;
 }
 
 }  // namespace holdfast::mirror

@@ -27,14 +27,15 @@ class Erasures {
   // ---- to the app
   /// `check` runs before the notices are used, because a restore makes their numbers mean something else.
   Result<void> receive_notices(const std::function<Result<void>()>& check);
-  /// Starts the app's hook for those who wait for it, and records its results. It does not block.
-  Result<void> run_hooks();
-  /// Forgets the people of whom the database had no row at `current_at`, and acknowledges their notices.
-  Result<void> acknowledge(UnixMillis current_at);
+  /// Starts the app's hook for those who wait for it, and records its results. It does not block. A request
+  /// waits until it is older than `files_known_at`, because afterwards no row names the person's files.
+  Result<void> run_hooks(UnixMillis files_known_at);
+  bool has_request_since(UnixMillis time);
 
  private:
   void approve(std::string_view stage, std::string_view pause);
   bool is_app_erasing(UnixMillis current_at);
+  void begin_check(const std::string& id);
   void note_request(const std::string& id, UnixMillis due);
 
   State& state_;

@@ -1,6 +1,7 @@
 // The parts of SQL that all queries of a mapped collection share.
 #pragma once
 
+#include "agreement/plan.h"
 #include "mirror/catalogue.h"
 
 namespace holdfast::mirror {
@@ -15,11 +16,33 @@ Result<std::string> from_sql(const Catalogue& catalogue, const CollectionMapping
 std::string joins_sql(const Catalogue& catalogue, const CollectionMapping& mapped);
 /// True unless the row is that of a deleted or anonymised person.
 std::string is_kept_sql(const CollectionMapping& mapped);
+/// True if the row's content is its subject's: it passes the filter, and is not anonymised.
+std::string is_attributed_sql(const CollectionMapping& mapped);
 
-/// `subject` as a value of the expression `sql`, for a comparison that can use an index. It has no value if the id
-/// lacks the prefix or does not fit the expression's type. Call it outside a transaction.
-Result<std::optional<std::string>> id_as_value_of(Connection& source, const std::string& from, const std::string& sql,
-                                                  const std::string& prefix, const std::string& subject);
+/// True if the row has lost its subject because a joined row is gone, although it still points to that row.
+std::string is_orphan_sql(const Catalogue& catalogue, const CollectionMapping& mapped);
+
+/// A condition on the rows, with its parameters.
+struct Selection {
+  std::string where = "true";
+  std::vector<std::string> parameters{};
+  /// If it is set, the rows are read without their fields, and RowSource::convert gives this as the reason.
+  std::string failure{};
+};
+
+/// `table` is a position in CollectionMapping::tables().
+std::string alias_of(const CollectionMapping& mapped, std::size_t table);
+std::string key_columns_sql(const Table& table, std::string_view alias);
+/// Each id is a line in COPY's text format.
+Selection select_by_key(const Table& table, std::string_view alias, std::span<const std::string> ids);
+
+/// The expression of each field that has one. A field that the mapping does not name comes from the column of its name.
+using FieldExpressions = std::vector<std::pair<const agreement::Field*, std::string>>;
+FieldExpressions fields_sql(const Mapping& mapping, const Catalogue& catalogue, const CollectionMapping& mapped,
+                            const agreement::Collection& collection);
+/// These give a text, or NULL if the row has no such thing of its subject.
+std::string location_sql(const CollectionMapping& mapped, const FileMapping& file);
+std::vector<std::string> distinctive_sql(const CollectionMapping& mapped, const FieldExpressions& fields);
 
 /// PostgreSQL could not compute or encode a value of some row.
 template <class T>

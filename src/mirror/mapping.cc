@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "agreement/syntax/terms.h"
 #include "base/file.h"
 #include "importer/postgres/url.h"
+#include "mirror/mapping_files.h"
 #include "mirror/placeholders.h"
 
 namespace holdfast::mirror {
@@ -16,10 +16,13 @@ using agreement::Findings;
 using agreement::Node;
 using agreement::Terms;
 
-constexpr std::string_view kMappingError = "mirror.mapping";
-
-void read_text(const Node* node, std::string& out, Findings& findings) {
-  if (const std::string* const text = node ? text_of(*node, "a text", findings) : nullptr) out = *text;
+std::vector<std::string> read_statements(const Node& node, Findings& findings) {
+  std::vector<std::string> out;
+  each_text(node, "SQL statements", true, findings, [&](const Node& item) {
+    if (out.emplace_back(item.text).find("$1") == std::string::npos)
+      findings.add(kMappingError, item.at, "the statement would affect everybody; use $1 for the person's id");
+  });
+  return out;
 }
 
 bool is_sql_name(std::string_view name) {
@@ -46,12 +49,7 @@ EraseHook read_hook(const Node& node, Findings& findings) {
   EraseHook out;
   if (node.text == "by hand") return out;
   const Terms terms(node, "erase", {"sql", "url", "method", "token-file", "program"}, findings);
-  if (const Node* const sql = terms.optional("sql")) {
-    each_text(*sql, "SQL statements", true, findings, [&](const Node& item) {
-      if (out.statements.emplace_back(item.text).find("$1") == std::string::npos)
-        findings.add(kMappingError, item.at, "the statement would affect everybody; use $1 for the person's id");
-    });
-  }
+  if (const Node* const sql = terms.optional("sql")) out.statements = read_statements(*sql, findings);
   read_text(terms.optional("url"), out.url, findings);
   read_text(terms.optional("method"), out.method, findings);
   read_text(terms.optional("token-file"), out.token_file, findings);
@@ -69,13 +67,14 @@ EraseHook read_hook(const Node& node, Findings& findings) {
 }
 
 void read_people(const Node& node, CollectionMapping& out, Findings& findings) {
-  const Terms terms(node, "people", {"erase", "deleted-when", "id-prefix"}, findings);
+  const Terms terms(node, "people", {"erase", "clean-up", "deleted-when", "id-prefix"}, findings);
   out.is_people = true;
   read_text(terms.optional("deleted-when"), out.deleted_when, findings);
   read_text(terms.optional("id-prefix"), out.id_prefix, findings);
   if (const Node* const erase =
           terms.required("erase", "how the app erases a person: {url: …}, {program: …}, {sql: …} or 'by hand'"))
     out.erase = read_hook(*erase, findings);
+  if (const Node* const sql = terms.optional("clean-up")) out.clean_up = read_statements(*sql, findings);
   if (!out.key.empty())
     findings.add(kMappingError, node.at, "a table of people has one row for each, so it has no key");
 }
@@ -88,9 +87,12 @@ Join read_join(const Node::Member& member, Findings& findings) {
   return out;
 }
 
-CollectionMapping read_collection(const Node::Member& member, Findings& findings) {
-  const Terms terms(member.value, "a collection",
-                    {"table", "joins", "where", "subject", "key", "fields", "people", "anonymised-when"}, findings);
+CollectionMapping read_collection(const Node::Member& member, const std::vector<StoreAddress>& stores,
+                                  Findings& findings) {
+  const Terms terms(
+      member.value, "a collection",
+      {"table", "joins", "where", "subject", "key", "fields", "people", "anonymised-when", "files", "distinctive"},
+      findings);
   CollectionMapping out;
   out.name = member.key;
   read_text(terms.required("table", "a table or view, such as public.users"), out.table, findings);
@@ -108,15 +110,20 @@ CollectionMapping read_collection(const Node::Member& member, Findings& findings
       if (field.value.kind != Node::Kind::null) read_text(&field.value, sql, findings);
     });
   }
+  if (const Node* const files = terms.optional("files")) out.files = read_files(*files, out, stores, findings);
+  if (const Node* const values = terms.optional("distinctive")) {
+    std::vector<std::string>& list = out.distinctive.emplace();
+    each_text(*values, "SQL expressions", true, findings, [&](const Node& item) { list.push_back(item.text); });
+  }
   if (const Node* const people = terms.optional("people")) read_people(*people, out, findings);
   return out;
 }
 
 Mapping read_root(const Node& root, Findings& findings) {
-  const Terms terms(
-      root, "a mapping file",
-      {"mirror", "source", "name", "timezone", "erasures-per-hour", "poll-seconds", "ignore-tables", "collections"},
-      findings);
+  const Terms terms(root, "a mapping file",
+                    {"mirror", "source", "name", "timezone", "erasures-per-hour", "poll-seconds", "ignore-tables",
+                     "stores", "collections"},
+                    findings);
   const auto number = [&](std::string_view term, std::int64_t usual) {
     const Node* const node = terms.optional(term);
     return node ? static_cast<std::int64_t>(number_of(*node, "a whole number", 1'000'000'000, findings).value_or(0))
@@ -138,10 +145,12 @@ Mapping read_root(const Node& root, Findings& findings) {
   out.poll = std::chrono::seconds(std::max<std::int64_t>(1, number("poll-seconds", out.poll.count())));
   if (const Node* const ignored = terms.optional("ignore-tables"))
     each_text(*ignored, "tables", true, findings, [&](const Node& item) { out.ignored_tables.push_back(item.text); });
+  if (const Node* const stores = terms.optional("stores")) out.stores = read_stores(*stores, findings);
   const Node* const collections = terms.required("collections", "the table of each collection");
   if (!collections) return out;
-  each_named(*collections, "collections", 1000, findings,
-             [&](const Node::Member& member) { out.collections.push_back(read_collection(member, findings)); });
+  each_named(*collections, "collections", 1000, findings, [&](const Node::Member& member) {
+    out.collections.push_back(read_collection(member, out.stores, findings));
+  });
   if (std::ranges::stable_partition(out.collections, &CollectionMapping::is_people).size() == out.collections.size())
     findings.add(kMappingError, collections->at,
                  "no collection has 'people'; add it to the table that lists the people");

@@ -9,6 +9,7 @@
 
 #include "base/result.h"
 #include "importer/table/options.h"
+#include "mirror/stores/file_store.h"
 
 namespace holdfast::mirror {
 
@@ -26,6 +27,14 @@ struct EraseHook {
   bool calls_app() const { return !url.empty() || !program.empty(); }
 };
 
+/// Where a row's files are.
+struct FileMapping {
+  std::string store, sql;
+  bool is_prefix = false, is_report_only = false;
+  std::string copy_to;     ///< a `file` field
+  std::string definition;  ///< all that decides which locations a person gets
+};
+
 /// The expressions are SQL, in which the table is called `t`.
 struct CollectionMapping {
   std::string name, table, subject, key;
@@ -36,6 +45,10 @@ struct CollectionMapping {
   bool is_people = false;  ///< each row is a person, and deleting it erases them
   std::string id_prefix;
   EraseHook erase;
+  std::vector<std::string> clean_up;  ///< statements that run after the app's own deletion
+  std::vector<FileMapping> files;
+  /// The values for the search for residue. Without it, the fields' categories decide.
+  std::optional<std::vector<std::string>> distinctive;
 
   /// Its own table, then the joined ones.
   std::vector<std::string> tables() const;
@@ -50,6 +63,7 @@ struct Mapping {
   std::chrono::seconds poll{60};
   std::vector<CollectionMapping> collections;  ///< those of people come first
   std::vector<std::string> ignored_tables;
+  std::vector<StoreAddress> stores;
 
   std::span<const CollectionMapping> people() const;
 };

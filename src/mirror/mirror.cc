@@ -41,11 +41,11 @@ Result<agreement::PlanPtr> fetch_agreement(VaultClient& vault) {
 }
 
 Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient& vault,
-                 const std::function<void(const std::string&)>& log) {
+                 const FileTransport& file_transport, const std::function<void(const std::string&)>& log) {
   constexpr std::chrono::milliseconds kDelayMin{100}, kDelayMax{10'000};
   HF_TRY(const Descriptor lock, lock_folder(folder));
   HF_TRY(State state, State::open(folder));
-  Mirror mirror{mapping, folder, vault, log, std::move(state)};
+  Mirror mirror{mapping, folder, vault, file_transport, log, std::move(state)};
   mirror.health.current_at = mirror.state.setting("current at").number;
   HF_CHECK(mirror.report());
   for (auto delay = kDelayMin;; delay = std::min(2 * delay, kDelayMax)) {

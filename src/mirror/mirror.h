@@ -1,5 +1,6 @@
 #pragma once
 
+#include "mirror/file_copies.h"
 #include "mirror/mapping.h"
 #include "mirror/vault_client.h"
 
@@ -9,7 +10,7 @@ namespace holdfast::mirror {
 /// failure, and returns only one that prevents a new mirror from starting, or shows that it is the wrong party. `log`
 /// gets no id and no value.
 Result<void> run(const Mapping& mapping, const std::string& folder, VaultClient& vault,
-                 const std::function<void(const std::string&)>& log);
+                 const FileTransport& file_transport, const std::function<void(const std::string&)>& log);
 
 struct Difference {
   enum class Kind : std::uint8_t { only_in_database, only_in_vault, values };

@@ -7,6 +7,7 @@
 
 #include "mirror/erase_hook.h"
 #include "mirror/erase_sql.h"
+#include "mirror/inspection.h"
 #include "mirror/watchdog.h"
 
 namespace holdfast::mirror {
@@ -118,25 +119,12 @@ Result<void> rehearse(const SqlErasure& erasure, Preview& out) {
   return {};
 }
 
-Result<Preview> make_preview(Connection& database, const Mapping& mapping, const std::string& subject) {
+Result<Preview> make_preview(Connection& database, const Mapping& mapping, const agreement::Plan* plan,
+                             const std::string& subject) {
   HF_TRY(const Catalogue catalogue, read_catalogue(database, mapping));
-  struct Count {
-    std::string table, sql, id;
-  };
-  std::vector<Count> counts;
-  const CollectionMapping* people = nullptr;
-  for (const CollectionMapping& mapped : mapping.collections) {
-    HF_TRY(const std::string from, from_sql(catalogue, mapped));
-    HF_TRY(const auto id, id_as_value_of(database, from, mapped.subject, mapped.id_prefix, subject));
-    if (!id) continue;
-    counts.push_back({catalogue.at(mapped.table).name,
-                      fmt::format("SELECT count(*) FROM {} WHERE {} = $1 AND {} IS NOT TRUE", from,
-                                  enclosed(mapped.subject), enclosed(mapped.anonymised_when)),
-                      *id});
-    if (people || !mapped.is_people) continue;
-    HF_TRY(const auto rows, database.query(counts.back().sql, {*id}));
-    if (to_number(rows.at(0)[0]) > 0) people = &mapped;
-  }
+  const LiveRows live{database, mapping, catalogue, plan};
+  HF_TRY(const auto before, live.rows_of({subject}, true));
+  const CollectionMapping* const people = before.front().people;
   if (!people) {
     return fail(Code::not_found, "mirror.preview.unknown", "",
                 "no table of people has this id; give it as the vault has it, with any 'id-prefix'");
@@ -145,21 +133,31 @@ Result<Preview> make_preview(Connection& database, const Mapping& mapping, const
   out.is_predicted = !people->erase.statements.empty();
   HF_CHECK(check_hook(database, catalogue, *people));
   const std::string id = subject.substr(people->id_prefix.size());
-  if (out.is_predicted) HF_CHECK(rehearse({database, mapping, catalogue, *people, id}, out));
-  for (const Count& count : counts) {
-    HF_TRY(const auto rows, database.query(count.sql, {count.id}));
-    if (const std::int64_t left = to_number(rows.at(0)[0])) out.remaining[count.table] = left;
+  for (const CollectionMapping& mapped : mapping.collections) out.mapped_tables.insert(catalogue.at(mapped.table).name);
+  HF_TRY(out.values, live.values_of(subject));
+  HF_TRY(const auto files, live.files_of(subject));
+  for (const StoreAddress& store : mapping.stores) {
+    auto swept = sweep_store(live, store, subject, files, Sweep::look);
+    out.files[store.name] = swept.value_or(SweptFiles());
+    if (!swept) out.files[store.name].refusal = swept.error().what;
   }
+  std::vector<std::string> statements = people->erase.statements;
+  statements.insert(statements.end(), people->clean_up.begin(), people->clean_up.end());
+  HF_TRY(const auto joined_rows, live.joined_rows_of(subject));
+  if (!statements.empty()) HF_CHECK(rehearse({database, mapping, catalogue, *people, statements, id}, out));
+  HF_TRY(auto after, live.rows_of({subject}));
+  for (const JoinedRows& joined : joined_rows) HF_CHECK(live.add_orphans(joined, after.front()));
+  out.remaining = after.front().counts;
   HF_CHECK(database.run_script("ROLLBACK"));
   return out;
 }
 
 }  // namespace
 
-Result<Preview> preview_erasure(const Mapping& mapping, const std::string& subject) {
+Result<Preview> preview_erasure(const Mapping& mapping, const agreement::Plan* plan, const std::string& subject) {
   HF_TRY(Connection database, connect_to_source(mapping));
   HF_TRY(const auto watchdog, Watchdog::start(mapping, database, Watchdog::YieldsTo::row_locks_too));
-  auto out = make_preview(database, mapping, subject);
+  auto out = make_preview(database, mapping, plan, subject);
   if (!out) out.error() = watchdog->explain(out.error());
   return out;
 }

@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "mirror/mapping.h"
+#include "mirror/file_sweep.h"
 
 namespace holdfast::mirror {
 
@@ -18,14 +18,18 @@ struct PreviewedRows {
 };
 
 struct Preview {
-  bool is_predicted = false;  ///< false if the app or an administrator erases
+  bool is_predicted = false;  ///< false if the app or an administrator erases; `rows` are then those of `clean-up`
   std::vector<PreviewedRows> rows;
   /// The person's mapped rows that would stay, by table. Without a prediction, these are all their rows.
   std::map<std::string, std::int64_t> remaining;
-  std::string obstacle;  ///< why the erasure would fail or be rolled back
+  std::string obstacle;                     ///< why the erasure would fail or be rolled back
+  std::map<std::string, SweptFiles> files;  ///< that their rows name now, by store
+  std::set<std::string> mapped_tables;
+  std::vector<std::string> values;  ///< for a search for residue
 };
 
+/// Without `plan`, it knows no legal holds, references or distinctive values.
 /// Errors: those of Connection; not_found "mirror.preview.unknown"; unavailable "mirror.yielded".
-Result<Preview> preview_erasure(const Mapping& mapping, const std::string& subject);
+Result<Preview> preview_erasure(const Mapping& mapping, const agreement::Plan* plan, const std::string& subject);
 
 }  // namespace holdfast::mirror

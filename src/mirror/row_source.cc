@@ -78,19 +78,15 @@ Result<void> RowSource::find_tables(const Catalogue& catalogue) {
   return {};
 }
 
-/// A field that the mapping does not name comes from the column of the same name.
-std::vector<std::pair<std::string, std::string>> RowSource::choose_fields(const Mapping& mapping) const {
-  const bool has_prefixes =
-      std::ranges::any_of(mapping.collections, [](const auto& each) { return !each.id_prefix.empty(); });
-  std::vector<std::pair<std::string, std::string>> out;
-  for (const agreement::Field& field : collection_->fields) {
-    const auto named = std::ranges::find(mapped_->fields, field.name, &std::pair<std::string, std::string>::first);
-    if (named != mapped_->fields.end()) {
-      if (!named->second.empty()) out.push_back(*named);
-    } else if (!field.is_file() && !(field.is_reference() && has_prefixes) &&
-               std::ranges::count(tables_.front()->columns, field.name, &Column::name) > 0) {
-      out.emplace_back(field.name, "t." + quote_identifier(field.name));
-    }
+bool RowSource::copies(const FileMapping& file) const {
+  return std::ranges::any_of(collection_->fields,
+                             [&](const auto& field) { return field.is_file() && field.name == file.copy_to; });
+}
+
+std::vector<std::string> RowSource::stored_fields() const {
+  std::vector<std::string> out = fields_;
+  for (const FileMapping& file : mapped_->files) {
+    if (copies(file)) out.push_back(file.copy_to);
   }
   return out;
 }
@@ -105,7 +101,10 @@ Result<RowSource> RowSource::create(Connection& source, const Catalogue& catalog
   if (mapped.key.empty() == collection.key.has_value())
     return fail(Code::invalid, "mirror.mapping", "",
                 "the mapping needs a 'key' exactly if the agreement's collection has one");
-  auto outputs = out.choose_fields(mapping);
+  const FieldExpressions fields = fields_sql(mapping, catalogue, mapped, collection);
+  out.distinctive_ = distinctive_sql(mapped, fields);
+  std::vector<std::pair<std::string, std::string>> outputs;
+  for (const auto& [field, sql] : fields) outputs.emplace_back(field->name, sql);
   const std::string is_kept = is_kept_sql(mapped);
   for (auto& [field, sql] : outputs) {
     out.fields_.push_back(field);
@@ -132,8 +131,9 @@ Result<RowSource> RowSource::create(Connection& source, const Catalogue& catalog
   if (!converter) return tl::unexpected(about_mapping(std::move(converter).error()));
   out.converter_ = *std::move(converter);
 
-  const std::string flags =
+  std::string flags =
       fmt::format("{} IS TRUE, {}, {} IS TRUE", enclosed(mapped.where), is_kept, enclosed(mapped.anonymised_when));
+  for (const FileMapping& file : mapped.files) flags += ", " + location_sql(mapped, file);
   const std::string all_sql = list + out.from_ + flags;
   if (has_word(all_sql, "select")) out.why_polled_ = "replication cannot follow a subquery; use 'joins'";
   for (const char* const clock : {"now(", "age(", "current_date", "current_timestamp", "localtimestamp",
@@ -152,17 +152,15 @@ void RowSource::write_queries(const std::string& flags) {
   for (std::size_t i = 0; i < tables_.size() && !is_polled(); ++i) head += ", " + key_sql(i);
   std::vector<std::string> cells = converter_.expressions();
   const auto select = [&] { return fmt::format("{}, {} FROM {} WHERE ", head, fmt::join(cells, ", "), from_); };
+  cells.insert(cells.begin(), distinctive_.begin(), distinctive_.end());
   select_ = select();
-  std::fill(cells.begin() + 1, cells.end() - (collection_->key ? 1 : 0), "NULL");
+  const auto subject = std::fill_n(cells.begin(), distinctive_.size(), "NULL");
+  std::fill(subject + 1, cells.end() - (collection_->key ? 1 : 0), "NULL");
   select_without_fields_ = select();
 }
 
 std::string RowSource::key_sql(std::size_t table) const {
-  const std::string alias = table == 0 ? "t" : quote_identifier(mapped_->joins[table - 1].alias);
-  std::string out;
-  for (const Column& column : tables_[table]->key)
-    out += fmt::format("{}{}.{}", out.empty() ? "" : ", ", alias, quote_identifier(column.name));
-  return out;
+  return key_columns_sql(*tables_[table], alias_of(*mapped_, table));
 }
 
 std::string RowSource::hash_sql() const {
@@ -193,6 +191,7 @@ std::vector<std::string> RowSource::unfilled_fields() const {
 
 std::string RowSource::basis(bool with_storage) const {
   std::string out = fmt::format("{}{} {} {} {}", select_, format(), timezone_, mapped_->is_people, mapped_->id_prefix);
+  for (const FileMapping& file : mapped_->files) out += file.definition + (copies(file) ? file.copy_to : "");
   for (const Table* const table : tables_) {
     if (with_storage) out += table->storage;
     for (const Column& column : table->columns) {
@@ -203,21 +202,7 @@ std::string RowSource::basis(bool with_storage) const {
 }
 
 Selection RowSource::by_rows(std::size_t table, std::span<const std::string> ids) const {
-  const std::vector<Column>& key = tables_[table]->key;
-  Selection out{"", std::vector<std::string>(key.size(), "{}")};
-  std::vector<Cell> cells;
-  for (std::string id : ids) {
-    if (!split_copy_line(id, cells) || cells.size() != key.size()) continue;
-    for (std::size_t i = 0; i < key.size(); ++i) append_to_array(out.parameters[i], cells[i].text);
-  }
-  std::vector<std::string> columns;
-  columns.reserve(key.size());
-  for (const Column& column : key)
-    columns.push_back(fmt::format("pg_catalog.unnest(${}::text[])::{}", columns.size() + 1, column.type));
-  const bool is_simple = key.size() == 1 && !key.front().type.ends_with("]");
-  out.where = is_simple ? fmt::format("{} = ANY ($1::{}[])", key_sql(table), key.front().type)
-                        : fmt::format("({}) IN (SELECT {})", key_sql(table), fmt::join(columns, ", "));
-  return out;
+  return select_by_key(*tables_[table], alias_of(*mapped_, table), ids);
 }
 
 Selection RowSource::by_subjects(std::span<const std::string> ids) const {
@@ -278,12 +263,14 @@ Result<void> RowSource::read(Connection& source, const Selection& selection,
     row.is_live = is_kept && passes;
     row.is_filtered = is_kept && !passes;
     row.is_anonymised = cells[2].text == "t";
-    cells = cells.subspan(3);
+    row.files = cells.subspan(3, mapped_->files.size());
+    cells = cells.subspan(3 + row.files.size());
     row.joined.clear();
     row.id = take_row_id(cells, is_polled() ? 0 : tables_.front()->key.size());
     for (std::size_t i = 1; i < tables_.size() && !is_polled(); ++i)
       row.joined.push_back(link_to(i, take_row_id(cells, tables_[i]->key.size())));
-    name_row(row, cells);
+    row.distinctive = cells.first(distinctive_.size());
+    name_row(row, cells.subspan(distinctive_.size()));
     return is_polled() && row.subject.empty() ? Result<void>() : take(row);
   });
   return read ? read : tl::unexpected(about_mapping(std::move(read).error()));
@@ -305,7 +292,7 @@ Result<void> RowSource::read_partition_ids(Connection& source, std::size_t table
   const std::string constraint = found.at(0)[0].value_or("true");
   if (table == 0) return read_ids(source, {constraint}, take);
   const std::string keys = fmt::format("SELECT {} FROM {} {} WHERE {}", key_sql(table), tables_[table]->name,
-                                       quote_identifier(mapped_->joins[table - 1].alias), constraint);
+                                       alias_of(*mapped_, table), constraint);
   HF_TRY(const auto any, source.query(keys + " LIMIT 1"));
   return read_ids(source, {fmt::format("$1 AND ({}) IN ({})", key_sql(table), keys), {any.empty() ? "f" : "t"}}, take);
 }

@@ -23,14 +23,8 @@ struct SourceRow {
   bool is_anonymised = false;
   std::string_view failure;  ///< as in Selection
   std::span<Cell> cells;
-};
-
-/// A condition on the rows, with its parameters.
-struct Selection {
-  std::string where = "true";
-  std::vector<std::string> parameters{};
-  /// If it is set, the rows are read without their fields, and convert() gives this as the reason.
-  std::string failure{};
+  std::span<Cell> files;  ///< a location for each of the mapping's
+  std::span<Cell> distinctive;
 };
 
 /// Why an expression fails on a row, by PostgreSQL's hash of the row's subject and key.
@@ -54,6 +48,9 @@ class RowSource {
   bool is_polled() const { return !why_polled_.empty(); }
   const std::string& why_polled() const { return why_polled_; }
   const std::vector<std::string>& fields() const { return fields_; }
+  /// Also those that get copies of files.
+  std::vector<std::string> stored_fields() const;
+  bool copies(const FileMapping& file) const;
   const std::string& header() const { return converter_.header(); }
   bool has_links() const { return tables_.size() > 1 || !converter_.references().empty(); }
   bool uses(const Column& column) const;
@@ -99,7 +96,6 @@ class RowSource {
 
  private:
   Result<void> find_tables(const Catalogue& catalogue);
-  std::vector<std::pair<std::string, std::string>> choose_fields(const Mapping& mapping) const;
   void write_queries(const std::string& flags);
   std::string key_sql(std::size_t table) const;
   std::string hash_sql() const;
@@ -108,7 +104,7 @@ class RowSource {
   const CollectionMapping* mapped_ = nullptr;
   const agreement::Collection* collection_ = nullptr;
   std::vector<const Table*> tables_;
-  std::vector<std::string> fields_;
+  std::vector<std::string> fields_, distinctive_;
   std::string select_, select_without_fields_, from_, identity_, why_polled_, timezone_;
   importer::postgres::RowConverter converter_;
 };

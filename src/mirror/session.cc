@@ -6,6 +6,7 @@
 
 #include "base/plain.h"
 #include "mirror/new_tables.h"
+#include "mirror/streamed_files.h"
 
 namespace holdfast::mirror {
 namespace {
@@ -95,7 +96,8 @@ Result<void> Session::check_everything() {
   }
   HF_CHECK(mirror_.erasures.receive_notices([this] { return check_vault(); }));
   if (mirror_.health.problems.empty() && has_caught_up_)
-    HF_CHECK(mirror_.erasures.acknowledge(std::min(mirror_.health.current_at, polled_at_)));
+    HF_CHECK(mirror_.checks.advance(plan_, mirror_.health.current_at));
+  std::ranges::copy(mirror_.checks.store_problems(), std::back_inserter(mirror_.health.attention));
   // The slot must never be ahead of the state, or the next start would take it for another mirror's.
   if (applied_ > state_.setting("position").number) state_.set("position", applied_);
   state_.set("current at", mirror_.health.current_at);
@@ -127,7 +129,7 @@ Result<void> Session::apply(const Changes& changes) {
     HF_CHECK(table.apply(changes));
   }
   needs_copy_ = needs_copy_ || !changes.unreadable.empty();
-  return {};
+  return remember_streamed_files(reader_, state_, mirror_.mapping, catalogue_, changes);
 }
 
 /// Does one round of the queued work. Returns true if there was none.
@@ -169,6 +171,18 @@ Result<void> Session::note_position() {
   return mirror_.report();
 }
 
+Result<void> Session::run_hooks() {
+  UnixMillis files_known_at = mirror_.mapping.stores.empty() ? INT64_MAX : mirror_.health.current_at;
+  const auto has_polled_files = [](const TableSync& table) {
+    return table.source().is_polled() && !table.source().mapping().files.empty();
+  };
+  if (std::ranges::any_of(tables_, has_polled_files)) {
+    if (mirror_.erasures.has_request_since(polled_at_)) next_poll_ = {};
+    files_known_at = std::min(files_known_at, polled_at_);
+  }
+  return mirror_.erasures.run_hooks(files_known_at);
+}
+
 Result<void> Session::follow() {
   // Each round may leave work for the next. The bound keeps retries of bad rows from holding up the stream.
   constexpr int kRoundsMax = 4;
@@ -177,7 +191,10 @@ Result<void> Session::follow() {
   const std::int64_t partial_until = state_.setting("partial until").number;
   for (std::int64_t received = applied_;;) {
     HF_TRY(const bool is_asked, take_requests(mirror_.folder, state_));
-    if (is_asked) next_poll_ = {};
+    if (is_asked) {
+      next_poll_ = {};
+      mirror_.checks.hurry();
+    }
     if (is_asked || Clock::now() >= next_check_) {
       HF_CHECK(check_everything());
       is_poll_due = true;
@@ -199,7 +216,8 @@ Result<void> Session::follow() {
     for (int round = 0; round < kRoundsMax && !is_settled; ++round) {
       HF_TRY(is_settled, settle(!is_partial));
     }
-    HF_CHECK(mirror_.erasures.run_hooks());
+    HF_CHECK(run_hooks());
+    HF_CHECK(mirror_.file_copies.advance());
     const bool has_only_rejections =
         is_settled || (!mirror_.erasures.has_deleted_people() &&
                        state_

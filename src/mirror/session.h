@@ -2,7 +2,9 @@
 // and the next one starts from the state on disk, as after a crash.
 #pragma once
 
+#include "mirror/checks.h"
 #include "mirror/erasures.h"
+#include "mirror/file_copies.h"
 #include "mirror/slot.h"
 #include "mirror/status.h"
 
@@ -13,9 +15,12 @@ struct Mirror {
   const Mapping& mapping;
   const std::string& folder;
   VaultClient& vault;
+  const FileTransport& file_transport;
   const std::function<void(const std::string&)>& log;
   State state;
   Erasures erasures{state, vault, mapping};
+  Checks checks{state, vault, mapping};
+  FileCopies file_copies{state, mapping, file_transport};
   Health health{};
   std::set<std::string> logged{};
 
@@ -64,6 +69,7 @@ class Session {
   Result<void> check_vault();
   Result<void> check_everything();
   Result<void> note_position();
+  Result<void> run_hooks();
 
   Mirror& mirror_;
   State& state_;

@@ -8,6 +8,7 @@
 #include "mirror/mirror.h"
 #include "mirror/new_tables.h"
 #include "mirror/session.h"
+#include "mirror/streamed_files.h"
 
 namespace holdfast::mirror {
 
@@ -99,6 +100,10 @@ void Session::add_warnings(const RowSource& source) {
   }
   for (const std::string& field : source.unfilled_fields())
     warn(fmt::format("no column fills the field {}; add it to 'fields' in the mapping", field));
+  for (const FileMapping& file : source.mapping().files) {
+    if (!file.copy_to.empty() && !source.copies(file))
+      warn(fmt::format("the agreement has no file field {}, so nothing is copied to it", file.copy_to));
+  }
   // The app may write the file only after the mirror has started.
   if (const std::string& token = source.mapping().erase.token_file; !token.empty() && !read_file(token, 16'384))
     warn(fmt::format("the 'token-file' {} could not be read at the start; erasures wait until it can", token));
@@ -198,6 +203,7 @@ Result<void> Session::open_slot(Connection replication) {
   if (is_other || is_lost || has_new_member || may_be_restored) state_.run("UPDATE copies SET basis = NULL");
   if (is_other) {
     state_.run("UPDATE tombstones SET may_return = 0");
+    state_.run("UPDATE checks SET started = NULL");
     // Another database may have given these ids to other people.
     state_.run("UPDATE people SET hold = 'requests', retry_at = 0 WHERE stage = 'requested'");
   }
@@ -222,7 +228,8 @@ Result<void> Session::open_slot(Connection replication) {
   state_.set("members", members);
   HF_CHECK(state_.commit());
   HF_CHECK(start_replication(replication, mapping, catalogue_));
-  stream_ = std::make_unique<ChangeStream>(std::move(replication), catalogue_, watchdog_);
+  stream_ = std::make_unique<ChangeStream>(std::move(replication), catalogue_, watchdog_,
+                                           columns_of_files(mapping, catalogue_));
   applied_ = slot_.confirmed;
   return {};
 }
@@ -312,6 +319,9 @@ Result<void> Session::start() {
   forget_unmapped();
   recover_sent_rows(state_);
   state_.run("UPDATE retries SET due = 0");
+  state_.run("UPDATE file_copies SET due = 0 WHERE problem IS NOT NULL");
+  // The database or the agreement may have changed since an inspection.
+  state_.run("UPDATE checks SET outcome = NULL, due = 0");
   HF_CHECK(open_tables(is_first_run));
   HF_CHECK(mirror_.erasures.finish_erasing());
   HF_CHECK(mirror_.erasures.receive_notices([this] { return check_vault(); }));

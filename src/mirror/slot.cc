@@ -66,7 +66,7 @@ std::string as_owner(const Catalogue& catalogue) {
 std::vector<std::string> needed_privileges(const Mapping& mapping, const Catalogue& catalogue) {
   std::string erase;
   for (const CollectionMapping& each : mapping.collections)
-    erase += fmt::format("{} ", fmt::join(each.erase.statements, " "));
+    erase += fmt::format("{} {} ", fmt::join(each.erase.statements, " "), fmt::join(each.clean_up, " "));
   std::vector<std::string> out{"{}", "{}"};
   for (const auto& [name, table] : catalogue) {
     for (const std::string_view command : {"SELECT", "UPDATE", "DELETE FROM"}) {
@@ -245,10 +245,10 @@ Result<void> create_slot(Connection& replication, Connection& source, const Mapp
 
 Result<void> start_replication(Connection& replication, const Mapping& mapping, const Catalogue& catalogue) {
   // The stream has every column, and ends for good at a value that cannot be converted to UTF-8. The mirror uses only
-  // the keys, so it asks for no conversion unless they need one.
+  // the keys and the paths of files, so it asks for no conversion unless they need one.
   HF_TRY(const auto encoding, replication.run_script("SHOW server_encoding"));
   const auto has_ascii_key = [](const auto& each) { return std::ranges::all_of(each.second.key, is_always_ascii); };
-  if (encoding.at(0)[0] == "SQL_ASCII" || std::ranges::all_of(catalogue, has_ascii_key))
+  if (encoding.at(0)[0] == "SQL_ASCII" || (mapping.stores.empty() && std::ranges::all_of(catalogue, has_ascii_key)))
     HF_CHECK(replication.run_script("SET client_encoding = 'SQL_ASCII'"));
   HF_CHECK(replication.run_script(fmt::format(
       R"(START_REPLICATION SLOT "{0}" LOGICAL 0/0 (proto_version '1', publication_names '"{0}"'))", mapping.name)));

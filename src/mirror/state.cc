@@ -11,7 +11,7 @@ namespace {
 /// for (status.h).
 constexpr const char* kSchema = R"(
   CREATE TABLE IF NOT EXISTS settings (name TEXT PRIMARY KEY, value) WITHOUT ROWID;
-  INSERT OR IGNORE INTO settings VALUES ('format', 1);
+  INSERT OR IGNORE INTO settings VALUES ('format', 2);
   -- What each collection's last complete copy depended on, how it named rows, and the table's columns at the first one.
   -- `basis` is NULL while another copy is due.
   CREATE TABLE IF NOT EXISTS copies (collection INTEGER PRIMARY KEY, basis INT, identity TEXT, columns TEXT, last_basis INT);
@@ -45,32 +45,65 @@ constexpr const char* kSchema = R"(
   CREATE INDEX IF NOT EXISTS pseudonyms_by_subject ON pseudonyms (subject);
   -- The hashes of erased ids. Somebody whom the app deleted may return, unless the app's database was replaced.
   CREATE TABLE IF NOT EXISTS tombstones (hash INTEGER PRIMARY KEY, may_return INT);
-  -- The pseudonym is NULL if the notice asks for nothing.
+  -- The pseudonym is NULL if the notice asks for nothing. The hold is 'reported' once the log has it as incomplete.
   CREATE TABLE IF NOT EXISTS notices (number INTEGER PRIMARY KEY, pseudonym TEXT, hold TEXT);
   -- The erasures of the last hour that nobody had to confirm.
   CREATE TABLE IF NOT EXISTS approvals (stage TEXT, at INT, count INT);
+
+  -- Files' locations, and without a store distinctive values (traces.h). `origin` is the hash of the mapping's definition.
+  CREATE TABLE IF NOT EXISTS traces (position INTEGER PRIMARY KEY AUTOINCREMENT, subject TEXT, hash INT, origin INT, store TEXT,
+    sealed TEXT, UNIQUE (subject, hash, origin));
+  CREATE INDEX IF NOT EXISTS equal_traces ON traces (hash);
+  CREATE INDEX IF NOT EXISTS traces_by_store ON traces (store) WHERE store IS NOT NULL;
+  -- The erasures that are not acknowledged, with the last inspection of each (checks.h). `remains` and `residue` are JSON.
+  CREATE TABLE IF NOT EXISTS checks (subject TEXT PRIMARY KEY, collection INT, since INT, deadline INT, due INT DEFAULT 0,
+    started INT, ended INT, deleted_at INT, is_incomplete INT DEFAULT 0, is_waived INT DEFAULT 0,
+    outcome TEXT, failure TEXT, doubt TEXT, remains TEXT, residue TEXT) WITHOUT ROWID;
+  -- Rows that were a person's through a join. Once the joined row is gone, the database no longer shows that.
+  CREATE TABLE IF NOT EXISTS joined_rows (subject TEXT, collection INT, row TEXT, PRIMARY KEY (subject, collection, row)) WITHOUT ROWID;
+  CREATE TABLE IF NOT EXISTS outcomes (pseudonym TEXT PRIMARY KEY, outcome TEXT) WITHOUT ROWID;
+  -- The ended checks by outcome, and their residue by table and column.
+  CREATE TABLE IF NOT EXISTS tallies (name TEXT, part TEXT, count INT, PRIMARY KEY (name, part)) WITHOUT ROWID;
+  -- `due` is NULL while the vault's copy is current (file_copies.h).
+  CREATE TABLE IF NOT EXISTS file_copies (id INTEGER PRIMARY KEY AUTOINCREMENT, subject TEXT, collection INT, key TEXT, field TEXT,
+    hash INT, sealed TEXT, tag TEXT, due INT DEFAULT 0, attempts INT DEFAULT 0, problem TEXT, UNIQUE (subject, collection, key, field));
+  CREATE INDEX IF NOT EXISTS due_file_copies ON file_copies (due) WHERE due IS NOT NULL;
+  CREATE INDEX IF NOT EXISTS failed_file_copies ON file_copies (problem) WHERE problem IS NOT NULL;
 )";
 
 constexpr std::size_t kCachedPeopleMax = 131'072;
+constexpr std::size_t kSealedHeaderBytes = crypto_secretbox_NONCEBYTES + crypto_secretbox_MACBYTES;
+
+const unsigned char* unsigned_data(ByteView bytes) {
+  return reinterpret_cast<const unsigned char*>(bytes.empty() ? "" : bytes.data());
+}
 
 }  // namespace
 
 std::int64_t keyed_hash(const Key256& key, std::string_view text) {
   Fixed<crypto_shorthash_BYTES, Person> out;
-  crypto_shorthash(out.bytes.data(), reinterpret_cast<const unsigned char*>(text.data()), text.size(),
-                   reinterpret_cast<const unsigned char*>(key.view().data()));
+  crypto_shorthash(out.bytes.data(), unsigned_data(text), text.size(), unsigned_data(key.view()));
   return static_cast<std::int64_t>(ByteReader(out.view()).u64() | 1);
 }
 
 Result<State> State::open(const std::string& folder) {
   HF_TRY(Database database, Database::open(folder + "/state.db", kSchema));
   State out(std::move(database));
-  if (out.setting("format").number == 1) return out;
+  if (out.setting("format").number == 1) {
+    // The traces need no step here: they change the basis of their collections, which are then read again.
+    out.run(
+        "INSERT INTO checks (subject, collection, since, deadline) SELECT subject, collection, since, deadline "
+        "FROM people WHERE stage = 'requested'");
+    out.set("format", 2);
+    HF_CHECK(out.commit());
+  }
+  if (out.setting("format").number == 2) return out;
   return fail(Code::invalid, "mirror.state.foreign", folder, "a newer release wrote this state; upgrade Holdfast");
 }
 
 Result<void> State::use_key(const Key256& key) {
   key_ = derive_key(key, "mirror");
+  encryption_key_ = derive_key(key, "mirror traces");
   run("INSERT OR IGNORE INTO settings VALUES ('key', ?)", {hash("")});
   const bool is_same = setting("key").number == hash("");
   HF_CHECK(commit());
@@ -78,6 +111,24 @@ Result<void> State::use_key(const Key256& key) {
   return fail(
       Code::invalid, "mirror.state.foreign", "",
       "this state belongs to another vault or party; check --server and --as, or name a new folder with --state");
+}
+
+std::string State::encrypt(std::string_view text) const {
+  Bytes out = random_bytes(crypto_secretbox_NONCEBYTES);
+  out.resize(kSealedHeaderBytes + text.size());
+  crypto_secretbox_easy(reinterpret_cast<unsigned char*>(&out[crypto_secretbox_NONCEBYTES]), unsigned_data(text),
+                        text.size(), unsigned_data(out), unsigned_data(encryption_key_.view()));
+  return to_base64(out);
+}
+
+std::string State::decrypt(std::string_view sealed) const {
+  const Bytes raw = from_base64(sealed).value_or("");
+  if (raw.size() < kSealedHeaderBytes) return "";
+  const ByteView box = ByteView(raw).substr(crypto_secretbox_NONCEBYTES);
+  std::string out(raw.size() - kSealedHeaderBytes, '\0');
+  const int failed = crypto_secretbox_open_easy(reinterpret_cast<unsigned char*>(out.data()), unsigned_data(box),
+                                                box.size(), unsigned_data(raw), unsigned_data(encryption_key_.view()));
+  return failed == 0 ? out : "";
 }
 
 const Person& State::person(const std::string& id) {
@@ -105,10 +156,22 @@ void State::forget(const std::string& id) {
       "links.row AND hash <> 0",
       {kStale, hash(id)});
   run("DELETE FROM removals WHERE subject = ?", {id});
-  run("UPDATE pseudonyms SET subject = NULL WHERE subject = ?", {id});
+  run("DELETE FROM file_copies WHERE subject = ?", {id});
+  if (value("SELECT 1 FROM checks WHERE subject = ?", {id}).is_null) {
+    run("UPDATE pseudonyms SET subject = NULL WHERE subject = ?", {id});
+    run("DELETE FROM joined_rows WHERE subject = ?", {id});
+    run("DELETE FROM traces WHERE subject = ?", {id});
+  }
   run("DELETE FROM people WHERE subject = ?", {id});
   person_changed(id);
   wake(id);
+}
+
+void State::end_check(const std::string& id, std::string_view outcome) {
+  if (run("DELETE FROM checks WHERE subject = ?", {id}) == 0) return;
+  run("INSERT INTO tallies VALUES (?, '', 1) ON CONFLICT DO UPDATE SET count = count + 1", {outcome});
+  run("REPLACE INTO outcomes SELECT pseudonym, ? FROM pseudonyms WHERE subject = ?", {outcome, id});
+  run("UPDATE pseudonyms SET subject = NULL WHERE subject = ?", {id});
 }
 
 }  // namespace holdfast::mirror

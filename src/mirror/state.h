@@ -1,4 +1,4 @@
-// What the mirror remembers: ids, keys and keyed hashes, but no values. state.cc has the tables.
+// What the mirror remembers: ids, keys, keyed hashes and a few encrypted values. state.cc has the tables.
 #pragma once
 
 #include "base/clock.h"
@@ -37,6 +37,9 @@ class State : public Database {
   /// The key comes from the server and is never saved. invalid "mirror.state.foreign" if it is another than before.
   Result<void> use_key(const Key256& key);
   std::int64_t hash(std::string_view text) const { return keyed_hash(key_, text); }
+  /// XSalsa20-Poly1305, in base64. A damaged text decrypts to an empty one.
+  std::string encrypt(std::string_view text) const;
+  std::string decrypt(std::string_view sealed) const;
 
   Value setting(std::string_view name) { return value("SELECT value FROM settings WHERE name = ?", {name}); }
   void set(std::string_view name, Argument to) { run("REPLACE INTO settings VALUES (?, ?)", {name, to}); }
@@ -48,12 +51,14 @@ class State : public Database {
 
   /// Has the rows read again that depend on `target`: a person's id, or a joined row.
   void wake(std::string_view target);
-  /// Removes the id of somebody whom the vault no longer has.
+  /// Removes the id of somebody whom the vault no longer has, except from their open check.
   void forget(const std::string& id);
+  /// The person's notices are then acknowledged with this outcome.
+  void end_check(const std::string& id, std::string_view outcome);
 
  private:
   explicit State(Database database) : Database(std::move(database)) {}
-  Key256 key_;
+  Key256 key_, encryption_key_;
   std::unordered_map<std::string, Person> people_;
 };
 

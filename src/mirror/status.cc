@@ -11,6 +11,7 @@
 
 #include "base/json_access.h"
 #include "base/plain.h"
+#include "mirror/erasure_status.h"
 #include "mirror/row_source.h"
 
 namespace holdfast::mirror {
@@ -25,7 +26,7 @@ struct Pause {
   std::array<const char*, 2> confirm;
 };
 
-constexpr std::array<Pause, 8> kPauses{{
+constexpr std::array<Pause, 9> kPauses{{
     {"deletions",
      "the app deleted more people than 'erasures-per-hour' allows. Confirming erases them in the vault",
      "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold = 'deletions'",
@@ -53,8 +54,13 @@ constexpr std::array<Pause, 8> kPauses{{
     {"strangers",
      "the vault erased people whom this mirror has never stored. Make sure that the app does not have them. Confirming "
      "acknowledges their notices",
-     "SELECT count(*) FROM notices WHERE hold IS NOT NULL",
-     {"UPDATE notices SET hold = NULL"}},
+     "SELECT count(*) FROM notices WHERE hold = 'strangers'",
+     {"UPDATE notices SET hold = NULL WHERE hold = 'strangers'"}},
+    {"unchecked",
+     "the mirror cannot decide about the files of erased people, for the reasons above. Confirming leaves the files, "
+     "and acknowledges the erasures as not checked",
+     "SELECT count(*) FROM checks WHERE doubt IS NOT NULL AND NOT is_waived",
+     {"UPDATE checks SET is_waived = 1 WHERE doubt IS NOT NULL"}},
     {"returned",
      "the database has erased people again. Delete their rows, unless they have signed up again. Confirming mirrors "
      "them",
@@ -124,31 +130,18 @@ std::optional<std::int64_t> take_request(const std::string& folder, std::string_
   return to_number(read_small_file(file, 32));
 }
 
-std::string table_of(const Mapping& mapping, std::int64_t tag) {
-  for (const CollectionMapping& each : mapping.collections) {
-    if (agreement::tag_of(each.name) == tag) return each.table;
-  }
-  return "";
-}
-
-json::array pending_erasures(State& state, const Mapping& mapping) {
-  json::array out;
-  for (const auto& row :
-       state.rows("SELECT subject, deadline, problem, hold = 'approved' AND retry_at IS NULL FROM people "
-                  "WHERE stage = 'requested' ORDER BY deadline LIMIT 20")) {
-    json::array tables;
-    for (const auto& left : state.rows("SELECT DISTINCT collection FROM rows WHERE subject = ?", {row[0].text}))
-      tables.emplace_back(table_of(mapping, left[0].number));
-    const std::string_view reason = tables.empty() ? "no row is left; waiting until the mirror is current"
-                                    : row[3].number != 0
-                                        ? "waiting for the app; if it anonymises rows, set 'anonymised-when'"
-                                        : "not started";
-    out.push_back(json::object{{"subject", row[0].text},
-                               {"due", to_rfc3339(row[1].number)},
-                               {"tables", std::move(tables)},
-                               {"detail", row[2].is_null ? reason : row[2].text}});
-  }
-  return out;
+/// What else a confirmation destroys.
+std::string clean_up_note(State& state, const Mapping& mapping, std::string_view pause) {
+  const std::string_view hold = pause == "missing-people" ? "missing" : pause;
+  const auto rows = state.rows(
+      "SELECT count(*), count(store) FROM people LEFT JOIN traces USING (subject) "
+      "WHERE stage IN ('deleted', 'requested') AND hold = ?",
+      {hold});
+  if (rows.empty() || rows[0][0].number == 0) return "";
+  const bool cleans_up = std::ranges::any_of(mapping.people(), [](const auto& each) { return !each.clean_up.empty(); });
+  const auto files = static_cast<std::uint64_t>(rows[0][1].number);
+  return (cleans_up ? ", and runs 'clean-up' in the app" : "") +
+         (files > 0 ? ". Their files at up to " + counted(files, "location", "locations") + " are then removed" : "");
 }
 
 std::int64_t number_in(const json::object& object, std::string_view name) {
@@ -184,19 +177,16 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
   for (const Pause& pause : kPauses) {
     const std::int64_t count = is_copying && pause.name.starts_with("missing") ? 0 : state.value(pause.count).number;
     if (count == 0) continue;
-    pauses[pause.name] = {{"count", count}, {"text", pause.text}};
+    pauses[pause.name] = {{"count", count},
+                          {"text", std::string(pause.text) + clean_up_note(state, mapping, pause.name)}};
     paused.push_back(fmt::format("paused: {}; see 'holdfast mirror status'", pause.text));
   }
   json::object status{
       {"retained_wal_bytes", health.retained_bytes},
       {"rejected_rows", state.value("SELECT count(*) FROM retries WHERE code IS NOT NULL").number},
       {"rows_without_person",
-       state.value("SELECT count(*) FROM (SELECT 1 FROM rows WHERE subject IS NULL LIMIT 100000)").number},
-      {"pending_erasures", state.value("SELECT count(*) FROM people WHERE stage = 'requested'").number},
-      {"failed_erasures",
-       state.value("SELECT count(*) FROM people WHERE stage = 'requested' AND problem IS NOT NULL").number},
-      {"overdue_erasures",
-       state.value("SELECT count(*) FROM people WHERE stage = 'requested' AND deadline < ?", {now()}).number}};
+       state.value("SELECT count(*) FROM (SELECT 1 FROM rows WHERE subject IS NULL LIMIT 100000)").number}};
+  for (const auto& count : erasure_counts(state)) status[count.key()] = count.value();
   std::string metrics;
   const auto gauge = [&](std::string_view name, auto value) {
     metrics += fmt::format("# TYPE holdfast_mirror_{0} gauge\nholdfast_mirror_{0}{{mirror=\"{1}\"}} {2}\n", name,
@@ -231,8 +221,8 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
                  {"warnings", json::value_from(health.warnings)},
                  {"pauses", pauses},
                  {"rejected", rejected},
-                 {"tables_without_person", without_person},
-                 {"erasures", pending_erasures(state, mapping)}});
+                 {"tables_without_person", without_person}});
+  for (const auto& detail : erasure_details(state, mapping)) status[detail.key()] = detail.value();
   HF_CHECK(replace_file(folder + "/metrics.prom", metrics, 0644));
   HF_CHECK(replace_file(folder + "/status.json", json::serialize(status), 0600));
   return paused;
@@ -291,7 +281,8 @@ Result<json::object> await_status(const std::string& folder) {
 Verdict verdict_of(const json::object& status) {
   if (json_member(status, "running") != true || !json_items(status, "problems").empty()) return Verdict::failing;
   const std::uint64_t open = json_count(status, "rejected_rows") + json_count(status, "overdue_erasures") +
-                             json_count(status, "failed_erasures") + json_object(status, "pauses").size() +
+                             json_count(status, "failed_erasures") + json_count(status, "incomplete_erasures") +
+                             json_count(status, "failed_files") + json_object(status, "pauses").size() +
                              json_items(status, "attention").size();
   return open == 0 && json_member(status, "current") == true ? Verdict::well : Verdict::needs_attention;
 }

@@ -36,6 +36,7 @@ void TableSync::forget_rows() {
   begin(Cause::copy);
   state_.run("DELETE FROM seen");
   drop_unseen();
+  state_.run("DELETE FROM joined_rows WHERE collection = ?", {source_.tag()});
   state_.run("UPDATE removals SET row = NULL WHERE collection = ?", {source_.tag()});
 }
 

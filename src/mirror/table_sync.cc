@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "mirror/file_copies.h"
+#include "mirror/traces.h"
+
 namespace holdfast::mirror {
 namespace {
 
@@ -71,9 +74,14 @@ void TableSync::release(const std::string& id, const Stored& stored, Loss loss) 
     state_.run("REPLACE INTO removals VALUES (?, ?, ?, ?, ?)", {subject, source_.tag(), stored.record.key, row, hold});
     has_removals_ = true;
   }
+  if (source_.tables().size() > 1 &&
+      (loss == Loss::excluded || (source_.is_polled() && state_.person(subject).stage == Person::Stage::deleted)))
+    state_.run("INSERT OR IGNORE INTO joined_rows VALUES (?, ?, ?)", {subject, source_.tag(), id});
   if (!is_people) return;
-  if (loss == Loss::missing || cause_ == Cause::change)
+  if (loss == Loss::missing || cause_ == Cause::change) {
     state_.run("UPDATE people SET since = ? WHERE subject = ? AND stage = 'requested'", {now(), subject});
+    state_.run("UPDATE checks SET due = 0 WHERE subject = ?", {subject});
+  }
   state_.run(
       "UPDATE people SET stage = 'deleted', hold = ?1 WHERE subject = ?2 AND collection = ?3 AND stage IS NULL AND NOT "
       "EXISTS "
@@ -125,6 +133,7 @@ std::optional<Rejection> TableSync::admit_person(const std::string& id) {
           {Code::conflict, "mirror.subject.erased", "",
            "a person with this id was erased. Delete the row, or confirm 'returned' if they have signed up again"});
     }
+    state_.end_check(id, "not-checked");  // What the app has of them is a living person's again.
     state_.run("INSERT INTO people (subject, collection) VALUES (?, ?)", {id, source_.tag()});
     state_.wake(id);
   } else {
@@ -157,6 +166,27 @@ bool TableSync::save(const std::string& id, const Stored& before, Stored& after)
   return !std::exchange(after.has_record, false);
 }
 
+void TableSync::remember_traces(const SourceRow& row) {
+  Traces traces(state_);
+  for (std::size_t i = 0; i < row.files.size(); ++i) {
+    if (!row.files[i].is_null) traces.add_file(row.subject, source_.mapping().files[i], row.files[i].text);
+  }
+  for (const Cell& value : row.distinctive) traces.add_value(row.subject, value.text);
+}
+
+void TableSync::queue_files(const SourceRow& row, const Stored& before, const Stored& after) {
+  if (row.files.empty()) return;
+  const bool is_stored =
+      before.hash != 0 && before.hash != kStale && before.record.subject == row.subject && before.record.key == row.key;
+  const RowChange change = !is_stored                                           ? RowChange::new_record
+                           : cause_ == Cause::poll && before.hash == after.hash ? RowChange::none
+                                                                                : RowChange::updated;
+  for (std::size_t i = 0; i < row.files.size(); ++i) {
+    const FileMapping& file = source_.mapping().files[i];
+    if (source_.copies(file)) queue_file_copy(state_, source_.mapping(), file, after.record, row.files[i].text, change);
+  }
+}
+
 Result<void> TableSync::take(SourceRow& row, Outbox& outbox) {
   vouch_for(row.id);
   const Stored before = find(row.id);
@@ -175,6 +205,7 @@ Result<void> TableSync::take(SourceRow& row, Outbox& outbox) {
   // Only a deletion erases without confirmation. Each deleted person is looked up before that, and so comes here.
   if (is_people && row.is_filtered) hold_erasure(row.subject);
   if (is_people && row.is_live && !row.subject.empty()) rejection = admit_person(row.subject);
+  remember_traces(row);
   const Person& person = state_.person(row.subject);
   const Person::Stage stage = person.stage;
   out.has_pseudonym = !person.pseudonym.empty();
@@ -184,7 +215,6 @@ Result<void> TableSync::take(SourceRow& row, Outbox& outbox) {
   }
   Stored after{true, !rejection && row.is_live && (stage == Person::Stage::live || stage == Person::Stage::deleted),
                out.record};
-  // An erasure is done when no row names the person any more.
   const bool is_settled =
       stage == Person::Stage::erased && (row.is_anonymised || (source_.collection().legal_hold && !is_people));
   std::vector<std::string>& links = row.joined;
@@ -214,6 +244,7 @@ Result<void> TableSync::take(SourceRow& row, Outbox& outbox) {
   for (const std::string& target : links)
     state_.run("INSERT OR IGNORE INTO links VALUES (?, ?, ?)", {source_.tag(), row.id, state_.hash(target)});
   if (rejection) reject_row(state_, source_.tag(), row.id, out.attempts, *rejection);
+  if (!rejection && fate == RowSource::Fate::stored) queue_files(row, before, after);
   const bool is_unchanged = before.hash == after.hash && before.record.subject == row.subject;
   return rejection || fate != RowSource::Fate::stored || is_unchanged ? Result<void>() : outbox.add(std::move(out));
 }
@@ -327,10 +358,12 @@ Result<bool> TableSync::send_removals() {
   std::ranges::sort(records, {}, &RecordName::subject);
   HF_CHECK(state_.commit());
   HF_CHECK(vault_.remove(source_.collection(), records,
-                         source_.collection().key ? std::vector<std::string>() : source_.fields()));
-  for (const RecordName& record : records)
-    state_.run("DELETE FROM removals WHERE subject = ? AND collection = ? AND key = ?",
-               {record.subject, source_.tag(), record.key});
+                         source_.collection().key ? std::vector<std::string>() : source_.stored_fields()));
+  for (const RecordName& record : records) {
+    for (const char* const statement : {"DELETE FROM removals WHERE subject = ? AND collection = ? AND key = ?",
+                                        "DELETE FROM file_copies WHERE subject = ? AND collection = ? AND key = ?"})
+      state_.run(statement, {record.subject, source_.tag(), record.key});
+  }
   return true;
 }
 

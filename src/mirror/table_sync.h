@@ -64,6 +64,8 @@ class TableSync {
   Result<void> read_rows(std::span<const std::string> ids, const ChangedRows* changed);
   Result<void> read_joined(std::size_t table, const ChangedRows& changed);
   Result<void> take(SourceRow& row, Outbox& outbox);
+  void remember_traces(const SourceRow& row);
+  void queue_files(const SourceRow& row, const Stored& before, const Stored& after);
   std::optional<Rejection> admit_person(const std::string& id);
   Stored find(const std::string& id);
   bool save(const std::string& id, const Stored& before, Stored& after);

@@ -202,8 +202,13 @@ Result<std::vector<Notice>> VaultClient::notices(std::int64_t after) {
   return out;
 }
 
-Result<void> VaultClient::acknowledge(std::int64_t through) {
-  HF_CHECK(transport_({"POST", fmt::format("/v1/notices/{}/acknowledgement", through), {}, {}}));
+Result<void> VaultClient::report_outcome(const std::string& outcome, const std::vector<std::int64_t>& notices) {
+  auto response = transport_({"POST",
+                              "/v1/notices/outcomes",
+                              {{"Content-Type", "application/json"}},
+                              fmt::format(R"({{"outcome":"{}","notices":[{}]}})", outcome, fmt::join(notices, ","))});
+  if (!response && response.error().code == Code::not_found) return unfit_response();
+  HF_CHECK(std::move(response));
   return {};
 }
 

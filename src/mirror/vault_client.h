@@ -58,7 +58,7 @@ class VaultClient {
   /// With `declares`, the rows have only a subject, who can then be referenced.
   Result<Rejections> import(const std::string& collection, std::string csv, std::size_t rows, bool declares = false);
   Result<std::vector<Notice>> notices(std::int64_t after);
-  Result<void> acknowledge(std::int64_t through);
+  Result<void> report_outcome(const std::string& outcome, const std::vector<std::int64_t>& notices);
 
  private:
   Result<void> write(std::string lines, std::size_t count);

@@ -2,6 +2,7 @@
 import contextlib
 import http.server
 import json
+import shutil
 import subprocess
 import threading
 
@@ -29,7 +30,8 @@ PUBLISH = """
 GRANT SELECT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO mirror;
 CREATE PUBLICATION {name} FOR TABLE users, orders, lines, follows WITH (publish_via_partition_root);
 """
-ERASE = "{sql: ['DELETE FROM follows WHERE $1 IN (follower, followed)', 'DELETE FROM users WHERE id = $1']}"
+ERASE = ("{sql: ['DELETE FROM follows WHERE $1 IN (follower, followed)', 'DELETE FROM lines USING orders WHERE id = order_id AND buyer = $1', "
+         "'DELETE FROM users WHERE id = $1']}")
 MAPPING = f"""
 erasures-per-hour: 3
 collections:
@@ -141,7 +143,7 @@ class Mirror:
         return [(each["collection"], each["subject"], each["fields"] or each["kind"]) for each in json.loads(done.stdout)["differences"]]
 
     def settle(self):
-        status = self.wait(lambda status: not (status["problems"] or status["rejected_rows"] or status["pending_erasures"]))
+        status = self.wait(lambda status: not (status["problems"] or status["rejected_rows"] or status["requested_erasures"]))
         assert not status["pauses"] and self.differences() == [], (status, self.differences())
         return status
 
@@ -183,6 +185,12 @@ class Shop(Mirror):
 
     def notices(self):
         return self.server.client("app-us").call("GET", "/v1/notices").json()["waiting"]
+
+    def restore(self, records, keys):
+        self.server.stop()
+        shutil.rmtree(self.server.dir / "data")
+        run("restore", records, "--keys", keys, "--to", self.server.dir / "data")
+        self.server.start()
 
     def remove(self):
         self.kill()

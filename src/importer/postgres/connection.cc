@@ -133,6 +133,8 @@ Result<Connection> Connection::open(const std::string& url, const Parameters& fu
 
 std::string Connection::database() const { return PQdb(handle_.get()); }
 
+bool Connection::is_in_transaction() const { return PQtransactionStatus(handle_.get()) != PQTRANS_IDLE; }
+
 Result<bool> Connection::is_proxied() {
   HF_TRY(const auto rows, run_script("SELECT pg_catalog.pg_backend_pid()"));
   return rows.at(0).at(0) != std::to_string(PQbackendPID(handle_.get()));

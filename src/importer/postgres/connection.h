@@ -52,6 +52,7 @@ class Connection {
   /// The URL without its password.
   const std::string& display() const { return display_; }
   std::string database() const;
+  bool is_in_transaction() const;
   /// True if a proxy or a pooler has accepted the connection in the server's place.
   Result<bool> is_proxied();
 

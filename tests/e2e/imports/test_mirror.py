@@ -52,10 +52,12 @@ def test_changes_arrive_through_joins_keys_and_swaps(shop):
     shop.sql("INSERT INTO users VALUES (20); UPDATE users SET gone = true WHERE id = 2")
     shop.settle()
     assert shop.read(1)["follows"] == [{"followed": "20"}] and shop.read(2) == 404
-    shop.server.wait_for(lambda: shop.notices() == 0)
+    shop.wait(lambda status: [each["rows"] for each in status["erasures"]] == [{"users": 1, "orders": 1, "lines": 1, "follows": 2}])
+    assert shop.notices() == 1
     shop.sql("UPDATE users SET gone = false WHERE id = 2")
     shop.settle()
     assert shop.read(2)["lines"] == [{"amount": 2}], "the app's own deletion did not come back as an erasure"
+    shop.wait(lambda _: shop.notices() == 0)
     assert not re.search(f"example.org|Zoë|{PASSWORD}".encode(), on_disk(shop))
 
     shop.server.client("app-us").call("PUT", "/v1/collections/users/subjects/1", '{"about": "x", "friend": "10"}',
@@ -113,6 +115,7 @@ def test_a_bad_row_of_a_polled_table_is_listed_too(shop):
 def test_an_erasure_waits_for_a_bad_row_and_a_filter_erases_nobody_unconfirmed(shop, clock):
     shop.sql("ALTER TABLE orders DROP CONSTRAINT orders_buyer_fkey; UPDATE lines SET amount = 'secret' WHERE order_id = 5")
     shop.edit("    subject: t.id\n", f"    subject: t.id\n    where: t.email IS NOT NULL AND {clock}\n    fields: {{about: t.about::int::text}}\n")
+    shop.edit(ERASE, "{sql: DELETE FROM users WHERE id = $1}")
     shop.edit("    subject: o.buyer\n", f"    subject: o.buyer\n    where: ({clock})\n")
     assert ("depends on the time" in str(shop.start().wait()["warnings"])) == (clock != "true")
     shop.erase(5)
@@ -199,7 +202,8 @@ def test_an_endpoint_erases_and_the_notice_waits_for_the_rows(shop, tmp_path):
         shop.wait(lambda status: "waiting for the app" in str(status["erasures"]))
     assert calls == [("/users/5", "Bearer sesame", {"id": "5"})] * 2
     shop.sql("UPDATE users SET gone = true WHERE id = 5; UPDATE orders SET buyer = NULL WHERE buyer = 5")
-    assert shop.wait()["erasures"][0]["tables"] == ["users"] and shop.notices() == 1
+    shop.wait(lambda status: status["erasures"][0]["tables"] == ["users"])
+    assert shop.notices() == 1
     shop.sql("UPDATE users SET email = NULL WHERE id = 5")
     shop.settle()
     assert shop.notices() == 0
@@ -222,13 +226,6 @@ def test_a_legal_hold_keeps_the_rows_of_a_deleted_person_and_its_end_is_no_reque
     shop.settle()
 
 
-def restore(shop, records, keys):
-    shop.server.stop()
-    shutil.rmtree(shop.server.dir / "data")
-    run("restore", records, "--keys", keys, "--to", shop.server.dir / "data")
-    shop.server.start()
-
-
 def test_a_restore_of_the_vault_erases_nobody_in_the_app_and_revives_nobody(shop, tmp_path):
     shop.start().wait()
     shop.server.cli("backup", tmp_path / "old", "--keys", tmp_path / "keys", profile="oracle")
@@ -240,7 +237,7 @@ def test_a_restore_of_the_vault_erases_nobody_in_the_app_and_revives_nobody(shop
     shop.sql("DELETE FROM users WHERE id = 2; DELETE FROM orders WHERE id = 3; UPDATE users SET about = 'later'")
     shop.settle()
     shop.kill()
-    restore(shop, tmp_path / "records", tmp_path / "keys")
+    shop.restore(tmp_path / "records", tmp_path / "keys")
     [notice] = shop.server.client("app-us").call("GET", "/v1/notices").json()["notices"]
     assert notice["pseudonym"] == pseudonym and json.loads(notice["entry"])["cause"] == "restore" and shop.read(1) != 404
     shop.start().settle()
@@ -428,6 +425,7 @@ def test_random_changes_survive_kills_of_any_side(shop, postgres):
         if kill % 5 == 0:
             shop.settle()
     assert [shop.pseudonym(subject) for subject in range(1, 11)] == pseudonyms and max(shop.users()) <= 30
+    shop.sql("DELETE FROM follows; DELETE FROM lines; DELETE FROM users WHERE gone")
     shop.wait(lambda _: shop.notices() == 0)
 
 

@@ -16,7 +16,7 @@ from random_schema import BLOCKING, MARKER, Schema
 
 pytestmark = pytest.mark.skipif(MISSING is not None, reason=MISSING or "")
 FIRST_SEED = int(os.environ.get("HOLDFAST_SEED", "1"))
-SEEDS = range(FIRST_SEED, FIRST_SEED + (200 if os.environ.get("HOLDFAST_FULL") else 5))
+SEEDS = range(FIRST_SEED, FIRST_SEED + (200 if os.environ.get("HOLDFAST_FULL") else 6))
 
 
 @pytest.fixture(scope="module")
@@ -75,7 +75,7 @@ def erase(mirror, client, person):
     """Returns the mirror's status once it has acknowledged the erasure, or has tried it and got no further."""
     def is_decided(status):
         if status["erasures"]:
-            return not status["erasures"][0]["detail"].startswith(("not started", "no row is left"))
+            return status["failed_erasures"] or status["incomplete_erasures"]
         return status["pauses"] or not client.call("GET", "/v1/notices").json()["waiting"]
 
     assert client.call("DELETE", f"/v1/subjects/{person.values['id']}").headers["Holdfast-Mirror"] == "app-us"

@@ -87,7 +87,7 @@ def test_the_guard_sees_a_deferred_soft_delete_behind_an_added_row(shop):
 def test_a_call_by_name_reads_its_token_each_time_and_bystanders_wait(shop, tmp_path):
     def delete(request):
         calls.append((request.path, request.headers["Authorization"]))
-        shop.sql(f"DELETE FROM follows; DELETE FROM users WHERE id = {request.path[-1]}")
+        shop.sql(f"DELETE FROM follows; DELETE FROM lines WHERE order_id = {request.path[-1]}; DELETE FROM users WHERE id = {request.path[-1]}")
         return 204
 
     calls, token = [], tmp_path / "token"

@@ -8,10 +8,10 @@
 #include <csignal>
 #include <filesystem>
 
-#include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/data/import_database.h"
 #include "cli/commands/data/mirror_preview.h"
+#include "cli/commands/data/mirror_status.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
@@ -21,12 +21,12 @@
 namespace holdfast::cli {
 namespace {
 
-constexpr std::size_t kMirrorLinesShown = 20, kDifferencesKept = 1000;
+constexpr std::size_t kDifferencesKept = 1000;
 
 struct MirrorOptions {
   std::string mapping = "mirror.yaml", state, pause, subject;
   std::int64_t count = 0;
-  bool waits = false, repairs = false;
+  bool waits = false, repairs = false, searches = false;
   ClientOptions client;
 
   std::string folder() const {
@@ -57,63 +57,18 @@ Result<int> run_mirror(const MirrorOptions& options) {
   HF_TRY(const mirror::Mapping mapping, load_mapping(options));
   HF_TRY(Client client, mirror_client(options.client));
   mirror::VaultClient vault = vault_client_of(client);
+  HF_TRY(Client file_client, mirror_client(options.client));
+  const mirror::FileTransport send_file = [&](const fetch::Request& request,
+                                              const fetch::BodySource& source) -> Result<void> {
+    HF_CHECK(source ? file_client.upload(request.method, request.url, source, request.headers)
+                    : file_client.call(request.method, request.url, request.body, request.headers));
+    return {};
+  };
   // The state survives an end at any moment. A container's first process ignores signals that it does not handle.
   for (const int signal : {SIGINT, SIGTERM}) std::signal(signal, [](int) { ::_exit(0); });
   const auto log = [](const std::string& line) { fmt::print(stderr, "{:.19}Z {}\n", to_rfc3339(mirror::now()), line); };
-  HF_CHECK(mirror::run(mapping, options.folder(), vault, log));
+  HF_CHECK(mirror::run(mapping, options.folder(), vault, send_file, log));
   return exit_ok;
-}
-
-/// A confined workload may have written the status.
-std::string plain_item(const boost::json::value& item) {
-  return item.is_string() ? to_plain(item.get_string(), "\n") : "";
-}
-
-std::string in_tables(JsonObjectRef object, std::string_view name) {
-  std::string out;
-  for (const auto& table : json_items(object, name)) out += (out.empty() ? ", still in " : ", ") + plain_item(table);
-  return out;
-}
-
-void print_mirror_status(const boost::json::object& status, const std::string& folder) {
-  const auto line = [](std::string_view name, const std::string& text) {
-    print_line(fmt::format("{:<18}{}", name, text));
-  };
-  const auto count = [&](std::string_view name) { return with_commas(json_count(status, name)); };
-  line("mirror", json_member(status, "running") == true ? json_text(status, "activity")
-                                                        : "NOT RUNNING; the figures are from when it stopped");
-  line("lag",
-       json_member(status, "lag_seconds").is_null()
-           ? "the first copy is not complete"
-           : count("lag_seconds") + (json_member(status, "current") == true ? " s" : " s; the vault is NOT CURRENT"));
-  line("retained WAL", size_text(json_count(status, "retained_wal_bytes")));
-  line("rejected rows", count("rejected_rows"));
-  std::size_t shown = 0;
-  for (const auto& row : json_items(status, "rejected")) {
-    if (++shown > kMirrorLinesShown) break;
-    print_line(fmt::format("  {} ({}): {} [{}]", json_text(row, "table"), json_text(row, "key"),
-                           json_text(row, "detail"), json_text(row, "code")));
-  }
-  if (shown > kMirrorLinesShown) print_line("  --json lists up to 1,000");
-  if (const std::uint64_t rows = json_count(status, "rows_without_person"))
-    line("not mirrored", counted(rows, "row", "rows") + (rows < 100'000 ? "" : " or more") +
-                             " of nobody, or of deleted people" + in_tables(status, "tables_without_person"));
-  line("pending erasures",
-       count("pending_erasures") + " in the app" +
-           (json_count(status, "overdue_erasures") > 0 ? ", " + count("overdue_erasures") + " OVERDUE" : ""));
-  for (const auto& erasure : json_items(status, "erasures")) {
-    print_line(fmt::format("  {}: due {:.16} UTC{}: {}", json_text(erasure, "subject"), json_text(erasure, "due"),
-                           in_tables(erasure, "tables"), json_text(erasure, "detail")));
-  }
-  if (const std::string copy = json_text(status, "last_copy"); !copy.empty()) line("last change", copy);
-  for (const auto& pause : json_object(status, "pauses")) {
-    print_line(fmt::format("\nPAUSED ({0}): {1}:\n  holdfast mirror confirm {2} {0} --state {3}",
-                           json_count(pause.value(), "count"), json_text(pause.value(), "text"),
-                           shell_word(to_plain(pause.key())), shell_word(folder)));
-  }
-  for (const auto& problem : json_items(status, "problems")) print_line("\nERROR: " + plain_item(problem));
-  for (const auto& text : json_items(status, "attention")) print_line("\nATTENTION: " + plain_item(text));
-  for (const auto& warning : json_items(status, "warnings")) print_line("\nwarning: " + plain_item(warning));
 }
 
 Result<int> show_mirror(const MirrorOptions& options, bool as_json) {
@@ -128,8 +83,21 @@ Result<int> show_mirror(const MirrorOptions& options, bool as_json) {
 
 Result<int> preview_mirror(const MirrorOptions& options, bool as_json) {
   HF_TRY(const mirror::Mapping mapping, load_mapping(options));
-  HF_TRY(const mirror::Preview preview, mirror::preview_erasure(mapping, options.subject));
-  print_erasure_preview(preview, options.subject, as_json);
+  agreement::PlanPtr plan;
+  if (options.searches || !(options.client.as + options.client.cert).empty()) {
+    HF_TRY(Client client, mirror_client(options.client));
+    HF_TRY(plan, vault_client_of(client).agreement());
+  }
+  HF_TRY(const mirror::Preview preview, mirror::preview_erasure(mapping, plan.get(), options.subject));
+  std::optional<mirror::Residue> residue;
+  if (options.searches) {
+    Progress progress("searching", "rows", std::nullopt);
+    HF_TRY(residue,
+           mirror::search_residue(mapping, {preview.values}, [&](std::uint64_t rows) { progress.update(rows, rows); }));
+  }
+  print_erasure_preview(preview, residue, options.subject, as_json);
+  if (!plan && !mapping.stores.empty() && !as_json)
+    print_line("With --as, the preview also applies the agreement's legal holds.");
   return preview.obstacle.empty() ? exit_ok : exit_error;
 }
 
@@ -233,8 +201,11 @@ void add_mirror(CLI::App& program, Session& session) {
   confirm->add_option("COUNT", options->count, "The most people or rows that it may affect")
       ->required()
       ->check(whole_number());
-  add("preview", "Show what erasing a person would delete or change, without doing it", "42", "42 shop.yaml --json",
-      preview_mirror);
+  CLI::App* preview = add("preview", "Show what erasing a person would delete or change, without doing it", "42",
+                          "42 shop.yaml --residue --as app", preview_mirror);
+  preview->add_flag("--residue", options->searches,
+                    "Also search all tables for the person's e-mail address and similar values");
+  add_client_options(*preview, options->client);
   CLI::App* compare = add("compare", "List the values that differ between the database and the vault",
                           "mirror.yaml --as app", "mirror.yaml --as app --repair", compare_mirror);
   compare->add_flag("--repair", options->repairs,

@@ -14,7 +14,7 @@ constexpr std::size_t kPreviewLinesPerTable = 10;
 
 std::string rows_text(std::int64_t count) { return counted(static_cast<std::uint64_t>(count), "row", "rows"); }
 
-boost::json::object preview_json(const mirror::Preview& preview) {
+boost::json::object preview_json(const mirror::Preview& preview, const std::optional<mirror::Residue>& residue) {
   boost::json::array rows;
   for (const mirror::PreviewedRows& each : preview.rows) {
     rows.push_back(boost::json::object{{"table", each.table},
@@ -24,10 +24,59 @@ boost::json::object preview_json(const mirror::Preview& preview) {
                                        {"columns", each.columns},
                                        {"keys", each.keys}});
   }
-  return {{"predicted", preview.is_predicted},
-          {"obstacle", preview.obstacle},
-          {"rows", std::move(rows)},
-          {"remaining", boost::json::value_from(preview.remaining)}};
+  using boost::json::value_from;
+  boost::json::object files;
+  for (const auto& [store, swept] : preview.files) {
+    files[store] = {{"removed", value_from(swept.removable)},
+                    {"reported", value_from(swept.reported)},
+                    {"doubtful", value_from(swept.doubtful)},
+                    {"needed", value_from(swept.needed)},
+                    {"refusal", swept.refusal}};
+  }
+  boost::json::object out{{"files", std::move(files)},
+                          {"predicted", preview.is_predicted},
+                          {"obstacle", preview.obstacle},
+                          {"rows", std::move(rows)},
+                          {"remaining", value_from(preview.remaining)}};
+  if (!residue) return out;
+  out["searched_values"] = preview.values.size();
+  out["unsearched"] = value_from(residue->unsearched);
+  boost::json::array& matches = out["residue"].emplace_array();
+  for (const auto& [table, column, count] : residue->matches.front())
+    matches.push_back(boost::json::object{
+        {"table", table}, {"column", column}, {"rows", count}, {"mapped", preview.mapped_tables.contains(table)}});
+  return out;
+}
+
+void print_previewed_files(const std::string& store, const mirror::SweptFiles& files) {
+  print_line("\nfiles in " + store);
+  const auto print = [](const std::set<std::string>& paths, std::string_view action, std::string_view reason) {
+    if (paths.empty()) return;
+    print_line(fmt::format("  {:<8} {}{}: {}{}", action, counted(paths.size(), "file", "files"), reason,
+                           to_plain(*paths.begin()), paths.size() > 1 ? ", …" : ""));
+  };
+  print(files.removable, "removed", "");
+  print(files.reported, "reported", "");
+  print(files.doubtful, "kept", " that a row of nobody names too");
+  print(files.needed, "kept", " that another person or a legal hold needs");
+  if (!files.refusal.empty())
+    print_line("  UNKNOWN: " + files.refusal);
+  else if (files.remaining() == 0 && files.needed.empty())
+    print_line("  none found");
+}
+
+void print_previewed_residue(const mirror::Preview& preview, const mirror::Residue& residue) {
+  if (preview.values.empty())
+    return print_line(
+        "\nThe person has no distinctive value to search for; name one under 'distinctive' in the mapping.");
+  print_line(fmt::format("\nThe search for the person's {} found:",
+                         counted(preview.values.size(), "distinctive value", "distinctive values")));
+  for (const auto& [table, column, rows] : residue.matches.front())
+    print_line(to_plain(fmt::format("  {}, {}: {}{}", table, column, rows_text(rows),
+                                    preview.mapped_tables.contains(table) ? "" : ", NOT MAPPED")));
+  if (residue.matches.front().empty()) print_line("  nothing");
+  if (!residue.unsearched.empty())
+    print_line(to_plain(fmt::format("The role cannot read: {}", fmt::join(residue.unsearched, ", "))));
 }
 
 void print_previewed_rows(const std::vector<mirror::PreviewedRows>& rows, const std::string& subject) {
@@ -50,8 +99,9 @@ void print_previewed_rows(const std::vector<mirror::PreviewedRows>& rows, const 
 
 }  // namespace
 
-void print_erasure_preview(const mirror::Preview& preview, const std::string& subject, bool as_json) {
-  if (as_json) return print_json(preview_json(preview));
+void print_erasure_preview(const mirror::Preview& preview, const std::optional<mirror::Residue>& residue,
+                           const std::string& subject, bool as_json) {
+  if (as_json) return print_json(preview_json(preview, residue));
   std::int64_t all = 0, of_others = 0, unknown = 0;
   for (const mirror::PreviewedRows& each : preview.rows) {
     all += each.count;
@@ -61,6 +111,8 @@ void print_erasure_preview(const mirror::Preview& preview, const std::string& su
   if (!preview.is_predicted) {
     print_line(
         "The preview cannot predict an HTTP call, a program or an erasure by hand. Try it on a copy of the app.");
+    if (!preview.obstacle.empty()) print_line("Without it, 'clean-up' would FAIL: " + preview.obstacle);
+    if (!preview.rows.empty()) print_line("By itself, 'clean-up' would affect these rows:");
   } else if (!preview.obstacle.empty()) {
     print_line("The erasure would FAIL: " + preview.obstacle);
   } else {
@@ -70,9 +122,12 @@ void print_erasure_preview(const mirror::Preview& preview, const std::string& su
   print_previewed_rows(preview.rows, subject);
   if (unknown > 0) print_line("\nAn owner is known only in a mapped table that the role may read in full.");
   if (!preview.remaining.empty())
-    print_line(preview.is_predicted ? "\nThese rows of the person would stay:" : "\nThe person has these mapped rows:");
+    print_line(preview.is_predicted ? "\nThese rows of the person would stay:"
+                                    : "\nThe app must delete these mapped rows:");
   for (const auto& [table, count] : preview.remaining)
     print_line(fmt::format("  {}: {}", to_plain(table), rows_text(count)));
+  for (const auto& [store, files] : preview.files) print_previewed_files(store, files);
+  if (residue) print_previewed_residue(preview, *residue);
   print_line("\nNothing was changed.");
 }
 

@@ -5,6 +5,7 @@
 
 namespace holdfast::cli {
 
-void print_erasure_preview(const mirror::Preview& preview, const std::string& subject, bool as_json);
+void print_erasure_preview(const mirror::Preview& preview, const std::optional<mirror::Residue>& residue,
+                           const std::string& subject, bool as_json);
 
 }  // namespace holdfast::cli

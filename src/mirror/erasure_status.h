@@ -1,0 +1,18 @@
+// The status's part about erasures and files.
+#pragma once
+
+#include <boost/json/object.hpp>
+
+#include "mirror/mapping.h"
+#include "mirror/state.h"
+
+namespace holdfast::mirror {
+
+/// These are also metrics.
+boost::json::object erasure_counts(State& state);
+boost::json::object erasure_details(State& state, const Mapping& mapping);
+
+/// The mapped table of the collection with this tag; empty if there is none.
+std::string table_of(const Mapping& mapping, std::int64_t tag);
+
+}  // namespace holdfast::mirror

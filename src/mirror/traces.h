@@ -1,0 +1,55 @@
+// What the mirror must still know of a person after the app has deleted their rows: where their files were, and their
+// distinctive values. The state keeps both encrypted, until the erasure ends.
+#pragma once
+
+#include "agreement/plan.h"
+#include "mirror/mapping.h"
+#include "mirror/state.h"
+
+namespace holdfast::mirror {
+
+struct KnownFile {
+  /// If several locations cover one file, the last of these applies.
+  enum class Rule : std::uint8_t {
+    outdated,  ///< an earlier mapping named it, perhaps wrongly, so it is only reported
+    remove,
+    report,
+    keep,  ///< for a legal hold, or for somebody whose deletion waits for confirmation
+  };
+  std::string store;
+  FileLocation location;
+  Rule rule = Rule::remove;
+};
+
+/// Without an agreement, nothing is under a legal hold.
+bool is_under_hold(const agreement::Plan* plan, const CollectionMapping& mapped);
+KnownFile known_file(const agreement::Plan* plan, const CollectionMapping& mapped, const FileMapping& file,
+                     std::string path);
+/// "a/b/c" is in "a" and "a/b".
+std::vector<std::string> folders_of(const std::string& path);
+
+class Traces {
+ public:
+  explicit Traces(State& state) : state_(state) {}
+
+  void add_file(const std::string& subject, const FileMapping& file, std::string_view path);
+  void add_value(const std::string& subject, std::string_view value);
+  std::vector<KnownFile> files_of(const std::string& subject, const Mapping& mapping, const agreement::Plan& plan);
+  /// It omits values that a living person has too.
+  std::vector<std::string> values_of(const std::string& subject);
+  /// Files under a legal hold keep their keyed hashes, which protect them from other people's erasures.
+  void forget(const std::string& subject, const Mapping& mapping, const agreement::Plan& plan);
+
+  /// Grows with each trace.
+  std::int64_t position();
+  /// Locations in the store that were known at that position.
+  std::vector<FileLocation> sample(const std::string& store, std::int64_t position);
+
+ private:
+  void add(const std::string& subject, std::string_view store, std::int64_t origin, const std::string& text);
+  bool is_kept_for_another(const std::string& subject, const KnownFile& file);
+
+  State& state_;
+};
+
+}  // namespace holdfast::mirror
