@@ -2947,7 +2947,7 @@ paths:
                 type: object
                 required: [erased, legal_hold, recipients]
                 properties:
-                  erased: {type: string, format: date-time, description: When the vault finished}
+                  erased: {type: string, format: date, description: The day (UTC) on which the vault finished}
                   legal_hold: {type: boolean, description: True if the erasure kept records under a legal hold}
                   recipients:
                     type: array
@@ -2958,11 +2958,11 @@ paths:
                         party: {type: string}
                         app: {type: boolean, description: True for the party in `mirrored-by` at the time of the erasure}
                         finished: {type: boolean, description: True once the party has acknowledged its notice. See `outcome` for what may remain}
-                        due: {type: string, format: date-time, description: Present until it has finished}
+                        due: {type: string, format: date, description: Present until it has finished}
                         overdue: {type: boolean}
                         outcome: {$ref: '#/components/schemas/ErasureOutcome'}
                         caveat: {type: string, description: 'Whose claim the outcome is, and what was not searched'}
-              example: {erased: '2026-11-23T22:42:00.007Z', legal_hold: false, recipients: [{party: bytedance, app: false, finished: true}]}
+              example: {erased: '2026-11-23', legal_hold: false, recipients: [{party: bytedance, app: false, finished: true}]}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
         '503': {$ref: '#/components/responses/Unavailable'}

@@ -683,7 +683,7 @@ class Page {
     add("Signed in to see their own data", report_.sign_ins.subjects, "");
     add("Erasure requested", rights.asked,
         unfinished == 0 || partial ? "" : fmt::format("{} not completed by the end of the log", with_commas(unfinished)));
-    add("Erasure completed", rights.done, "includes erasures requested before the period");
+    add("Erased in the vault", rights.done, "includes erasures requested before the period");
     out["rights"] = std::move(rows);
   }
 

@@ -104,7 +104,7 @@ test("a person erases themselves, after a warning, and gets a receipt that holds
   await page.getByRole("checkbox").check();
   await now.click();
   await page.getByRole("heading", { name: "The trustee has deleted your records" }).waitFor();
-  const receipt = await saved(page, () => page.getByRole("button", { name: "Save the receipt" }).click());
+  const receipt = await saved(page, () => page.getByRole("button", { name: "Save the proof" }).click());
   const entry = await saved(page, () => page.getByRole("button", { name: "Save the log entry" }).click());
   await page.goto(`${server.url}#/evidence`);
   await page.locator("input[type=file]").setInputFiles([receipt, entry].map(({ name, text }) => ({ name, mimeType: "text/plain", buffer: Buffer.from(text) })));

@@ -177,7 +177,7 @@ def test_a_batch_that_breaks_off_goes_on(client, mock):
 def test_an_erasure_whose_answer_was_lost(client, mock):
     gone = problem(404, "vault.subject.unknown")
     mock.answers = [("drop",), gone]
-    assert {"kept": [], **client.erase("u-1")} == {"asked": 0, "done": 0, "kept": []}
+    assert {"kept": [], "token": None, **client.erase("u-1")} == {"asked": 0, "done": 0, "kept": [], "token": None}
     mock.answers = [gone]
     with pytest.raises(Problem, match="vault.subject.unknown"):
         client.erase("u-1")

@@ -11,22 +11,33 @@ interface Counted {
 const CHANGES = [{ kind: "notices.acknowledged" }, { kind: "notices.reported" }];
 
 function Totals({ size }: { size: number }): VNode {
-  const { t: { erasures: t, colon }, number } = useWords();
-  const parties = useCurrent<Counted>("v1/orders", size, CHANGES, () => []).value?.erasure_outcomes ?? [];
+  const {
+    t: { erasures: t, colon },
+    number,
+  } = useWords();
+  const { value } = useCurrent<Counted>("v1/orders", size, CHANGES, () => []);
+  const parties = value?.erasure_outcomes ?? [];
   return (
     <section class="panel">
       <h2>{t.title}</h2>
+      {value && parties.length === 0 && <p>{t.none}</p>}
       {parties.map(({ party, counts }) => (
         <Fragment key={party}>
-          <p><b>{plain(party)}</b> <span class="soft">{t.since}</span></p>
+          <p>
+            <b>{plain(party)}</b> <span class="soft">{t.since}</span>
+          </p>
           <ul class="warnings">
             {OUTCOMES.filter((one) => counts[one] > 0).map((one) => (
-              <li key={one}><b>{t.outcomes[one][0] + colon + number(counts[one])}.</b> {t.outcomes[one][1]}</li>
+              <li key={one}>
+                <b>{t.outcomes[one][0] + colon + number(counts[one])}.</b> {t.outcomes[one][1]}
+              </li>
             ))}
           </ul>
         </Fragment>
       ))}
-      <p class="soft">{t.claim} {t.unsearched}</p>
+      <p class="soft">
+        {t.claim} {t.unsearched}
+      </p>
     </section>
   );
 }

@@ -1,6 +1,7 @@
 /** The outcomes of erasures, and a person's receipt. */
 export const erasures = {
   title: "Erasures in the app",
+  none: "No erasure has an outcome yet.",
   since: "Since the log began, according to the server.",
   /** The name of each outcome, and what the party claims by it. */
   outcomes: {
@@ -12,7 +13,8 @@ export const erasures = {
   },
   claim: "An outcome is the mirroring party’s own claim, which the trustee cannot check.",
   unsearched: "Not searched: unmapped files (such as git history), the database’s own files, caches, logs, CDNs and backups.",
-  reported: (party: string, outcome: string, count: string): string => `${party} claims the outcome “${outcome}” for erasures${count && `: ${count}`}`,
+  reported: (party: string, outcome: string, count: string): string =>
+    `${party} claims the outcome “${outcome}” for ${count || "some"} ${count === "1" ? "erasure" : "erasures"}`,
 
   receipt: {
     title: "Your deletion receipt",
@@ -40,7 +42,8 @@ export const erasures = {
     save: "Save the link",
     refusals: {
       "erasure.token.unknown": "This server does not recognise the receipt. Check that you have the whole link.",
-      "erasure.token.restored": "The server was restored from an older backup, and can no longer confirm this deletion. Ask the app or the trustee to delete your data again.",
+      "erasure.token.restored":
+        "The server was restored from an older backup, and can no longer confirm this deletion. Ask the app or the trustee to delete your data again.",
     },
   },
 };

@@ -2,17 +2,23 @@ import type { erasures as english } from "./erasures-en";
 
 export const erasures: typeof english = {
   title: "Effacements dans l’application",
+  none: "Aucun effacement n’a encore de résultat.",
   since: "Depuis le début du journal, selon le serveur.",
   outcomes: {
     checked: ["Vérifié", "Les lignes et les fichiers déclarés ont disparu, et une recherche dans la base n’a trouvé aucune trace."],
-    "residue-found": ["Résidus trouvés", "Les lignes et les fichiers déclarés ont disparu, mais des données de la personne figurent ailleurs dans la base."],
+    "residue-found": [
+      "Résidus trouvés",
+      "Les lignes et les fichiers déclarés ont disparu, mais des données de la personne figurent ailleurs dans la base.",
+    ],
     "partly-checked": ["Vérifié en partie", "Les lignes et les fichiers déclarés ont disparu, mais la recherche était incomplète."],
     "not-checked": ["Non vérifié", "L’avis a été confirmé sans vérification."],
     incomplete: ["Incomplet", "L’application a supprimé la personne, mais il reste des lignes ou des fichiers déclarés."],
   },
   claim: "Un résultat est une déclaration de la partie dont la base est répliquée. Le tiers de confiance ne peut pas la vérifier.",
-  unsearched: "La recherche ne couvre pas les fichiers non déclarés (comme l’historique git), les fichiers internes de la base, les caches, les journaux, les CDN et les sauvegardes.",
-  reported: (party, outcome, count) => `${party} déclare le résultat « ${outcome} » pour des effacements${count && ` : ${count}`}`,
+  unsearched:
+    "La recherche ne couvre pas les fichiers non déclarés (comme l’historique git), les fichiers internes de la base, les caches, les journaux, les CDN et les sauvegardes.",
+  reported: (party, outcome, count) =>
+    `${party} déclare le résultat « ${outcome} » pour ${count || "des"} ${count === "1" ? "effacement" : "effacements"}`,
 
   receipt: {
     title: "Votre reçu de suppression",
@@ -22,8 +28,8 @@ export const erasures: typeof english = {
     looking: "Vérification de l’avancement …",
     app: (party) => `L’application (${party})`,
     waiting: "Pas encore terminé",
-    due: (time) => `Sa confirmation est attendue avant le ${time}.`,
-    overdue: (time) => `En retard : sa confirmation était attendue avant le ${time}.`,
+    due: (time) => `Sa confirmation est attendue pour le ${time}.`,
+    overdue: (time) => `En retard : sa confirmation était attendue pour le ${time}.`,
     confirmed: "Déclare avoir supprimé sa copie",
     outcomes: {
       checked: "Déclare avoir supprimé vos données, et qu’une recherche n’en a pas trouvé d’autres",
@@ -34,13 +40,15 @@ export const erasures: typeof english = {
     },
     claim: "Le tiers de confiance ne peut pas vérifier leurs déclarations.",
     none: "Le tiers de confiance n’a avisé aucune autre partie de cette suppression.",
-    unlisted: "Une application ou un destinataire qui ne figure pas ici n’a pas été avisé, et peut encore détenir une copie. Demandez-lui de la supprimer.",
+    unlisted:
+      "Une application ou un destinataire qui ne figure pas ici n’a pas été avisé, et peut encore détenir une copie. Demandez-lui de la supprimer.",
     again: "Vérifier à nouveau",
     keep: "Gardez ce lien pour vérifier plus tard. Il fonctionne sans connexion : quiconque le détient peut voir cette liste. Il n’indique pas qui vous êtes.",
     save: "Enregistrer le lien",
     refusals: {
       "erasure.token.unknown": "Ce serveur ne reconnaît pas le reçu. Vérifiez que le lien est complet.",
-      "erasure.token.restored": "Le serveur a été restauré depuis une sauvegarde antérieure, et ne peut plus confirmer cette suppression. Demandez à l’application ou au tiers de confiance de supprimer à nouveau vos données.",
+      "erasure.token.restored":
+        "Le serveur a été restauré depuis une sauvegarde antérieure, et ne peut plus confirmer cette suppression. Demandez à l’application ou au tiers de confiance de supprimer à nouveau vos données.",
     },
   },
 };

@@ -90,10 +90,13 @@ int work_left(const ledger::NoticeProgress& progress) {
   return 5;
 }
 
+/// An exact time would identify the erasure's entry, and so the pseudonym in a public log.
+std::string receipt_day(UnixMillis at) { return to_rfc3339(at).substr(0, 10); }
+
 json::object recipient_progress_json(const ledger::NoticeProgress& progress, std::string_view mirror, UnixMillis now) {
   json::object out{{"party", progress.party}, {"app", progress.party == mirror}, {"finished", !progress.due}};
   if (progress.due) {
-    out["due"] = to_rfc3339(*progress.due);
+    out["due"] = receipt_day(*progress.due);
     out["overdue"] = *progress.due <= now;
   }
   if (progress.outcome) {
@@ -120,7 +123,7 @@ Result<std::string> erasure_progress_json(const Trustee::Impl& self, const std::
   json::array recipients;
   for (const auto& [party, each] : by_party)
     recipients.push_back(recipient_progress_json(each, tokens.front().mirror, self.clock.now()));
-  return json::serialize(json::object{{"erased", to_rfc3339(erased)},
+  return json::serialize(json::object{{"erased", receipt_day(erased)},
                                       {"legal_hold", std::ranges::any_of(tokens, &TokenContent::has_hold)},
                                       {"recipients", std::move(recipients)}});
 }

@@ -1,6 +1,7 @@
 """The outcomes of erasure notices, and the receipt with which a person follows them."""
 import base64
 import json
+import re
 
 import pytest
 
@@ -79,6 +80,7 @@ def test_bad_input_is_refused_and_nothing_public_links_the_person(one):
     assert progress(one, ana)["app-us"] == (True, "checked")
     assert base64.urlsafe_b64decode(one.pseudonym + "==")[:8] not in base64.urlsafe_b64decode(token[1:] + "==")
     assert set(follow(one, token).json()) == {"erased", "legal_hold", "recipients"}
+    assert not re.search(rb"\d:\d\d", follow(one, token).body), "a time of day would identify the entry"
     assert token not in (one.folder / "server.log").read_text()
     assert json.loads(one.verify("--json", check=True).stdout)["erasure_outcomes"] is None
     assert "checked, as claimed by app-us" in one.report() and "git history" in one.report()

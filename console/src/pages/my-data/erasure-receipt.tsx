@@ -23,21 +23,21 @@ interface Progress {
 }
 
 function RecipientRow({ party, app, finished, due, overdue, outcome }: Recipient): VNode {
-  const { t: all, moment } = useWords();
+  const { t: all, day } = useWords();
   const t = all.erasures.receipt;
   const state = finished ? t.confirmed : t.waiting;
   return (
     <li>
       <b>{app ? t.app(plain(party)) : plain(party)}</b>
       <br />
-      {outcome ? t.outcomes[outcome] : state}. {due && (overdue ? t.overdue : t.due)(moment(due))}
+      {outcome ? t.outcomes[outcome] : state}. {due && (overdue ? t.overdue : t.due)(day(`${due}T12:00`))}
     </li>
   );
 }
 
 /** Who has finished an erasure. Without `isAlone`, the page around it says what the trustee itself did. */
 export function ErasureProgress({ token, isAlone = false }: { token: string; isAlone?: boolean }): VNode {
-  const { t: all, moment } = useWords();
+  const { t: all, day } = useWords();
   const t = all.erasures.receipt;
   const { value, refusal, again } = useCall(() => callJson<Progress>(`v1/erasures/${encodeURIComponent(token)}`), [token]);
   const link = new URL(linkTo("my-data", { receipt: token }), location.href).href;
@@ -45,7 +45,11 @@ export function ErasureProgress({ token, isAlone = false }: { token: string; isA
   if (final) return <p role="alert">{final}</p>;
   return (
     <>
-      {isAlone && value && <p>{t.erased(moment(value.erased))} {value.legal_hold && t.kept}</p>}
+      {isAlone && value && (
+        <p>
+          {t.erased(day(`${value.erased}T12:00`))} {value.legal_hold && t.kept}
+        </p>
+      )}
       <h2>{t.others}</h2>
       {refusal && <RefusalPanel refusal={refusal} />}
       {!value && !refusal && <p role="status">{t.looking}</p>}
@@ -53,7 +57,9 @@ export function ErasureProgress({ token, isAlone = false }: { token: string; isA
         <>
           {value.recipients.length === 0 && <p>{t.none}</p>}
           <ul class="rules" aria-live="polite">
-            {value.recipients.map((one) => <RecipientRow key={one.party} {...one} />)}
+            {value.recipients.map((one) => (
+              <RecipientRow key={one.party} {...one} />
+            ))}
           </ul>
           <p class="soft">
             {value.recipients.length > 0 && t.claim} {value.recipients.some(({ outcome }) => outcome) && all.erasures.unsearched} {t.unlisted}
@@ -61,10 +67,18 @@ export function ErasureProgress({ token, isAlone = false }: { token: string; isA
         </>
       )}
       <p>{t.keep}</p>
-      <p><a href={link}><code>{link}</code></a></p>
+      <p>
+        <a href={link}>
+          <code>{link}</code>
+        </a>
+      </p>
       <p class="buttons">
-        <button type="button" class="main" onClick={() => save("deletion-receipt.txt", "text/plain", `${link}\n`)}>{t.save}</button>
-        <button type="button" onClick={again}>{t.again}</button>
+        <button type="button" class="main" onClick={() => save("deletion-receipt.txt", "text/plain", `${link}\n`)}>
+          {t.save}
+        </button>
+        <button type="button" onClick={again}>
+          {t.again}
+        </button>
       </p>
     </>
   );

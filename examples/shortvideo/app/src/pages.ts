@@ -231,7 +231,7 @@ export function goodbyePage(kept: Kept[], headers: Record<string, string>): Repl
   const rows = kept.map(({ collection, records, until, basis, reason }) => html`<li><h3>${records} ${recordNoun(collection, records)}, until ${day(until)}</h3>
 <p>${reason}</p><p class="under">Legal basis: ${basis} (GDPR Article 17(3))</p></li>`);
   const left = kept.length === 0 ? html`<p>Nothing of you is left here. Thank you for watching.</p>`
-    : html`<p>Everything is erased except the following, which only moderators can see.</p><ul class="seen">${rows}</ul>`;
+    : html`<p>Everything here is erased except the following, which only moderators can see.</p><ul class="seen">${rows}</ul>`;
   const body = html`<main><h1>Your account is deleted</h1>${left}<p class="actions"><a class="button" href="/">To the start</a></p></main>`;
   return page({ title: "Deleted", links: GUEST, body }, 200, headers);
 }

@@ -46,14 +46,14 @@ void print_acknowledged(const json::object& told) {
 }
 
 void print_progress(const json::object& told) {
-  print_line(fmt::format("erased in the vault at {:.19} UTC{}", json_text(told, "erased"),
+  print_line(fmt::format("erased in the vault on {}{}", json_text(told, "erased"),
                          json_member(told, "legal_hold") == true ? ", except for records under a legal hold" : ""));
   std::string caveat;
   for (const json::value& each : json_items(told, "recipients")) {
     const std::string outcome = json_text(each, "outcome");
     const std::string state = json_member(each, "finished") == true
                                   ? "says that it has finished"
-                                  : fmt::format("NOT FINISHED, due at {:.19} UTC", json_text(each, "due"));
+                                  : fmt::format("NOT FINISHED, due on {}", json_text(each, "due"));
     print_line(fmt::format("  {}{}: {}{}", json_text(each, "party"),
                            json_member(each, "app") == true ? " (the app)" : "", state,
                            outcome.empty() ? "" : "; outcome: " + outcome));
