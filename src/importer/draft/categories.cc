@@ -275,6 +275,10 @@ bool is_secret_by_table(const SourceTable& table, const SourceColumn& column) {
   if (!fits(Holds::secret, column.type)) return false;
   // Whoever knows a webhook's URL can usually post to it.
   if (name == "url" && is_same_noun(table_noun(table.name), "webhook")) return true;
+  if (is_listed(name, "code key") && is_listed_noun(table_noun(table.name), "invite invitation")) return true;
+  if (is_listed(name, "endpoint auth keys data") && any_listed(names, "push webpush") &&
+      is_same_noun(names.back(), "subscription"))
+    return true;
   if (is_listed(name, "hash digest") && person_noun(table_noun(table.name)) != PersonNoun::none) return true;
   return holds_secrets && is_listed(name,
                                     "id sid sessionid key value code hash digest hashedkey keyhash keydata keyjson "

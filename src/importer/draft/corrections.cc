@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 
 #include "agreement/taxonomy.h"
@@ -60,6 +61,33 @@ Result<void> mark_people(Source& source, const std::string& given) {
   return {};
 }
 
+Result<void> mark_owner(Source& source, const std::string& given) {
+  // A column's own name can contain an equals sign.
+  const std::size_t equals = find_named(source, given, Wanted::column, "--owner") ? std::string::npos : given.find('=');
+  HF_TRY(const Named named, find_named(source, given.substr(0, equals), Wanted::column, "--owner"));
+  named.table->owner_column = named.column;
+  if (equals == std::string::npos) return {};
+  HF_TRY(const Named target, find_named(source, given.substr(equals + 1), Wanted::column, "--owner"));
+  const ForeignKey key{.columns = {named.column.value_or(0)},
+                       .target = static_cast<std::size_t>(target.table - source.tables.data()),
+                       .target_columns = {target.column.value_or(0)},
+                       .declared = false,
+                       .is_given = true};
+  const auto refuse = [&](const std::string& why) {
+    return fail(Code::invalid, "cli.draft.people", "--owner " + given, why);
+  };
+  if (source.is_database() && !target.table->is_unique(key.target_columns))
+    return refuse("a row could have several owners; name a primary key or a unique column after the '='");
+  std::vector<ForeignKey>& keys = named.table->foreign_keys;
+  const auto known = std::ranges::find(keys, key.columns, &ForeignKey::columns);
+  if (known == keys.end()) {
+    keys.push_back(key);
+  } else if (known->target != key.target || known->target_columns != key.target_columns) {
+    return refuse("this column has a foreign key to another column; omit the '=' and what follows it");
+  }
+  return {};
+}
+
 Result<void> set_category(Source& source, const std::string& given) {
   const std::size_t equals = given.rfind('=');
   const std::string category = equals == std::string::npos ? "" : given.substr(equals + 1);
@@ -79,10 +107,7 @@ Result<void> set_category(Source& source, const std::string& given) {
 Result<void> apply_corrections(Source& source, const Corrections& corrections) {
   for (const std::string& given : corrections.people) HF_CHECK(mark_people(source, given));
   for (const std::string& given : corrections.categories) HF_CHECK(set_category(source, given));
-  for (const std::string& given : corrections.owners) {
-    HF_TRY(const Named named, find_named(source, given, Wanted::column, "--owner"));
-    named.table->owner_column = named.column;
-  }
+  for (const std::string& given : corrections.owners) HF_CHECK(mark_owner(source, given));
   for (const std::string& given : corrections.excluded) {
     HF_TRY(const Named named, find_named(source, given, Wanted::either, "--exclude"));
     (named.column ? named.table->columns[*named.column].unusable : named.table->unusable) = "--exclude names it";

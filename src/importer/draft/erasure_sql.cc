@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "importer/draft/import_query.h"
+#include "importer/draft/uploads.h"
 
 namespace holdfast::importer::draft {
 namespace {
@@ -99,8 +100,7 @@ class ErasurePlanner {
     const bool is_part = is_owner_key && !repeats && goes_with_parent(*owner);
     rows.are_own = is_part && is_parent_own;
     if (key.on_delete == OnDelete::detach) {
-      if (is_owner_key && is_parent_own)
-        add_note(fmt::format("The schema resets {}, so these rows and their contents stay.", link_name(rows)));
+      if (is_owner_key && is_parent_own) note_detached(rows, *owner);
     } else if (rows.are_own || (is_part && !batch.question.empty())) {
       is_confirmed(rows) ? remove(rows, batch) : add_statement(rows, guess_question(rows));
     } else if (key.cascades() && lists_people(rows.table)) {
@@ -111,6 +111,15 @@ class ErasurePlanner {
     } else if (key.declared || is_owner_key || names_person(rows)) {
       release(rows, is_owner_key, repeats, batch);
     }
+  }
+
+  /// The mirror removes no file that a remaining row names, so the reviewer can have such rows deleted.
+  void note_detached(const Rows& rows, const Owned& owner) {
+    const std::string note =
+        fmt::format("The schema resets {}, so these rows and their contents stay.", link_name(rows));
+    if (owner.may_be_shared || cascades_to_people(rows) || upload_columns(source_.tables[rows.table]).empty())
+      return add_note(note);
+    add_statement(rows, note + " So do their files. Uncomment to delete the rows.");
   }
 
   /// Handles references from rows that are shared or are other people's.

@@ -305,6 +305,16 @@ void link_owner(Source& source, std::size_t from, std::size_t at, const std::vec
   table.foreign_keys.push_back(std::move(key));
 }
 
+/// Numbers match by chance, so an "order_id" needs a namesake among the people, or text values that are their ids.
+bool may_identify_people(const Source& source, std::size_t from, std::size_t at,
+                         const std::vector<PersonTable>& people) {
+  const SourceColumn& column = source.tables[from].columns[at];
+  const ForeignKey key = owner_target(source, from, at, people);
+  const SourceColumn& id = source.tables[key.target].columns[key.target_columns.front()];
+  const IdMatches matches = match_text_ids(column, id);
+  return hints_at_person(column.name) || folded(id.name) == folded(column.name) || matches.found > matches.missing;
+}
+
 /// --owner says that a column leads to a person, so a guess that leads it to nobody is wrong.
 void replace_guesses_against_owner(Source& source, const std::vector<PersonTable>& people) {
   const auto has_owner = [](const SourceTable& table) { return table.owner_column.has_value(); };
@@ -314,14 +324,21 @@ void replace_guesses_against_owner(Source& source, const std::vector<PersonTable
     const std::optional<std::size_t> column = source.tables[at].owner_column;
     if (!column) continue;
     const auto is_wrong = [&, columns = Columns{*column}](const ForeignKey& key) {
-      return !key.declared && key.columns == columns && !has_owner(source.tables[key.target]) &&
+      return !key.declared && !key.is_given && key.columns == columns && !has_owner(source.tables[key.target]) &&
              std::ranges::count(owned, key.target, &Owned::table) == 0;
     };
-    // An "order_id" holds no person's id, even if the orders lead to nobody.
-    if (hints_at_person(source.tables[at].columns[*column].name) &&
-        std::erase_if(source.tables[at].foreign_keys, is_wrong) > 0)
+    if (may_identify_people(source, at, *column, people) && std::erase_if(source.tables[at].foreign_keys, is_wrong) > 0)
       link_owner(source, at, *column, people);
   }
+}
+
+/// True if there is one table of people, or if --people names the first and the others are guesses without logins.
+bool has_clear_main_table(const Source& source, const std::vector<PersonTable>& people) {
+  return std::all_of(people.begin() + 1, people.end(), [&](const PersonTable& each) {
+    const SourceTable& table = source.tables[each.table];
+    return source.tables[people.front().table].is_of_people && !table.is_of_people && !each.is_staff &&
+           !has_password(table) && !is_listed_noun(table_noun(table.name), "user account profile");
+  });
 }
 
 /// Links "author_id", the column that --owner names, and in files a column that is named like the people's id.
@@ -342,7 +359,7 @@ void link_to_people(Source& source, std::size_t from, const std::vector<PersonTa
     }
     if (table.owner_column == at) {
       std::erase_if(source.tables[from].foreign_keys, [&](const ForeignKey& key) {
-        return key.columns == Columns{at} && !source.tables[key.target].unusable.empty();
+        return !key.is_given && key.columns == Columns{at} && !source.tables[key.target].unusable.empty();
       });
     }
     if (is_linked(table, at) || people.empty()) continue;
@@ -353,7 +370,7 @@ void link_to_people(Source& source, std::size_t from, const std::vector<PersonTa
       // With several tables of people, only an employee's manager is certain to be in the same one.
       const auto own = std::ranges::find(people, from, &PersonTable::table);
       const bool is_staff = own != people.end() && own->is_staff;
-      if (is_staff || people.size() == 1) try_link(source, from, at, is_staff ? from : main);
+      if (is_staff || has_clear_main_table(source, people)) try_link(source, from, at, is_staff ? from : main);
     }
   }
 }

@@ -8,6 +8,7 @@
 #include "base/plain.h"
 #include "importer/draft/erasure_sql.h"
 #include "importer/draft/import_query.h"
+#include "importer/draft/uploads.h"
 #include "importer/draft/words.h"
 
 namespace holdfast::importer::draft {
@@ -60,11 +61,36 @@ std::string people_terms(const Source& source, const Proposal& proposal, std::si
       "      # misses its uploaded files, caches and counters. Braces take any column of the person's row:\n"
       "      #   erase: {{url: \"http://localhost:8000/users/{{username}}\", method: DELETE, token-file: FILE}}\n"
       "      #   erase: {{program: [/path/to/app, delete-user, \"{{username}}\"]}}\n"
+      "      # Beside either, clean-up removes what the app's deletion leaves:\n"
+      "      #   clean-up: [\"DELETE FROM TABLE_NAME WHERE user_id = $1\"]\n"
       "      # The SQL below follows only declared foreign keys and --owner. $1 is the person's id. It is rolled back\n"
       "      # if it would remove another person. See what it would do with: holdfast mirror preview ID\n"
       "      erase:\n        sql:\n{}",
       prefix.empty() ? "" : "      id-prefix: " + yaml_text(prefix) + "\n", soft_delete_hint(source.tables[table]),
       erase_statements(source, proposal, table));
+}
+
+/// The mirror removes mapped files, and these are guessed, so the lines are comments.
+std::string files_hint(const SourceTable& table) {
+  std::string out;
+  Names names;
+  for (const auto& [column, path, note] : upload_columns(table)) {
+    out += fmt::format("    #   {}: {{store: uploads, path: {}}}  # {}\n",
+                       names.take(table.columns[column].name, "file"), yaml_text(path), note);
+  }
+  return out.empty() ? out : "    # files:\n" + out;
+}
+
+std::string_view stores_hint(const Source& source, const Proposal& proposal) {
+  const auto has_files = [&](const ProposedCollection& each) {
+    return !upload_columns(source.tables[each.rows.table]).empty();
+  };
+  if (std::ranges::none_of(proposal.collections, has_files)) return "";
+  return "# REVIEW: some columns seem to name uploaded files. For an erasure to remove them, uncomment 'stores' and\n"
+         "# each 'files' that is right, and check the paths with: holdfast mirror preview ID\n"
+         "# For exports, also add a field of the type 'file' to the agreement, and name it with 'copy-to'.\n"
+         "# stores:\n"
+         "#   uploads: {folder: /path/to/uploads}  # or {s3: BUCKET_URL, region: REGION, credentials-file: FILE}\n\n";
 }
 
 }  // namespace
@@ -78,8 +104,8 @@ std::string write_mapping(const Source& source, const Proposal& proposal, const 
       "t.\n"
       "mirror: 1\nsource: {}  # the password comes from PGPASSWORD or ~/.pgpass\n"
       "name: {}  # of the replication slot and the publication\ntimezone: {}  # of times without one\n"
-      "erasures-per-hour: 100  # more wait for confirmation, in each direction\n\ncollections:\n",
-      yaml_text(source.url), name, yaml_text(zone));
+      "erasures-per-hour: 100  # more wait for confirmation, in each direction\n\n{}collections:\n",
+      yaml_text(source.url), name, yaml_text(zone), stores_hint(source, proposal));
   for (const ProposedCollection& collection : proposal.collections) {
     const MirrorQuery query = mirror_query(source, proposal, collection);
     out += fmt::format("  {}:\n    table: {}\n{}", collection.name, yaml_text(query.table),
@@ -91,6 +117,7 @@ std::string write_mapping(const Source& source, const Proposal& proposal, const 
     if (!query.fields.empty()) out += "    fields:\n";
     for (std::size_t i = 0; i < query.fields.size(); ++i)
       out += fmt::format("      {}: {}\n", collection.fields[i].name, yaml_text(query.fields[i]));
+    out += files_hint(source.tables[collection.rows.table]);
     if (collection.rows.path.empty()) out += people_terms(source, proposal, collection.rows.table);
   }
   return out;

@@ -28,11 +28,11 @@ constexpr std::string_view kIncidentalWords =
     "deleted closed resolved verified processed handled taken locked last editor merger updater bearbeiter betreuer";
 constexpr std::string_view kAddresseeWords =
     "target recipient receiver addressee to followed followee following blocked muted friend reported accused seller "
-    "flagged blockee ignored invitee mentioned other payee empfanger empfaenger destinataire destinatario";
+    "next flagged blockee ignored invitee mentioned other payee empfanger empfaenger destinataire destinatario";
 constexpr std::string_view kOwnerWords =
     "author owner sender from follower reporter reviewer buyer requester blocker uploader commenter payer voter "
     "muter ignorer writer publisher pusher act acting doer poster rater viewer visitor inviter autor auteur absender "
-    "expediteur remitente";
+    "initiator expediteur remitente";
 
 struct NamedTopic {
   Topic topic;
@@ -122,8 +122,9 @@ bool names_person_by_role(std::string_view column) {
 }
 
 bool may_name_person(std::string_view column) {
-  const std::optional<Words> identified = identified_by(column);
-  const PersonNoun noun = identified && !identified->empty() ? person_noun(identified->back()) : PersonNoun::none;
+  Words words = identified_by(column).value_or(Words());
+  if (!words.empty() && words.back().front() <= '9') words.pop_back();  // as in "user2_id"
+  const PersonNoun noun = words.empty() ? PersonNoun::none : person_noun(words.back());
   return noun == PersonNoun::person || noun == PersonNoun::staff || names_person_by_role(column);
 }
 
@@ -135,6 +136,8 @@ bool hints_at_person(std::string_view column) {
 Topic topic_of(std::string_view table) {
   const Words words = table_words(table);
   if (words.empty()) return {};
+  // A push subscription is no purchase. It lets its holder send to a device.
+  if (any_listed(words, "push webpush") && is_same_noun(words.back(), "subscription")) return topic_of("token");
   const auto find = [](std::span<const std::string> some) {
     return std::ranges::find_if(kTopics, [some](const NamedTopic& each) {
       return std::ranges::any_of(some, [&](const std::string& word) { return is_listed_noun(word, each.nouns); });

@@ -40,6 +40,23 @@ bool holds_contributions(const SourceTable& table) {
   return is_listed(topic_of(table.name).category, "user.content user.content.private user.behavior user.social");
 }
 
+bool records_visits(const SourceTable& table) {
+  return is_listed_noun(table_noun(table.name), "view viewer visit visitor click");
+}
+
+/// True for the "profile_id" of "profile_views", if another column names the visitor.
+bool names_what_was_visited(const Source& source, const SourceTable& table, const ForeignKey& key) {
+  const Words words = table_words(table.name);
+  if (!records_visits(table) ||
+      identified_by(table.columns[key.columns.back()].name) != Words(words.begin(), words.end() - 1))
+    return false;
+  return std::ranges::any_of(table.foreign_keys, [&](const ForeignKey& other) {
+    const Words role = identified_by(table.columns[other.columns.back()].name).value_or(Words());
+    return other != key && (any_listed(role, "viewer visitor") ||
+                            (role == Words{"user"} && is_named_like_identity(source.tables[key.target])));
+  });
+}
+
 /// The columns that may describe another person than the owner of the parent row, such as the guest who wrote a
 /// comment.
 std::vector<std::string> columns_about_others(const SourceTable& table, const ForeignKey& parent) {
@@ -219,6 +236,7 @@ std::optional<Ownership::Candidate> Ownership::by_person(const SourceTable& tabl
   if (table.owner_column && std::ranges::count(key.columns, *table.owner_column) > 0)
     return Candidate{std::move(out.path), kChosen};
   const bool named = is_named_like(column, source_.tables[key.target]);
+  if (names_what_was_visited(source_, table, key)) return Candidate{std::move(out.path), kAddresseeRole};
   // A channel with both an account and an actor has an actor of its own, to which no account points.
   const auto names_holder = [&](const ForeignKey& other) {
     return other.target == out.path[1].target &&
@@ -277,6 +295,9 @@ std::optional<Ownership::Candidate> Ownership::by_parent(std::size_t at, const F
   out.path.insert(out.path.end(), owner->path.begin(), owner->path.end());
   if (table.owner_column && std::ranges::count(key.columns, *table.owner_column) > 0)
     return Candidate{std::move(out.path), kChosen};
+  // The devices of a video's anonymous viewers must not be in the uploader's export.
+  if (records_visits(table) && topic_of(parent.name).category == "user.content" && !device_columns(table).empty())
+    return std::nullopt;
   const Words words = table_words(table.name);
   const std::string noun = table_noun(parent.name);
   const bool is_close = std::ranges::any_of(words, [&](const std::string& word) { return is_same_noun(word, noun); });
@@ -338,7 +359,20 @@ void Ownership::note_rival(const SourceTable& table, Candidate& best, const Cand
   const bool is_indirect = !stands_for_person(own.target) && !leads_to_staff(rival.path);
   const bool may_be_writer = is_indirect && (stands_for_person(other.target) || holds_contributions(table));
   best.may_be_shared = best.may_be_shared || (is_indirect && stands_for_person(other.target));
-  if (!may_be_writer && (rival.score < best.score || !best.doubt.empty())) return;
+  const auto is_either_parent = [&](const ForeignKey& key) {
+    return key.cascades() && !table.all_required(key.columns) && !stands_for_person(key.target);
+  };
+  if (is_either_parent(own) && is_either_parent(other)) {
+    best.doubt = fmt::format(
+        "a row may have either {0} or {1}, but only {0} is followed. The other rows and their files are outside "
+        "exports and the mirror's checks. To follow {1} instead, use --owner",
+        table.columns[own.columns.back()].name, table.columns[other.columns.back()].name);
+    return;
+  }
+  // People are often not meant to know whose lists they are on.
+  const bool may_be_listed = is_listed_noun(table_noun(source_.tables[other.target].name), "list circle") &&
+                             person_noun(table_noun(table.name)) != PersonNoun::none;
+  if (!may_be_writer && !may_be_listed && (rival.score < best.score || !best.doubt.empty())) return;
   best.doubt = fmt::format("its rows are assigned to the person in {}. If they belong to the person in {}, use --owner",
                            table.columns[own.columns.back()].name, table.columns[other.columns.back()].name);
 }
@@ -368,9 +402,14 @@ std::optional<Ownership::Candidate> Ownership::best_candidate(std::size_t at) co
     std::erase_if(candidates, [&](const Candidate& each) { return is_parent(each) && each.score != kChosen; });
   std::optional<Candidate> best = *std::ranges::max_element(candidates, {}, &Candidate::score);
   for (const Candidate& rival : candidates) note_rival(table, *best, rival);
-  if (!best->doubt.empty() || best->score == kChosen || people_in_row < 2) return best;
+  const auto names_user = [](const SourceColumn& column) {
+    return joined(split_words(column.name)).ends_with("userid") && relation_of(column.name) == Relation::unknown;
+  };
+  if (best->score == kChosen || (people_in_row < 2 && std::ranges::count_if(table.columns, names_user) < 2))
+    return best;
   if (const auto devices = device_columns(table); !devices.empty()) {
-    best->doubt = fmt::format(
+    if (!best->doubt.empty()) best->doubt += "; ";
+    best->doubt += fmt::format(
         "its rows are assigned to the person in {}, but {} may be about another person in the row. If so, use --owner",
         table.columns[best->path.front().columns.back()].name, fmt::join(devices, ", "));
   }

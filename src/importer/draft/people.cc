@@ -142,12 +142,26 @@ bool belongs_to_others(const Source& source, std::size_t at, const std::set<std:
   });
 }
 
+/// True for the account or profile to which each row of the users points, if --people names those.
+bool is_part_of_named_people(const Source& source, std::size_t at) {
+  const SourceTable& table = source.tables[at];
+  if (!source.is_database() || table.is_of_people || !is_listed_noun(table_noun(table.name), "account profile"))
+    return false;
+  const auto holds_it = [&](const SourceTable& named) {
+    return named.is_of_people && is_same_noun(table_noun(named.name), "user") &&
+           std::ranges::any_of(named.foreign_keys, [&](const ForeignKey& key) {
+             return key.target == at && named.is_unique(key.columns) && is_same_person(source, named, key);
+           });
+  };
+  return std::ranges::count_if(source.tables, holds_it) == 1;
+}
+
 std::vector<PersonTable> find_candidates(const Source& source, bool is_last_try) {
   std::vector<PersonTable> out;
   std::set<std::size_t> candidates;
   for (std::size_t at = 0; at < source.tables.size(); ++at) {
     auto reason = reason_for_people(source.tables[at], is_last_try);
-    if (!reason || is_lookalike(source, source.tables[at])) continue;
+    if (!reason || is_lookalike(source, source.tables[at]) || is_part_of_named_people(source, at)) continue;
     out.push_back({at, *std::move(reason), noun_of(source.tables[at]) == PersonNoun::staff});
     candidates.insert(at);
   }
@@ -218,11 +232,17 @@ bool is_same_person(const Source& source, const SourceTable& table, const Foreig
 std::vector<PersonTable> find_person_tables(const Source& source) {
   std::vector<PersonTable> out = find_candidates(source, false);
   if (out.empty() && !source.is_database()) out = find_candidates(source, true);
+  // The first table's ids have no prefix. "--people contacts" only adds to the people who log in, and must not change
+  // their ids.
+  const bool adds_to_logins = std::ranges::any_of(out, [&](const PersonTable& each) {
+    const SourceTable& table = source.tables[each.table];
+    return !table.is_of_people && noun_of(table) == PersonNoun::person && has_password(table);
+  });
   std::ranges::stable_sort(out, std::greater(), [&](const PersonTable& each) {
     const SourceTable& table = source.tables[each.table];
     const bool has_noun = noun_of(table) != PersonNoun::none;
-    return std::tuple(!each.is_staff, has_noun || table.is_of_people, has_noun && table.is_of_people,
-                      count_keys_to(source, each.table));
+    const bool is_named = table.is_of_people && !adds_to_logins;
+    return std::tuple(!each.is_staff, has_noun || is_named, has_noun && is_named, count_keys_to(source, each.table));
   });
   Names prefixes;
   for (std::size_t i = 1; source.is_database() && i < out.size(); ++i) {

@@ -8,6 +8,7 @@
 
 #include "agreement/taxonomy.h"
 #include "importer/draft/nouns.h"
+#include "importer/draft/uploads.h"
 
 namespace holdfast::importer::draft {
 namespace {
@@ -69,6 +70,12 @@ class CollectionBuilder {
       proposal_.doubts.push_back(
           {table_.label, "a person's erasure removes these rows. If a law requires keeping them, add a legal-hold",
            Harm::wrong_erasure});
+    }
+    for (const UploadColumn& each : upload_columns(table_)) {
+      proposal_.doubts.push_back({table_.label_of(each.column),
+                                  "it seems to name uploaded files. They are outside erasures until you uncomment "
+                                  "'stores' and 'files' in the mapping, and outside exports until you add 'copy-to'",
+                                  Harm::wrong_erasure});
     }
     note_rows_that_stay();
     note_rows_without_owner();
@@ -344,7 +351,9 @@ class CollectionBuilder {
     for (std::size_t i = 1; i < path.size(); ++i)
       out += path[i].is_reversed ? " <- " + source_.tables[path[i].target].label_of(path[i].target_columns.back())
                                  : " -> " + source_.tables[path[i - 1].target].label_of(path[i].columns.back());
-    const std::string_view guess = path.back().by_values ? ", by its values" : ", by its name";
+    const std::string_view guess = path.back().is_given    ? ", as --owner says"
+                                   : path.back().by_values ? ", by its values"
+                                                           : ", by its name";
     if (!people.is_implied) out += fmt::format(" ({}{})", people.label, path.back().declared ? "" : guess);
     return out_.key ? out : out + ", who has at most one";
   }
@@ -400,6 +409,29 @@ void note_separate_people(const Source& source, Proposal& proposal) {
   }
 }
 
+/// --people adds to the tables that were found, which a user who names one may not expect.
+void note_guessed_people(const Source& source, Proposal& proposal) {
+  if (std::ranges::none_of(source.tables, &SourceTable::is_of_people)) return;
+  for (const PersonTable& each : proposal.people) {
+    if (source.tables[each.table].is_of_people) continue;
+    proposal.doubts.push_back(
+        {source.tables[each.table].label,
+         "it seems to list people too, although --people does not name it. If it does not, use --owner or --exclude",
+         Harm::wrong_people});
+  }
+}
+
+/// A framework's table of uploads usually reaches its owners only through a polymorphic link.
+void note_files_of_nobody(const SourceTable& table, Proposal& proposal) {
+  if (!table.unusable.empty() || !is_listed_noun(table_noun(table.name), "blob attachment upload file media")) return;
+  for (const UploadColumn& each : upload_columns(table)) {
+    proposal.doubts.push_back(
+        {table.label_of(each.column),
+         "it seems to name uploaded files, but its table was left out. They are outside exports and erasures",
+         Harm::wrong_erasure});
+  }
+}
+
 /// An option without effect would leave the user believing that the draft follows it.
 Result<void> require_followed(const Source& source, const Ownership& ownership) {
   for (std::size_t at = 0; at < source.tables.size(); ++at) {
@@ -416,6 +448,13 @@ Result<void> require_followed(const Source& source, const Ownership& ownership) 
       return rows.table == at && !rows.path.empty() && std::ranges::count(rows.path.front().columns, column) > 0;
     };
     if (std::ranges::any_of(ownership.owned(), follows)) continue;
+    const auto link = std::ranges::find(table.foreign_keys, Columns{column}, &ForeignKey::columns);
+    if (link != table.foreign_keys.end() && std::ranges::count(ownership.owned(), link->target, &Owned::table) == 0) {
+      return fail(Code::invalid, "cli.draft.people", "--owner " + table.label_of(column),
+                  fmt::format("this column leads to {}, whose rows belong to nobody; name that table with --owner or "
+                              "--people too, or say what the column refers to with --owner {}=TABLE.COLUMN",
+                              source.tables[link->target].label, table.label_of(column)));
+    }
     return fail(Code::invalid, "cli.draft.people", "--owner " + table.label_of(column),
                 "this column does not lead to an id or a unique column of a table of people, or none of its values "
                 "occurs in that table; name the table with --people");
@@ -463,6 +502,7 @@ Result<Proposal> propose(const Source& source) {
   HF_CHECK(require_followed(source, ownership));
   HF_CHECK(require_logins_placed(source, ownership));
   Proposal out{ownership.people(), category_of_ids(source, ownership.people()), {}, {}, {}, {}, ownership.owned()};
+  note_guessed_people(source, out);
   note_separate_people(source, out);
   note_patients(source, ownership, out);
   Names names;
@@ -477,8 +517,9 @@ Result<Proposal> propose(const Source& source) {
     }
   }
   for (std::size_t at = 0; at < source.tables.size(); ++at) {
-    if (!placed.contains(at) && !source.tables[at].is_implied)
-      out.left_out.push_back({source.tables[at].label, ownership.why_left_out(at)});
+    if (placed.contains(at) || source.tables[at].is_implied) continue;
+    note_files_of_nobody(source.tables[at], out);
+    out.left_out.push_back({source.tables[at].label, ownership.why_left_out(at)});
   }
   std::ranges::stable_sort(out.doubts, {}, &Remark::harm);
   if (!out.collections.empty()) return out;

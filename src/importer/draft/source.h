@@ -53,6 +53,7 @@ struct ForeignKey {
   bool validated = false;    ///< the database guarantees that the target row exists
   bool by_values = false;    ///< it was guessed because sampled values occur in the target
   bool is_reversed = false;  ///< the target holds the foreign key
+  bool is_given = false;     ///< --owner names its target
 
   bool cascades() const { return on_delete == OnDelete::cascade; }
   /// The same link from its target to `holder`, the table that has this key.

@@ -1,7 +1,9 @@
 """`holdfast agreement new`: the draft is valid, the commands that it prints work, and no value appears in either."""
+import contextlib
 import json
 import os
 import pty
+import re
 import subprocess
 import time
 
@@ -426,6 +428,59 @@ def test_an_option_overrides_a_guess_and_the_doubts_come_first(postgres, tmp_pat
     assert said.index("To check") < said.index("person in poster_id (users") < said.index("the app's own deletion")
 
 
+def doubts_about(draft, words):
+    return {each["where"] for each in draft.report["to_check"] if words in each["reason"]}
+
+
+def test_an_owner_column_whose_guessed_target_belongs_to_nobody(postgres, tmp_path):
+    database = postgres.create(USERS + """
+        CREATE TABLE orders (id int PRIMARY KEY); CREATE TABLE sales (id int PRIMARY KEY, user_id int REFERENCES users);
+        CREATE TABLE parcels (id int PRIMARY KEY, order_id int);
+        INSERT INTO sales VALUES (1, 2), (2, 1); INSERT INTO parcels VALUES (1, 1), (2, 2);""")
+    url = postgres.url(database)
+    for option, words in (("parcels.order_id", "parcels.order_id=TABLE.COLUMN"), ("parcels.order_id=sales.user_id", "several owners"),
+                          ("sales.user_id=orders.id", "has a foreign key")):
+        assert words in holdfast(tmp_path, "agreement", "new", url, "--country", "DE", "--owner", option, check=False).stderr
+    for target, rest in (("sales.id", "(1,1)"), ("users.id", "(2,2)")):
+        Draft(tmp_path, url, "--owner", f"parcels.order_id={target}", "--force")
+        assert rows_after_erasure(postgres, database, tmp_path, "parcels") == [rest]
+    postgres.sql("""CREATE TABLE badges (id text PRIMARY KEY); CREATE TABLE scans (id int, badge_id text);
+        CREATE TABLE staff (id text PRIMARY KEY, last_name text); INSERT INTO staff VALUES ('canary');
+        INSERT INTO scans VALUES (1, 'canary');""", database)
+    assert "badge_id (staff" in Draft(tmp_path, url, "--owner", "scans.badge_id", "--exclude", "users", "--force").collections["scans"]["reason"]
+
+
+def test_guessed_people_give_way_to_those_that_are_named(postgres, tmp_path):
+    draft = Draft(tmp_path, postgres.url(postgres.create("""
+        CREATE TABLE accounts (id int PRIMARY KEY, username text); CREATE TABLE leads (id int PRIMARY KEY, email text);
+        CREATE TABLE users (id int PRIMARY KEY, email text, account_id int NOT NULL UNIQUE REFERENCES accounts);
+        CREATE TABLE posts (id int PRIMARY KEY, account_id int REFERENCES accounts);
+        CREATE TABLE messages (id int PRIMARY KEY, sender_id int);""")), "--people", "users")
+    assert all("(users" in draft.collections[name]["reason"] for name in ("posts", "messages"))
+    assert doubts_about(draft, "--people does not name it") == {"leads"}
+    url = postgres.url(postgres.create(USERS + "CREATE TABLE contacts (id int PRIMARY KEY); CREATE TABLE posts (id int PRIMARY KEY, user_id int);"))
+    assert doubts_about(Draft(tmp_path, url, "--people", "contacts", "--force"), "ids begin with") == {"contacts"}
+
+
+def test_visitors_lists_and_rows_with_either_parent(postgres, tmp_path):
+    draft = Draft(tmp_path, postgres.url(postgres.create(USERS + """
+        CREATE TABLE profiles (user_id int PRIMARY KEY REFERENCES users);
+        CREATE TABLE profile_visits (id int PRIMARY KEY, profile_id int NOT NULL REFERENCES profiles, user_id int REFERENCES users);
+        CREATE TABLE clips (id int PRIMARY KEY, user_id int REFERENCES users, guest_user2_id int);
+        CREATE TABLE clip_viewers (id int PRIMARY KEY, clip_id int NOT NULL REFERENCES clips, device text);
+        CREATE TABLE lists (id int PRIMARY KEY, user_id int REFERENCES users);
+        CREATE TABLE list_users (id int PRIMARY KEY, list_id int REFERENCES lists, user_id int NOT NULL REFERENCES users);
+        CREATE TABLE covers (id int PRIMARY KEY, clip_id int REFERENCES clips ON DELETE CASCADE, list_id int REFERENCES lists ON DELETE CASCADE);
+        CREATE TABLE audits (id int PRIMARY KEY, acting_user_id int, target_user_id int, ip inet);
+        CREATE TABLE invitations (id int PRIMARY KEY, user_id int, code text);
+        CREATE TABLE push_subscriptions (id int PRIMARY KEY, user_id int, endpoint text);""")))
+    assert "person in user_id" in draft.collections["profile_visits"]["reason"] and list(draft.left_out) == ["clip_viewers"]
+    assert [doubts_about(draft, words) for words in ("person in list_id", "may have either", "about another person", "legal-hold")] == [
+        {"list_users"}, {"covers"}, {"audits"}, set()]
+    assert {draft.field(name)[1] for name in ("invitations.code", "push_subscriptions.endpoint")} == {"user.authorization.credentials"}
+    assert "clips.guest_user2_id" in draft.unsure
+
+
 def test_people_act_through_accounts_and_actors(postgres, tmp_path):
     database = postgres.create((SCHEMAS / "federated.sql").read_text())
     with Draft(tmp_path, postgres.url(database)) as draft:
@@ -495,20 +550,29 @@ def test_large_objects_and_keys_that_are_built_from_times(postgres, tmp_path):
         assert "0 accepted, 1 unchanged" in draft.shell(draft.report["imports"][-1])
 
 
-@pytest.mark.parametrize("name", [path.stem if path.stem in ("awkward", "rental") else pytest.param(path.stem, marks=pytest.mark.full)
-                                  for path in sorted(SCHEMAS.glob("*.sql"))])
-def test_the_mapping_takes_over_from_the_import_and_erases_a_person(postgres, tmp_path, name):
+@contextlib.contextmanager
+def running_mirror(folder):
+    """Yields a function that waits for a status."""
     def wait_for(condition):
         deadline = time.monotonic() + HANG_SECONDS
-        while not condition(status := json.loads(holdfast(tmp_path, "mirror", "status", "--wait", "--json", check=False).stdout or "{}")):
+        while not condition(status := json.loads(holdfast(folder, "mirror", "status", "--wait", "--json", check=False).stdout or "{}")):
             assert mirror.poll() is None and time.monotonic() < deadline, status
         return status
 
+    mirror = subprocess.Popen([BINARY, "mirror", "run", "--dir", "trial", "--as", "app"], cwd=folder, env=ENVIRONMENT | {"PGPASSWORD": PASSWORD})
+    try:
+        yield wait_for
+    finally:
+        mirror.kill()
+        mirror.wait()
+
+
+@pytest.mark.parametrize("name", [path.stem if path.stem in ("awkward", "rental") else pytest.param(path.stem, marks=pytest.mark.full)
+                                  for path in sorted(SCHEMAS.glob("*.sql"))])
+def test_the_mapping_takes_over_from_the_import_and_erases_a_person(postgres, tmp_path, name):
     with of_schema(postgres, tmp_path, name) as draft:
         confirm_all(tmp_path)
-        mirror = subprocess.Popen([BINARY, "mirror", "run", "--dir", "trial", "--as", "app"], cwd=tmp_path,
-                                  env=ENVIRONMENT | {"PGPASSWORD": PASSWORD})
-        try:
+        with running_mirror(tmp_path) as wait_for:
             status = wait_for(bool)
             assert not (status["problems"] or status["pauses"] or status["rejected"]), status
             listed = draft.shell(f"curl -sf --cacert trial/tls/ca.crt --cert trial/clients/app.crt --key trial/clients/app.key "
@@ -517,6 +581,30 @@ def test_the_mapping_takes_over_from_the_import_and_erases_a_person(postgres, tm
             holdfast(tmp_path, "erase", min(json.loads(listed)["subjects"]), "--yes", "--dir", "trial", "--as", "app")
             wait_for(lambda status: status["pending_erasures"] == 0)
             draft.shell("holdfast mirror compare --as app")
-        finally:
-            mirror.kill()
-            mirror.wait()
+
+
+def test_the_proposed_files_are_erased_once_they_are_uncommented(postgres, tmp_path):
+    url = postgres.url(postgres.create(USERS + """
+        ALTER TABLE users ADD avatar text, ADD "Backdrop" text, ADD website text, ADD photo text;
+        UPDATE users SET avatar = 'canary' || id, "Backdrop" = 'https://canary.example/b/' || id || '.JPG?v=2', website = 'https://canary.example/',
+            photo = 'data:image/png;base64,canary';
+        CREATE TABLE clips (id int PRIMARY KEY, user_id int REFERENCES users ON DELETE SET NULL, filename text, s3_key text, mime text);
+        INSERT INTO clips SELECT id, id, 'canary.mp4', '/b/canary' || id, 'video/mp4' FROM users;
+        CREATE TABLE blobs (id int PRIMARY KEY, key text);"""))
+    store, mapping = tmp_path / "uploads", tmp_path / "mirror.yaml"
+    (store / "b").mkdir(parents=True)
+    others = {"canary2", "b/2.JPG", "b/canary2", "canary.mp4"}
+    for name in others | {"canary1", "b/1.JPG", "b/canary1"}:
+        (store / name).write_text("content")
+    with Draft(tmp_path, url) as draft:
+        assert doubts_about(draft, "outside exports") == {"users.avatar", "users.Backdrop", "clips.s3_key", "blobs.key"}
+        text = mapping.read_text()
+        assert "canary" not in text and not re.search("store|DELETE FROM public.clips", str(yaml.safe_load(text)))
+        mapping.write_text(re.sub(r"# (?=stores:|files:|  \w+: \{(folder|store):)", "", text).replace("/path/to/uploads", str(store)))
+        confirm_all(tmp_path)
+        with running_mirror(tmp_path) as wait_for:
+            status = wait_for(bool)
+            assert not status["problems"], status
+            draft.shell("holdfast erase 1 --yes --as app")
+            wait_for(lambda status: status["outcomes"].get("checked"))
+    assert {str(path.relative_to(store)) for path in store.rglob("*") if path.is_file()} == others
