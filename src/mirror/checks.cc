@@ -9,7 +9,7 @@ namespace holdfast::mirror {
 namespace {
 
 constexpr UnixMillis kCheckDelayMin = 1000, kCheckDelayMax = 600'000, kStoreInterval = 60'000;
-constexpr std::size_t kItemsPerInspection = 200'000;
+constexpr std::size_t kItemsPerInspection = 200'000, kPathsListed = 100;
 
 /// A requested erasure is inspected once its hook has run, or is paused. Nothing is removed until the stream has
 /// delivered the deletion, because the pauses must first see who else went with it.
@@ -33,13 +33,19 @@ constexpr const char* kReportableNotices = R"(
        LEFT JOIN outcomes o ON o.pseudonym = p.pseudonym
   WHERE hold IS NOT 'strangers' AND (p.subject IS NULL OR is_incomplete AND hold IS NULL) ORDER BY number LIMIT 500)";
 
-std::string remains_json(const InspectedPerson& person) {
+std::string remains_json(const State& state, const InspectedPerson& person) {
   boost::json::object files;
+  boost::json::array paths;
   for (const auto& [store, swept] : person.files) {
     if (swept.remaining() > 0) files[store] = swept.remaining();
+    for (const auto* const kind : {&swept.doubtful, &swept.reported, &swept.removable}) {
+      for (auto path = kind->begin(); path != kind->end() && paths.size() < kPathsListed; ++path)
+        paths.push_back(boost::json::object{{"store", store}, {"path", *path}});
+    }
   }
-  return boost::json::serialize(
-      boost::json::object{{"rows", boost::json::value_from(person.rows.counts)}, {"files", files}});
+  return boost::json::serialize(boost::json::object{{"rows", boost::json::value_from(person.rows.counts)},
+                                                    {"files", files},
+                                                    {"paths", state.encrypt(boost::json::serialize(paths))}});
 }
 
 std::string residue_json(const std::vector<ResidueMatch>& matches) {
@@ -121,7 +127,7 @@ void Checks::record_person(const InspectedPerson& person) {
   const bool is_deleted = person.was_read && person.rows.is_deleted();
   const bool has_residue = person.search != InspectedPerson::Search::none || !outcome.empty();
   state_.run(kUpdate, {person.subject, started_, or_null(outcome), or_null(person.failure),
-                       or_null(is_deleted ? person.doubt : ""), remains_json(person),
+                       or_null(is_deleted ? person.doubt : ""), remains_json(state_, person),
                        or_null(has_residue ? residue_json(person.residue) : ""), ended_.load(),
                        std::int64_t{is_deleted && outcome.empty() && person.has_remains()}, std::int64_t{is_deleted},
                        kCheckDelayMin, kCheckDelayMax});
@@ -134,8 +140,8 @@ void Checks::record(const Inspection& inspection) {
       state_.set("store " + name, store.identity);
       state_.set("store position " + name, position_);
     } else if (!store.failure.empty() || !store.sample.empty()) {
-      store_problems_.push_back(
-          fmt::format("the store {}: {}", name, store.failure.empty() ? kUnrecognisedStore : store.failure));
+      store_problems_.push_back(store.failure.empty() ? fmt::format("the store {}: {}", name, kUnrecognisedStore)
+                                                      : store.failure);
     }
   }
   for (const InspectedPerson& person : inspection.people) record_person(person);

@@ -22,7 +22,8 @@ json::array pending_erasures(State& state, const Mapping& mapping) {
       WHEN outcome IS NOT NULL THEN 'nothing is left; waiting until the mirror is current'
       WHEN coalesce(problem, failure, doubt) IS NOT NULL THEN coalesce(iif(deleted_at IS NULL, problem, NULL), failure, doubt, problem)
       WHEN stage = 'requested' AND (hold IS NOT 'approved' OR retry_at IS NOT NULL) THEN 'not started'
-      WHEN is_incomplete THEN 'the account is gone, but these stay; delete them, or extend ''erase'', ''clean-up'' or ''anonymised-when'''
+      WHEN is_incomplete AND remains ->> 'rows' = '{}' THEN 'incomplete: files stay, as with ''report-only''; --paths lists them'
+      WHEN is_incomplete THEN 'incomplete: the account is gone, but these stay; delete them, or extend ''erase'', ''clean-up'' or ''anonymised-when'''
       WHEN remains IS NULL OR deleted_at IS NOT NULL THEN 'checking what remains'
       ELSE 'waiting for the app; if it anonymises rows, set ''anonymised-when''' END
     FROM checks c LEFT JOIN people USING (subject) ORDER BY 2 LIMIT 20)";
@@ -40,6 +41,7 @@ json::array pending_erasures(State& state, const Mapping& mapping) {
                                {"tables", std::move(tables)},
                                {"rows", json_object(remains, "rows")},
                                {"files", json_object(remains, "files")},
+                               {"encrypted_paths", json_string(remains, "paths")},
                                {"residue", parse_or(row[3], json::array())},
                                {"detail", row[5].text}});
   }
@@ -53,6 +55,21 @@ std::string table_of(const Mapping& mapping, std::int64_t tag) {
     if (agreement::tag_of(each.name) == tag) return each.table;
   }
   return "";
+}
+
+Result<void> decrypt_paths(json::object& status, VaultClient& vault) {
+  HF_TRY(const auto basis, vault.basis(percent_encode(json_string(status, "people"))));
+  json::array erasures = json_items(status, "erasures");
+  for (json::value& erasure : erasures) {
+    const std::string sealed = json_string(erasure, "encrypted_paths"), text = StateCipher(basis.key).decrypt(sealed);
+    if (sealed.empty()) continue;
+    if (text.empty())
+      return fail(Code::invalid, "mirror.state.foreign", "",
+                  "only the mirror's party can read the paths; check --server and --as");
+    erasure.as_object()["paths"] = parse_or({text}, {});
+  }
+  status["erasures"] = std::move(erasures);
+  return {};
 }
 
 json::object erasure_counts(State& state) {
@@ -91,6 +108,7 @@ json::object erasure_details(State& state, const Mapping& mapping) {
                                  {"detail", row[3].text}});
   return {{"erasures", pending_erasures(state, mapping)},
           {"outcomes", outcomes},
+          {"people", mapping.collections.front().name},
           {"residue", residue},
           {"unsearched", parse_or(state.setting("unsearched"), json::array())},
           {"files", files}};

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/hash.h"
+#include "base/media_type.h"
 #include "base/plain.h"
 
 namespace holdfast::mirror {
@@ -15,8 +16,10 @@ constexpr std::uint64_t kCopyPieceBytes = 4u << 20, kCopyBytesMax = std::uint64_
 }  // namespace
 
 void queue_file_copy(State& state, const CollectionMapping& mapped, const FileMapping& file, const RecordName& record,
-                     std::string_view path, RowChange change) {
-  const std::int64_t tag = agreement::tag_of(mapped.name), hash = state.hash(fmt::format("{} {}", file.store, path));
+                     std::string_view path, std::string_view name, RowChange change) {
+  if (name.empty()) name = path;
+  const std::string text = fmt::format("{}/{}", path, to_plain(name.substr(name.find_last_of("/\\") + 1, 200)));
+  const std::int64_t tag = agreement::tag_of(mapped.name), hash = state.hash(fmt::format("{} {}", file.store, text));
   const auto known =
       state.rows("SELECT id, hash FROM file_copies WHERE subject = ? AND collection = ? AND key = ? AND field = ?",
                  {record.subject, tag, record.key, file.copy_to});
@@ -24,7 +27,7 @@ void queue_file_copy(State& state, const CollectionMapping& mapped, const FileMa
   if (known.empty() || known[0][1].number != hash || change == RowChange::new_record) {
     // The new id keeps a transfer that is under way from counting for this file.
     state.run("REPLACE INTO file_copies (subject, collection, key, field, hash, sealed) VALUES (?, ?, ?, ?, ?, ?)",
-              {record.subject, tag, record.key, file.copy_to, hash, state.encrypt(path)});
+              {record.subject, tag, record.key, file.copy_to, hash, state.encrypt(text)});
   } else if (change == RowChange::updated) {
     state.run("UPDATE file_copies SET due = 0 WHERE id = ?", {known[0][0].number});
   }
@@ -68,12 +71,14 @@ Result<void> FileCopies::transfer(FileStore& store, Copy& copy) const {
     used += count;
     return count;
   };
-  const std::string name = to_plain(copy.path.substr(copy.path.rfind('/') + 1, 200));
-  HF_CHECK(transport_({"PUT",
-                       fmt::format("{}/files/{}?name={}", copy.record_url, copy.file->copy_to, percent_encode(name)),
-                       {{"Content-Type", info->content_type}, {"If-Match", "*"}},
-                       {}},
-                      source));
+  const std::string type =
+      info->content_type.ends_with("/octet-stream") ? media_type_of_file(copy.name) : info->content_type;
+  HF_CHECK(
+      transport_({"PUT",
+                  fmt::format("{}/files/{}?name={}", copy.record_url, copy.file->copy_to, percent_encode(copy.name)),
+                  {{"Content-Type", type}, {"If-Match", "*"}},
+                  {}},
+                 source));
   copy.tag = tag;
   return {};
 }
@@ -109,10 +114,11 @@ Result<void> FileCopies::advance() {
       state_.run("DELETE FROM file_copies WHERE id = ?", {row[0].number});
       continue;
     }
+    const std::string text = state_.decrypt(row[5].text);
     copies.push_back({row[0].number,
                       fmt::format("/v1/collections/{}/subjects/{}{}", mapped->name, percent_encode(row[1].text),
                                   mapped->key.empty() ? "" : "/records/" + percent_encode(row[3].text)),
-                      state_.decrypt(row[5].text),
+                      text.substr(0, text.rfind('/')), text.substr(text.rfind('/') + 1),
                       &*std::ranges::find(mapped->files, row[4].text, &FileMapping::copy_to),
                       row[6].is_null ? std::nullopt : std::optional(row[6].text)});
     state_.run("UPDATE file_copies SET due = 1 WHERE id = ?", {row[0].number});

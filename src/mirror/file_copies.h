@@ -18,9 +18,9 @@ enum class RowChange : std::uint8_t {
   updated,     ///< the file may have new content under the same path
   new_record,  ///< the vault may lack the file
 };
-/// An empty `path` removes the copy.
+/// An empty `path` removes the copy. Without a `name`, the copy has the end of the path.
 void queue_file_copy(State& state, const CollectionMapping& mapped, const FileMapping& file, const RecordName& record,
-                     std::string_view path, RowChange change);
+                     std::string_view path, std::string_view name, RowChange change);
 
 class FileCopies {
  public:
@@ -33,7 +33,7 @@ class FileCopies {
  private:
   struct Copy {
     std::int64_t id = 0;
-    std::string record_url, path;
+    std::string record_url, path, name;
     const FileMapping* file = nullptr;
     std::optional<std::string>
         tag;  ///< of the vault's copy: empty if it has none, and without a value if that is unknown

@@ -34,12 +34,12 @@ void sweep_stores(const LiveRows& live, const Inspection& inspection, InspectedP
     const InspectedStore& store = inspection.stores.at(address.name);
     const auto about = [&](const std::string& text) { return fmt::format("the store {}: {}", address.name, text); };
     if (!store.failure.empty()) {
-      person.failure = about(store.failure);
+      person.failure = store.failure;
       continue;
     }
     auto swept =
         sweep_store(live, address, person.subject, person.known_files, store.is_recognised ? mode : Sweep::look);
-    if (!swept) person.failure = about(swept.error().what);
+    if (!swept) person.failure = swept.error().what;
     if (!swept || mode == Sweep::remove) continue;
     if (!swept->doubtful.empty())
       person.doubt = about(

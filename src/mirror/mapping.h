@@ -31,8 +31,9 @@ struct EraseHook {
 struct FileMapping {
   std::string store, sql;
   bool is_prefix = false, is_report_only = false;
-  std::string copy_to;     ///< a `file` field
-  std::string definition;  ///< all that decides which locations a person gets
+  std::string copy_to;            ///< a `file` field
+  std::string name_sql = "NULL";  ///< for the copy
+  std::string definition;         ///< all that decides which locations a person gets
 };
 
 /// The expressions are SQL, in which the table is called `t`.

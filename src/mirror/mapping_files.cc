@@ -56,13 +56,15 @@ std::vector<FileMapping> read_files(const Node& node, const CollectionMapping& m
                                     const std::vector<StoreAddress>& stores, Findings& findings) {
   std::vector<FileMapping> out;
   each_named(node, "files", 64, findings, [&](const Node::Member& member) {
-    const Terms terms(member.value, "a row's files", {"store", "path", "prefix", "copy-to", "report-only"}, findings);
+    const Terms terms(member.value, "a row's files", {"store", "path", "prefix", "copy-to", "name", "report-only"},
+                      findings);
     const auto refuse = [&](const std::string& why) { findings.add(kMappingError, member.value.at, why); };
     FileMapping file;
     file.is_prefix = terms.optional("prefix") != nullptr;
     read_text(terms.optional("store"), file.store, findings);
     read_text(terms.optional(file.is_prefix ? "prefix" : "path"), file.sql, findings);
     read_text(terms.optional("copy-to"), file.copy_to, findings);
+    read_text(terms.optional("name"), file.name_sql, findings);
     if (const Node* const flag = terms.optional("report-only"))
       file.is_report_only = boolean_of(*flag, kMappingError, findings);
     if (std::ranges::count(stores, file.store, &StoreAddress::name) == 0)

@@ -33,7 +33,7 @@ constexpr std::string_view kCandidatesQuery = R"(
 constexpr std::string_view kFatesQuery = R"(
   SELECT CASE WHEN n.hashes IS NULL THEN $2 ELSE 'changed' END, c.owner,
          (SELECT string_agg(e.key, ', ' ORDER BY e.key) FROM jsonb_each(n.hashes) e WHERE e.value <> c.hashes -> e.key),
-         count(*), array_to_string((array_agg(nullif(array_to_string(c.key, ':'), '') ORDER BY c.place))[:10], ', ')
+         count(*), array_to_string((array_agg(nullif(array_to_string(c.key, ':'), '') ORDER BY length(c.key[1]), c.key))[:10], ', ')
   FROM json_to_recordset($1) c (part oid, place tid, key text[], owner text, hashes jsonb)
        LEFT JOIN LATERAL (SELECT {0} AS hashes FROM {1} t WHERE {2} LIMIT 1) n ON true
   WHERE (SELECT 1 FROM {1} t WHERE t.ctid = c.place AND t.tableoid = c.part) IS NULL

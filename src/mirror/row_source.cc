@@ -134,6 +134,7 @@ Result<RowSource> RowSource::create(Connection& source, const Catalogue& catalog
   std::string flags =
       fmt::format("{} IS TRUE, {}, {} IS TRUE", enclosed(mapped.where), is_kept, enclosed(mapped.anonymised_when));
   for (const FileMapping& file : mapped.files) flags += ", " + location_sql(mapped, file);
+  for (const FileMapping& file : mapped.files) flags += ", " + enclosed(file.name_sql);
   const std::string all_sql = list + out.from_ + flags;
   if (has_word(all_sql, "select")) out.why_polled_ = "replication cannot follow a subquery; use 'joins'";
   for (const char* const clock : {"now(", "age(", "current_date", "current_timestamp", "localtimestamp",
@@ -264,7 +265,8 @@ Result<void> RowSource::read(Connection& source, const Selection& selection,
     row.is_filtered = is_kept && !passes;
     row.is_anonymised = cells[2].text == "t";
     row.files = cells.subspan(3, mapped_->files.size());
-    cells = cells.subspan(3 + row.files.size());
+    row.file_names = cells.subspan(3 + row.files.size(), row.files.size());
+    cells = cells.subspan(3 + 2 * row.files.size());
     row.joined.clear();
     row.id = take_row_id(cells, is_polled() ? 0 : tables_.front()->key.size());
     for (std::size_t i = 1; i < tables_.size() && !is_polled(); ++i)

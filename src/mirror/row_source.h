@@ -23,7 +23,7 @@ struct SourceRow {
   bool is_anonymised = false;
   std::string_view failure;  ///< as in Selection
   std::span<Cell> cells;
-  std::span<Cell> files;  ///< a location for each of the mapping's
+  std::span<Cell> files, file_names;  ///< one for each of the mapping's
   std::span<Cell> distinctive;
 };
 

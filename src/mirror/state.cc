@@ -103,7 +103,7 @@ Result<State> State::open(const std::string& folder) {
 
 Result<void> State::use_key(const Key256& key) {
   key_ = derive_key(key, "mirror");
-  encryption_key_ = derive_key(key, "mirror traces");
+  cipher_ = StateCipher(key);
   run("INSERT OR IGNORE INTO settings VALUES ('key', ?)", {hash("")});
   const bool is_same = setting("key").number == hash("");
   HF_CHECK(commit());
@@ -113,21 +113,23 @@ Result<void> State::use_key(const Key256& key) {
       "this state belongs to another vault or party; check --server and --as, or name a new folder with --state");
 }
 
-std::string State::encrypt(std::string_view text) const {
+StateCipher::StateCipher(const Key256& key_from_server) : key_(derive_key(key_from_server, "mirror traces")) {}
+
+std::string StateCipher::encrypt(std::string_view text) const {
   Bytes out = random_bytes(crypto_secretbox_NONCEBYTES);
   out.resize(kSealedHeaderBytes + text.size());
   crypto_secretbox_easy(reinterpret_cast<unsigned char*>(&out[crypto_secretbox_NONCEBYTES]), unsigned_data(text),
-                        text.size(), unsigned_data(out), unsigned_data(encryption_key_.view()));
+                        text.size(), unsigned_data(out), unsigned_data(key_.view()));
   return to_base64(out);
 }
 
-std::string State::decrypt(std::string_view sealed) const {
+std::string StateCipher::decrypt(std::string_view sealed) const {
   const Bytes raw = from_base64(sealed).value_or("");
   if (raw.size() < kSealedHeaderBytes) return "";
   const ByteView box = ByteView(raw).substr(crypto_secretbox_NONCEBYTES);
   std::string out(raw.size() - kSealedHeaderBytes, '\0');
   const int failed = crypto_secretbox_open_easy(reinterpret_cast<unsigned char*>(out.data()), unsigned_data(box),
-                                                box.size(), unsigned_data(raw), unsigned_data(encryption_key_.view()));
+                                                box.size(), unsigned_data(raw), unsigned_data(key_.view()));
   return failed == 0 ? out : "";
 }
 

@@ -29,6 +29,19 @@ struct Person {
   bool has_records() const { return stage == Stage::live || stage == Stage::deleted; }
 };
 
+/// XSalsa20-Poly1305, in base64.
+class StateCipher {
+ public:
+  StateCipher() = default;
+  explicit StateCipher(const Key256& key_from_server);
+  std::string encrypt(std::string_view text) const;
+  /// Empty if the text is damaged, or was encrypted under another key.
+  std::string decrypt(std::string_view sealed) const;
+
+ private:
+  Key256 key_;
+};
+
 class State : public Database {
  public:
   /// Errors: unavailable "mirror.state".
@@ -37,9 +50,8 @@ class State : public Database {
   /// The key comes from the server and is never saved. invalid "mirror.state.foreign" if it is another than before.
   Result<void> use_key(const Key256& key);
   std::int64_t hash(std::string_view text) const { return keyed_hash(key_, text); }
-  /// XSalsa20-Poly1305, in base64. A damaged text decrypts to an empty one.
-  std::string encrypt(std::string_view text) const;
-  std::string decrypt(std::string_view sealed) const;
+  std::string encrypt(std::string_view text) const { return cipher_.encrypt(text); }
+  std::string decrypt(std::string_view sealed) const { return cipher_.decrypt(sealed); }
 
   Value setting(std::string_view name) { return value("SELECT value FROM settings WHERE name = ?", {name}); }
   void set(std::string_view name, Argument to) { run("REPLACE INTO settings VALUES (?, ?)", {name, to}); }
@@ -58,7 +70,8 @@ class State : public Database {
 
  private:
   explicit State(Database database) : Database(std::move(database)) {}
-  Key256 key_, encryption_key_;
+  Key256 key_;
+  StateCipher cipher_;
   std::unordered_map<std::string, Person> people_;
 };
 

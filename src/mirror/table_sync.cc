@@ -183,7 +183,8 @@ void TableSync::queue_files(const SourceRow& row, const Stored& before, const St
                                                                                 : RowChange::updated;
   for (std::size_t i = 0; i < row.files.size(); ++i) {
     const FileMapping& file = source_.mapping().files[i];
-    if (source_.copies(file)) queue_file_copy(state_, source_.mapping(), file, after.record, row.files[i].text, change);
+    if (source_.copies(file))
+      queue_file_copy(state_, source_.mapping(), file, after.record, row.files[i].text, row.file_names[i].text, change);
   }
 }
 

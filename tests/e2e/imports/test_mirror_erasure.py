@@ -142,8 +142,8 @@ def test_leftovers_are_reported_until_the_clean_up_removes_them(shop, uploads):
     shop.sql("DELETE FROM users WHERE id = 1; UPDATE users SET email = 'renamed@example.org' WHERE id = 2")
     [stuck] = shop.wait(lambda status: status["incomplete_erasures"])["erasures"]
     assert (stuck["rows"], stuck["files"]) == ({"follows": 1, "lines": 1}, {"bucket": 1})
-    shown = run("mirror", "status", shop.mapping, check=False)
-    assert shown.returncode == 1 and "1 file still in the store bucket" in shown.stdout
+    shown = shop.server.cli("mirror", "status", shop.mapping, "--paths", check=False)
+    assert shown.returncode == 1 and "1 file still in the store bucket\n      bucket: clip-é/1" in shown.stdout and "clip-" not in str(stuck)
     shop.erase(2)
     status = ended(shop, 1)
     assert (status["outcomes"], status["residue"]) == ({"residue-found": 1}, [{"table": "public.mails", "column": "body", "rows": 1}])
@@ -193,7 +193,7 @@ def test_files_are_copied_through_a_new_version_a_restriction_and_a_restore(shop
     large = os.urandom(5 << 20)
     uploads.s3.put("clip-é/1", large)
     uploads.s3.delete("clip-é/2")
-    shop.edit("path: t.video", "path: t.video, copy-to: film")
+    shop.edit("path: t.video", "path: t.video, copy-to: film, name: t.id || '.mp4'")
     assert "no file field film" in str(shop.start().wait()["warnings"])
     shop.server.cli("restrict", 6)
     shop.server.adopt(2, edit=lambda text: with_shop(text).replace("{at: clear}", "{at: clear, film: clear}").replace(
@@ -201,6 +201,7 @@ def test_files_are_copied_through_a_new_version_a_restriction_and_a_restore(shop
         "film: {type: file, category: user.content.public}"))
     assert [(each["key"], "no such file" in each["detail"]) for each in copied(1)["files"]] == [("2", True)]
     assert video(1) == large and (video(2), video(6)) == (404, 403) and shop.read(2)["orders"]
+    assert {"name": "3.mp4", "type": "video/mp4"}.items() <= shop.read(3)["orders"][0]["film"].items()
     shop.server.cli("backup", tmp_path / "records", "--keys", tmp_path / "keys", profile="oracle")
     uploads.s3.put("clip-é/4", b"overwritten")
     shop.sql("UPDATE orders SET at = now(), video = CASE id WHEN 2 THEN 'clip-é/9' WHEN 3 THEN NULL ELSE video END")

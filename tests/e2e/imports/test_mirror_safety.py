@@ -191,9 +191,10 @@ def test_the_printed_statements_fit_rds_and_leave_fragile_identities_unpublished
     assert "GRANT rds_replication TO managed;" in printed and "ALTER ROLE" not in printed
     shop.sql("".join(line + "\n" for line in printed.splitlines() if line.startswith(("ALTER", "CREATE", "GRANT"))))
     shop.sql("""DROP ROLE rds_replication; ALTER ROLE managed REPLICATION; CREATE TABLE lines_2 PARTITION OF lines FOR VALUES IN (2);
-                ALTER TABLE follows ADD total int GENERATED ALWAYS AS (follower + followed) STORED;
-                UPDATE lines SET amount = 7; UPDATE users SET about = 'works'; UPDATE follows SET followed = 3""")
+                UPDATE lines SET amount = 7; UPDATE users SET about = 'works'""")
     assert "a new partition would have no replica identity" in str(shop.start().settle()["warnings"])
+    shop.sql("ALTER TABLE follows ADD total int GENERATED ALWAYS AS (follower + followed) STORED; UPDATE follows SET followed = 3")
+    shop.settle()
 
 
 def test_status_names_a_renamed_column_and_a_new_personal_table(shop):

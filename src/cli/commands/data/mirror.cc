@@ -15,6 +15,7 @@
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
+#include "mirror/erasure_status.h"
 #include "mirror/slot.h"
 #include "mirror/status.h"
 
@@ -26,7 +27,7 @@ constexpr std::size_t kDifferencesKept = 1000;
 struct MirrorOptions {
   std::string mapping = "mirror.yaml", state, pause, subject;
   std::int64_t count = 0;
-  bool waits = false, repairs = false, searches = false;
+  bool waits = false, repairs = false, searches = false, lists_paths = false;
   ClientOptions client;
 
   std::string folder() const {
@@ -72,8 +73,12 @@ Result<int> run_mirror(const MirrorOptions& options) {
 }
 
 Result<int> show_mirror(const MirrorOptions& options, bool as_json) {
-  HF_TRY(const auto status,
-         options.waits ? mirror::await_status(options.folder()) : mirror::read_status(options.folder()));
+  HF_TRY(auto status, options.waits ? mirror::await_status(options.folder()) : mirror::read_status(options.folder()));
+  if (options.lists_paths) {
+    HF_TRY(Client client, mirror_client(options.client));
+    mirror::VaultClient vault = vault_client_of(client);
+    HF_CHECK(mirror::decrypt_paths(status, vault));
+  }
   as_json ? print_json(status) : print_mirror_status(status, options.folder());
   const mirror::Verdict verdict = mirror::verdict_of(status);
   return verdict == mirror::Verdict::well      ? exit_ok
@@ -192,9 +197,12 @@ void add_mirror(CLI::App& program, Session& session) {
                           "shop.yaml --state /var/lib/holdfast-mirror",
                           [](const MirrorOptions& given, bool) { return run_mirror(given); }),
                      options->client);
-  add("status", "Show the lag, rejected rows, pending erasures and pauses", "mirror.yaml --wait",
-      "--state /var/lib/holdfast-mirror --json", show_mirror)
-      ->add_flag("--wait", options->waits, "First wait until the vault has everything that is committed now");
+  CLI::App* status = add("status", "Show the lag, rejected rows, pending erasures and pauses", "mirror.yaml --wait",
+                         "--state /var/lib/holdfast-mirror --json", show_mirror);
+  status->add_flag("--wait", options->waits, "First wait until the vault has everything that is committed now");
+  status->add_flag("--paths", options->lists_paths,
+                   "List erased people's remaining files; needs the mirror's certificate");
+  add_client_options(*status, options->client);
   CLI::App* confirm = add("confirm", "Let a paused erasure or removal go ahead", "deletions 250",
                           "missing-rows 12 --state /var/lib/holdfast-mirror", confirm_mirror);
   confirm->add_option("PAUSE", options->pause, "Name of the pause, as 'status' prints it")->required();

@@ -49,7 +49,7 @@ boost::json::object preview_json(const mirror::Preview& preview, const std::opti
 }
 
 void print_previewed_files(const std::string& store, const mirror::SweptFiles& files) {
-  print_line("\nfiles in " + store);
+  print_line("\nfiles in " + store + " would be");
   const auto print = [](const std::set<std::string>& paths, std::string_view action, std::string_view reason) {
     if (paths.empty()) return;
     print_line(fmt::format("  {:<8} {}{}: {}{}", action, counted(paths.size(), "file", "files"), reason,
@@ -62,7 +62,7 @@ void print_previewed_files(const std::string& store, const mirror::SweptFiles& f
   if (!files.refusal.empty())
     print_line("  UNKNOWN: " + files.refusal);
   else if (files.remaining() == 0 && files.needed.empty())
-    print_line("  none found");
+    print_line("  unchanged, because none was found");
 }
 
 void print_previewed_residue(const mirror::Preview& preview, const mirror::Residue& residue) {
@@ -73,7 +73,7 @@ void print_previewed_residue(const mirror::Preview& preview, const mirror::Resid
                          counted(preview.values.size(), "distinctive value", "distinctive values")));
   for (const auto& [table, column, rows] : residue.matches.front())
     print_line(to_plain(fmt::format("  {}, {}: {}{}", table, column, rows_text(rows),
-                                    preview.mapped_tables.contains(table) ? "" : ", NOT MAPPED")));
+                                    preview.mapped_tables.contains(table) ? ", in a mapped table" : ", NOT MAPPED")));
   if (residue.matches.front().empty()) print_line("  nothing");
   if (!residue.unsearched.empty())
     print_line(to_plain(fmt::format("The role cannot read: {}", fmt::join(residue.unsearched, ", "))));
@@ -127,6 +127,7 @@ void print_erasure_preview(const mirror::Preview& preview, const std::optional<m
   for (const auto& [table, count] : preview.remaining)
     print_line(fmt::format("  {}: {}", to_plain(table), rows_text(count)));
   for (const auto& [store, files] : preview.files) print_previewed_files(store, files);
+  if (!preview.files.empty()) print_line("The erasure also covers files that the person's rows named earlier.");
   if (residue) print_previewed_residue(preview, *residue);
   print_line("\nNothing was changed.");
 }

@@ -56,6 +56,8 @@ void print_mirror_erasures(const boost::json::object& status) {
     for (const auto& store : files)
       print_line(fmt::format("    {} still in the store {}", counted(json_count(files, store.key()), "file", "files"),
                              to_plain(store.key())));
+    for (const auto& file : json_items(erasure, "paths"))
+      print_line(fmt::format("      {}: {}", json_text(file, "store"), json_text(file, "path")));
     print_residue(erasure);
   }
   const auto& outcomes = json_object(status, "outcomes");
