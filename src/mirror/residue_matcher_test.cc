@@ -18,8 +18,7 @@ TEST(ResidueMatcher, FindsOnlyWholeAddresses) {
   expect_matches(
       "Ann@x.org",
       {"Write to ANN@X.ORG.", "<ann@x.org>,ann@x.org", "'ann@x.org'", "«ann@x.org»", "请联系ann@x.org谢谢",
-       "\xff"
-       "ann@x.org\xc3"},
+       "\377ann@x.org\xc3"},
       {"", "joann@x.org", "jo.ann@x.org", "éann@x.org", "ann@x.org.uk", "ann@x.organic", "ann@x.or", "ann x org"});
 }
 
