@@ -38,7 +38,7 @@ test("the receipt shows the app's outcome without a session, and the public page
       await page.getByText("does not recognise the receipt").waitFor();
       await page.goto(new URL("#/report", page.url()).href);
       await page.reload();
-      await page.getByText("app-us claims the outcome “Residue found”").waitFor();
+      await page.getByText("app-us claimed the outcome “Residue found”").waitFor();
       await page.getByText("Residue found: 1").waitFor();
       await page.getByText(/own claim.*git history/).waitFor();
     },

@@ -14,7 +14,7 @@ export const erasures = {
   claim: "An outcome is the mirroring party’s own claim, which the trustee cannot check.",
   unsearched: "Not searched: unmapped files (such as git history), the database’s own files, caches, logs, CDNs and backups.",
   reported: (party: string, outcome: string, count: string): string =>
-    `${party} claims the outcome “${outcome}” for ${count || "some"} ${count === "1" ? "erasure" : "erasures"}`,
+    `${party} claimed the outcome “${outcome}” for ${count || "some"} ${count === "1" ? "erasure" : "erasures"}`,
 
   receipt: {
     title: "Your deletion receipt",

@@ -18,7 +18,7 @@ export const erasures: typeof english = {
   unsearched:
     "La recherche ne couvre pas les fichiers non déclarés (comme l’historique git), les fichiers internes de la base, les caches, les journaux, les CDN et les sauvegardes.",
   reported: (party, outcome, count) =>
-    `${party} déclare le résultat « ${outcome} » pour ${count || "des"} ${count === "1" ? "effacement" : "effacements"}`,
+    `${party} a déclaré le résultat « ${outcome} » pour ${count || "des"} ${count === "1" ? "effacement" : "effacements"}`,
 
   receipt: {
     title: "Votre reçu de suppression",
