@@ -20,13 +20,14 @@ BENCH_PACKAGES := $(shell grep -v '^\#' packaging/bench-packages.txt) $(WORKLOAD
 export PYTHON := /usr/bin/python3
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 
-.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-release test-sanitized test-debian13 test-postgres18 test-readme demo demo-app demo-workload demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
+.PHONY: help deps deps-test deps-more quick test-more deps-bench build everything deb image check test test-full test-packages test-reproducible test-image test-release test-sanitized test-debian13 test-postgres18 test-readme demo demo-app demo-workload demo-gitea deps-gitea test-gitea demo-kubernetes deps-kubernetes test-kubernetes demo-succession demo-cluster soak-cluster fuzz asan tsan bench soak format lint tidy clean
 
 help:
 	@echo 'make demo [KEEP=1]     install, make the quick build, and show the main story; KEEP=1 leaves the server running; TOUR=1 shows everything'
 	@echo 'make demo-app          an app to click through whose people live in Holdfast, and its support desk; CONFINED=1 confines its backend, as root'
 	@echo 'make demo-workload [KEEP=1]   a stock Django site and its PostgreSQL, confined by an agreement; as root'
 	@echo 'make demo-kubernetes [KEEP=1]   the same site in a Kubernetes cluster whose only exit is the gateway; as root, with micromamba'
+	@echo 'make demo-gitea [KEEP=1] [CLEAN_UP=0]   export and erasure of rows and uploads in an unmodified Gitea; as root, with micromamba'
 	@echo 'make demo-succession   a refused rollback, a handover to another trustee, and a recovery from escrow'
 	@echo 'make demo-cluster      three servers on a Ceph cluster on this machine; one server and one OSD are killed under load'
 	@echo 'make test              the unit tests, and one end-to-end path through each capability that needs neither Ceph nor a cluster'
@@ -37,6 +38,7 @@ help:
 	@echo 'make test-full         all of these, the optimised build with large sizes, long campaigns, packages and fresh Debian systems; resumes after a failure; as root'
 	@echo 'make test-release      every test on the optimised build, and those of the Debian packages'
 	@echo 'make test-kubernetes   the Kubernetes demo, and the deployer under faults; as root, with micromamba'
+	@echo 'make test-gitea        the Gitea demo, with and without the clean-up; as root, with micromamba'
 	@echo 'make test-packages     test-reproducible (compiles twice; CACHED=1 uses the compiler cache) and test-image (under runc); as root'
 	@echo 'make test SLOW_SYNC_MS=4   the same on a slow disk: every sync takes so much longer'
 	@echo 'make test-readme       make demo and make test in a minimal Debian 12 beneath build/; CACHED=1 uses the compiler cache; as root'
@@ -124,7 +126,7 @@ everything: deps
 test-full:
 	@MAKE='$(MAKE)' tests/stages.sh --resume build/test-full test test-more 'test-sanitized HOLDFAST_FULL=1 FUZZ_SECONDS=60' \
 	  'test-release HOLDFAST_FULL=1' 'lint ALL=1' 'soak RUNS=500 SEED=1' tsan 'soak-cluster HOLDFAST_FULL=1' \
-	  'test-kubernetes HOLDFAST_FULL=1' test-postgres18 test-image test-reproducible test-readme test-debian13
+	  'test-kubernetes HOLDFAST_FULL=1' test-gitea test-postgres18 test-image test-reproducible test-readme test-debian13
 	@echo 'make test-full: no test failed'
 
 # Before a ctest: what it runs syncs as slowly as SLOW_SYNC_MS says.
@@ -174,6 +176,9 @@ test-postgres18: quick deps-more
 
 test-kubernetes: build deps-kubernetes
 	$(PYTEST) -x tests/kubernetes
+
+test-gitea: deps-test deps-gitea
+	$(PYTEST) -x tests/gitea
 
 test-packages:
 	@$(MAKE) --no-print-directory test-image
@@ -247,6 +252,14 @@ demo-workload: build
 	@$(call INSTALL,$(WORKLOAD_PACKAGES) chromium chromium-driver)
 	@$(PYTHON) -B examples/workload/images.py
 	@$$( (( EUID == 0 )) || echo sudo ) env KEEP='$(KEEP)' $(PYTHON) -B -u examples/workload/demo.py build/release/bin/holdfast
+
+deps-gitea: quick
+	@$(call INSTALL,$(WORKLOAD_PACKAGES) chromium chromium-driver)
+	@PYTHONPATH=examples/workload $(PYTHON) -B examples/gitea/gitea_images.py build/quick/bin/holdfast
+
+demo-gitea: deps-gitea
+	@$$( (( EUID == 0 )) || echo sudo ) env KEEP='$(KEEP)' CLEAN_UP='$(CLEAN_UP)' PYTHONPATH=examples/workload \
+	  $(PYTHON) -B -u examples/gitea/gitea_demo.py build/quick/bin/holdfast
 
 deps-kubernetes:
 	@$(call INSTALL,$(WORKLOAD_PACKAGES) skopeo chromium chromium-driver)

@@ -13,7 +13,7 @@ from typing import Any
 import mocks
 from deployment import OPERATOR, OVERSEER, TRUSTEE, WAIT_SECONDS, responds, stop_process, wait_for
 from images import HERE, IMAGES
-from site_demo import NEW_ADDRESS, USER_IDS, SiteDemo, expect, heading, main, webdriver
+from site_demo import NEW_ADDRESS, USER_IDS, SiteDemo, erase_in_my_data, expect, heading, main, webdriver
 
 MIRRORED_ADDRESS = "mira@lind.example"
 MIRROR_STATE = "state/workloads/site/volumes/mirror"
@@ -157,10 +157,7 @@ class Demo(SiteDemo):
         expect(self.list_users(browser) == ["admin", "mira"] and is_in_admin_log(), "mira in Django's users and in its admin log")
         browser.open(self.deployment.holdfast("console", "--subject", USER_IDS["mira"], "--as", TRUSTEE).strip())
         browser.shows(MIRRORED_ADDRESS)
-        browser.follow("Delete my data …")
-        browser.click("dialog input[type=checkbox]")
-        browser.follow("Delete permanently")
-        browser.shows("The trustee has deleted your records")
+        erase_in_my_data(browser)
         print(f"Chromium opened mira's page, which showed {MIRRORED_ADDRESS}, and deleted her data.")
         wait_for(lambda: self.list_users(browser) == ["admin"], "mira to disappear from Django's users")
         expect(not is_in_admin_log(), "no entry about mira in Django's admin log")

@@ -13,32 +13,36 @@ def python_layer() -> pathlib.Path:
     return pathlib.Path(package_layer(["python3-django", "python3-psycopg2", "gunicorn"]))
 
 
-def build_images() -> dict[str, str]:
-    """Returns the image IDs, by the name of each image's folder."""
+def build_database_image(out: pathlib.Path, owner: str, mirror_sql: pathlib.Path) -> str:
     # LLVM is needed only to compile queries, which start.sh turns off. It would double the image.
     postgres = package_layer(["postgresql", "dash", "coreutils", "libc-bin"], without=["libllvm*", "libz3*", "locales", "libc-l10n"])
+    scripts = file_layer({HERE / "database/start.sh": "/srv/database/start.sh", mirror_sql: "/srv/database/mirror.sql"})
+    config = {"Cmd": ["sh", "/srv/database/start.sh"], "Env": ["PATH=/usr/bin", f"PGUSER={owner}"], "StopSignal": "SIGINT"}
+    return str(write_layout(out, [postgres, scripts], config))
+
+
+def build_images() -> dict[str, str]:
+    """Returns the image IDs, by the name of each image's folder."""
     web = [python_layer(), file_layer({HERE / "web": "/srv/web"})]
     starts_web = {"Cmd": ["python3", "start.py"], "WorkingDir": "/srv/web", "Env": ["PATH=/usr/bin", "PYTHONUNBUFFERED=1"]}
-    starts_database = {"Cmd": ["sh", "/srv/database/start.sh"], "Env": ["PATH=/usr/bin"], "StopSignal": "SIGINT"}
-    images = {"database": ([postgres, file_layer({HERE / "database": "/srv/database"})], starts_database),
-              "web-1": (web, starts_web),
-              "web-2": ([*web, file_layer({HERE / "telemetry": "/srv/web"})], starts_web)}
-    return {name: write_layout(IMAGES / name, layers, config) for name, (layers, config) in images.items()}
+    return {"database": build_database_image(IMAGES / "database", "django", HERE / "database/mirror.sql"),
+            "web-1": write_layout(IMAGES / "web-1", web, starts_web),
+            "web-2": write_layout(IMAGES / "web-2", [*web, file_layer({HERE / "telemetry": "/srv/web"})], starts_web)}
 
 
-def build_mirror_image(binary: pathlib.Path) -> str:
+def build_mirror_image(binary: pathlib.Path, out: pathlib.Path = IMAGES / "mirror", mappings: pathlib.Path = HERE / "mirror") -> str:
     """Returns the image ID. The libraries are those that the program loads on this machine, so nothing is downloaded."""
     linked = subprocess.run(["ldd", binary], check=True, stdout=subprocess.PIPE, text=True).stdout
     libraries = {pathlib.Path(path): merged_path(path.lstrip("/")) for path in re.findall(r"(/\S+) \(0x", linked)}
     layers = [store_layer(lambda layer: add_system(layer, [])), file_layer(libraries),
-              file_layer({binary: "/usr/bin/holdfast", HERE / "mirror": "/srv/mirror"})]
+              file_layer({binary: "/usr/bin/holdfast", mappings: "/srv/mirror"})]
     # Otherwise each build of the program would leave a layer behind.
-    for blob in (IMAGES / "mirror/blobs/sha256").glob("*"):
+    for blob in (out / "blobs/sha256").glob("*"):
         if (cached := LAYERS / blob.name).exists() and cached not in layers:
             cached.unlink()
             blob.unlink()
     command = ["holdfast", "mirror", "run", "/srv/mirror/mirror.yaml", "--state", "/var/lib/holdfast-mirror"]
-    return str(write_layout(IMAGES / "mirror", layers, {"Cmd": command, "Env": ["PATH=/usr/bin"]}))
+    return str(write_layout(out, layers, {"Cmd": command, "Env": ["PATH=/usr/bin"]}))
 
 
 if __name__ == "__main__":

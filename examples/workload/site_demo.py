@@ -34,6 +34,13 @@ def expect(condition: object, what: str) -> None:
         raise SystemExit(f"The demo went wrong: expected {what}")
 
 
+def erase_in_my_data(browser: Any) -> None:
+    browser.follow("Delete my data …")
+    browser.click("dialog input[type=checkbox]")
+    browser.follow("Delete permanently")
+    browser.shows("The trustee has deleted your records")
+
+
 class SiteDemo:
     def __init__(self, binary: pathlib.Path, folder: pathlib.Path, cleanup: contextlib.ExitStack, secrets: pathlib.Path,
                  telemetry_address: str) -> None:
@@ -119,7 +126,12 @@ class SiteDemo:
                 print(f"\nTo: {mail.to}\nSubject: {mail.subject}\n{mail.body}")
 
 
-def main(demo: Callable[[pathlib.Path, pathlib.Path, contextlib.ExitStack], Any], target: str, usage: str, first_heading: str) -> None:
+def build_site_images(binary: pathlib.Path) -> dict[str, str]:
+    return {**build_images(), "mirror": build_mirror_image(binary)}
+
+
+def main(demo: Callable[[pathlib.Path, pathlib.Path, contextlib.ExitStack], Any], target: str, usage: str, first_heading: str,
+         build: Callable[[pathlib.Path], dict[str, str]] = build_site_images) -> None:
     if len(sys.argv) != 2:
         raise SystemExit(usage)
     if os.geteuid() != 0:
@@ -130,7 +142,7 @@ def main(demo: Callable[[pathlib.Path, pathlib.Path, contextlib.ExitStack], Any]
         signal.signal(number, signal.default_int_handler)
     heading(first_heading)
     binary = pathlib.Path(sys.argv[1]).resolve()
-    for name, image in (build_images() | {"mirror": build_mirror_image(binary)}).items():
+    for name, image in build(binary).items():
         print(f"{name:9} {image}")
     try:
         with tempfile.TemporaryDirectory(prefix="holdfast-workload-") as folder, contextlib.ExitStack() as cleanup:

@@ -1,0 +1,145 @@
+"""Two people leave an unmodified, confined Gitea, and a search shows what stays of them. `make demo-gitea` calls this, as root.
+
+    gitea_demo.py build/quick/bin/holdfast     CLEAN_UP=0 only reports what Gitea leaves. KEEP=1 keeps everything running until Ctrl-C
+"""
+import contextlib
+import os
+import pathlib
+import signal
+import zipfile
+from typing import Any
+
+from deployment import OPERATOR, OVERSEER, TRUSTEE
+from gitea_images import build_images
+from gitea_people import Person
+from gitea_search import search
+from gitea_site import MIRROR_STATE, WORKLOAD, Site
+from site_demo import erase_in_my_data, expect, heading, main, webdriver
+
+
+class Demo:
+    def __init__(self, binary: pathlib.Path, folder: pathlib.Path, cleanup: contextlib.ExitStack) -> None:
+        self.site = Site(binary, folder, cleanup)
+        self.holdfast = self.site.deployment.holdfast
+        self.browser = cleanup.enter_context(contextlib.closing(webdriver.Browser(folder, 1280, 900)))
+
+    def show_search(self) -> Any:
+        results = search(self.site, self.mira, self.noah)
+        for person, found in zip((self.mira, self.noah), results):
+            print(f"The search finds {'these traces' if found else 'nothing'} of {person.name}{':' if found else '.'}")
+            for place, markers in sorted(found.items()):
+                print(f"  {place:35} {', '.join(sorted(markers))}")
+        return results
+
+    def set_up(self, cleans_up: bool) -> None:
+        heading("2. The parties release Gitea, PostgreSQL and MinIO, and the trustee runs them without a network")
+        self.site.start()
+        self.mira, self.noah, self.priya = people = [Person(self.site.administrator, name) for name in ("mira", "noah", "priya")]
+        for person in people:
+            person.move_in()
+        print("mira, noah and priya each have an avatar, a repository, and an issue with videos.")
+
+        heading("3. The second release adds the mirror" + ("" if cleans_up else ", with its clean-up switched off"))
+        self.site.start_mirror(cleans_up)
+        self.site.wait_for_mirror()
+        for person in (self.mira, self.noah):
+            person.visit(self.priya)
+        for person in people:
+            person.replace_uploads()
+            person.check_pages_and_files()
+        print("mira and noah posted in priya's repository. All three replaced their avatar and deleted a video.")
+        self.site.wait_for_mirror()
+
+        heading("4. A search of the database dump, the folders and every object version shows where Gitea keeps their data")
+        for person, found in zip((self.mira, self.noah), self.show_search()):
+            missed = set(person.markers).difference(*found.values())
+            expect(missed == {"name of deleted video"}, f"the search to find all that {person.name} has stored, but it missed {missed}")
+        self.traces_of_priya = search(self.site, self.priya)
+
+    def export(self) -> None:
+        heading("5. The operator gets only a token of mira's address. She downloads her data in My data")
+        expect(self.mira.email not in self.holdfast("get", "support", self.mira.id, "--as", OPERATOR), "only a token")
+        self.browser.open(self.holdfast("console", "--subject", self.mira.id, "--as", TRUSTEE).strip())
+        self.browser.shows(self.mira.email)
+        self.browser.follow("Download all (ZIP)")
+        download = self.site.wait(lambda: next(filter(zipfile.is_zipfile, self.site.folder.glob("*.zip")), None), "the download")
+        with zipfile.ZipFile(download) as archive:
+            files = {name: archive.read(name) for name in archive.namelist() if name != "export.json"}
+        expect(sorted(files.values()) == sorted(self.mira.files.values()), f"exactly her uploads in the archive, but it has {list(files)}")
+        print(f"The archive has her avatar and her {len(files) - 1} videos, byte for byte:", *files, sep="\n  ")
+
+    def erase(self) -> None:
+        heading("6. mira erases herself in My data, and Gitea's administrator deletes noah")
+        erase_in_my_data(self.browser)
+        self.browser.shows("Keep this link")
+        self.receipt = self.browser.run("return document.querySelector('a[href*=receipt]').href")
+        # A deletion during the mirror's call for mira would wait for confirmation, because that call might have caused it.
+        self.site.wait(lambda: any(self.site.outcomes().values()), "the outcome of mira's erasure")
+        self.site.administrator.call("DELETE", f"/admin/users/{self.noah.name}?purge=true")
+        names = {each["login"] for each in self.site.administrator.call("GET", "/admin/users")}
+        expect(names == {self.site.administrator.name, self.priya.name}, f"Gitea to have deleted both, but it has {names}")
+        print("Gitea has deleted both accounts.")
+
+    def wait_for_outcomes(self, outcome: str) -> None:
+        self.site.wait(lambda: self.site.outcomes().get(outcome) == 2, f"two erasures with the outcome '{outcome}'")
+
+    def check_receipt(self, expected: str) -> None:
+        heading("8. mira opens her receipt, without signing in")
+        self.browser.call("DELETE", "/cookie")
+        self.browser.open("about:blank")
+        self.browser.open(self.receipt)
+        self.browser.shows(expected)
+        self.browser.shows(f"{OPERATOR}\nNot finished yet")  # The operator has not acknowledged its notice.
+        print(self.browser.run("return document.querySelector('ul[aria-live]').innerText"))
+
+    def expect_nothing_left(self) -> None:
+        heading("7. The mirror cleans up after Gitea, and checks. The search is repeated")
+        self.wait_for_outcomes("checked")
+        self.holdfast("mirror", "status", "--wait", "--state", MIRROR_STATE)
+        expect(not any(self.show_search()), "no trace of either")
+        self.check_receipt("Says that it has deleted your data, and that a search found no more")
+
+    def expect_leftovers_reported(self) -> None:
+        heading("7. The mirror reports what Gitea has left, and acknowledges neither erasure. The search is repeated")
+        self.wait_for_outcomes("incomplete")
+        self.holdfast("mirror", "status", "--wait", "--state", MIRROR_STATE, exit_code=1)
+        expect(all(self.show_search()), "traces of both")
+        self.check_receipt("Not finished yet: some of your records or files remain")
+
+    def verify(self) -> None:
+        heading("9. priya has lost nothing, and the overseer verifies the evidence")
+        self.priya.check_pages_and_files()
+        expect(search(self.site, self.priya) == self.traces_of_priya, "priya's data in the same places as before")
+        print(f"Gitea still serves priya's {len(self.priya.pages)} texts and {len(self.priya.files)} files.")
+        expect(not (blocked := self.site.deployment.blocked(WORKLOAD)), f"no attempt to leave the sandbox, but got {blocked}")
+        expect("GOOD" in self.site.deployment.verify(), "the verdict GOOD")
+
+    def keep_running(self) -> None:
+        heading("Everything is still running")
+        with contextlib.suppress(KeyboardInterrupt):
+            print(f"Gitea      http://127.0.0.1:{self.site.port}")
+            for account in (self.priya, self.site.administrator):
+                print(f"           as {account.name} with the password {account.password}")
+            print(f"Commands   as root: cd {self.site.folder}; export HOLDFAST_DIR=hf PATH={self.site.deployment.binary.parent}:$PATH\n"
+                  f"           holdfast mirror status --state {MIRROR_STATE}\n"
+                  f"           holdfast console --subject {self.priya.id} --as {TRUSTEE}\n"
+                  f"           holdfast console --as {OVERSEER}\n"
+                  "Ctrl-C stops everything and removes the folder.")
+            signal.pause()
+
+    def run(self) -> None:
+        cleans_up = os.environ.get("CLEAN_UP") != "0"
+        self.set_up(cleans_up)
+        self.export()
+        self.erase()
+        if cleans_up:
+            self.expect_nothing_left()
+        else:
+            self.expect_leftovers_reported()
+        self.verify()
+        if os.environ.get("KEEP"):
+            self.keep_running()
+
+
+if __name__ == "__main__":
+    main(Demo, "demo-gitea", __doc__, "1. Images from conda-forge's and Debian's packages, with no registry", build_images)

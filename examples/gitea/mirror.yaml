@@ -1,0 +1,49 @@
+# Which of Gitea's rows and files belong to whom. This file is in the mirror's image, so the parties sign it with the release.
+mirror: 1
+source: postgres://mirror@127.0.0.1/postgres
+
+stores:
+  avatars: {folder: /data/avatars}
+  repositories: {folder: /data/repositories}
+  attachments: {s3: "http://127.0.0.1:9000/gitea/attachments", credentials-file: /run/secrets/storage-credentials}
+
+collections:
+  account:
+    table: public."user"
+    subject: t.id
+    where: t.type = 0                   # organisations are rows of this table too
+    files:
+      # Gitea does not record an avatar's format. It converts large pictures to PNG.
+      avatar: {store: avatars, path: "nullif(t.avatar, '')", copy-to: picture, name: "'avatar.png'"}
+      # Gitea draws a picture for each new account, names it after a hash of the address, and keeps it after an upload.
+      identicon: {store: avatars, path: md5(lower(t.email))}
+      repositories: {store: repositories, prefix: t.lower_name}
+    people:
+      erase: {url: "http://127.0.0.1:3000/api/v1/admin/users/{name}?purge=true", method: DELETE, token-file: /run/secrets/gitea-token}
+      # Gitea keeps most of what a person did in other people's repositories.
+      clean-up:
+        - DELETE FROM action WHERE act_user_id = $1
+        - DELETE FROM attachment WHERE uploader_id = $1
+        - DELETE FROM notification WHERE user_id = $1 OR updated_by = $1
+        - DELETE FROM issue_content_history WHERE poster_id = $1
+            OR (comment_id = 0 AND issue_id IN (SELECT id FROM issue WHERE poster_id = $1))
+        # An issue stays for the sake of other people's replies. Gitea shows user -1 as "Ghost".
+        - UPDATE issue SET poster_id = -1, name = '(erased)', content = '' WHERE poster_id = $1
+        # Gitea has deleted the plain comments. These rows are reviews, and events such as closing an issue.
+        - UPDATE comment SET poster_id = -1, content = '', old_title = '', new_title = '' WHERE poster_id = $1
+  addresses: {table: public.email_address, subject: t.uid, key: t.id}
+  repositories: {table: public.repository, subject: t.owner_id, key: t.id}
+  issues: {table: public.issue, subject: t.poster_id, key: t.id, where: t.poster_id > 0}
+  comments: {table: public.comment, subject: t.poster_id, key: t.id, where: t.poster_id > 0}
+  edits: {table: public.issue_content_history, subject: t.poster_id, key: t.id}
+  activity: {table: public.action, subject: t.act_user_id, key: t.id}   # one row for each feed that shows the event
+  attachments:
+    table: public.attachment
+    subject: t.uploader_id
+    key: t.id
+    files:
+      upload:
+        store: attachments
+        path: substr(t.uuid::text, 1, 1) || '/' || substr(t.uuid::text, 2, 1) || '/' || t.uuid
+        copy-to: content
+        name: t.name

@@ -1,0 +1,80 @@
+"""`make demo-gitea`, with and without the clean-up. The demo checks each of its steps; this adds what it shows, and the exact leftovers."""
+import contextlib
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+
+import pytest
+
+from deployment import responds
+from gitea_demo import Demo
+from gitea_images import build_images
+from gitea_search import search
+from guides.test_demo_workload import processes_with
+from holdfast import BINARY, HANG_SECONDS, ROOT
+
+LEFT_BY_GITEA = {
+    "S3, current objects": {"video in comment", "video in guest issue"},
+    "S3, old versions": {"deleted video", "video in own issue"},
+    "folder /data/avatars": {"first avatar", "hash of address"},
+    "table public.action": {"draft of comment", "title of guest issue"},
+    "table public.attachment": {"name of video in comment", "name of video in guest issue"},
+    "table public.issue": {"guest issue", "title of guest issue"},
+    "table public.issue_content_history": {"guest issue"},
+}
+
+
+@pytest.fixture
+def demo():
+    binary = pathlib.Path(BINARY).resolve()
+    build_images(binary)
+    with tempfile.TemporaryDirectory(prefix="holdfast-gitea-") as folder, contextlib.ExitStack() as cleanup:
+        yield Demo(binary, pathlib.Path(folder).resolve(), cleanup)
+
+
+def test_nothing_stays_with_the_examples_mapping(tmp_path_factory):
+    temporary = tmp_path_factory.mktemp("t")  # Chromium's sockets need a short path.
+    environment = os.environ | {"TMPDIR": str(temporary), "KEEP": "1", "CLEAN_UP": "", "PYTHONPATH": str(ROOT / "examples/workload")}
+    with subprocess.Popen([sys.executable, "-Bu", ROOT / "examples/gitea/gitea_demo.py", BINARY], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          text=True, env=environment) as process:
+        try:
+            shown = ""
+            while "Ctrl-C" not in shown:
+                line = process.stdout.readline()
+                assert line, "the demo ended early"
+                print(line, end="", flush=True)
+                shown += line
+            assert responds(int(re.search(r"Gitea +http://[\d.]+:(\d+)", shown)[1]), "/priya/clips/issues")
+        finally:
+            process.send_signal(signal.SIGINT)
+            rest = process.communicate(timeout=HANG_SECONDS)[0]
+    assert process.returncode == 0, rest
+    for expected in ("her avatar and her 3 videos", "finds nothing of mira", "finds nothing of noah", "a search found no more",
+                     "priya's 6 texts and 4 files", "gitea-us claims: 2 checked\n", "GOOD"):
+        assert expected in shown
+    assert len(re.findall(r"files/\S+(avatar\.png|mira-name-of-video\S+\.mp4)\n", shown)) == 4
+    assert not list(temporary.glob("holdfast-*"))
+    assert not [command for command in processes_with(f"TMPDIR={temporary}") if b"chrom" not in command]
+
+
+def test_leftovers_are_reported_until_a_release_switches_the_clean_up_on(demo):
+    demo.set_up(cleans_up=False)
+    preview = demo.site.execute("mirror", "holdfast", "mirror", "preview", demo.mira.id, "/srv/mirror/mirror.yaml", "--residue")
+    assert b"public.action, content" in preview  # Her address is in the JSON that describes a push.
+    demo.export()
+    demo.erase()
+    demo.expect_leftovers_reported()
+
+    assert search(demo.site, demo.mira, demo.noah) == [LEFT_BY_GITEA] * 2
+    rows = {"public.action": 2, "public.attachment": 2, "public.issue": 1, "public.issue_content_history": 2}
+    reported = {each["subject"]: (each["rows"], each["files"]) for each in demo.site.mirror_status()["erasures"]}
+    assert reported == {person.id: (rows, {"attachments": 4, "avatars": 2}) for person in (demo.mira, demo.noah)}
+    assert "gitea-us claims: 2 incomplete\n" in demo.site.deployment.verify()
+
+    demo.site.start_mirror(cleans_up=True)
+    demo.expect_nothing_left()
+    demo.verify()
