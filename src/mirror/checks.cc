@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "base/plain.h"
+
 namespace holdfast::mirror {
 namespace {
 
@@ -32,6 +34,10 @@ constexpr const char* kReportableNotices = R"(
   FROM notices LEFT JOIN pseudonyms p USING (pseudonym) LEFT JOIN checks c ON c.subject = p.subject
        LEFT JOIN outcomes o ON o.pseudonym = p.pseudonym
   WHERE hold IS NOT 'strangers' AND (p.subject IS NULL OR is_incomplete AND hold IS NULL) ORDER BY number LIMIT 500)";
+
+std::string store_setting(const StoreAddress& store, std::string_view name) {
+  return fmt::format("store {}{}\n{}", store.folder, store.s3, name);
+}
 
 std::string remains_json(const State& state, const InspectedPerson& person) {
   boost::json::object files;
@@ -62,6 +68,50 @@ void Checks::hurry() {
   rests_until_ = stores_due_ = 0;
 }
 
+InspectedStore Checks::prepare_store(const StoreAddress& store, const std::vector<InspectedPerson>& people) {
+  const State::Value identity = state_.setting(store_setting(store, "identity"));
+  InspectedStore out{identity.is_null ? std::nullopt : std::optional(identity.text)};
+  for (const CollectionMapping& mapped : mapping_.collections) {
+    for (const FileMapping& file : mapped.files) {
+      if (file.store != store.name) continue;
+      InspectedStore::Sample& sample = out.samples[&file];
+      sample.is_proven = !state_.setting(store_setting(store, file.definition)).is_null;
+      // What the app has since written into a bare mount point must not vouch for it.
+      sample.locations = Traces(state_).sample(
+          file, sample.is_proven ? state_.setting(store_setting(store, "position")).number : position_);
+    }
+  }
+  for (const InspectedPerson& person : people) {
+    for (const KnownFile& file : person.known_files) {
+      const auto sample = out.samples.find(file.mapped);
+      if (sample != out.samples.end() && !sample->second.is_proven) sample->second.locations.push_back(file.location);
+    }
+  }
+  return out;
+}
+
+void Checks::record_store(const StoreAddress& address, const InspectedStore& store) {
+  bool has_locations = false;
+  for (const auto& [file, sample] : store.samples) {
+    has_locations = has_locations || !sample.locations.empty();
+    has_unproven_files_ = has_unproven_files_ || !sample.is_proven || !store.is_recognised;
+    if (sample.is_proven) {
+      state_.set(store_setting(address, file->definition), 1);
+    } else if (store.is_recognised && !sample.locations.empty()) {
+      store_problems_.push_back(to_plain(fmt::format(
+          "the store {}: no file was found yet at {}, so erasures are only partly checked; check that expression",
+          address.name, file->sql)));
+    }
+  }
+  if (store.is_recognised) {
+    state_.set(store_setting(address, "identity"), store.identity.value_or(""));
+    state_.set(store_setting(address, "position"), position_);
+  } else if (!store.failure.empty() || has_locations) {
+    store_problems_.push_back(store.failure.empty() ? fmt::format("the store {}: {}", address.name, kUnrecognisedStore)
+                                                    : store.failure);
+  }
+}
+
 Result<void> Checks::start(const agreement::PlanPtr& plan, UnixMillis current_at) {
   Traces traces(state_);
   Inspection inspection;
@@ -89,24 +139,14 @@ Result<void> Checks::start(const agreement::PlanPtr& plan, UnixMillis current_at
     items += person.known_files.size();
     state_.run("UPDATE checks SET started = ?1, due = ?1 WHERE subject = ?2", {started_, person.subject});
   }
-  const bool has_new_traces = traces.position() != position_;
+  if (inspection.people.empty() && (mapping_.stores.empty() || started_ < stores_due_)) return {};
   position_ = traces.position();
-  const auto is_new = [this](const StoreAddress& store) { return state_.setting("store " + store.name).is_null; };
-  const bool are_stores_due =
-      started_ >= stores_due_ || (has_new_traces && std::ranges::any_of(mapping_.stores, is_new));
-  if (inspection.people.empty() && (mapping_.stores.empty() || !are_stores_due)) return {};
-  for (const StoreAddress& store : mapping_.stores) {
-    // What the app has since written into a bare mount point must not vouch for it.
-    const std::int64_t until = is_new(store) ? position_ : state_.setting("store position " + store.name).number;
-    InspectedStore& inspected =
-        inspection.stores[store.name] = {state_.setting("store " + store.name).text, traces.sample(store.name, until)};
-    for (const InspectedPerson& person : is_new(store) ? std::span(inspection.people) : std::span<InspectedPerson>()) {
-      for (const KnownFile& file : person.known_files) {
-        if (file.store == store.name) inspected.sample.push_back(file.location);
-      }
-    }
-  }
-  stores_due_ = started_ + (store_problems_.empty() ? kStoreInterval : 5 * kCheckDelayMin);
+  for (const StoreAddress& store : mapping_.stores)
+    inspection.stores[store.name] = prepare_store(store, inspection.people);
+  if (!inspection.people.empty()) inspection.protected_files = traces.protected_files();
+  // A file must be seen before the app deletes it, so a new mirror looks more often.
+  stores_due_ =
+      started_ + (has_unproven_files_ ? std::min(kStoreInterval, (started_ - created_) / 20) : kStoreInterval);
   HF_CHECK(state_.commit());
   running_ = std::async(std::launch::async, [this, plan, inspection = std::move(inspection)]() mutable {
     Inspection out = inspect(mapping_, plan, std::move(inspection));
@@ -135,16 +175,13 @@ void Checks::record_person(const InspectedPerson& person) {
 
 void Checks::record(const Inspection& inspection) {
   store_problems_.clear();
-  for (const auto& [name, store] : inspection.stores) {
-    if (store.is_recognised) {
-      state_.set("store " + name, store.identity);
-      state_.set("store position " + name, position_);
-    } else if (!store.failure.empty() || !store.sample.empty()) {
-      store_problems_.push_back(store.failure.empty() ? fmt::format("the store {}: {}", name, kUnrecognisedStore)
-                                                      : store.failure);
-    }
+  has_unproven_files_ = false;
+  for (const StoreAddress& store : mapping_.stores) record_store(store, inspection.stores.at(store.name));
+  for (const InspectedPerson& person : inspection.people) {
+    for (const KnownFile& file : person.new_files)
+      Traces(state_).add_file(person.subject, *file.mapped, file.location.path);
+    record_person(person);
   }
-  for (const InspectedPerson& person : inspection.people) record_person(person);
   if (std::ranges::any_of(inspection.people,
                           [](const auto& each) { return each.search != InspectedPerson::Search::none; }))
     state_.set("unsearched", boost::json::serialize(boost::json::value_from(inspection.unsearched)));

@@ -22,6 +22,8 @@ class Checks {
 
  private:
   Result<void> start(const agreement::PlanPtr& plan, UnixMillis current_at);
+  InspectedStore prepare_store(const StoreAddress& store, const std::vector<InspectedPerson>& people);
+  void record_store(const StoreAddress& address, const InspectedStore& store);
   void record(const Inspection& inspection);
   void record_person(const InspectedPerson& person);
   Result<void> finish(const agreement::Plan& plan, UnixMillis current_at);
@@ -31,6 +33,8 @@ class Checks {
   VaultClient& vault_;
   const Mapping& mapping_;
   std::vector<std::string> store_problems_;
+  bool has_unproven_files_ = true;
+  const UnixMillis created_ = now();
   UnixMillis started_ = 0, rests_until_ = 0, stores_due_ = 0;
   std::int64_t position_ = 0;  ///< of the traces, when the inspection started
   std::atomic<UnixMillis> ended_ = 0;

@@ -39,7 +39,7 @@ Result<void> add_writes(Connection& database, std::int64_t sign, Writes& out) {
 /// The usual erasure writes one row in the tables of people: the person's own. PostgreSQL's counters prove that without
 /// a scan. Returns false if they do not.
 Result<bool> run_if_only_own_row(const SqlErasure& erasure) {
-  const auto& [database, mapping, catalogue, people, statements, id] = erasure;
+  const auto& [database, mapping, catalogue, people, statements, id, precondition] = erasure;
   std::vector<std::uint32_t> tables;
   for (const CollectionMapping& each : mapping.people()) {
     const Table& table = catalogue.at(each.table);
@@ -81,10 +81,12 @@ Result<void> SqlErasure::begin(Snapshot snapshot) const {
 
 Result<Writes> SqlErasure::run_statements() const {
   Writes out;
+  HF_CHECK(precondition());
   HF_CHECK(add_writes(database, -1, out));
   for (const std::string& statement : statements) HF_CHECK(as_hook_result(database.query(statement, {id})));
   // Deferred triggers would otherwise run after the guard.
   HF_CHECK(as_hook_result(database.run_script("SET CONSTRAINTS ALL IMMEDIATE")));
+  HF_CHECK(precondition());
   HF_CHECK(add_writes(database, 1, out));
   std::erase_if(out,
                 [](const auto& each) { return each.second.inserted + each.second.updated + each.second.deleted == 0; });

@@ -20,6 +20,8 @@ struct SqlErasure {
   const CollectionMapping& people;
   const std::vector<std::string>& statements;
   const std::string& id;  ///< the app's own, without a prefix
+  /// Runs in the transaction, before and after the statements.
+  std::function<Result<void>()> precondition = [] { return Result<void>(); };
 
   /// Errors: those of Connection; conflict "mirror.erase.guard".
   Result<void> commit() const;

@@ -23,7 +23,7 @@ json::array pending_erasures(State& state, const Mapping& mapping) {
       WHEN coalesce(problem, failure, doubt) IS NOT NULL THEN coalesce(iif(deleted_at IS NULL, problem, NULL), failure, doubt, problem)
       WHEN stage = 'requested' AND (hold IS NOT 'approved' OR retry_at IS NOT NULL) THEN 'not started'
       WHEN is_incomplete AND remains ->> 'rows' = '{}' THEN 'incomplete: files stay, as with ''report-only''; --paths lists them'
-      WHEN is_incomplete THEN 'incomplete: the account is gone, but these stay; delete them, or extend ''erase'', ''clean-up'' or ''anonymised-when'''
+      WHEN is_incomplete THEN 'incomplete: the account is gone, but these stay; delete them, or cover them by ''clean-up'' or ''anonymised-when'''
       WHEN remains IS NULL OR deleted_at IS NOT NULL THEN 'checking what remains'
       ELSE 'waiting for the app; if it anonymises rows, set ''anonymised-when''' END
     FROM checks c LEFT JOIN people USING (subject) ORDER BY 2 LIMIT 20)";

@@ -74,13 +74,20 @@ void classify(const Listing& listing, const Claims& claims, SweptFiles& out) {
     }
     if (!rule) continue;
     const Claim claim = claim_on(claims, path);
-    if (rule == Rule::keep || claim == Claim::needed) {
+    bool is_shared = claims.paths.contains(path), is_in_own_folder = false;
+    for (const KnownFile* const known : file.locations) {
+      is_shared = is_shared || claims.prefixes.contains(known->location.path) ||
+                  contains_claimed_prefix(claims, known->location);
+      is_in_own_folder = is_in_own_folder || known->location.is_prefix;
+    }
+    // Somebody else's prefix around this person's is probably a mistake, and must not pass for a need.
+    if (rule == Rule::keep || (claim == Claim::needed && (is_shared || !is_in_own_folder))) {
       out.needed.insert(path);
-      if (rule != Rule::keep && file.versions.size() > 1) ++out.with_old_versions;
+      if (rule != Rule::keep && (file.versions.size() > 1 || !is_shared)) ++out.uncertain;
     } else if (rule == Rule::report) {
       out.reported.insert(path);
     } else {
-      (rule == Rule::outdated || claim == Claim::of_nobody ? out.doubtful : out.removable).insert(path);
+      (rule == Rule::outdated || claim != Claim::none ? out.doubtful : out.removable).insert(path);
     }
   }
 }

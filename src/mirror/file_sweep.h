@@ -9,10 +9,10 @@ namespace holdfast::mirror {
 struct SweptFiles {
   std::set<std::string> removable;
   std::set<std::string> reported;  ///< the mapping says `report-only`
-  std::set<std::string> doubtful;  ///< a row of nobody names them, or only an earlier mapping did
+  std::set<std::string> doubtful;  ///< a row of nobody or a wider prefix names them, or only an earlier mapping did
   std::set<std::string> needed;    ///< by somebody else, or by a legal hold
-  /// How many files that somebody else needs have older versions, which may be this person's.
-  std::int64_t with_old_versions = 0;
+  /// How many needed files may still be this person's: they have older versions, or only lie in another's folder.
+  std::int64_t uncertain = 0;
   std::string refusal;  ///< why one of the locations was not searched
 
   std::int64_t remaining() const { return std::ssize(removable) + std::ssize(reported) + std::ssize(doubtful); }

@@ -65,6 +65,14 @@ TEST_F(FileSweep, APrefixAroundSomebodyElsesRemovesNothing) {
   EXPECT_EQ(present().size(), 2);
 }
 
+TEST_F(FileSweep, SomebodyElsesWiderPrefixIsInDoubt) {
+  write("u/1/own");
+  claims.prefixes = {{"u", Claim::needed}};
+  EXPECT_THAT(sweep({{"", {"u/1", true}}}).doubtful, ElementsAre("u/1/own"));
+  EXPECT_EQ(sweep({{"", {"u/1/own"}}}).uncertain, 1);
+  EXPECT_THAT(present(), ElementsAre("u/1/own"));
+}
+
 TEST_F(FileSweep, APathThatIsReusedDuringTheSweepStays) {
   for (int n = 1000; n <= 2000; ++n) write("u/" + std::to_string(n));
   after_asking = [this] { claims.paths["u/2000"] = Claim::needed; };

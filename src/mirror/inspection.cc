@@ -13,18 +13,53 @@ namespace {
 Result<void> recognise(const StoreAddress& address, InspectedStore& out) {
   const auto store = FileStore::open(address);
   HF_TRY(const StoreInfo info, store->inspect());
-  const std::string identity = address.folder + address.s3 + " " + info.identity;
-  out.is_recognised = identity == out.identity;
-  for (const FileLocation& location : out.sample) {
-    if (out.is_recognised || info.is_empty) break;
-    Result<void> listed = store->list(location, [&](const StoredObject&) {
-      out.is_recognised = true;
-      return false;
-    });
-    if (!listed && listed.error().code != Code::invalid) return listed;
+  out.is_recognised = info.identity == out.identity;
+  for (auto& entry : out.samples) {
+    InspectedStore::Sample& sample = entry.second;
+    for (const FileLocation& location : sample.locations) {
+      if ((out.is_recognised && sample.is_proven) || info.is_empty) break;
+      Result<void> listed = store->list(location, [&](const StoredObject&) {
+        out.is_recognised = sample.is_proven = true;
+        return false;
+      });
+      if (!listed && listed.error().code != Code::invalid) return listed;
+    }
   }
-  if (out.is_recognised) out.identity = identity;
+  if (out.is_recognised) out.identity = info.identity;
   return {};
+}
+
+Result<void> require_deleted(const LiveRows& live, const std::string& subject) {
+  HF_TRY(const auto rows, live.rows_of({subject}, true));
+  if (rows.front().is_deleted()) return {};
+  return fail(Code::conflict, "mirror.erase", "", "the app has this person again, so their rows and files stay");
+}
+
+/// Records what the look cannot vouch for.
+void note_gaps(const LiveRows& live, const Inspection& inspection, InspectedPerson& person) {
+  std::set<std::string> searched;
+  for (const KnownFile& file : person.known_files) {
+    if (!file.mapped) continue;
+    searched.insert(file.location.path);
+    if (!inspection.stores.at(file.store).samples.at(file.mapped).is_proven) person.has_blind_spot = true;
+  }
+  for (const KnownFile& file : person.known_files) {
+    if (!inspection.stores.contains(file.store) && !searched.contains(file.location.path))
+      person.doubt = fmt::format("they had files in the store {}, which has left the mapping; put it back", file.store);
+  }
+  for (const CollectionMapping& mapped : live.mapping.collections) {
+    if (!mapped.is_people && live.catalogue.at(mapped.table).is_view) person.has_blind_spot = true;
+  }
+  if (!person.rows.filtered_table.empty()) {
+    person.doubt = fmt::format(
+        "{} has rows with their id outside 'where'. Delete them if they are this person's; "
+        "otherwise make 'subject' NULL for them, with CASE",
+        person.rows.filtered_table);
+  }
+  if (!person.is_requested && !person.may_clean_up && person.has_remains())
+    person.doubt =
+        "a view may only hide this person, so the mirror removes nothing; delete their rows and files if they have "
+        "left";
 }
 
 /// A store that fails does not keep the others from being swept.
@@ -37,22 +72,36 @@ void sweep_stores(const LiveRows& live, const Inspection& inspection, InspectedP
       person.failure = store.failure;
       continue;
     }
-    auto swept =
-        sweep_store(live, address, person.subject, person.known_files, store.is_recognised ? mode : Sweep::look);
+    // A folder can be unmounted at any moment.
+    const auto is_same_store = [&] {
+      if (!store.is_recognised || address.folder.empty()) return store.is_recognised;
+      const auto info = FileStore::open(address)->inspect();
+      return info && info->identity == store.identity;
+    };
+    const bool was_same_store = is_same_store();
+    // A paused person's own files are among the protected ones, and must count as remaining.
+    auto swept = sweep_store(live, address, person.subject, person.known_files, was_same_store ? mode : Sweep::look,
+                             person.may_clean_up ? &inspection.protected_files : nullptr);
     if (!swept) person.failure = swept.error().what;
     if (!swept || mode == Sweep::remove) continue;
     if (!swept->doubtful.empty())
       person.doubt = about(
-          "files stay because a row of nobody names them, or only an earlier mapping did; delete those rows or files");
+          "files stay because a row of nobody or somebody else's wider prefix names them, or only an earlier mapping "
+          "did; correct those rows, or delete the files");
     if (!swept->refusal.empty()) person.doubt = about(swept->refusal);
-    if (!store.is_recognised) person.doubt = about(kUnrecognisedStore);
+    if (!was_same_store || !is_same_store()) person.doubt = about(kUnrecognisedStore);
     person.files[address.name] = *std::move(swept);
   }
 }
 
 Result<void> clean_up(const LiveRows& live, const Inspection& inspection, InspectedPerson& person) {
   HF_TRY(const auto named, live.files_of(person.subject));
-  person.known_files.insert(person.known_files.end(), named.begin(), named.end());
+  std::set<std::pair<const FileMapping*, std::string>> known;
+  for (const KnownFile& file : person.known_files) known.emplace(file.mapped, file.location.path);
+  for (const KnownFile& file : named) {
+    if (!known.contains({file.mapped, file.location.path})) person.new_files.push_back(file);
+  }
+  if (!person.new_files.empty()) return {};
   const CollectionMapping* const people = person.people;
   if (!person.may_clean_up || !people || !person.subject.starts_with(people->id_prefix)) return {};
   if (person.known_files.empty() && people->clean_up.empty()) return {};
@@ -63,12 +112,13 @@ Result<void> clean_up(const LiveRows& live, const Inspection& inspection, Inspec
     person.may_clean_up = false;  // The view may only hide them.
     return {};
   }
-  // The files go first, because the statements may delete the only rows that name them.
   sweep_stores(live, inspection, person, Sweep::remove);
   if (people->clean_up.empty()) return {};
   const std::string id = person.subject.substr(people->id_prefix.size());
-  Result<void> cleaned =
-      SqlErasure{live.database, live.mapping, live.catalogue, *people, people->clean_up, id}.commit();
+  Result<void> cleaned = SqlErasure{
+      live.database, live.mapping, live.catalogue, *people, people->clean_up, id, [&] {
+        return require_deleted(live, person.subject);
+      }}.commit();
   if (!cleaned) cleaned.error().what.insert(0, "'clean-up' failed: ");
   return cleaned;
 }
@@ -89,13 +139,10 @@ Result<void> look(const LiveRows& live, Inspection& inspection) {
     person.residue = person.rows.references;
     sweep_stores(live, inspection, person, Sweep::look);
     for (const auto& [store, files] : person.files) {
-      if (files.with_old_versions > 0)
-        person.residue.push_back({store, "old versions of other people's files", files.with_old_versions});
+      if (files.uncertain > 0)
+        person.residue.push_back({store, "files or versions that others may need", files.uncertain});
     }
-    if (!person.is_requested && !person.may_clean_up && person.has_remains())
-      person.doubt =
-          "a view may only hide this person, so the mirror removes nothing; delete their rows and files if they have "
-          "left";
+    note_gaps(live, inspection, person);
   }
   return {};
 }
@@ -136,7 +183,7 @@ bool InspectedPerson::has_remains() const {
 }
 
 std::string_view InspectedPerson::outcome() const {
-  if (!failure.empty()) return "";
+  if (!failure.empty() || !new_files.empty()) return "";
   // They have left only the mapping, and have asked for nothing.
   if (!is_requested && (rows.account == RowsOfPerson::Account::filtered || (is_waived && !may_clean_up)))
     return "not-checked";
@@ -146,19 +193,25 @@ std::string_view InspectedPerson::outcome() const {
   if (!rows.counts.empty() || std::ranges::any_of(files, surely_remain)) return "";
   if (!doubt.empty()) return is_waived ? "not-checked" : "";
   if (is_requested && !may_clean_up && people && !people->clean_up.empty()) return "";
-  return !residue.empty() ? "residue-found" : search == Search::complete ? "checked" : "partly-checked";
+  return !residue.empty()                                ? "residue-found"
+         : search == Search::complete && !has_blind_spot ? "checked"
+                                                         : "partly-checked";
 }
 
 Result<SweptFiles> sweep_store(const LiveRows& live, const StoreAddress& store, const std::string& subject,
-                               std::vector<KnownFile> known, Sweep mode) {
+                               std::vector<KnownFile> known, Sweep mode, const ProtectedFiles* protected_files) {
   std::erase_if(known, [&](const KnownFile& file) { return file.store != store.name; });
   const auto ask = [&](const std::set<std::string>& paths) -> Result<Claims> {
-    if (mode == Sweep::remove) {
-      HF_TRY(const auto rows, live.rows_of({subject}, true));
-      if (!rows.front().is_deleted())
-        return fail(Code::conflict, "mirror.erase", "", "the app has this person again, so their files stay");
+    HF_TRY(Claims claims, live.claims_on(store.name, paths, subject));
+    if (mode == Sweep::remove) HF_CHECK(require_deleted(live, subject));
+    if (!protected_files) return claims;
+    for (const std::string& path : paths) {
+      if (protected_files->contains(store.name, {path})) claims.paths[path] = Claim::needed;
+      for (const std::string& folder : folders_of(path)) {
+        if (protected_files->contains(store.name, {folder, true})) claims.prefixes[folder] = Claim::needed;
+      }
     }
-    return live.claims_on(store.name, paths, subject);
+    return claims;
   };
   return sweep_files(*FileStore::open(store), known, ask, mode);
 }

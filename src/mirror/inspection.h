@@ -9,8 +9,12 @@ namespace holdfast::mirror {
 /// A missing file proves nothing in an unmounted folder or the wrong bucket. A store counts once the mirror has seen a
 /// mapped file in it, and for as long as its identity stays the same.
 struct InspectedStore {
-  std::string identity;  ///< when a mapped file was last seen there
-  std::vector<FileLocation> sample;
+  std::optional<std::string> identity;  ///< when a mapped file was last seen there
+  struct Sample {
+    std::vector<FileLocation> locations;
+    bool is_proven = false;  ///< the expression has led to a file, so it has no typing error
+  };
+  std::map<const FileMapping*, Sample> samples{};
   // The result:
   bool is_recognised = false;
   std::string failure{};
@@ -31,6 +35,10 @@ struct InspectedPerson {
 
   // The result:
   bool was_read = false;
+  /// A view may hide their rows, or an expression for files may be wrong.
+  bool has_blind_spot = false;
+  /// What only their rows name. The state must have these before anything is removed.
+  std::vector<KnownFile> new_files;
   RowsOfPerson rows;
   std::map<std::string, SweptFiles> files;  ///< by store
   std::vector<ResidueMatch> residue;
@@ -46,6 +54,7 @@ struct InspectedPerson {
 struct Inspection {
   std::map<std::string, InspectedStore> stores;
   std::vector<InspectedPerson> people;
+  ProtectedFiles protected_files;
   std::vector<std::string> unsearched;
 };
 
@@ -54,6 +63,7 @@ Inspection inspect(const Mapping& mapping, const agreement::PlanPtr& plan, Inspe
 
 /// Sweeps those of the person's files that are in this store.
 Result<SweptFiles> sweep_store(const LiveRows& live, const StoreAddress& store, const std::string& subject,
-                               std::vector<KnownFile> known, Sweep mode);
+                               std::vector<KnownFile> known, Sweep mode,
+                               const ProtectedFiles* protected_files = nullptr);
 
 }  // namespace holdfast::mirror

@@ -11,6 +11,15 @@ namespace {
 
 using importer::postgres::Row;
 
+/// A row that the app moves from one table to another must not escape both reads.
+Result<void> in_snapshot(Connection& database, const std::function<Result<void>()>& read) {
+  if (database.is_in_transaction()) return read();
+  HF_CHECK(database.begin_snapshot());
+  Result<void> outcome = read();
+  HF_CHECK(database.run_script("ROLLBACK"));
+  return outcome;
+}
+
 /// Ids that do not fit the expression's type become NULL, so that a comparison with the rest can use an index.
 Result<std::string> typed_ids(Connection& database, const std::string& probe, const std::string& prefix,
                               std::span<const std::string> subjects) {
@@ -62,7 +71,9 @@ Result<void> count_rows(const LiveRows& live, const CollectionMapping& mapped, c
                          {enclosed(mapped.anonymised_when), is_kept_sql(mapped), enclosed(mapped.where)}));
   for (const Row& group : groups) {
     RowsOfPerson& person = out.at(static_cast<std::size_t>(to_number(group[0])));
-    if (group[2] != "t") person.counts[mapped.table] += to_number(group[1]);
+    const bool is_filtered = !mapped.is_people && group[4] != "t";
+    if (group[2] != "t" && is_filtered) person.filtered_table = mapped.table;
+    if (group[2] != "t" && !is_filtered) person.counts[mapped.table] += to_number(group[1]);
     const Account account = group[3] != "t" ? Account::deleted : group[4] == "t" ? Account::live : Account::filtered;
     if (!mapped.is_people || account <= person.account) continue;
     person.account = account;
@@ -71,13 +82,20 @@ Result<void> count_rows(const LiveRows& live, const CollectionMapping& mapped, c
   return {};
 }
 
+/// An expression need not work on the rows that the mapping leaves out. A plain column keeps its index.
+std::string guarded(const CollectionMapping& mapped, const std::string& sql) {
+  if (sql.find_first_of("(: ") == std::string::npos) return sql;
+  return fmt::format("CASE WHEN {} AND {} THEN {} END", enclosed(mapped.where), is_kept_sql(mapped), enclosed(sql));
+}
+
 Result<void> count_references(const LiveRows& live, const CollectionMapping& mapped,
                               const std::vector<std::string>& subjects, std::vector<RowsOfPerson>& out) {
   const agreement::Collection* const collection = collection_of(live, mapped);
   if (!collection) return {};
   for (const auto& [field, sql] : fields_sql(live.mapping, live.catalogue, mapped, *collection)) {
     if (!field->is_reference() || field->on_erasure == agreement::OnErasure::keep) continue;
-    HF_TRY(const auto groups, group_by_person(live, mapped, sql, "", subjects, {is_attributed_sql(mapped)}));
+    HF_TRY(const auto groups,
+           group_by_person(live, mapped, guarded(mapped, sql), "", subjects, {is_attributed_sql(mapped)}));
     for (const Row& group : groups) {
       RowsOfPerson& person = out.at(static_cast<std::size_t>(to_number(group[0])));
       if (group[2] != "t") continue;
@@ -120,6 +138,50 @@ constexpr std::string_view kClaimsQuery = R"(
   FROM (SELECT {0}::text, $2::text || {1}::text, {2} FROM {3} WHERE {0}::text IN (SELECT unnest($1::text[]))) r (path, owner, may_stay)
   WHERE may_stay OR owner IS DISTINCT FROM $3 GROUP BY 1)";
 
+Result<void> read_claims(const LiveRows& live, const std::string& store, const std::set<std::string>& paths,
+                         const std::string& subject, Claims& out) {
+  const auto& [database, mapping, catalogue, plan] = live;
+  std::set<std::string> folders;
+  for (const std::string& path : paths) std::ranges::move(folders_of(path), std::inserter(folders, folders.end()));
+  std::vector<std::string> owners;
+  std::vector<Claim*> claims_of_owners;
+  for (const CollectionMapping& mapped : mapping.collections) {
+    for (const FileMapping& file : mapped.files) {
+      if (file.store != store) continue;
+      HF_TRY(const std::string from, from_sql(catalogue, mapped));
+      // An anonymised account must not keep its picture, but an anonymised order may keep its invoice.
+      const std::string may_stay = is_under_hold(plan, mapped) ? "true"
+                                   : mapped.is_people          ? "false"
+                                                               : "NOT " + is_attributed_sql(mapped);
+      auto found =
+          database.query(fmt::format(kClaimsQuery, enclosed(file.sql), enclosed(mapped.subject), may_stay, from),
+                         {spellings_of(file.is_prefix ? folders : paths, file.is_prefix), mapped.id_prefix, subject});
+      // Skipping the rows on which it fails could remove a file that one of them needs.
+      if (is_bad_value(found)) {
+        found.error().what = fmt::format(
+            "{}: the expression of its files in {} fails on a row. It must work on all rows, "
+            "also outside 'where'; give NULL for the others, with CASE",
+            mapped.name, store);
+      }
+      HF_TRY(const auto rows, std::move(found));
+      for (const Row& row : rows) {
+        Claim& claim = (file.is_prefix ? out.prefixes : out.paths)[row[0].value_or("")];
+        claim = std::max(claim, row[1] == "t" ? Claim::needed : Claim::of_nobody);
+        for (const auto& owner : {row[2], row[3]}) {
+          if (!owner) continue;
+          owners.push_back(*owner);
+          claims_of_owners.push_back(&claim);
+        }
+      }
+    }
+  }
+  HF_TRY(const auto people, live.rows_of(owners, true));
+  for (std::size_t i = 0; i < people.size(); ++i) {
+    if (!people[i].is_deleted()) *claims_of_owners[i] = Claim::needed;
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<std::vector<RowsOfPerson>> LiveRows::rows_of(const std::vector<std::string>& subjects, bool only_people) const {
@@ -134,12 +196,7 @@ Result<std::vector<RowsOfPerson>> LiveRows::rows_of(const std::vector<std::strin
     }
     return {};
   };
-  // A row that the app moves from one table to another must not escape both reads.
-  const bool begins = !database.is_in_transaction();
-  if (begins) HF_CHECK(database.begin_snapshot());
-  const Result<void> counted = count_all();
-  if (begins) HF_CHECK(database.run_script("ROLLBACK"));
-  HF_CHECK(counted);
+  HF_CHECK(in_snapshot(database, count_all));
   return out;
 }
 
@@ -200,38 +257,8 @@ Result<std::vector<std::string>> LiveRows::values_of(const std::string& subject)
 
 Result<Claims> LiveRows::claims_on(const std::string& store, const std::set<std::string>& paths,
                                    const std::string& subject) const {
-  std::set<std::string> folders;
-  for (const std::string& path : paths) std::ranges::move(folders_of(path), std::inserter(folders, folders.end()));
   Claims out;
-  std::vector<std::string> owners;
-  std::vector<Claim*> claims_of_owners;
-  for (const CollectionMapping& mapped : mapping.collections) {
-    for (const FileMapping& file : mapped.files) {
-      if (file.store != store) continue;
-      HF_TRY(const std::string from, from_sql(catalogue, mapped));
-      // An anonymised account must not keep its picture, but an anonymised order may keep its invoice.
-      const std::string may_stay = is_under_hold(plan, mapped) ? "true"
-                                   : mapped.is_people          ? "false"
-                                                               : "NOT " + is_attributed_sql(mapped);
-      HF_TRY(
-          const auto rows,
-          database.query(fmt::format(kClaimsQuery, enclosed(file.sql), enclosed(mapped.subject), may_stay, from),
-                         {spellings_of(file.is_prefix ? folders : paths, file.is_prefix), mapped.id_prefix, subject}));
-      for (const Row& row : rows) {
-        Claim& claim = (file.is_prefix ? out.prefixes : out.paths)[row[0].value_or("")];
-        claim = std::max(claim, row[1] == "t" ? Claim::needed : Claim::of_nobody);
-        for (const auto& owner : {row[2], row[3]}) {
-          if (!owner) continue;
-          owners.push_back(*owner);
-          claims_of_owners.push_back(&claim);
-        }
-      }
-    }
-  }
-  HF_TRY(const auto people, rows_of(owners, true));
-  for (std::size_t i = 0; i < people.size(); ++i) {
-    if (!people[i].is_deleted()) *claims_of_owners[i] = Claim::needed;
-  }
+  HF_CHECK(in_snapshot(database, [&] { return read_claims(*this, store, paths, subject, out); }));
   return out;
 }
 

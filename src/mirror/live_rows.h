@@ -16,6 +16,8 @@ struct RowsOfPerson {
   const CollectionMapping* people = nullptr;  ///< that has it
   /// By table: the rows that their erasure must remove.
   std::map<std::string, std::int64_t> counts;
+  /// A table with rows that have their id, but are outside `where`. They may be another kind of owner's.
+  std::string filtered_table;
   /// Other people's rows that may stay, but still have their id.
   std::vector<ResidueMatch> references;
 

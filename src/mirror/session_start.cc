@@ -100,6 +100,8 @@ void Session::add_warnings(const RowSource& source) {
   }
   for (const std::string& field : source.unfilled_fields())
     warn(fmt::format("no column fills the field {}; add it to 'fields' in the mapping", field));
+  if (table.is_view && !source.mapping().files.empty())
+    warn("rows that the view hides cannot protect a shared file; map the table with 'where', or set 'report-only'");
   for (const FileMapping& file : source.mapping().files) {
     if (!file.copy_to.empty() && !source.copies(file))
       warn(fmt::format("the agreement has no file field {}, so nothing is copied to it", file.copy_to));

@@ -53,8 +53,7 @@ constexpr const char* kSchema = R"(
   -- Files' locations, and without a store distinctive values (traces.h). `origin` is the hash of the mapping's definition.
   CREATE TABLE IF NOT EXISTS traces (position INTEGER PRIMARY KEY AUTOINCREMENT, subject TEXT, hash INT, origin INT, store TEXT,
     sealed TEXT, UNIQUE (subject, hash, origin));
-  CREATE INDEX IF NOT EXISTS equal_traces ON traces (hash);
-  CREATE INDEX IF NOT EXISTS traces_by_store ON traces (store) WHERE store IS NOT NULL;
+  CREATE INDEX IF NOT EXISTS traces_by_origin ON traces (origin) WHERE store IS NOT NULL;
   -- The erasures that are not acknowledged, with the last inspection of each (checks.h). `remains` and `residue` are JSON.
   CREATE TABLE IF NOT EXISTS checks (subject TEXT PRIMARY KEY, collection INT, since INT, deadline INT, due INT DEFAULT 0,
     started INT, ended INT, deleted_at INT, is_incomplete INT DEFAULT 0, is_waived INT DEFAULT 0,

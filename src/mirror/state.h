@@ -50,6 +50,8 @@ class State : public Database {
   /// The key comes from the server and is never saved. invalid "mirror.state.foreign" if it is another than before.
   Result<void> use_key(const Key256& key);
   std::int64_t hash(std::string_view text) const { return keyed_hash(key_, text); }
+  /// For hashes on another thread.
+  Key256 hash_key() const { return key_.copy(); }
   std::string encrypt(std::string_view text) const { return cipher_.encrypt(text); }
   std::string decrypt(std::string_view sealed) const { return cipher_.decrypt(sealed); }
 

@@ -57,7 +57,7 @@ constexpr std::array<Pause, 9> kPauses{{
      "SELECT count(*) FROM notices WHERE hold = 'strangers'",
      {"UPDATE notices SET hold = NULL WHERE hold = 'strangers'"}},
     {"unchecked",
-     "the mirror cannot decide about the files of erased people, for the reasons above. Confirming leaves the files, "
+     "the mirror cannot decide about rows or files of erased people, for the reasons above. Confirming leaves them, "
      "and acknowledges the erasures as not checked",
      "SELECT count(*) FROM checks WHERE doubt IS NOT NULL AND NOT is_waived",
      {"UPDATE checks SET is_waived = 1 WHERE doubt IS NOT NULL"}},

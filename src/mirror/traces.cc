@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 
 #include "mirror/residue.h"
@@ -11,9 +12,11 @@ namespace holdfast::mirror {
 namespace {
 
 constexpr std::int64_t kSampleSize = 64;
+/// The origin of a location that a row spells in another way, such as "a//b". No keyed hash is even.
+constexpr std::int64_t kRespelt = 2;
 
 FileLocation as_location(std::string path, bool is_prefix) {
-  if (is_prefix && path.ends_with('/')) path.pop_back();
+  while (is_prefix && path.ends_with('/')) path.pop_back();
   return {std::move(path), is_prefix};
 }
 
@@ -36,7 +39,8 @@ KnownFile known_file(const agreement::Plan* plan, const CollectionMapping& mappe
   return {file.store, as_location(std::move(path), file.is_prefix),
           is_under_hold(plan, mapped) ? Rule::keep
           : file.is_report_only       ? Rule::report
-                                      : Rule::remove};
+                                      : Rule::remove,
+          &file};
 }
 
 std::vector<std::string> folders_of(const std::string& path) {
@@ -62,47 +66,50 @@ void Traces::add(const std::string& subject, std::string_view store, std::int64_
 void Traces::add_file(const std::string& subject, const FileMapping& file, std::string_view path) {
   add(subject, file.store, state_.hash(file.definition),
       encode_location(as_location(std::string(path), file.is_prefix)));
+  // A query for the rows that name a file cannot try every spelling.
+  if (const std::string normal = std::filesystem::path(path).lexically_normal(); normal != path)
+    add(subject, file.store, kRespelt, encode_location(as_location(normal, file.is_prefix)));
 }
 
 void Traces::add_value(const std::string& subject, std::string_view value) {
   if (is_distinctive(value)) add(subject, "", 0, std::string(value));
 }
 
-bool Traces::is_kept_for_another(const std::string& subject, const KnownFile& file) {
-  constexpr const char* kOthers = R"(
-    SELECT 1 FROM traces t LEFT JOIN people USING (subject) WHERE hash = ? AND t.subject IS NOT ?
-      AND (t.subject IS NULL OR stage IS NOT NULL AND hold IS NOT 'approved'
-           OR EXISTS (SELECT 1 FROM removals r WHERE r.subject = t.subject AND +r.hold = 'missing')) LIMIT 1)";
-  std::vector<FileLocation> covering{file.location};
-  for (std::string& folder : folders_of(file.location.path)) covering.push_back({std::move(folder), true});
-  return std::ranges::any_of(covering, [&](const FileLocation& each) {
-    return !state_.value(kOthers, {state_.hash(file.store + " " + encode_location(each)), subject}).is_null;
-  });
+bool ProtectedFiles::contains(const std::string& store, const FileLocation& location) const {
+  return hashes.contains(keyed_hash(key, store + " " + encode_location(location)));
+}
+
+ProtectedFiles Traces::protected_files() {
+  constexpr const char* kProtected = R"(
+    SELECT hash FROM traces WHERE subject IS NULL UNION ALL
+    SELECT hash FROM traces WHERE origin = ? AND store IS NOT NULL UNION ALL
+    SELECT hash FROM traces WHERE +store IS NOT NULL AND subject IN (
+      SELECT subject FROM people WHERE stage IS NOT NULL AND hold IS NOT 'approved'
+      UNION SELECT subject FROM removals WHERE hold = 'missing'))";
+  ProtectedFiles out{state_.hash_key(), {}};
+  for (const auto& row : state_.rows(kProtected, {kRespelt})) out.hashes.insert(row[0].number);
+  return out;
 }
 
 std::vector<KnownFile> Traces::files_of(const std::string& subject, const Mapping& mapping,
                                         const agreement::Plan& plan) {
-  std::map<std::int64_t, KnownFile::Rule> rules;
+  std::map<std::int64_t, KnownFile> by_origin;
   for (const CollectionMapping& mapped : mapping.collections) {
     for (const FileMapping& file : mapped.files)
-      rules[state_.hash(file.definition)] = known_file(&plan, mapped, file, "").rule;
+      by_origin[state_.hash(file.definition)] = known_file(&plan, mapped, file, "");
   }
   std::vector<KnownFile> out;
   for (const auto& row :
        state_.rows("SELECT store, origin, sealed FROM traces WHERE subject = ? AND +store IS NOT NULL", {subject})) {
-    const auto rule = rules.find(row[1].number);
-    out.push_back({row[0].text, decode_location(state_.decrypt(row[2].text)),
-                   rule == rules.end() ? KnownFile::Rule::outdated : rule->second});
-    if (is_kept_for_another(subject, out.back())) out.back().rule = KnownFile::Rule::keep;
+    const auto current = by_origin.find(row[1].number);
+    out.push_back(current == by_origin.end() ? KnownFile{row[0].text, {}, KnownFile::Rule::outdated} : current->second);
+    out.back().location = decode_location(state_.decrypt(row[2].text));
   }
   return out;
 }
 
 std::vector<std::string> Traces::values_of(const std::string& subject) {
-  auto out = state_.texts(
-      "SELECT sealed FROM traces t WHERE subject = ? AND store IS NULL AND NOT EXISTS "
-      "(SELECT 1 FROM traces o JOIN people USING (subject) WHERE o.hash = t.hash AND stage IS NULL)",
-      {subject});
+  auto out = state_.texts("SELECT sealed FROM traces WHERE subject = ? AND store IS NULL", {subject});
   for (std::string& value : out) value = state_.decrypt(value);
   return out;
 }
@@ -120,13 +127,16 @@ void Traces::forget(const std::string& subject, const Mapping& mapping, const ag
 
 std::int64_t Traces::position() { return state_.value("SELECT max(position) FROM traces").number; }
 
-std::vector<FileLocation> Traces::sample(const std::string& store, std::int64_t position) {
+std::vector<FileLocation> Traces::sample(const FileMapping& file, std::int64_t position) {
+  const std::int64_t origin = state_.hash(file.definition);
   std::vector<FileLocation> out;
-  const std::int64_t first = state_.value("SELECT min(position) FROM traces WHERE store = ?", {store}).number;
+  const std::int64_t first =
+      state_.value("SELECT min(position) FROM traces WHERE origin = ? AND store IS NOT NULL", {origin}).number;
   for (std::int64_t left = kSampleSize; left > 0; --left) {
     const auto rows = state_.rows(
-        "SELECT position, sealed FROM traces WHERE store = ? AND position <= ? ORDER BY position DESC LIMIT 1",
-        {store, position});
+        "SELECT position, sealed FROM traces WHERE origin = ? AND store IS NOT NULL AND position <= ? ORDER BY "
+        "position DESC LIMIT 1",
+        {origin, position});
     if (rows.empty()) break;
     out.push_back(decode_location(state_.decrypt(rows[0][1].text)));
     position = rows[0][0].number - 1 - (rows[0][0].number - first) / left;

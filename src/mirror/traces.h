@@ -2,6 +2,8 @@
 // distinctive values. The state keeps both encrypted, until the erasure ends.
 #pragma once
 
+#include <set>
+
 #include "agreement/plan.h"
 #include "mirror/mapping.h"
 #include "mirror/state.h"
@@ -14,11 +16,21 @@ struct KnownFile {
     outdated,  ///< an earlier mapping named it, perhaps wrongly, so it is only reported
     remove,
     report,
-    keep,  ///< for a legal hold, or for somebody whose deletion waits for confirmation
+    keep,  ///< for a legal hold
   };
   std::string store;
   FileLocation location;
   Rule rule = Rule::remove;
+  const FileMapping* mapped = nullptr;  ///< null if it is outdated
+};
+
+/// The locations that must stay although no row may name them: those under a legal hold, and those of people or rows
+/// whose deletion waits for confirmation.
+struct ProtectedFiles {
+  Key256 key;
+  std::set<std::int64_t> hashes;
+
+  bool contains(const std::string& store, const FileLocation& location) const;
 };
 
 /// Without an agreement, nothing is under a legal hold.
@@ -35,19 +47,18 @@ class Traces {
   void add_file(const std::string& subject, const FileMapping& file, std::string_view path);
   void add_value(const std::string& subject, std::string_view value);
   std::vector<KnownFile> files_of(const std::string& subject, const Mapping& mapping, const agreement::Plan& plan);
-  /// It omits values that a living person has too.
+  ProtectedFiles protected_files();
   std::vector<std::string> values_of(const std::string& subject);
   /// Files under a legal hold keep their keyed hashes, which protect them from other people's erasures.
   void forget(const std::string& subject, const Mapping& mapping, const agreement::Plan& plan);
 
   /// Grows with each trace.
   std::int64_t position();
-  /// Locations in the store that were known at that position.
-  std::vector<FileLocation> sample(const std::string& store, std::int64_t position);
+  /// Locations that were known at that position.
+  std::vector<FileLocation> sample(const FileMapping& file, std::int64_t position);
 
  private:
   void add(const std::string& subject, std::string_view store, std::int64_t origin, const std::string& text);
-  bool is_kept_for_another(const std::string& subject, const KnownFile& file);
 
   State& state_;
 };

@@ -182,6 +182,34 @@ def test_a_person_whom_a_view_hides_keeps_their_files(shop, uploads):
     assert ended(shop, 1)["outcomes"] == {"not-checked": 1} and not uploads.removed()
 
 
+def test_a_paused_persons_file_stays_and_gaps_are_never_called_checked(shop, uploads):
+    uploads.write("u/1/of 5")
+    shop.sql("UPDATE users SET avatar = 'u/1/of 5' WHERE id = 5; INSERT INTO follows VALUES (2, 99)")
+    shop.sql("UPDATE users SET avatar = 'u//1/deep/note' WHERE id = 4")
+    shop.edit("files: {avatar:", "files: {typo: {store: disk, prefix: \"'hsl/' || t.id\"}, avatar:")
+    shop.edit("key: t.followed", "key: t.followed, where: t.followed < 99")
+    shop.edit(ERASE, "{sql: DELETE FROM users WHERE id = $1}")
+    shop.start().wait(lambda status: "'hsl/'" in str(status["attention"]))
+    shop.sql("DELETE FROM users WHERE id >= 5; UPDATE orders SET video = NULL WHERE id = 3")
+    shop.wait(), shop.kill()
+    shop.edit("  bucket:", "  media:"), shop.edit("store: bucket", "store: media")
+    shop.start().erase(1, 2, 3)
+    assert ended(shop, 1)["outcomes"] == {"partly-checked": 1} and (uploads.root / "u/1/of 5").exists()
+    assert "u/1/deep/note" in uploads.present() and "face 1.png" in uploads.removed()
+    shop.wait(lambda status: "outside 'where'" in details(status) and "has left the mapping" in details(status))
+
+
+def test_an_account_that_is_restored_during_the_clean_up_keeps_its_rows(shop):
+    shop.sql("""CREATE FUNCTION restored(who int) RETURNS void LANGUAGE plpgsql AS
+                  'BEGIN WHILE gone FROM users WHERE id = who LOOP PERFORM pg_sleep(0.01); END LOOP; END'""")
+    shop.edit("      erase:", "      clean-up: [DELETE FROM orders WHERE buyer = $1, SELECT restored($1)]\n      erase:")
+    shop.start().wait()
+    shop.sql("UPDATE users SET gone = true WHERE id = 1")
+    shop.server.wait_for(lambda: shop.sql("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'"))
+    assert shop.sql("UPDATE users SET gone = false; SELECT id FROM orders WHERE id = 1 FOR UPDATE") == "1"
+    assert ended(shop, 1)["outcomes"] == {"not-checked": 1}
+
+
 def test_files_are_copied_through_a_new_version_a_restriction_and_a_restore(shop, uploads, tmp_path):
     def video(n):
         answer = shop.server.client("app-us").call("GET", f"/v1/flows/shop/subjects/{n}/records/orders/{n}/files/film")

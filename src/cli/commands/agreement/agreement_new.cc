@@ -384,7 +384,8 @@ void add_source_options(CLI::App& command, NewOptions& options) {
   };
   importer::draft::Corrections& corrections = options.corrections;
   add("--people", corrections.people, "A table that lists people, as TABLE or TABLE=ID_COLUMN; may be repeated");
-  add("--owner", corrections.owners, "The column that says whose rows a table holds, as TABLE.COLUMN; may be repeated");
+  add("--owner", corrections.owners,
+      "The column that says whose rows a table holds, as TABLE.COLUMN[=TABLE.COLUMN]; may be repeated");
   add("--category", corrections.categories, "A column's category, as TABLE.COLUMN=CATEGORY; may be repeated");
   add("--exclude", corrections.excluded, "Leave out a TABLE or a TABLE.COLUMN; may be repeated");
   add("--schema", options.schemas, "Read only this schema of the database; may be repeated");

@@ -57,7 +57,7 @@ void print_previewed_files(const std::string& store, const mirror::SweptFiles& f
   };
   print(files.removable, "removed", "");
   print(files.reported, "reported", "");
-  print(files.doubtful, "kept", " that a row of nobody names too");
+  print(files.doubtful, "kept", " that a row of nobody or a wider prefix names too");
   print(files.needed, "kept", " that another person or a legal hold needs");
   if (!files.refusal.empty())
     print_line("  UNKNOWN: " + files.refusal);
