@@ -19,7 +19,7 @@ std::string plain_item(const boost::json::value& item) {
 
 std::string in_tables(JsonObjectRef object, std::string_view name) {
   std::string out;
-  for (const auto& table : json_items(object, name)) out += (out.empty() ? ", still in " : ", ") + plain_item(table);
+  for (const auto& table : json_items(object, name)) out += (out.empty() ? ", in " : ", ") + plain_item(table);
   return out;
 }
 
@@ -44,7 +44,7 @@ void print_mirror_files(const boost::json::object& status) {
 
 void print_mirror_erasures(const boost::json::object& status) {
   const std::uint64_t overdue = json_count(status, "overdue_erasures");
-  status_line("pending erasures", with_commas(json_count(status, "pending_erasures")) + " in the app" +
+  status_line("pending erasures", with_commas(json_count(status, "pending_erasures")) + " to finish in the app" +
                                       (overdue > 0 ? ", " + with_commas(overdue) + " OVERDUE" : ""));
   for (const auto& erasure : json_items(status, "erasures")) {
     const auto &rows = json_object(erasure, "rows"), &files = json_object(erasure, "files");
@@ -95,7 +95,7 @@ void print_mirror_status(const boost::json::object& status, const std::string& f
   if (shown > kMirrorLinesShown) print_line("  --json lists up to 1,000");
   if (const std::uint64_t rows = json_count(status, "rows_without_person"))
     status_line("not mirrored", counted(rows, "row", "rows") + (rows < 100'000 ? "" : " or more") +
-                                    " of nobody, or of deleted people" + in_tables(status, "tables_without_person"));
+                                    " without a living person" + in_tables(status, "tables_without_person"));
   print_mirror_files(status);
   print_mirror_erasures(status);
   if (const std::string copy = json_text(status, "last_copy"); !copy.empty()) status_line("last change", copy);
