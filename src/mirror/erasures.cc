@@ -30,7 +30,7 @@ bool Erasures::has_deleted_people() {
 /// True if a call to the app may have caused changes after `current_at`: it is running or has just ended, the person's
 /// row has just gone, or a background job may be working towards that row.
 bool Erasures::is_app_erasing(UnixMillis current_at) {
-  constexpr UnixMillis kBackgroundJob = 600'000;
+  static constexpr UnixMillis kBackgroundJob = 600'000;
   constexpr const char* kCalls = R"(
     SELECT 1 FROM people WHERE stage = 'requested' AND hold = 'approved' AND collection = ?1
       AND (retry_at <= ?2 OR since >= ?3 OR problem IS NOT NULL AND ?4 >= ?3 OR
