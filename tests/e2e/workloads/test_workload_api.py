@@ -26,7 +26,7 @@ FOR_WORKLOADS = {
     "putRecord", "mergeRecord", "appendRecord", "mergeAppendedRecord", "removeAppendedRecord", "importRecords", "mergeRecords",
     "listSubjects", "listUnfit", "followChanges", "syncBasis", "registerSubjects",
     "exportSubject", "linkSubject", "restrict", "unrestrict", "showChoices", "choose", "withdrawChoice", "objectMany", "erase", "eraseMany",
-    "notices", "acknowledgeNotices", "receipt", "entry", "privatePart", "showAgreement",
+    "notices", "acknowledgeNotices", "reportOutcome", "erasureProgress", "receipt", "entry", "privatePart", "showAgreement",
     "uploadFile", "uploadRecordFile", "createUpload", "createRecordUpload", "continueUpload", "endUpload", "overrideUpload",
     "describeUploads", "downloadFile", "downloadRecordFile", "exportArchive",
     # These reach their handlers, which give a workload no link.
