@@ -14,7 +14,7 @@ COUNTERS = ("num_users", "user_count", "num_members", "max_users", "total_custom
 class Link:
     """A column with another row's id. Its `meaning` is one of these:
 
-    owner      the row belongs to whoever owns the target
+    owner      the row belongs to the owner of the target
     recipient  the target's owner may see the row, as with a message
     partner    the row is also theirs, as with a follow
     mention    the target's owner has no claim to the row
