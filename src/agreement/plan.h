@@ -431,6 +431,13 @@ struct LogAccess {
   std::uint32_t line = 0;
 };
 
+/// The trustee keeps snapshots of a workload's data in its store, so backups, keyholders and a successor have them.
+struct SnapshotTerms {
+  std::chrono::seconds every = std::chrono::days(1);
+  std::chrono::seconds keep{};  ///< A snapshot contains the people who were erased after it, for this long at most.
+  std::uint32_t line = 0;
+};
+
 struct Datum;
 
 /// Containers with the operator's code that run confined on the trustee's machines.
@@ -442,6 +449,7 @@ struct Workload {
   std::vector<PublishedPort> ports;
   bool is_kubernetes = false;  ///< It is a dedicated cluster, and not containers under runc.
   std::optional<LogAccess> logs;
+  std::optional<SnapshotTerms> snapshots;
   std::shared_ptr<const std::vector<Datum>> holds;  ///< everything that can reach it (channels.h)
   std::uint32_t line = 0;
 

@@ -33,7 +33,8 @@ concept KindAmong = (std::is_same_v<Kind, Kinds> || ...);
 
 template <class Kind>
 concept WorkloadKind = KindAmong<Kind, WorkloadStarted, WorkloadStopped, WorkloadConnected, WorkloadReserved,
-                                 WorkloadTraffic, WorkloadBlocked, WorkloadLogRead, WorkloadChecked>;
+                                 WorkloadTraffic, WorkloadBlocked, WorkloadLogRead, WorkloadChecked, WorkloadSaved,
+                                 WorkloadRestored>;
 
 }  // namespace
 
@@ -168,7 +169,7 @@ class Effects {
   /// These kinds change nothing.
   void operator()(
       const KindAmong<Deposited, Refused, SubjectExported, RetentionSwept, RootKeyRotated, BackupTaken, ModuleLogRead,
-                      RecordCorrected, RecordRemoved, SubjectsListed> auto&) const {}
+                      RecordCorrected, RecordRemoved, SubjectsListed, EscrowRehearsed, RecoverySettled> auto&) const {}
 
  private:
   Ledger::State& state_;
@@ -203,7 +204,8 @@ class WithheldEffects {
                       AggregateReleased, RecordCorrected, RecordRemoved, SubjectsListed, LookupMissed, SubjectObjected,
                       SubjectConsented, ChoiceWithdrawn, SessionOpened, OrderGiven, EmergencyEnded,
                       TicketEnded, NoticesAcknowledged, QueryAnswered, HoldPlaced, CertificateUsed, EscrowFetched,
-                      EscrowStored, HandoverStarted, HandoverStopped, NoticesReported> auto&) const {}
+                      EscrowStored, HandoverStarted, HandoverStopped, NoticesReported, EscrowRehearsed,
+                      RecoverySettled> auto&) const {}
 
  private:
   Ledger::State& state_;

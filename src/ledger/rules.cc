@@ -291,6 +291,9 @@ class Rules {
   Result<void> operator()(const WorkloadBlocked&) const { return of_workload(); }
   Result<void> operator()(const WorkloadLogRead&) const { return of_workload(); }
   Result<void> operator()(const WorkloadChecked&) const { return of_workload(); }
+  Result<void> operator()(const WorkloadSaved&) const { return of_workload(); }
+  Result<void> operator()(const WorkloadRestored&) const { return of_workload(); }
+  Result<void> operator()(const RecoverySettled&) const { return by_trustee(); }
 
   Result<void> operator()(const EscrowFetched&) const {
     HF_CHECK(version_in_force());
@@ -305,6 +308,7 @@ class Rules {
     return fail(Code::conflict, "escrow.backup.stale", std::to_string(stored.backup),
                 "this is not the newest backup that this keyholder fetched; fetch again");
   }
+  Result<void> operator()(const EscrowRehearsed&) const { return wrong_party(entry_.party, entry_.kind()); }
   Result<void> operator()(const HandoverStarted& started) const {
     HF_CHECK(by_trustee());
     return state_.may_hand_over(started.successor);

@@ -209,6 +209,25 @@ void read_log_access(const Node& node, Workload& workload, Draft& draft) {
   }
 }
 
+void read_snapshot_terms(const Node& node, Workload& workload, Draft& draft) {
+  const std::size_t findings_before = draft.findings.count();
+  const Terms terms(node, "snapshots", {"every", "keep"}, draft.findings);
+  SnapshotTerms& out = workload.snapshots.emplace();
+  out.line = node.at.line;
+  const auto read = [&](const Node* term, std::chrono::seconds& value) {
+    if (!term || !text_of(*term, "a duration such as 7d", draft.findings)) return;
+    const auto parsed = parse_duration(term->text);
+    if (!parsed) add_expected("agreement.duration.malformed", *term, "a duration such as 6h or 7d", draft.findings);
+    value = parsed.value_or(value);
+  };
+  read(terms.optional("every"), out.every);
+  read(terms.required("keep", "how long a snapshot may hold people who were erased after it, such as 7d"), out.keep);
+  if (draft.findings.count() != findings_before || out.keep >= 2 * out.every) return;
+  draft.findings.add("agreement.workload.snapshots", node.at,
+                     "'keep' must be at least twice 'every' (1d by default), so that a snapshot outlasts a failure "
+                     "of the next one");
+}
+
 void read_workload(const Node::Member& member, Draft& draft) {
   Workload out;
   out.name = member.key;
@@ -219,8 +238,8 @@ void read_workload(const Node::Member& member, Draft& draft) {
   if (std::ranges::any_of(draft.plan.flows, [&](const Flow& flow) { return flow.runs(out.name); })) {
     draft.findings.add("agreement.workload.name", member.at, "a sealed module has this name; rename one of the two");
   }
-  const Terms terms(member.value, "a workload", {"runs-as", "runs-on", "collects", "destinations", "ports", "logs"},
-                    draft.findings);
+  const Terms terms(member.value, "a workload",
+                    {"runs-as", "runs-on", "collects", "destinations", "ports", "logs", "snapshots"}, draft.findings);
   if (const Node* node = terms.required("runs-as", "the party whose flows the workload reads")) {
     read_runs_as(*node, out, draft);
   }
@@ -231,6 +250,7 @@ void read_workload(const Node::Member& member, Draft& draft) {
     }
   }
   if (const Node* node = terms.optional("logs")) read_log_access(*node, out, draft);
+  if (const Node* node = terms.optional("snapshots")) read_snapshot_terms(*node, out, draft);
   read_collects(terms.optional("collects"), out, draft);
   if (const Node* node = terms.optional("destinations")) {
     each_named(*node, "destination", kDestinationsMax, draft.findings,

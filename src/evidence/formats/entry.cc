@@ -65,7 +65,11 @@ constexpr std::array<std::string_view, std::variant_size_v<EventKinds>> kKinds =
                                                                              "escrow.stored",
                                                                              "handover.started",
                                                                              "handover.stopped",
-                                                                             "notices.reported"};
+                                                                             "notices.reported",
+                                                                             "workload.saved",
+                                                                             "workload.restored",
+                                                                             "escrow.rehearsed",
+                                                                             "recovery.settled"};
 
 template <class T, class Kind>
 concept Is = std::same_as<std::remove_const_t<T>, Kind>;
@@ -661,7 +665,43 @@ void members(Json& json, E& entry, T& event) {
   json("workload", event.workload);
 }
 
-template <class Json, class E, Is<EscrowFetched> T>
+template <class Json, class E, Is<WorkloadSaved> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json("instance", event.instance);
+  middle(json, entry);
+  json("party", entry.party);
+  json.commitment();
+  json("result", event.result);
+  json.salt();
+  json.secret("size", event.size_bytes);
+  json("workload", event.workload);
+}
+
+template <class Json, class E, Is<WorkloadRestored> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json("instance", event.instance);
+  middle(json, entry);
+  json("party", entry.party);
+  json("snapshot", event.snapshot);
+  json("workload", event.workload);
+}
+
+template <class Json, class E, Is<EscrowRehearsed> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  json("backup", event.backup);
+  json("document", event.document);
+  middle(json, entry);
+  json("party", entry.party);
+  json("result", event.result);
+}
+
+template <class T>
+concept WithoutMembers = Is<T, EscrowFetched> || Is<T, RecoverySettled>;
+
+template <class Json, class E, WithoutMembers T>
 void members(Json& json, E& entry, T&) {
   head(json, entry);
   middle(json, entry);
@@ -692,7 +732,7 @@ void members(Json& json, E& entry, T& event) {
 /// The kinds that have private members although they name no subject.
 template <class T>
 concept AlwaysPrivate = Is<T, NoticesAcknowledged> || Reserves<T> || Is<T, WorkloadTraffic> || Is<T, WorkloadBlocked> ||
-    Is<T, WorkloadLogRead> || Is<T, WorkloadChecked> || Is<T, NoticesReported>;
+    Is<T, WorkloadLogRead> || Is<T, WorkloadChecked> || Is<T, NoticesReported> || Is<T, WorkloadSaved>;
 
 /// The kind named in `json`, before anything else of it is known. The last occurrence is the entry's own: what comes
 /// after it are strings, in which a quotation mark has a backslash before it.

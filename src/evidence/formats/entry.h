@@ -342,11 +342,31 @@ struct WorkloadChecked {  // "workload.checked": the trustee looked for other ex
   std::vector<std::string> findings;  ///< private
   std::string result;                 ///< "passed" without findings, otherwise "failed"
 };
+struct WorkloadSaved {  // "workload.saved": a snapshot of the workload's data, which the entry's index names
+  std::string workload;
+  std::uint64_t instance = 0;
+  std::string result;
+  std::uint64_t size_bytes = 0;  ///< private
+
+  /// A final snapshot was taken for a handover, after the workload's writers had stopped.
+  static constexpr std::string_view kSaved = "saved", kFinal = "final", kFailed = "failed";
+};
+struct WorkloadRestored {  // "workload.restored": the gateway has restored and checked a snapshot
+  std::string workload;
+  std::uint64_t instance = 0, snapshot = 0;
+};
 
 struct EscrowFetched {};  // "escrow.fetched": a keyholder gets an encrypted backup, which the entry's index names
 struct EscrowStored {     // "escrow.stored": a keyholder says that this backup has replaced its previous one
   std::uint64_t backup = 0;
 };
+struct EscrowRehearsed {  // "escrow.rehearsed": a party says that it has tested a copy, and deleted what it restored
+  Hash document;          ///< of the order that allowed it
+  std::uint64_t backup = 0;
+  std::string result;  ///< "passed" or "failed"
+};
+/// "recovery.settled": the trustee has decided on the rights that a recovery could not match to people.
+struct RecoverySettled {};
 struct Successor {
   Hash document;        ///< of the signed version that names it, which is the blob agreement/<hex>
   std::string to;       ///< its party in that version
@@ -368,7 +388,8 @@ using EventKinds =
                  OrderGiven, EmergencyEnded, TicketAsked, TicketEnded, NoticesAcknowledged, WorkloadStarted,
                  WorkloadStopped, WorkloadConnected, WorkloadReserved, WorkloadTraffic, WorkloadBlocked,
                  WorkloadLogRead, QueryAnswered, HoldPlaced, CertificateUsed, WorkloadChecked, EscrowFetched,
-                 EscrowStored, HandoverStarted, HandoverStopped, NoticesReported>;
+                 EscrowStored, HandoverStarted, HandoverStopped, NoticesReported, WorkloadSaved, WorkloadRestored,
+                 EscrowRehearsed, RecoverySettled>;
 
 /// One event of any kind. The special members are out of line, because each file that copied or moved the variant would
 /// compile thousands of functions for it.

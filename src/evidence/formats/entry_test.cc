@@ -149,7 +149,11 @@ const std::vector<Event>& one_of_each() {
       EscrowStored{.backup = 77},
       HandoverStarted{{kDigest, "newco", "https://new.example:8443"}},
       HandoverStopped{{kDigest, "newco", "https://new.example:8443"}},
-      NoticesReported{"residue-found", {1077, 1079}}};
+      NoticesReported{"residue-found", {1077, 1079}},
+      WorkloadSaved{"web", 70, "final", 4096},
+      WorkloadRestored{"web", 90, 80},
+      EscrowRehearsed{kDigest, 77, "passed"},
+      RecoverySettled{}};
   return events;
 }
 

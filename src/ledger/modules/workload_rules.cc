@@ -90,6 +90,17 @@ class WorkloadRules {
         "expected a workload on Kubernetes, at most 64 findings of one line each, and a result that matches them");
   }
 
+  /// A snapshot stays in custody, so it is accepted during a suspension.
+  Result<void> check(const evidence::Entry& entry, const evidence::WorkloadSaved& saved) const {
+    using Saved = evidence::WorkloadSaved;
+    HF_CHECK(has_snapshots(entry, saved.workload, saved.instance));
+    if (saved.result == Saved::kSaved || saved.result == Saved::kFinal || saved.result == Saved::kFailed) return {};
+    return fail(Code::invalid, "workload.snapshot.result", shown(saved.result), "expected saved, final or failed");
+  }
+  Result<void> check(const evidence::Entry& entry, const evidence::WorkloadRestored& restored) const {
+    return has_snapshots(entry, restored.workload, restored.instance);
+  }
+
   Result<void> may_read_output(std::string_view name, std::string_view party,
                                std::optional<std::uint64_t> number) const {
     HF_TRY(const agreement::Workload* const workload, declared(name));
@@ -143,6 +154,14 @@ class WorkloadRules {
     HF_TRY(const agreement::Workload* const workload, declared(name));
     if (plan_.parties[workload->party].name != entry.party) return wrong_party(entry.party, entry.kind());
     return workload;
+  }
+
+  Result<void> has_snapshots(const evidence::Entry& entry, std::string_view name, std::uint64_t instance) const {
+    HF_TRY(const agreement::Workload* const workload, of_gateway(entry, name));
+    HF_CHECK(running(name, instance));
+    if (workload->snapshots) return {};
+    return fail(Code::refused, "workload.snapshot.undeclared", workload->name,
+                "the agreement in force has no 'snapshots' for this workload");
   }
 
   Result<const Ledger::ReleasedModule*> in_force(std::string_view name, const Hash& hash, std::uint32_t version) const {

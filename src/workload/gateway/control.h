@@ -11,6 +11,7 @@
 #include "workload/filter/allowances.h"
 #include "workload/gateway/loop.h"
 #include "workload/host/output_request.h"
+#include "workload/host/snapshot_store.h"
 #include "workload/sandbox/container_state.h"
 
 namespace holdfast::workload {
@@ -42,6 +43,7 @@ struct Policy {
   /// A newer release is in force. The instance keeps its ports for a limited time, to prepare that release.
   bool is_superseded = false;
   std::vector<OutputRequest> reads{};  ///< Each comes only once.
+  SnapshotDemand snapshot = SnapshotDemand::off;
 };
 
 struct InstanceState {
