@@ -31,8 +31,9 @@ inline constexpr std::chrono::milliseconds kOrderAheadMax = std::chrono::minutes
 ///
 /// Others open a flow in an emergency: "open flow rescue for 4h". Others answer who asked for something by a flow that
 /// gives by request, and say again what is granted: "approve ticket 1041 of flow support with 5 subjects for 2h".
+/// "rehearse party NAME until TIME" lets a party open an escrow copy for a test.
 struct Order {
-  enum class Does : std::uint8_t { suspend, revoke, resume, open, close, review, approve, refuse, declare };
+  enum class Does : std::uint8_t { suspend, revoke, resume, open, close, review, approve, refuse, declare, rehearse };
   enum class What : std::uint8_t {
     party,         ///< nothing leaves for it, nor for whom it operates
     flow,          ///< nothing leaves by it
@@ -49,7 +50,7 @@ struct Order {
   std::string name;                  ///< of what; a certificate's number and an order's hash in hex, a ticket's number
   std::string party;                 ///< of `certificate`: whose it is, if that is said
   std::optional<UnixMillis> before;  ///< of `certificates`
-  std::optional<UnixMillis> until;   ///< a suspension's end
+  std::optional<UnixMillis> until;   ///< the end of a suspension or a rehearsal
   std::optional<std::chrono::minutes> lasts;  ///< of `open` and `approve`, from when it is given
   std::string flow;                           ///< of `ticket`
   std::uint64_t subjects = 0;                 ///< of `approve`: at most
