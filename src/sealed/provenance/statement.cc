@@ -110,12 +110,15 @@ std::string key_id_of(const VerifierKey& key) { return fmt::format("{}+{:08x}", 
 
 Result<std::string> to_json(const ModuleStatement& statement) {
   HF_CHECK(check(statement));
+  json::object predicate = predicate_of(statement);
+  if (statement.workload && !statement.workload->volumes.empty())
+    predicate["volumes"] = volumes_to_json(statement.workload->volumes);
   return json::serialize(json::object{
       {"_type", "https://in-toto.io/Statement/v1"},
       {"subject", json::array{json::object{{"name", statement.name},
                                            {"digest", json::object{{"sha256", to_hex(statement.module.view())}}}}}},
       {"predicateType", std::string(predicate_type_of(statement))},
-      {"predicate", predicate_of(statement)}});
+      {"predicate", std::move(predicate)}});
 }
 
 ModuleStatement workload_statement(std::string name, std::uint32_t version, WorkloadSpec spec) {
@@ -150,7 +153,10 @@ Result<ModuleStatement> parse_statement(std::string_view text) {
   const std::uint64_t version = predicate.number("version");
   out.version = version <= std::numeric_limits<std::uint32_t>::max() ? static_cast<std::uint32_t>(version) : 0;
   if (predicate_type != kStatementPredicate) {
-    HF_TRY(out.workload, read_workload_predicate(predicate, predicate_type == kClusterPredicate));
+    const json::array* volumes = predicate.has("volumes") ? predicate.list("volumes") : nullptr;
+    HF_TRY(WorkloadSpec spec, read_workload_predicate(predicate, predicate_type == kClusterPredicate));
+    HF_TRY(spec.volumes, volumes_from_json(volumes ? *volumes : json::array()));
+    out.workload = std::move(spec);
     HF_CHECK(check(out));
     return out;
   }

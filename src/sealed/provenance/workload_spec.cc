@@ -1,6 +1,7 @@
 #include "sealed/provenance/workload_spec.h"
 
 #include <algorithm>
+#include <array>
 #include <boost/json.hpp>
 #include <set>
 
@@ -100,6 +101,66 @@ Result<void> check_container(const ContainerSpec& container) {
   return check_mounts(container);
 }
 
+constexpr std::size_t kVolumesMax = 256;
+constexpr std::uint64_t kCommandSecondsMax = 86400;
+constexpr std::array<std::string_view, 3> kVolumeMethods{"none", "files", "command"};
+
+std::string method_of(const VolumeSpec& volume) {
+  return std::string(kVolumeMethods.at(static_cast<std::size_t>(volume.method)));
+}
+
+tl::unexpected<Error> bad_volume(const VolumeSpec& volume, std::string what) {
+  return fail(Code::invalid, "workload.spec.malformed", "volumes." + to_plain(volume.name.substr(0, 64)),
+              std::move(what));
+}
+
+std::set<std::string> mounted_volumes(const WorkloadSpec& spec) {
+  std::set<std::string> out;
+  for (const ContainerSpec& container : spec.containers) {
+    for (const auto& mount : container.volumes) out.insert(mount.second);
+  }
+  return out;
+}
+
+Result<void> check_volume_commands(const WorkloadSpec& spec, const VolumeSpec& volume) {
+  for (const auto* words : {&volume.save, &volume.restore, &volume.restore_when, &volume.ready, &volume.needs}) {
+    if (words->size() > kSettingsMax || !std::ranges::all_of(*words, is_readable))
+      return bad_volume(volume, "expected at most 256 words without control characters, of at most 8192 bytes");
+  }
+  if (volume.save.empty() || volume.restore.empty() == volume.restore_to.empty())
+    return bad_volume(volume, "expected a 'save' command, and either 'restore' or 'restore-to'");
+  if (volume.restore.empty() != volume.restore_when.empty()) {
+    return bad_volume(volume,
+                      "'restore' and 'restore-when' go together. The latter succeeds once the container accepts the "
+                      "former, as [pg_isready, -h, localhost] does");
+  }
+  if (!volume.restore_to.empty() && !is_absolute_path("/" + volume.restore_to))
+    return bad_volume(volume, "'restore-to' must be a file's path relative to the volume, such as state.db");
+  if (volume.timeout_s == 0 || volume.timeout_s > kCommandSecondsMax)
+    return bad_volume(volume, "'timeout' must be from 1s to 1d");
+  // A cluster's names are checked against its manifests.
+  const auto keeps_running = [&spec](const std::string& name) {
+    if (spec.cluster) return is_word(name, "-./");
+    const auto found = std::ranges::find(spec.containers, name, &ContainerSpec::name);
+    return found != spec.containers.end() && found->restart == Restart::always;
+  };
+  if (keeps_running(volume.container) && std::ranges::all_of(volume.needs, keeps_running)) return {};
+  return bad_volume(volume, "'container' and 'needs' must name containers of this release that keep running");
+}
+
+Result<void> check_volumes(const WorkloadSpec& spec) {
+  if (spec.volumes.size() > kVolumesMax) return bad_volume(spec.volumes.back(), "a release can list 256 volumes");
+  const std::set<std::string> mounted = mounted_volumes(spec);
+  for (const VolumeSpec& volume : spec.volumes) {
+    if (spec.cluster ? !is_word(volume.name, "-.") : !mounted.contains(volume.name))
+      return bad_volume(volume, "no container has a volume of this name");
+    if (std::ranges::count(spec.volumes, volume.name, &VolumeSpec::name) > 1)
+      return bad_volume(volume, "this volume is listed twice");
+    if (volume.method == VolumeSpec::Method::command) HF_CHECK(check_volume_commands(spec, volume));
+  }
+  return {};
+}
+
 boost::json::object to_object(const std::map<std::string, std::string>& texts) {
   boost::json::object out;
   for (const auto& [name, value] : texts) out[name] = value;
@@ -143,6 +204,16 @@ std::vector<Hash> WorkloadSpec::images() const {
   return out;
 }
 
+std::vector<std::string> WorkloadSpec::unsaved_volumes() const {
+  if (cluster && volumes.empty()) return {"all claims"};
+  std::set<std::string> names = mounted_volumes(*this);
+  for (const VolumeSpec& each : volumes) {
+    names.insert(each.name);
+    if (each.method != VolumeSpec::Method::none) names.erase(each.name);
+  }
+  return {names.begin(), names.end()};
+}
+
 Hash WorkloadSpec::hash(std::string_view workload) const {
   Bytes encoded = cluster ? "holdfast kubernetes workload 1\n" : "holdfast workload 1\n";
   const auto put_list = [&encoded](const std::vector<std::string>& list) {
@@ -172,10 +243,20 @@ Hash WorkloadSpec::hash(std::string_view workload) const {
     // four, so this list cannot be mistaken for one.
     if (each.restart == Restart::on_failure) put_list({"restart", "on-failure"});
   }
+  if (volumes.empty()) return sha256(encoded);
+  const Hash without_volumes = sha256(encoded);
+  encoded = "holdfast workload volumes 1\n";
+  encoded += without_volumes.view();
+  for (const VolumeSpec& each : volumes) {
+    put_list({each.name, method_of(each), each.container, each.restore_to});
+    for (const auto* list : {&each.save, &each.restore, &each.restore_when, &each.ready, &each.needs}) put_list(*list);
+    put_varint(encoded, each.timeout_s);
+  }
   return sha256(encoded);
 }
 
 Result<void> check_spec(const WorkloadSpec& spec) {
+  HF_CHECK(check_volumes(spec));
   if (spec.cluster) {
     if (spec.cluster->images.size() <= kClusterImagesMax) return {};
     return bad_spec("", "", "a release can have at most 256 images");
@@ -238,6 +319,47 @@ Result<WorkloadSpec> spec_from_json(const boost::json::array& containers) {
     container.image = *image;
   }
   HF_CHECK(check_spec(out));
+  return out;
+}
+
+boost::json::array volumes_to_json(const std::vector<VolumeSpec>& volumes) {
+  boost::json::array out;
+  for (const VolumeSpec& each : volumes) {
+    boost::json::object volume{{"name", each.name}, {"method", method_of(each)}};
+    if (each.method == VolumeSpec::Method::command) {
+      volume.insert({{"container", each.container},
+                     {"save", boost::json::value_from(each.save)},
+                     {"restore", boost::json::value_from(each.restore)},
+                     {"restore_when", boost::json::value_from(each.restore_when)},
+                     {"restore_to", each.restore_to},
+                     {"ready", boost::json::value_from(each.ready)},
+                     {"needs", boost::json::value_from(each.needs)},
+                     {"timeout_s", each.timeout_s}});
+    }
+    out.push_back(std::move(volume));
+  }
+  return out;
+}
+
+Result<std::vector<VolumeSpec>> volumes_from_json(const boost::json::array& volumes) {
+  std::vector<VolumeSpec> out;
+  for (const boost::json::value& each : volumes) {
+    StrictMembers members(&each);
+    VolumeSpec& volume = out.emplace_back();
+    volume.name = members.text("name");
+    const auto* const method = std::ranges::find(kVolumeMethods, members.text("method"));
+    bool is_valid = method != kVolumeMethods.end();
+    if (is_valid) volume.method = static_cast<VolumeSpec::Method>(method - kVolumeMethods.begin());
+    if (volume.method == VolumeSpec::Method::command) {
+      volume.container = members.text("container");
+      volume.restore_to = members.text("restore_to");
+      volume.timeout_s = members.number("timeout_s");
+      is_valid = read_list(members.list("save"), volume.save) && read_list(members.list("restore"), volume.restore) &&
+                 read_list(members.list("restore_when"), volume.restore_when) &&
+                 read_list(members.list("ready"), volume.ready) && read_list(members.list("needs"), volume.needs);
+    }
+    if (!is_valid || !members.done()) return bad_volume(volume, "a member is missing, unknown or of the wrong type");
+  }
   return out;
 }
 

@@ -46,12 +46,30 @@ struct ClusterSpec {
   bool operator==(const ClusterSpec&) const = default;
 };
 
+/// How a volume, or a cluster's claim, is saved and restored (docs/snapshots.md).
+struct VolumeSpec {
+  enum class Method : std::uint8_t { none, files, command };
+  std::string name;
+  Method method = Method::none;
+  std::string container{};  ///< runs the commands. In a cluster: KIND/NAME or KIND/NAME/CONTAINER
+  std::vector<std::string> save{}, restore{};
+  std::vector<std::string> restore_when{};  ///< succeeds once the container accepts `restore`
+  std::string restore_to{};                 ///< instead of `restore`: the volume's file that gets the output of `save`
+  std::vector<std::string> ready{};         ///< succeeds once the restored workload may serve
+  std::vector<std::string> needs{};         ///< the other containers that must run for `save`
+  std::uint64_t timeout_s = 3600;           ///< of each command
+  bool operator==(const VolumeSpec&) const = default;
+};
+
 struct WorkloadSpec {
   std::vector<ContainerSpec> containers;  ///< empty for a cluster
   std::optional<ClusterSpec> cluster{};
+  std::vector<VolumeSpec> volumes{};  ///< in the order in which they are saved
   bool operator==(const WorkloadSpec&) const = default;
 
   std::vector<Hash> images() const;
+  /// The volumes that no snapshot contains. A cluster's release that lists none gives "all claims".
+  std::vector<std::string> unsaved_volumes() const;
   /// Identifies a release, as a file's hash identifies a module.
   Hash hash(std::string_view workload) const;
 };
@@ -61,6 +79,9 @@ Result<void> check_spec(const WorkloadSpec& spec);
 boost::json::array spec_to_json(const WorkloadSpec& spec);
 /// Errors: as check_spec. Every member except `restart` is required, and unknown ones are refused.
 Result<WorkloadSpec> spec_from_json(const boost::json::array& containers);
+boost::json::array volumes_to_json(const std::vector<VolumeSpec>& volumes);
+/// Errors: invalid "workload.spec.malformed". check_spec checks the values.
+Result<std::vector<VolumeSpec>> volumes_from_json(const boost::json::array& volumes);
 
 /// "sha256:" and 64 hex digits.
 std::string image_digest_text(const Hash& image);
