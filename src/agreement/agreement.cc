@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "agreement/checks/channels.h"
+#include "agreement/checks/rehearser.h"
 #include "agreement/checks/workload_channels.h"
 #include "agreement/rules/other_packs.h"
 #include "agreement/sections/escrow.h"
@@ -104,6 +105,8 @@ void read_document(const Node& root, Draft& draft) {
   if (draft.findings.empty()) check_links(draft);
   if (draft.findings.empty()) {
     draft.plan.channels = list_channels(draft.plan);
+    if (const auto party = draft.rehearser)
+      draft.plan.channels.push_back({Channel::Kind::custody, party, {}, {}, draft.plan.parties[*party].line});
     find_workload_holdings(draft.plan);
   }
   apply_prohibitions(draft);
@@ -158,6 +161,25 @@ Checked check_adopted(std::string_view document, const PackReader& packs) {
   draft.read_pack = packs;
   draft.is_adopted = true;
   return check_draft(document, draft);
+}
+
+Result<void> check_rehearser(const Plan& adopted, std::string_view document, const PackReader& packs,
+                             std::string_view party, std::uint32_t revision) {
+  constexpr std::uint32_t kFirstRevisionWithRehearsals = 3;
+  Draft draft;
+  draft.read_pack = packs;
+  draft.is_adopted = true;
+  draft.rehearser = adopted.find_party(party);
+  Checked checked = check_draft(document, draft);
+  for (const Objection& each : checked.plan ? checked.plan->objections : adopted.objections) {
+    const auto is_same = [&](const Objection& known) { return known.finding.message == each.finding.message; };
+    if (each.revision > std::max(revision, kFirstRevisionWithRehearsals)) continue;
+    if (std::ranges::none_of(adopted.objections, is_same)) checked.findings.push_back(each.finding);
+  }
+  if (checked.findings.empty()) return {};
+  return fail(Code::refused, "agreement.rehearsal.prohibited", std::string(party),
+              "name another party, because a rehearser gets all data, as a successor does. With this one, " +
+                  checked.findings.front().message);
 }
 
 Result<PlanPtr> compile(std::string_view document, const PackReader& packs) { return plan_of(check(document, packs)); }

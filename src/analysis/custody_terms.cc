@@ -65,6 +65,39 @@ void compare_escrow(const Reach& before, const Reach& after, std::vector<Change>
   }
 }
 
+std::string snapshot_terms_text(const Plan& plan, const std::string& workload, const SnapshotTerms& terms) {
+  return fmt::format(
+      "workload '{}' has snapshots, taken every {}. Erased people stay in them for {}. Backups and a successor get all "
+      "that it holds{}",
+      workload, agreement::span_text(terms.every), agreement::span_text(terms.keep),
+      plan.escrow ? ", and so do a rehearser and " + describe_keyholders(plan) + " together" : "");
+}
+
+/// Fewer snapshots disclose less, but a recovery then loses more, so that is not known only to close.
+void compare_snapshots(const Plan& before, const Plan& after, const Workload& workload, std::vector<Change>& out) {
+  const Workload* const old = before.find_workload(workload.name);
+  const std::optional<SnapshotTerms> was = old ? old->snapshots : std::nullopt, now = workload.snapshots;
+  if (now && !was) {
+    out.push_back({Kind::opens, danger_of(Kind::opens, Level::clear, after, after.trustee()),
+                   snapshot_terms_text(after, workload.name, *now), "", now->line, 0});
+  } else if (was && !now) {
+    out.push_back(term(
+        Kind::alters,
+        fmt::format("workload '{}' no longer has snapshots, so its data does not move to a successor", workload.name),
+        workload.line, was->line));
+  }
+  if (!was || !now) return;
+  const auto compare = [&](Kind kind, std::string_view verb, std::chrono::seconds from, std::chrono::seconds to) {
+    if (from == to) return;
+    out.push_back(term(kind,
+                       fmt::format("the snapshots of workload '{}' {} {}; before: {}", workload.name, verb,
+                                   agreement::span_text(to), agreement::span_text(from)),
+                       now->line, was->line));
+  };
+  compare(now->keep > was->keep ? Kind::loosens : Kind::tightens, "keep erased people for", was->keep, now->keep);
+  compare(Kind::alters, "are taken every", was->every, now->every);
+}
+
 }  // namespace
 
 std::vector<std::string> custody_terms(const Plan& plan) {
@@ -75,6 +108,9 @@ std::vector<std::string> custody_terms(const Plan& plan) {
         "Deleting old copies rests on the keyholders' word.",
         describe_keyholders(plan), agreement::span_text(plan.escrow->max_age)));
   }
+  for (const Workload& each : plan.workloads) {
+    if (each.snapshots) out.push_back("The " + snapshot_terms_text(plan, each.name, *each.snapshots) + ".");
+  }
   if (plan.gap) out.push_back("This version declares " + declared_gap_text(*plan.gap) + ".");
   return out;
 }
@@ -82,7 +118,7 @@ std::vector<std::string> custody_terms(const Plan& plan) {
 void compare_custody(const Reach& before, const Reach& after, std::vector<Change>& out) {
   const Plan &old_plan = *before.plan, &plan = *after.plan;
   const Party &former = old_plan.parties[old_plan.trustee()], &trustee = plan.parties[plan.trustee()];
-  if (former.name != trustee.name || is_succession(old_plan, plan)) {
+  if (replaces_trustee(old_plan, plan)) {
     out.push_back({Kind::opens, danger_of(Kind::opens, Level::clear, plan, plan.trustee()),
                    fmt::format("a new trustee holds all data: '{}' ({}); before: '{}' ({})", trustee.name,
                                fmt::join(trustee.countries, ", "), former.name, fmt::join(former.countries, ", ")),
@@ -91,6 +127,7 @@ void compare_custody(const Reach& before, const Reach& after, std::vector<Change
   if (const auto gap = new_gap(old_plan, plan))
     out.push_back(unbound(Kind::alters, "this version declares " + declared_gap_text(*gap), 0, 0));
   compare_escrow(before, after, out);
+  for (const Workload& each : plan.workloads) compare_snapshots(old_plan, plan, each, out);
 }
 
 std::vector<Finding> find_escrow_warnings(const Plan& plan) {

@@ -9,7 +9,7 @@
 
 namespace holdfast::analysis {
 
-/// A paragraph each about the escrow and the gap, if the version has them.
+/// A paragraph each about the escrow, each workload's snapshots and the gap, if the version has them.
 std::vector<std::string> custody_terms(const agreement::Plan& plan);
 void compare_custody(const Reach& before, const Reach& after, std::vector<Change>& out);
 /// Terms under which the parties could not replace a trustee that refuses or is gone.

@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 
+#include "agreement/checks/left_behind.h"
 #include "agreement/form.h"
 #include "agreement/syntax/spelling.h"
 #include "agreement/taxonomy.h"
@@ -339,6 +340,8 @@ std::vector<std::string> check_notes(const Plan& plan) {
     out.push_back(fmt::format("line {}: {}", finding.line, finding.message));
   }
   for (std::string& each : custody_terms(plan)) out.push_back(std::move(each));
+  for (const agreement::LeftBehind& each : agreement::left_behind(plan))
+    out.push_back(fmt::format("line {}: {}", each.line, each.text));
   if (auto note = log_note(plan)) out.push_back(*std::move(note));
   for (Assurance& each : workload_assurances(plan)) out.push_back(std::move(each.text));
   return out;

@@ -120,6 +120,7 @@ class Doctor {
   void examine_cluster(const std::string& metrics);
   void examine_agreement(const std::string& metrics);
   void examine_custody(const agreement::Plan& plan);
+  void examine_recovery(JsonObjectRef status);
   bool examine_retirement();
   void examine_store();
   std::string mend_of(const Error& of_store) const;
@@ -542,23 +543,44 @@ bool Doctor::examine_retirement() {
   return true;
 }
 
+void Doctor::examine_recovery(JsonObjectRef status) {
+  for (const json::value& last : json_items(status, "snapshots")) {
+    if (json_member(last, "saved").is_null() || json_member(last, "failing") == true ||
+        json_member(last, "overdue") == true) {
+      warn("snapshots", report::snapshots_text(last),
+           "read the gateway's output, then run 'holdfast workload snapshot " + json_text(last, "workload") + "'");
+    } else {
+      good("snapshots", report::snapshots_text(last));
+    }
+  }
+  const json::value& rehearsal = json_member(status, "rehearsal");
+  if (rehearsal.is_null()) return;
+  if (json_string(rehearsal, "result") == "passed") return good("rehearsal", report::holder_text(rehearsal));
+  warn("rehearsal", report::holder_text(rehearsal), "ask that party what failed, and rehearse again with a new backup");
+}
+
 void Doctor::examine_custody(const agreement::Plan& plan) {
   std::vector<bool> has_address;
   for (const WitnessPolicy::Witness& each : plan.witnesses.witnesses)
     has_address.push_back(std::ranges::count(config_.witnesses, each.key, &WitnessAddress::key) > 0);
   const bool lacks_quorum = !plan.witnesses.empty() && !plan.witnesses.is_met(has_address);
-  if (!plan.escrow && !lacks_quorum) return;
+  const bool has_snapshots =
+      std::ranges::any_of(plan.workloads, [](const auto& each) { return each.snapshots.has_value(); });
+  if (!plan.escrow && !lacks_quorum && !has_snapshots) return;
   const std::string& party = plan.parties[plan.trustee()].name;
   const auto status = read_status_as(dir_, party);
   if (!status) {
-    return warn(plan.escrow ? "escrow" : "rollback check", "not checked: " + status.error().text(),
-                "holdfast key certificate --party " + party);
+    return warn(plan.escrow    ? "escrow"
+                : lacks_quorum ? "rollback check"
+                               : "snapshots",
+                "not checked: " + status.error().text(), "holdfast key certificate --party " + party);
   }
   if (lacks_quorum && json_member(*status, "rollback-check") == true) {
     bad("rollback check",
         "the next start needs a quorum of witnesses, but there is no address for " + plan.witnesses.missing(has_address),
         "list them under witnesses: in holdfast.yaml");
   }
+  examine_recovery(*status);
   for (const json::value& holder : json_items(*status, "keyholders")) {
     const bool has_copy = !json_member(holder, "copied").is_null();
     if (!has_copy && json_string(holder, "party") == party) continue;  // Each backup contains the trustee's share.

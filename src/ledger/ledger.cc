@@ -153,7 +153,10 @@ class Effects {
   }
 
   void operator()(const EscrowFetched&) const {
-    if (state_.judge(entry_)) state_.custody.keyholders[entry_.party].fetched = {index_, at_};
+    if (state_.judge(entry_)) state_.custody.take_fetch(entry_.party, {index_, at_});
+  }
+  void operator()(const EscrowRehearsed& rehearsed) const {
+    if (state_.judge(entry_)) state_.custody.take_rehearsal(rehearsed, {index_, at_});
   }
   void operator()(const EscrowStored&) const {
     if (!state_.judge(entry_)) return;
@@ -162,14 +165,15 @@ class Effects {
   }
   void operator()(const KindAmong<HandoverStarted, HandoverStopped> auto& event) const {
     if (!state_.judge(entry_)) return;
-    state_.custody.successor = event.successor;
-    state_.custody.unfinished.insert(event.successor.document);
+    const auto next = read_document(state_.documents, event.successor.document);
+    if (!next) return;  // Ledger::unread has the error.
+    state_.custody.hand_over(event.successor, *next->plan, index_, at_);
     state_.custody.is_stopped = std::holds_alternative<HandoverStopped>(entry_.event);
   }
   /// These kinds change nothing.
   void operator()(
       const KindAmong<Deposited, Refused, SubjectExported, RetentionSwept, RootKeyRotated, BackupTaken, ModuleLogRead,
-                      RecordCorrected, RecordRemoved, SubjectsListed, EscrowRehearsed, RecoverySettled> auto&) const {}
+                      RecordCorrected, RecordRemoved, SubjectsListed, RecoverySettled> auto&) const {}
 
  private:
   Ledger::State& state_;

@@ -308,12 +308,20 @@ class Rules {
     return fail(Code::conflict, "escrow.backup.stale", std::to_string(stored.backup),
                 "this is not the newest backup that this keyholder fetched; fetch again");
   }
-  Result<void> operator()(const EscrowRehearsed&) const { return wrong_party(entry_.party, entry_.kind()); }
+  Result<void> operator()(const EscrowRehearsed& rehearsed) const {
+    HF_CHECK(version_not_ahead());
+    return state_.may_report_rehearsal(entry_, rehearsed);
+  }
   Result<void> operator()(const HandoverStarted& started) const {
     HF_CHECK(by_trustee());
+    // Earlier releases logged this start for a suspended party of the agreement, and refused only its copy.
+    if (!state_.knows(started.successor.to)) HF_CHECK(state_.check_unsuspended(started.successor.to, entry_.at));
     return state_.may_hand_over(started.successor);
   }
-  Result<void> operator()(const HandoverStopped& stopped) const { return (*this)(HandoverStarted{stopped.successor}); }
+  Result<void> operator()(const HandoverStopped& stopped) const {
+    HF_CHECK((*this)(HandoverStarted{stopped.successor}));
+    return state_.check_unsuspended(stopped.successor.to, entry_.at);
+  }
 
   /// An entry about a person is split exactly if the agreement in force names auditors.
   Result<void> split_as_agreed() const {

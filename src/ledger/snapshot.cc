@@ -310,8 +310,9 @@ Result<Ledger> Ledger::decode(SnapshotReader& in, DocumentReader documents, std:
       state.spendings[i].decode(in, (by_device ? state.devices : state.subjects).numbers.size());
     }
   }
-  if (!in.is_finished()) state.custody.decode(in);
+  if (!in.is_finished()) HF_CHECK(state.custody.decode(in));
   if (!in.is_finished()) return corrupt();
+  if (state.custody.holders.empty()) HF_CHECK(state.restore_first_trustee());
   state.notices.recount(state.erased);
   return out;
 }

@@ -142,6 +142,8 @@ struct Ledger::State {
   Result<evidence::OrderGiven> judge_order(const Note& note, UnixMillis at) const;
   /// Is the entry of an order as the order says?
   Result<void> may_order(const evidence::Entry& entry, const evidence::OrderGiven& given) const;
+  /// `party` need not be in the agreement in force.
+  Result<void> check_unsuspended(std::string_view party, UnixMillis at) const;
   void take_order(std::uint64_t index, const evidence::Entry& entry, const evidence::OrderGiven& given);
   Result<void> may_flow(const agreement::Flow& flow, UnixMillis at) const;
   Result<void> may_receive(std::string_view party, UnixMillis at) const;
@@ -174,7 +176,12 @@ struct Ledger::State {
   Result<void> judge_workload(const evidence::Entry& entry) const;
   void take_workload(std::uint64_t index, const evidence::Entry& entry);
 
-  // custody.cc
+  // custody.cc, custody_snapshot.cc, rehearsal.cc
+  bool is_successor(std::string_view party) const { return custody.successor && custody.successor->to == party; }
+  /// For a snapshot without a history of custody. Errors: outdated_snapshot; those of reading a version.
+  Result<void> restore_first_trustee();
+  Result<void> may_rehearse(const Note& note, UnixMillis at) const;
+  Result<void> may_report_rehearsal(const evidence::Entry& entry, const evidence::EscrowRehearsed& rehearsed) const;
   Result<void> may_hand_over(const evidence::Successor& successor) const;
 
   // ends.cc: the last days of the agreement and its flows.

@@ -7,8 +7,10 @@
 
 #include "agreement/span.h"
 #include "base/clock.h"
+#include "base/json_access.h"
 #include "base/plain.h"
 #include "page/template.h"
+#include "report/custody_text.h"
 
 namespace holdfast::page {
 namespace {
@@ -153,6 +155,12 @@ json::array standing_rows(const json::object& held) {
   return out;
 }
 
+json::array export_holder_rows(const json::object& held) {
+  json::array out;
+  for (const json::value& each : json_items(held, "holders")) out.emplace_back(report::holder_text(each));
+  return out;
+}
+
 json::array export_party_rows(const json::object& held) {
   json::array out;
   const json::value* const parties = held.if_contains("parties");
@@ -285,6 +293,8 @@ json::object view_of(const json::object& held) {
           {"recipients", std::move(recipients)},
           {"has_parties", held.contains("parties")},
           {"parties", export_party_rows(held)},
+          {"has_holders", held.contains("holders")},
+          {"holders", export_holder_rows(held)},
           {"has_channels", held.contains("channels")},
           {"channels", standing_rows(held)},
           {"workloads", export_workload_rows(held)},

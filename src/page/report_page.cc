@@ -232,6 +232,8 @@ class Page {
     };
     put("gaps", report::gap_text);
     put("successions", report::succession_text);
+    put("holders", report::holder_text);
+    put("snapshots", report::snapshots_text);
     put("keyholders", report::keyholder_text);
     const auto since = from_rfc3339(json_string(report_.custody, "trustee-since"));
     out["trustee_since"] = since ? minute_text(*since) : "";
@@ -626,18 +628,22 @@ class Page {
                        {"entry", change.entry}}});
     }
     for (const Upkeep& doing : report_.upkeep) {
-      const std::string_view what = doing.kind == "server.started"     ? "Server started"
-                                    : doing.kind == "root-key.rotated" ? "Root key rotated"
-                                    : doing.kind == "backup.taken"     ? "Backup taken"
-                                    : doing.kind == "certificate.used" ? "Certificate first used"
-                                    : doing.kind == "order.given"      ? "Order issued"
-                                    : doing.kind == "emergency.ended"  ? "Emergency ended"
-                                    : doing.kind == "workload.checked" ? "Cluster checked"
-                                    : doing.kind == "notices.reported" ? "Erasure outcome"
-                                    : doing.kind == "escrow.fetched"   ? "Backup sent to escrow"
-                                    : doing.kind == "handover.started" ? "Handover started"
-                                    : doing.kind == "handover.stopped" ? "Stopped for the handover"
-                                                                       : std::string_view(doing.kind);
+      const std::string_view what = doing.kind == "server.started"      ? "Server started"
+                                    : doing.kind == "root-key.rotated"  ? "Root key rotated"
+                                    : doing.kind == "backup.taken"      ? "Backup taken"
+                                    : doing.kind == "certificate.used"  ? "Certificate first used"
+                                    : doing.kind == "order.given"       ? "Order issued"
+                                    : doing.kind == "emergency.ended"   ? "Emergency ended"
+                                    : doing.kind == "workload.checked"  ? "Cluster checked"
+                                    : doing.kind == "notices.reported"  ? "Erasure outcome"
+                                    : doing.kind == "escrow.fetched"    ? "Backup sent to escrow"
+                                    : doing.kind == "escrow.rehearsed"  ? "Recovery rehearsed"
+                                    : doing.kind == "recovery.settled"  ? "Recovery settled"
+                                    : doing.kind == "workload.saved"    ? "Snapshot"
+                                    : doing.kind == "workload.restored" ? "Snapshot restored"
+                                    : doing.kind == "handover.started"  ? "Handover started"
+                                    : doing.kind == "handover.stopped"  ? "Stopped for the handover"
+                                                                        : std::string_view(doing.kind);
       rows.push_back({doing.entry,
                       {{"at", minute_text(doing.at)},
                        {"what", what},

@@ -74,7 +74,8 @@ class AccessTracker final : public verify::Listener {
     using namespace evidence;
     const UnixMillis at = before.time(entry.at);
     catch_up(before, at);
-    if (at < period_.until) note_copies(entry, before);
+    if (at < period_.until && before.plan() && is_one_of<EscrowFetched>(entry.event))
+      out_.escrows.insert(describe_keyholders(*before.plan()));
     if (is_one_of<AgreementAdopted, OrderGiven, EmergencyEnded, TicketEnded, ModuleReleased, ModuleWithdrawn>(
             entry.event)) {
       next_look_ = std::max(at, period_.from);
@@ -99,6 +100,7 @@ class AccessTracker final : public verify::Listener {
   void on_end(const Ledger& ledger) override {
     catch_up(ledger, period_.until);
     if (!ledger.plan()) return;
+    note_custodians(ledger.custody());
     const boost::json::object custody = ledger::custody_json(ledger, period_.until);
     const auto& gaps = ledger.custody().gaps;
     for (std::size_t i = 0; i < gaps.size(); ++i) {
@@ -114,14 +116,16 @@ class AccessTracker final : public verify::Listener {
     return workload + " " + endpoint;
   }
 
-  void note_copies(const evidence::Entry& entry, const Ledger& before) {
-    const agreement::PlanPtr& plan = before.plan();
-    if (!plan) return;
-    if (is_one_of<evidence::EscrowFetched>(entry.event)) out_.escrows.insert(describe_keyholders(*plan));
-    if (is_one_of<evidence::AgreementAdopted>(entry.event))
-      out_.other_custodians.insert(plan->parties[plan->trustee()].name);
-    if (const auto* started = std::get_if<evidence::HandoverStarted>(&entry.event))
-      out_.other_custodians.insert(started->successor.to);
+  void note_custodians(const ledger::Custody& custody) {
+    for (const ledger::Custody::Holder& each : custody.holders) {
+      if (each.since >= period_.until) continue;
+      const bool is_current = each.is_current(period_.until - 1);
+      if (each.role == ledger::Custody::Holder::Role::trustee && is_current) {
+        out_.trustee = each.party;
+      } else if (is_current || !each.took_over) {
+        out_.other_custodians.push_back(holder_text(ledger::holder_json(each, period_.until)));
+      }
+    }
   }
 
   void note_signatures(std::uint64_t index, const evidence::Entry& entry, const Ledger& before) {
@@ -142,7 +146,6 @@ class AccessTracker final : public verify::Listener {
   void catch_up(const Ledger& ledger, UnixMillis until) {
     for (; ledger.plan() && next_look_ <= until && next_look_ < period_.until;
          next_look_ = next_end(ledger, next_look_)) {
-      out_.trustee = ledger.plan()->parties[ledger.plan()->trustee()].name;
       note_workloads(ledger, next_look_);
       auto ended = std::exchange(current_, {});
       for (AccessWay& way : ways(ledger, next_look_)) {
@@ -291,7 +294,6 @@ Result<Access> find_access(verify::Options options, Period period) {
   AccessTracker tracker(period, out);
   options.listener = &tracker;
   HF_TRY(out.evidence, verify::verify(options));
-  out.other_custodians.erase(out.trustee);
   std::erase_if(out.spans, [&](const AccessSpan& span) {
     // A read of logs names its ticket in public.
     return out.evidence.partial && !span.way.is_logs() ? span.way.ticket.has_value() : span.way.all_tickets;

@@ -58,7 +58,7 @@ struct Access {
   std::vector<AccessSpan> spans;                    ///< by party, flow and time
   std::map<std::string, WorkloadAccess> workloads;  ///< by name; those that were declared in the period
   /// Up to the end of the period, because nothing proves that they deleted their copies.
-  std::set<std::string> other_custodians;
+  std::vector<std::string> other_custodians;  ///< each as holder_text
   std::set<std::string> escrows;  ///< likewise; each as agreement::describe_keyholders
   std::vector<std::string> gaps;  ///< those declared since the start of the period, as gap_text
 };

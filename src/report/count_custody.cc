@@ -22,6 +22,24 @@ void Counter::count(const Heard& heard, const evidence::HandoverStopped& stopped
   upkeep(heard, fmt::format("the service moves to {} at {}", stopped.successor.to, stopped.successor.address));
 }
 
+void Counter::count(const Heard& heard, const evidence::WorkloadSaved& saved) {
+  if (saved.result == evidence::WorkloadSaved::kSaved) return;  // These are routine, and the ledger has the last one.
+  const bool is_final = saved.result == evidence::WorkloadSaved::kFinal;
+  upkeep(heard, fmt::format("workload {}: {}", saved.workload, is_final ? "saved for a handover" : "failed"));
+}
+
+void Counter::count(const Heard& heard, const evidence::WorkloadRestored& restored) {
+  upkeep(heard, fmt::format("workload {}, from snapshot {}", restored.workload, restored.snapshot));
+}
+
+void Counter::count(const Heard& heard, const evidence::EscrowRehearsed& rehearsed) {
+  upkeep(heard, fmt::format("backup {} {}, as claimed by {}", rehearsed.backup, rehearsed.result, heard.entry.party));
+}
+
+void Counter::count(const Heard& heard, const evidence::RecoverySettled&) {
+  upkeep(heard, fmt::format("{} decided on the rights that a recovery could not match to people", heard.entry.party));
+}
+
 void Counter::add_custody(const ledger::Ledger& ledger, UnixMillis at) {
   if (!ledger.plan()) return;
   report_.custody = ledger::custody_json(ledger, at);

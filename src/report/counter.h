@@ -90,10 +90,10 @@ class Counter final : public verify::Listener {
   void count(const Heard& heard, const evidence::WorkloadChecked& checked);
   void count(const Heard& heard, const evidence::EscrowFetched&);
   void count(const Heard&, const evidence::EscrowStored&) {}  // The ledger has each copy's age.
-  void count(const Heard&, const evidence::WorkloadSaved&) {}
-  void count(const Heard&, const evidence::WorkloadRestored&) {}
-  void count(const Heard&, const evidence::EscrowRehearsed&) {}
-  void count(const Heard&, const evidence::RecoverySettled&) {}
+  void count(const Heard& heard, const evidence::WorkloadSaved& saved);
+  void count(const Heard& heard, const evidence::WorkloadRestored& restored);
+  void count(const Heard& heard, const evidence::EscrowRehearsed& rehearsed);
+  void count(const Heard& heard, const evidence::RecoverySettled&);
   void count(const Heard& heard, const evidence::HandoverStarted& started);
   void count(const Heard& heard, const evidence::HandoverStopped& stopped);
   void add_custody(const ledger::Ledger& ledger, UnixMillis at);

@@ -10,6 +10,10 @@ namespace holdfast::report {
 std::string gap_text(const boost::json::value& gap);
 /// Of an item of "successions".
 std::string succession_text(const boost::json::value& change);
+/// Of an item of "holders", or of "rehearsal".
+std::string holder_text(const boost::json::value& holder);
+/// Of an item of "snapshots".
+std::string snapshots_text(const boost::json::value& last);
 /// Of an item of "keyholders": "agent: its copy is 3 days old, OVERDUE".
 std::string keyholder_text(const boost::json::value& holder);
 

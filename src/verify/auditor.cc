@@ -43,7 +43,9 @@ Auditor::Auditor(const Options& options, Source& source, std::span<const Verifie
       ledger_(documents_of(source), options.parties) {}
 
 Result<void> Auditor::resume(const Memory& memory) {
-  HF_TRY(auto restored, ledger::Ledger::restore(memory.ledger, documents_of(source_), options_.parties));
+  auto read = ledger::Ledger::restore(memory.ledger, documents_of(source_), options_.parties);
+  if (!read && ledger::is_outdated_snapshot(read.error())) return {};
+  HF_TRY(auto restored, std::move(read));
   // The earlier run had no private parts, so this one starts over to check what that could not.
   if (restored.is_partial() && source_.has_private_parts()) return {};
   ledger_ = std::move(restored);

@@ -405,9 +405,10 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
       return {datum(Datum::Kind::status)};
     case ChannelKind::exports:
     case ChannelKind::link:
+      return everything_held(plan, channel);
     case ChannelKind::custody:
     case ChannelKind::escrow:  // Only together with other shares: see shares.h.
-      return everything_held(plan, channel);
+      return with_snapshots(plan, channel, everything_held(plan, channel));
     case ChannelKind::destination:
     case ChannelKind::published_port:
     case ChannelKind::workload_host:
@@ -612,9 +613,10 @@ std::string describe(const Plan& plan, const Channel& channel) {
       return "holds the vault and its keys";
     case ChannelKind::escrow:
       return fmt::format(
-          "holds one share of the key to the escrowed backups, which {} can open together. Restrictions and suspensions "
-          "do not reach a copy, and erased people stay in it until the next fetch",
-          describe_keyholders(plan));
+          "holds one share of the key to the escrowed backups, which {} can open together. Restrictions and "
+          "suspensions "
+          "do not reach a copy, and erased people stay in it until the next fetch{}",
+          describe_keyholders(plan), describe_snapshots(plan));
     case ChannelKind::receipts:
       return "reads the private parts of its own log entries";
     case ChannelKind::audit:

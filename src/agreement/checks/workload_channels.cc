@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <tuple>
 
 #include "agreement/checks/shares.h"
 #include "agreement/checks/spread.h"
+#include "agreement/span.h"
 
 namespace holdfast::agreement {
 namespace {
@@ -97,8 +99,7 @@ std::vector<bool> upstream_parties(const Plan& plan, const Spread& spread, std::
   return out;
 }
 
-void find_workload_holdings(Plan& plan) {
-  if (plan.workloads.empty()) return;
+static void update_holdings(Plan& plan) {
   const Spread spread(plan.parties);
   // Several workloads can each send a share to one party, so their shares count together.
   const Shares shares =
@@ -118,6 +119,37 @@ void find_workload_holdings(Plan& plan) {
     }
     workload.holds = std::make_shared<const std::vector<Datum>>(holdings.list());
   }
+}
+
+void find_workload_holdings(Plan& plan) {
+  if (plan.workloads.empty()) return;
+  update_holdings(plan);
+  // A workload that can open a backup also gets the others' snapshots, whose content is known only now.
+  if (std::ranges::any_of(plan.workloads, [](const Workload& each) { return each.snapshots.has_value(); }))
+    update_holdings(plan);
+}
+
+std::vector<Datum> with_snapshots(const Plan& plan, const Channel& channel, std::vector<Datum> vault) {
+  std::set<FieldIndex> added;
+  for (const Workload& workload : plan.workloads) {
+    if (!workload.snapshots || !workload.holds) continue;
+    for (Datum datum : *workload.holds) {
+      datum.line = channel.line;
+      if (datum.kind == Datum::Kind::collected && added.insert(datum.field).second) vault.push_back(datum);
+    }
+  }
+  return vault;
+}
+
+std::string describe_snapshots(const Plan& plan) {
+  std::string out;
+  for (const Workload& workload : plan.workloads) {
+    if (!workload.snapshots) continue;
+    out +=
+        fmt::format(". A backup also has snapshots of all that workload '{}' holds, which keep erased people {} longer",
+                    workload.name, span_text(workload.snapshots->keep));
+  }
+  return out;
 }
 
 std::vector<Datum> carried_by_workload(const Plan& plan, const Channel& channel) {

@@ -18,5 +18,9 @@ std::string describe_workload_channel(const Plan& plan, const Channel& channel);
 
 /// Marks the parties whose data can arrive at a target: by ownership, operation or sharing, or through workloads.
 std::vector<bool> upstream_parties(const Plan& plan, const Spread& spread, std::vector<PartyIndex> targets);
+/// Adds to the vault's data what only the workloads' snapshots contain.
+std::vector<Datum> with_snapshots(const Plan& plan, const Channel& channel, std::vector<Datum> vault);
+/// Sentences that continue the description of a backup. Empty without snapshots.
+std::string describe_snapshots(const Plan& plan);
 
 }  // namespace holdfast::agreement

@@ -12,23 +12,35 @@ namespace holdfast::agreement {
 namespace {
 
 constexpr std::array<std::string_view, 5> kReplaceableSections{"version", "log", "gap", "witnesses", "escrow"};
-constexpr std::array<std::string_view, 10> kPartyTerms{"to",        "from",       "party",       "signed-by",
-                                                       "seen-by",   "auditors",   "approved-by", "operated-by",
-                                                       "served-by", "shares-with"};
+constexpr std::array<std::string_view, 11> kPartyTerms{"to",        "from",        "party",       "signed-by",
+                                                       "seen-by",   "auditors",    "approved-by", "operated-by",
+                                                       "served-by", "shares-with", "for"};
 /// The authors choose the keys below these terms. A field 'to' and a trustee 'clear' must not change a form.
 constexpr std::array<std::string_view, 5> kDataTerms{"gives", "reads", "fields", "withhold", "aggregate"};
 
-/// `term` is the key under which the node stands.
+/// The keys directly below these terms are names, so a flow may be called 'reads'.
+constexpr std::array<std::string_view, 6> kNamingTerms{"parties",   "collections",  "flows",
+                                                       "workloads", "destinations", "ports"};
+
+/// The text with the trustee's role in place of its name.
+std::string_view with_role(const std::string& text, std::string_view term, std::string_view trustee) {
+  if (trustee.empty() || std::ranges::count(kPartyTerms, term) == 0) return text;
+  if (text == trustee) return "trustee";
+  if (term == "to" && text == "subject via " + std::string(trustee)) return "subject via trustee";
+  return text;
+}
+
+/// `term` is the key under which the node stands, or empty if that is a name.
 void encode_node(const Node& node, std::string_view term, std::string_view trustee, Bytes& out) {
   if (std::ranges::count(kDataTerms, term) > 0) trustee = {};
-  const bool is_trustee = !trustee.empty() && node.text == trustee && std::ranges::count(kPartyTerms, term) > 0;
+  const bool has_names = std::ranges::count(kNamingTerms, term) > 0;
   put_varint(out, static_cast<std::uint64_t>(node.kind));
-  put_sized(out, is_trustee ? "trustee" : node.text);
+  put_sized(out, with_role(node.text, term, trustee));
   put_varint(out, node.items.size() + node.members.size());
   for (const Node& item : node.items) encode_node(item, term, trustee, out);
   for (const Node::Member& member : node.members) {
     put_sized(out, member.key);
-    encode_node(member.value, member.key, trustee, out);
+    encode_node(member.value, has_names ? std::string_view() : std::string_view(member.key), trustee, out);
   }
 }
 
@@ -38,6 +50,10 @@ bool changes_log_key(const Plan& before, const Plan& next) { return before.log &
 
 bool is_succession(const Plan& before, const Plan& next) {
   return changes_log_key(before, next) && before.parties[before.trustee()].key != next.parties[next.trustee()].key;
+}
+
+bool replaces_trustee(const Plan& before, const Plan& next) {
+  return is_succession(before, next) || before.parties[before.trustee()].name != next.parties[next.trustee()].name;
 }
 
 std::optional<Gap> new_gap(const Plan& before, const Plan& next) {

@@ -12,6 +12,8 @@ struct Node;
 bool changes_log_key(const Plan& before, const Plan& next);
 /// True if `next` has a new log key, and a trustee with another signing key.
 bool is_succession(const Plan& before, const Plan& next);
+/// True if `next` is a succession, or gives the role of trustee to a party of another name.
+bool replaces_trustee(const Plan& before, const Plan& next);
 /// The gap that `next` declares, unless it only repeats the previous version's.
 std::optional<Gap> new_gap(const Plan& before, const Plan& next);
 

@@ -72,6 +72,7 @@ struct Draft {
   bool has_emergency = false;          ///< it says who declares an emergency, well or not
   bool is_adopted = false;             ///< see check_adopted
   bool reads_only_signing_terms = false;
+  std::optional<PartyIndex> rehearser;  ///< see check_rehearser
   /// By the revision of their checks, if `is_adopted`.
   std::map<std::uint32_t, Findings> objections;
 

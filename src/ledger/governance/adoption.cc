@@ -56,7 +56,7 @@ Result<void> check_trusted(const std::vector<VerifierKey>& trusted, const agreem
 
 }  // namespace
 
-Result<Document> read_document(const DocumentReader& documents, const Hash& hash) {
+Result<Note> read_version(const DocumentReader& documents, const Hash& hash) {
   const std::string where = document_path(DocumentKind::agreement, hash);
   auto bytes = documents(DocumentKind::agreement, hash);
   if (!bytes && bytes.error().code == Code::not_found) {
@@ -69,15 +69,22 @@ Result<Document> read_document(const DocumentReader& documents, const Hash& hash
     return fail(Code::corrupt, "agreement.document.forged", where,
                 "the document is not the one that was adopted: its hash differs");
   }
-  // The packs that it adopts lie beside it, by the hash that it gives. One that cannot be had now is no finding.
-  std::optional<Error> outage;
-  const agreement::PackReader packs = [&](const agreement::PackReference& pack) -> Result<std::string> {
+  return note;
+}
+
+agreement::PackReader stored_packs(const DocumentReader& documents, std::optional<Error>& outage) {
+  return [&](const agreement::PackReference& pack) -> Result<std::string> {
     if (!pack.hash) return fail(Code::not_found, "rules.missing", "", "the adoption gives no hash for it");
     auto found = documents(DocumentKind::agreement, *pack.hash);
     if (!found && found.error().code == Code::unavailable) outage = found.error();
     return found;
   };
-  auto plan = agreement::compile_adopted(note.text, packs);
+}
+
+Result<Document> read_document(const DocumentReader& documents, const Hash& hash) {
+  HF_TRY(Note note, read_version(documents, hash));
+  std::optional<Error> outage;
+  auto plan = agreement::compile_adopted(note.text, stored_packs(documents, outage));
   if (outage) return tl::unexpected<Error>(*outage);
   HF_CHECK(plan);
   return Document{std::move(note), *std::move(plan)};

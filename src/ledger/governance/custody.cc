@@ -1,5 +1,7 @@
 #include "ledger/governance/custody.h"
 
+#include <algorithm>
+
 #include "agreement/agreement.h"
 #include "agreement/signing/quorum.h"
 #include "agreement/signing/succession.h"
@@ -11,11 +13,38 @@
 namespace holdfast::ledger {
 namespace {
 
-void put_millis(Bytes& out, UnixMillis at) { put_u64(out, static_cast<std::uint64_t>(at)); }
-UnixMillis take_millis(ByteReader& in) { return static_cast<UnixMillis>(in.u64()); }
-Hash take_digest(ByteReader& in) { return Hash::from(in.take(Hash::kSize)).value_or(Hash{}); }
+using HolderRole = Custody::Holder::Role;
+
+/// An adoption ends any handover, and continues or ends the trustee's time.
+void adopt_holders(Custody& custody, const agreement::Plan& next, bool is_new_trustee, Custody::Backup adoption) {
+  Custody::Holder named{HolderRole::trustee, adoption.entry, adoption.at};
+  named.describe(next, next.trustee());
+  for (Custody::Holder& each : custody.holders) {
+    if (each.until != 0) continue;
+    if (each.role == HolderRole::trustee && !is_new_trustee) {
+      each.describe(next, next.trustee());
+      continue;
+    }
+    each.until = adoption.at;
+    each.took_over = each.role == HolderRole::successor && is_new_trustee && each.key == named.key;
+    custody.key_epoch = adoption.entry;
+  }
+  if (is_new_trustee) custody.holders.push_back(std::move(named));
+}
 
 }  // namespace
+
+void Custody::Holder::describe(const agreement::Plan& plan, agreement::PartyIndex index) {
+  const agreement::Party& described = plan.parties[index];
+  version = plan.hash;
+  party = described.name;
+  legal_name = described.legal_name;
+  key = described.key ? described.key->text() : "";
+  is_abroad = is_abroad || plan.is_abroad(index);
+  std::vector<std::string> all;
+  std::ranges::set_union(countries, described.countries, std::back_inserter(all));
+  countries = std::move(all);
+}
 
 void Custody::adopt(const agreement::Plan* before, const agreement::Plan& next, std::uint32_t revision,
                     std::uint64_t entry, UnixMillis at) {
@@ -30,62 +59,83 @@ void Custody::adopt(const agreement::Plan* before, const agreement::Plan& next, 
   for (const agreement::Party& party : next.parties) {
     if (next.is_keyholder(party.name)) keyholders.emplace(party.name, Keyholder{at});
   }
-  unfinished.erase(next.hash);
+  for (const agreement::Workload& workload : next.workloads) {
+    const agreement::Workload* const was = before ? before->find_workload(workload.name) : nullptr;
+    if (workload.snapshots && (!was || !was->snapshots)) snapshots[workload.name].since = at;
+  }
+  adopt_holders(*this, next, !before || agreement::replaces_trustee(*before, next), {entry, at});
   successor.reset();
   is_stopped = false;
   checks_rollback = revision >= 3 && !next.witnesses.empty();
 }
 
-void Custody::encode(Bytes& out) const {
-  put_varint(out, changes.size());
-  for (const Change& each : changes) {
-    put_varint(out, each.entry);
-    put_millis(out, each.at);
-    for (const std::string* text : {&each.former, &each.trustee, &each.log_key}) put_sized(out, *text);
-    put_varint(out, each.is_handover ? 1 : 0);
-  }
-  put_varint(out, gaps.size());
-  for (const DeclaredGap& each : gaps) {
-    put_varint(out, each.gap.from);
-    put_varint(out, each.gap.to);
-    out += each.gap.root.view();
-    put_millis(out, each.at);
-    put_u32(out, each.version);
-    put_sized(out, each.order ? each.order->view() : ByteView());
-  }
-  put_varint(out, keyholders.size());
-  for (const auto& [name, holder] : keyholders) {
-    put_sized(out, name);
-    put_millis(out, holder.since);
-    for (const Backup& backup : {holder.fetched, holder.stored}) {
-      put_varint(out, backup.entry);
-      put_millis(out, backup.at);
+void Custody::hand_over(const evidence::Successor& to, const agreement::Plan& next, std::uint64_t entry,
+                        UnixMillis at) {
+  Holder named{HolderRole::successor, entry, at};
+  named.describe(next, next.trustee());
+  bool is_listed = false;
+  for (Holder& each : holders) {
+    if (each.role != HolderRole::successor) continue;
+    if (each.version == named.version) {
+      is_listed = true;
+      each.until = 0;
+    } else if (each.until == 0) {
+      each.until = at;
+      if (each.key != named.key) key_epoch = entry;
     }
   }
-  put_varint(out, unfinished.size());
-  for (const Hash& each : unfinished) out += each.view();
-  for (const bool flag : {checks_rollback, is_stopped, successor.has_value()}) put_varint(out, flag ? 1 : 0);
-  if (!successor) return;
-  out += successor->document.view();
-  put_sized(out, successor->to);
-  put_sized(out, successor->address);
+  if (!is_listed) holders.push_back(std::move(named));
+  successor = to;
 }
 
-void Custody::decode(ByteReader& in) {
-  const auto text = [&in] { return std::string(in.sized()); };
-  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left)
-    changes.push_back({in.varint(), take_millis(in), text(), text(), text(), in.varint() != 0});
-  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left)
-    gaps.push_back({{in.varint(), in.varint(), take_digest(in)}, take_millis(in), in.u32(), Hash::from(in.sized())});
-  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
-    Keyholder& holder = keyholders[text()];
-    holder = {take_millis(in), {in.varint(), take_millis(in)}, {in.varint(), take_millis(in)}};
+void Custody::take_fetch(const std::string& keyholder, Backup backup) {
+  keyholders[keyholder].fetched = backup;
+  // A rehearser may have opened a copy without reporting it.
+  for (Holder& each : holders) {
+    if (each.role != HolderRole::rehearser || each.is_current(backup.at) || each.is_rekeyed) continue;
+    each.is_rekeyed = true;
+    key_epoch = backup.entry;
   }
-  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) unfinished.insert(take_digest(in));
-  checks_rollback = in.varint() != 0;
-  is_stopped = in.varint() != 0;
-  if (in.varint() != 0) successor = {take_digest(in), text(), text()};
-  if (empty() || (is_stopped && !successor)) in.fail();
+}
+
+void Custody::take_rehearsal(const evidence::EscrowRehearsed& rehearsed, Backup entry) {
+  for (Holder& each : holders) {
+    if (each.role != HolderRole::rehearser || each.order != rehearsed.document) continue;
+    each.reported = entry;
+    each.backup = rehearsed.backup;
+    each.has_passed = rehearsed.result == "passed";
+    // A new key makes each keyholder fetch everything again, so an order that has ended causes that only once.
+    if (!each.is_rekeyed) key_epoch = entry.entry;
+    each.is_rekeyed = !each.is_current(entry.at);
+  }
+}
+
+void Custody::take_snapshot(const evidence::Event& event, Backup entry) {
+  if (const auto* saved = std::get_if<evidence::WorkloadSaved>(&event)) {
+    Snapshots& last = snapshots[saved->workload];
+    if (saved->result == evidence::WorkloadSaved::kFailed) {
+      last.failed = entry;
+    } else {
+      last.saved = entry;
+      last.is_final = saved->result == evidence::WorkloadSaved::kFinal;
+    }
+  } else if (const auto* restored = std::get_if<evidence::WorkloadRestored>(&event)) {
+    Snapshots& last = snapshots[restored->workload];
+    last.restored = entry;
+    last.restored_snapshot = restored->snapshot;
+  }
+}
+
+const Custody::Holder& Custody::trustee() const {
+  const auto found = std::ranges::find(holders.rbegin(), holders.rend(), HolderRole::trustee, &Holder::role);
+  HF_ASSERT(found != holders.rend());
+  return *found;
+}
+
+const Custody::Holder* Custody::find_rehearsal(const Hash& order) const {
+  const auto found = std::ranges::find_if(
+      holders, [&](const Holder& each) { return each.role == HolderRole::rehearser && each.order == order; });
+  return found == holders.end() ? nullptr : &*found;
 }
 
 tl::unexpected<Error> service_moved(const std::string& address) {
@@ -95,13 +145,20 @@ tl::unexpected<Error> service_moved(const std::string& address) {
               kRetryNever);
 }
 
-Result<void> check_gap_quorum(const agreement::Plan& plan, std::vector<agreement::PartyIndex> signed_by) {
+std::optional<std::string> unmet_custody_quorum(const agreement::Plan& plan,
+                                                std::vector<agreement::PartyIndex> signed_by) {
   if (agreement::meets(plan.change_agreement, plan, signed_by)) return {};
   std::erase(signed_by, plan.trustee());
   if (plan.change_trustee && agreement::meets(*plan.change_trustee, plan, signed_by)) return {};
   std::string signers = agreement::describe(plan, plan.change_agreement);
   if (plan.change_trustee) signers += ", or those of " + agreement::describe(plan, *plan.change_trustee);
-  return fail(Code::refused, "agreement.gap.quorum", "", "declaring a gap needs the signatures of " + signers);
+  return signers;
+}
+
+Result<void> check_gap_quorum(const agreement::Plan& plan, std::vector<agreement::PartyIndex> signed_by) {
+  const auto signers = unmet_custody_quorum(plan, std::move(signed_by));
+  if (!signers) return {};
+  return fail(Code::refused, "agreement.gap.quorum", "", "declaring a gap needs the signatures of " + *signers);
 }
 
 const Custody& Ledger::custody() const { return state_->custody; }

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <map>
-#include <set>
 
 #include "agreement/plan.h"
 #include "base/note.h"
@@ -11,6 +10,34 @@
 namespace holdfast::ledger {
 
 struct Custody {
+  /// A log entry and its time. `entry` is 0 if there is none.
+  struct Backup {
+    std::uint64_t entry = 0;
+    UnixMillis at = 0;
+  };
+  /// A party that has had all data, or was allowed to. Nothing proves that it kept no copy.
+  struct Holder {
+    enum class Role : std::uint8_t { trustee, successor, rehearser };
+    Role role = Role::trustee;
+    std::uint64_t entry = 0;  ///< the adoption, handover.started or order.given
+    UnixMillis since = 0;
+    UnixMillis until = 0;  ///< 0 while it is the trustee or the successor; of a rehearser, the end of its order
+    Hash version{};        ///< the newest version that describes it in this role
+    std::string party{}, legal_name{}, key{};
+    std::vector<std::string> countries{};  ///< all that it has counted as in this role; sorted
+    bool is_abroad = false;
+    bool took_over = false;  ///< of a successor
+
+    // These describe a rehearsal.
+    Hash order{};
+    Backup reported{};  ///< the last escrow.rehearsed
+    std::uint64_t backup = 0;
+    bool has_passed = false;
+    bool is_rekeyed = false;  ///< `key_epoch` has advanced since the order ended
+
+    bool is_current(UnixMillis now) const { return until == 0 || now < until; }
+    void describe(const agreement::Plan& plan, agreement::PartyIndex index);
+  };
   /// An adoption that changed the trustee's name or the log's key.
   struct Change {
     std::uint64_t entry = 0;
@@ -25,22 +52,31 @@ struct Custody {
     std::uint32_t version = 0;  ///< that declares it, or under which the order was given
     std::optional<Hash> order;
   };
-  /// An escrow.fetched. `entry` is 0 if there is none.
-  struct Backup {
-    std::uint64_t entry = 0;
-    UnixMillis at = 0;
-  };
   struct Keyholder {
     UnixMillis since = 0;
     Backup fetched{}, stored{};
   };
 
+  struct Snapshots {
+    UnixMillis since = 0;  ///< when the workload got the term `snapshots`
+    Backup saved{}, failed{}, restored{};
+    std::uint64_t restored_snapshot = 0;
+    bool is_final = false;  ///< of `saved`
+
+    /// A snapshot that is due has half an interval to finish.
+    bool is_overdue(const agreement::SnapshotTerms& terms, UnixMillis now) const {
+      return now - std::max(since, saved.at) > std::chrono::milliseconds(terms.every).count() * 3 / 2;
+    }
+  };
+
+  std::vector<Holder> holders;  ///< oldest first
   std::vector<Change> changes;
   std::vector<DeclaredGap> gaps;
   std::map<std::string, Keyholder, std::less<>> keyholders;  ///< of the agreement in force
   std::optional<evidence::Successor> successor;              ///< of the handover in progress
-  /// The versions of handovers that are in progress or were abandoned. Their trustees may have a copy of everything.
-  std::set<Hash> unfinished;
+  std::map<std::string, Snapshots, std::less<>> snapshots;   ///< of each workload that has had `snapshots`
+  /// The last entry after which the transfer key must be new, because a party that knew it has lost its access.
+  std::uint64_t key_epoch = 0;
   bool is_stopped = false;
   /// True if a server must ask the witnesses before it starts. Versions adopted by earlier releases do not demand it.
   bool checks_rollback = false;
@@ -48,16 +84,37 @@ struct Custody {
   /// `before` is null for the first adoption.
   void adopt(const agreement::Plan* before, const agreement::Plan& next, std::uint32_t revision, std::uint64_t entry,
              UnixMillis at);
-  bool empty() const {
-    return changes.empty() && gaps.empty() && keyholders.empty() && unfinished.empty() && !checks_rollback;
-  }
+  /// `next` is the version that names the successor.
+  void hand_over(const evidence::Successor& to, const agreement::Plan& next, std::uint64_t entry, UnixMillis at);
+  void take_fetch(const std::string& keyholder, Backup backup);
+  void take_rehearsal(const evidence::EscrowRehearsed& rehearsed, Backup entry);
+  /// Ignores all events but workload.saved and workload.restored.
+  void take_snapshot(const evidence::Event& event, Backup entry);
+
+  /// The present one. An agreement must be in force.
+  const Holder& trustee() const;
+  /// Null unless the log has this order.
+  const Holder* find_rehearsal(const Hash& order) const;
+
+  /// False while the adopted versions alone give `holders`. A ledger's snapshot then leaves them out.
+  bool has_history() const { return holders.size() > 1 || !changes.empty() || !snapshots.empty(); }
+  bool empty() const { return !has_history() && gaps.empty() && keyholders.empty() && !checks_rollback; }
   void encode(Bytes& out) const;
-  void decode(ByteReader& in);
+  /// Errors: outdated_snapshot. Malformed input fails `in`.
+  Result<void> decode(ByteReader& in);
 };
+
+/// For a snapshot of an earlier release that lacks part of the history. The caller must replay the log.
+tl::unexpected<Error> outdated_snapshot();
+inline bool is_outdated_snapshot(const Error& error) { return error.slug == "ledger.snapshot.outdated"; }
 
 /// unavailable "handover.moved". Its `where` is the successor's address.
 tl::unexpected<Error> service_moved(const std::string& address);
-/// A gap needs the signers of a new version, or those of a new trustee. refused "agreement.gap.quorum".
+/// A gap and a rehearsal need the signers of a new version, or those of a new trustee. Describes them if `signed_by`
+/// are neither.
+std::optional<std::string> unmet_custody_quorum(const agreement::Plan& plan,
+                                                std::vector<agreement::PartyIndex> signed_by);
+/// refused "agreement.gap.quorum".
 Result<void> check_gap_quorum(const agreement::Plan& plan, std::vector<agreement::PartyIndex> signed_by);
 
 }  // namespace holdfast::ledger

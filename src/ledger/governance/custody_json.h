@@ -5,6 +5,7 @@
 
 #include "ledger/governance/custody.h"
 #include "ledger/ledger.h"
+#include "ledger/modules/workloads.h"
 
 namespace holdfast::ledger {
 
@@ -27,30 +28,101 @@ inline boost::json::array keyholders_json(const Custody& custody, const agreemen
   return out;
 }
 
+inline boost::json::object holder_json(const Custody::Holder& holder, UnixMillis now) {
+  constexpr std::array<std::string_view, 3> kRoles{"trustee", "successor", "rehearser"};
+  boost::json::object out{{"party", holder.party}, {"role", kRoles[static_cast<std::size_t>(holder.role)]}};
+  if (!holder.legal_name.empty()) out["legal-name"] = holder.legal_name;
+  out["countries"] = boost::json::value_from(holder.countries);
+  out["abroad"] = holder.is_abroad;
+  out["entry"] = holder.entry;
+  out["since"] = to_rfc3339(holder.since);
+  if (holder.until != 0) out["until"] = to_rfc3339(holder.until);
+  out["current"] = holder.is_current(now);
+  if (holder.role == Custody::Holder::Role::successor) out["took-over"] = holder.took_over;
+  if (holder.reported.entry == 0) return out;
+  out["result"] = holder.has_passed ? "passed" : "failed";
+  out["backup"] = holder.backup;
+  out["reported"] = to_rfc3339(holder.reported.at);
+  return out;
+}
+
+/// Empty while only the first trustee has had the data.
+inline boost::json::array holders_json(const Custody& custody, UnixMillis now) {
+  boost::json::array out;
+  if (custody.holders.size() == 1) return out;
+  for (const Custody::Holder& each : custody.holders) out.push_back(holder_json(each, now));
+  return out;
+}
+
+inline boost::json::array successions_json(const Custody& custody) {
+  boost::json::array out;
+  for (const Custody::Change& each : custody.changes) {
+    boost::json::object row{
+        {"entry", each.entry},
+        {"at", to_rfc3339(each.at)},
+        {"former", each.former},
+        {"trustee", each.trustee},
+        {"new-trustee", std::ranges::count(custody.holders, each.entry, &Custody::Holder::entry) > 0},
+        {"handover", each.is_handover}};
+    if (!each.log_key.empty()) row["log-key"] = each.log_key;
+    out.push_back(std::move(row));
+  }
+  return out;
+}
+
+inline boost::json::object last_snapshots_json(const std::string& workload, const Custody::Snapshots& last) {
+  boost::json::object out{{"workload", workload}};
+  if (last.saved.entry != 0) {
+    out["snapshot"] = last.saved.entry;
+    out["saved"] = to_rfc3339(last.saved.at);
+    out["final"] = last.is_final;
+  }
+  if (last.failed.entry != 0) out["failed"] = to_rfc3339(last.failed.at);
+  if (last.restored.entry != 0) {
+    out["restored"] = to_rfc3339(last.restored.at);
+    out["restored-snapshot"] = last.restored_snapshot;
+  }
+  out["failing"] = last.failed.entry > last.saved.entry;
+  return out;
+}
+
+inline boost::json::array snapshots_json(const Ledger& ledger, UnixMillis now) {
+  boost::json::array out;
+  for (const auto& [name, last] : ledger.custody().snapshots) {
+    const agreement::Workload* const workload = ledger.plan()->find_workload(name);
+    const auto terms = workload ? workload->snapshots : std::nullopt;
+    if (!terms) continue;
+    const bool has_run = std::ranges::any_of(ledger.workloads().instances(),
+                                             [&](const auto& each) { return each.second.workload == workload->name; });
+    boost::json::object row = last_snapshots_json(name, last);
+    row["overdue"] = has_run && last.is_overdue(*terms, now);
+    row["expired"] = last.saved.entry != 0 && now - last.saved.at >= std::chrono::milliseconds(terms->keep).count();
+    out.push_back(std::move(row));
+  }
+  return out;
+}
+
 /// Members that would be empty are left out. An agreement must be in force.
 inline boost::json::object custody_json(const Ledger& ledger, UnixMillis now) {
   namespace json = boost::json;
   const Custody& custody = ledger.custody();
   const agreement::Plan& plan = *ledger.plan();
-  UnixMillis since = ledger.adoptions().front().at;
-  json::array changes, gaps;
-  for (const Custody::Change& each : custody.changes) {
-    if (each.former != each.trustee || each.is_handover) since = each.at;
-    json::object row{{"entry", each.entry},
-                     {"at", to_rfc3339(each.at)},
-                     {"former", each.former},
-                     {"trustee", each.trustee},
-                     {"handover", each.is_handover}};
-    if (!each.log_key.empty()) row["log-key"] = each.log_key;
-    changes.push_back(std::move(row));
-  }
+  json::array gaps;
   for (const Custody::DeclaredGap& each : custody.gaps)
     gaps.push_back(json::object{{"from", each.gap.from}, {"to", each.gap.to}, {"at", to_rfc3339(each.at)}});
   json::object out{{"trustee", plan.parties[plan.trustee()].name},
-                   {"trustee-since", to_rfc3339(since)},
+                   {"trustee-since", to_rfc3339(custody.trustee().since)},
                    {"rollback-check", custody.checks_rollback}};
-  if (!changes.empty()) out["successions"] = std::move(changes);
-  if (!gaps.empty()) out["gaps"] = std::move(gaps);
+  const auto add = [&out](std::string_view name, json::array rows) {
+    if (!rows.empty()) out[name] = std::move(rows);
+  };
+  add("holders", holders_json(custody, now));
+  add("successions", successions_json(custody));
+  add("gaps", std::move(gaps));
+  add("snapshots", snapshots_json(ledger, now));
+  const auto reported = [](const Custody::Holder& each) { return each.reported.entry; };
+  if (const Custody::Holder& last = *std::ranges::max_element(custody.holders, {}, reported); reported(last) != 0)
+    out["rehearsal"] = holder_json(last, now);
   if (plan.escrow) {
     out["escrow-threshold"] = plan.escrow->threshold;
     out["keyholders"] = keyholders_json(custody, plan, plan.escrow->max_age, now);

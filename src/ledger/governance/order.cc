@@ -16,8 +16,8 @@ constexpr std::uint64_t kNumberMax = (std::uint64_t{1} << 53) - 1;
 constexpr std::string_view kTitle = "Holdfast order",
                            kAgreement = "agreement: ", kOrder = "order: ", kSigned = "signed: ", kReason = "reason: ";
 
-constexpr std::array<std::string_view, 9> kDoes = {"suspend", "revoke", "resume",  "open",
-                                                   "close",   "review", "approve", "refuse", "declare"};
+constexpr std::array<std::string_view, 10> kDoes = {"suspend", "revoke",  "resume", "open",    "close",
+                                                    "review",  "approve", "refuse", "declare", "rehearse"};
 constexpr std::array<std::string_view, 8> kWhats = {"party",        "flow",   "module", "certificate",
                                                     "certificates", "ticket", "order", "gap"};
 
@@ -144,6 +144,11 @@ Result<void> read_order(std::vector<std::string_view> words, Order& out) {
   const bool answers = out.does == Order::Does::approve || out.does == Order::Does::refuse;
   if (answers != (out.what == Order::What::ticket)) return wrong();
   if ((out.does == Order::Does::declare) != (out.what == Order::What::gap)) return wrong();
+  if (out.does == Order::Does::rehearse) {
+    out.name = words[2];
+    if (out.what == Order::What::party && is_name(out.name) && out.until) return {};
+    return malformed("expected 'rehearse party NAME until TIME'");
+  }
   switch (out.what) {
     case Order::What::gap:
       return read_gap(words, out);
@@ -244,8 +249,8 @@ Result<Order> Order::parse(std::string_view text) {
   out.signed_at = *signed_at;
   if (const auto reason = take_line(rest, kReason)) out.reason = *reason;
   if (!is_plain_line(out.reason)) return malformed("the reason must be one line of printable text");
-  if (out.until && (out.does != Does::suspend || *out.until <= out.signed_at)) {
-    return malformed("only a suspension can have an end time, which must be after the time of signing");
+  if (out.until && ((out.does != Does::suspend && out.does != Does::rehearse) || *out.until <= out.signed_at)) {
+    return malformed("only a suspension or a rehearsal can have an end time, which must be after the time of signing");
   }
   if ((out.does == Does::open || out.does == Does::approve) != out.lasts.has_value()) {
     return malformed(

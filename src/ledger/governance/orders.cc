@@ -248,7 +248,7 @@ Result<evidence::OrderGiven> Ledger::State::judge_order(const Note& note, UnixMi
   }
   if (order.what == Order::What::party || order.what == Order::What::certificates || !order.party.empty()) {
     const std::string& party = order.party.empty() ? order.name : order.party;
-    if (!knows(party))
+    if (!knows(party) && !is_successor(party))
       return refused("order.party",
                      "the agreement in force has no party '" + party + "'" + workload_hint(*plan, party));
   }
@@ -278,8 +278,10 @@ Result<evidence::OrderGiven> Ledger::State::judge_order(const Note& note, UnixMi
     case Order::Does::refuse:
       HF_CHECK(may_answer(order, signed_by, at));
       break;
-    case Order::Does::declare:
     case Order::Does::rehearse:
+      HF_CHECK(may_rehearse(note, at));
+      break;
+    case Order::Does::declare:
       HF_CHECK(check_gap_quorum(*plan, signed_by));
       break;
   }
@@ -317,6 +319,12 @@ void Ledger::State::take_order(std::uint64_t index, const evidence::Entry& entry
   for (const PartyIndex party : *signed_by) taken.signed_by.push_back(plan->parties[party].name);
   if (taken.says.does == Order::Does::declare)
     custody.gaps.push_back({taken.says.gap, taken.since, plan->version, given.document});
+  if (taken.says.does == Order::Does::rehearse) {
+    Custody::Holder rehearser{Custody::Holder::Role::rehearser, index, taken.since, taken.says.until.value_or(0)};
+    rehearser.describe(*plan, plan->find_party(taken.says.name).value_or(0));
+    rehearser.order = given.document;
+    custody.holders.push_back(std::move(rehearser));
+  }
   emergencies.take(taken);
   tickets.take(taken);
   interruptions.take_order(*plan, taken.says, index, taken.since);
@@ -337,11 +345,15 @@ void Ledger::State::take_order(std::uint64_t index, const evidence::Entry& entry
 
 Result<void> Ledger::State::may_receive(std::string_view party, UnixMillis at) const {
   if (orders.stopped().empty()) return {};
+  if (!knows(party) && !is_successor(party)) return {};  // a subject itself
+  return check_unsuspended(party, at);
+}
+
+Result<void> Ledger::State::check_unsuspended(std::string_view party, UnixMillis at) const {
   const auto known = plan->find_party(party);
-  if (!known) return {};  // a subject itself
   for (const Suspension& each : orders.stopped()) {
     if (each.says.what != Order::What::party || !each.stands(at)) continue;
-    if (!is_or_serves(*plan, *known, each.says.name)) continue;
+    if (known ? !is_or_serves(*plan, *known, each.says.name) : each.says.name != party) continue;
     return fail(Code::refused, "party.suspended", each.says.name, "this party is suspended" + since(each));
   }
   return {};

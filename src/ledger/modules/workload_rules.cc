@@ -98,7 +98,12 @@ class WorkloadRules {
     return fail(Code::invalid, "workload.snapshot.result", shown(saved.result), "expected saved, final or failed");
   }
   Result<void> check(const evidence::Entry& entry, const evidence::WorkloadRestored& restored) const {
-    return has_snapshots(entry, restored.workload, restored.instance);
+    HF_CHECK(has_snapshots(entry, restored.workload, restored.instance));
+    const auto last = state_.custody.snapshots.find(restored.workload);
+    const std::uint64_t newest = last == state_.custody.snapshots.end() ? 0 : last->second.saved.entry;
+    if (restored.snapshot != 0 && restored.snapshot <= newest) return {};
+    return fail(Code::refused, "workload.snapshot.unlogged", std::to_string(restored.snapshot),
+                "the log has no such snapshot of this workload");
   }
 
   Result<void> may_read_output(std::string_view name, std::string_view party,
@@ -214,7 +219,10 @@ void Ledger::State::take_workload(std::uint64_t index, const evidence::Entry& en
   if (entry.is_withheld()) partial = true;
   if (!plan) return;
   const UnixMillis at = std::max(entry.at, newest_at);
-  if (judge(entry)) workloads.apply(index, entry, *plan, at);
+  if (judge(entry)) {
+    workloads.apply(index, entry, *plan, at);
+    custody.take_snapshot(entry.event, {index, at});
+  }
   const evidence::Reservation* reservation = reservation_of(entry.event);
   if (reservation && !entry.is_withheld()) workloads.reserve(*reservation, *plan, at);
 }

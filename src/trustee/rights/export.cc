@@ -3,7 +3,7 @@
 #include <map>
 
 #include "base/json.h"
-#include "ledger/governance/custody.h"
+#include "ledger/governance/custody_json.h"
 #include "ledger/governance/document.h"
 #include "trustee/read/exit.h"
 #include "trustee/rights/export_parties.h"
@@ -26,12 +26,19 @@ json::array list_choices(const std::map<std::string, ledger::Choice>& chosen, co
   return out;
 }
 
-Result<json::array> list_channels(Trustee::Impl& self, const Declared& declared, std::uint32_t version) {
+Result<json::array> list_channels(Trustee::Impl& self, const Declared& declared, std::uint32_t version,
+                                  const ledger::Custody& custody) {
   json::array out = standing_channels(declared, version);
-  const ledger::Custody custody = self.state->ledger([](const ledger::Ledger& ledger) { return ledger.custody(); });
-  for (const Hash& hash : custody.unfinished) {
-    HF_TRY(const ledger::Document next, ledger::read_document(documents_in(self.store), hash));
-    add_successor(*next.plan, custody.successor && custody.successor->document == hash, out);
+  for (const ledger::Custody::Holder& each : custody.holders) {
+    // The adopted versions have a channel for each trustee.
+    if (each.role == ledger::Custody::Holder::Role::trustee || each.took_over) continue;
+    const auto is_its = [&](const auto& adopted) { return adopted.second->hash == each.version; };
+    if (const auto adopted = std::ranges::find_if(declared.plans, is_its); adopted != declared.plans.end()) {
+      out.push_back(describe_holder(*adopted->second, each, self.clock.now()));
+    } else {
+      HF_TRY(const ledger::Document next, ledger::read_document(documents_in(self.store), each.version));
+      out.push_back(describe_holder(*next.plan, each, self.clock.now()));
+    }
   }
   return out;
 }
@@ -56,7 +63,8 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, s
     HF_TRY(const SubjectHistory history,
            read_history(*impl_->role.leader().subject_index, *declared, subject.pseudonym()));
     const auto chosen = impl_->state->ledger([&](const auto& l) { return l.choices(subject.pseudonym()); });
-    HF_TRY(const json::array channels, list_channels(*impl_, *declared, plan.version));
+    const ledger::Custody custody = impl_->state->ledger([](const auto& l) { return l.custody(); });
+    HF_TRY(const json::array channels, list_channels(*impl_, *declared, plan.version, custody));
 
     Formed out;
     out.payload = "{\"subject\":";
@@ -70,6 +78,9 @@ Task<Disclosure> Rights::export_subject(Caller caller, std::string subject_id, s
     out.payload += ",\"choices\":" + json::serialize(list_choices(chosen, history.chosen_at));
     out.payload += "," + records + ",\"recipients\":" + json::serialize(history.recipients);
     out.payload += ",\"channels\":" + json::serialize(channels);
+    if (const json::array holders = ledger::holders_json(custody, impl_->clock.now()); !holders.empty()) {
+      out.payload += ",\"holders\":" + json::serialize(holders);
+    }
     if (const json::array workloads = list_workloads(*declared, plan.version); !workloads.empty()) {
       out.payload += ",\"workloads\":" + json::serialize(workloads);
     }

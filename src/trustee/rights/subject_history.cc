@@ -6,6 +6,7 @@
 #include <set>
 #include <tuple>
 
+#include "agreement/span.h"
 #include "ledger/subjects/disclosed.h"
 
 namespace holdfast::trustee {
@@ -158,6 +159,16 @@ void add_holdings(const Plan& plan, const agreement::Workload& workload, json::a
   for (const Datum& datum : *workload.holds) add_name(plan, datum, names);
 }
 
+/// The newest version that has `snapshots` for the workload comes first, and sets the time.
+void add_snapshot_terms(const agreement::Workload& workload, bool in_force, json::object& item) {
+  if (!workload.snapshots || item.contains("snapshots-kept-seconds")) return;
+  item["snapshots-kept-seconds"] = workload.snapshots->keep.count();
+  item["erasure"].as_string().append(
+      std::string(in_force ? " The trustee keeps" : " Under an earlier version, the trustee kept") +
+      " snapshots of this workload's data. An erased person stays in them for up to " +
+      agreement::span_text(workload.snapshots->keep) + ", and in a backup of them until it is replaced.");
+}
+
 /// One item of `destinations`: a server that the workload connects to, a party that connects to the workload, or a
 /// party that can read its logs.
 json::object describe_destination(const Plan& plan, const agreement::Channel& channel,
@@ -238,14 +249,16 @@ json::array standing_channels(const Declared& declared, std::uint32_t version_in
   return out;
 }
 
-void add_successor(const Plan& version, bool is_in_progress, json::array& channels) {
-  for (const agreement::Channel& channel : version.channels) {
-    if (channel.kind != agreement::Channel::Kind::custody) continue;
-    json::object item = describe_standing(version, channel);
-    item["in-force"] = is_in_progress;
-    add_carried(version, channel, item["carries"].emplace_array());
-    channels.push_back(std::move(item));
+json::object describe_holder(const Plan& version, const ledger::Custody::Holder& holder, UnixMillis now) {
+  const agreement::Channel channel{agreement::Channel::Kind::custody, version.find_party(holder.party)};
+  json::object item = describe_standing(version, channel);
+  if (holder.role == ledger::Custody::Holder::Role::rehearser) {
+    item["does"] = "may open a backup of all data to rehearse a recovery. That it deletes the data is only its claim";
+    item["rehearsal"] = true;
   }
+  item["in-force"] = holder.is_current(now);
+  add_carried(version, channel, item["carries"].emplace_array());
+  return item;
 }
 
 json::array list_workloads(const Declared& declared, std::uint32_t version_in_force) {
@@ -267,6 +280,7 @@ json::array list_workloads(const Declared& declared, std::uint32_t version_in_fo
                                    {"may-hold", json::array()},
                                    {"destinations", json::array()}});
       }
+      add_snapshot_terms(workload, in_force, out[place->second].as_object());
       add_holdings(plan, workload, out[place->second].as_object()["may-hold"].as_array());
     }
     for (const agreement::Channel& channel : plan.channels) {

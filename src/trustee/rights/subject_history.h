@@ -2,10 +2,12 @@
 #pragma once
 
 #include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
 #include <map>
 #include <string>
 
 #include "evidence/subjects/index.h"
+#include "ledger/governance/custody.h"
 #include "trustee/governance/declared.h"
 
 namespace holdfast::trustee {
@@ -24,8 +26,9 @@ Result<SubjectHistory> read_history(evidence::subjects::Index& subjects, const D
 
 /// The channels of all agreements whose use leaves no entry about a single person.
 boost::json::array standing_channels(const Declared& declared, std::uint32_t version_in_force);
-/// Adds the trustee of a version that is not adopted, but under which it was allowed to copy the store.
-void add_successor(const agreement::Plan& version, bool is_in_progress, boost::json::array& channels);
+/// The channel of a successor or a rehearser. `version` describes that party.
+boost::json::object describe_holder(const agreement::Plan& version, const ledger::Custody::Holder& holder,
+                                    UnixMillis now);
 
 /// The workloads of all agreements, with the destinations and ports that may have received the person's data. The
 /// gateway cannot tell whose data a connection carries, so the list is the same for everybody.

@@ -10,6 +10,7 @@
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
 #include "ledger/subjects/outcome.h"
+#include "report/custody_text.h"
 
 namespace holdfast::cli {
 namespace {
@@ -45,7 +46,14 @@ void print_outcomes(const json::array& rows) {
 void print_status(const json::object& status) {
   for (const auto& [name, value] : status) {
     const std::string_view label = name;
-    if (const json::object* object = value.if_object()) {
+    if (label == "holders" || label == "snapshots") {
+      print_line(label);
+      for (const json::value& row : json_items(status, label))
+        print_line("   " + (label == "holders" ? report::holder_text(row) : report::snapshots_text(row)));
+    } else if (label == "rehearsal") {
+      print_line(fmt::format("{:20} {} at {}, as claimed by {}", label, json_text(value, "result"),
+                             json_text(value, "reported"), json_text(value, "party")));
+    } else if (const json::object* object = value.if_object()) {
       print_line(label);
       for (const auto& [inner, each] : *object) {
         const bool bytes = std::string_view(inner).find("bytes") != std::string_view::npos && each.is_int64();

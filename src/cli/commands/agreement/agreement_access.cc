@@ -139,8 +139,7 @@ std::vector<std::string> access_notes(const report::Access& access, const report
   for (const std::string& gap : access.gaps)
     out.push_back("GAP: " + gap + " This answer lacks any versions and orders among the lost entries.");
   add_workload_notes(access, out);
-  for (const std::string& name : access.other_custodians)
-    out.push_back(name + " has held all data as a trustee or successor, and nothing proves that it kept no copy");
+  out.insert(out.end(), access.other_custodians.begin(), access.other_custodians.end());
   for (const std::string& holders : access.escrows)
     out.push_back(holders + " could together open a backup that had been fetched by then, without a log entry");
   for (const verify::ReplacedKey& each : access.evidence.replaced_keys) {

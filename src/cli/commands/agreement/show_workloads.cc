@@ -42,6 +42,8 @@ json::object agreed_workload_json(const agreement::Plan& plan, const agreement::
                    {"destinations", std::move(destinations)},
                    {"ports", std::move(ports)}};
   if (workload.is_kubernetes) out["runs_on"] = "kubernetes";
+  if (const auto& terms = workload.snapshots)
+    out["snapshots"] = json::object{{"every_s", terms->every.count()}, {"keep_s", terms->keep.count()}};
   if (const auto& logs = workload.logs) {
     out["logs"] = json::object{{"to", json::value_from(names_of(plan, logs->readers))},
                                {"use", logs->use},

@@ -105,6 +105,8 @@ void print_custodians(const json::object& custody) {
   if (custody.contains("successions") || custody.contains("keyholders"))
     fmt::print(stderr, "trustee {}, since {}\n", json_text(custody, "trustee"), json_text(custody, "trustee-since"));
   print_each("successions", "", report::succession_text);
+  print_each("holders", "", report::holder_text);
+  print_each("snapshots", "", report::snapshots_text);
   print_each("keyholders", "keyholder ", report::keyholder_text);
   print_each("gaps", "GAP  ", report::gap_text);
 }

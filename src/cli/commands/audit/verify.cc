@@ -254,6 +254,9 @@ void print_report(const verify::Report& report, const RunSummary& summary) {
   }
   for (const auto& [entry, at] : summary.restores) print_line(restore_caveat(entry, at));
   for (const json::value& each : json_items(summary.custody, "successions")) print_line(report::succession_text(each));
+  for (const json::value& each : json_items(summary.custody, "holders"))
+    print_line("CUSTODY  " + report::holder_text(each));
+  for (const json::value& each : json_items(summary.custody, "snapshots")) print_line(report::snapshots_text(each));
   for (const json::value& each : json_items(summary.custody, "gaps")) print_line("GAP  " + report::gap_text(each));
   for (const auto& each : report.notices) {
     if (each.overdue == 0) continue;

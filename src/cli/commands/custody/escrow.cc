@@ -8,6 +8,7 @@
 #include "cli/commands/custody/download.h"
 #include "cli/commands/custody/log_copy.h"
 #include "cli/commands/groups.h"
+#include "cli/commands/orders/order.h"
 #include "cli/evidence/evidence_place.h"
 #include "cli/evidence/evidence_source.h"
 #include "cli/frame/command.h"
@@ -211,6 +212,8 @@ void add_escrow(CLI::App& program, Session& session) {
                                    [&session, options] { return check_escrow(*options, session.json); });
   checking->add_option("COPY", options->folder, "Directory of the copy")->required();
   checking->add_option("--key,-k", options->key, "Your private signing key, to check your share too");
+
+  add_rehearsal_order(*group, session);
 
   CLI::App* releasing = add_command(
       *group, session, "release", "Encrypt your share of a backup to the successor that a signed version names",

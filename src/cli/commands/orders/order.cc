@@ -304,6 +304,8 @@ Result<void> finish(Note note, const OrderOptions& options, Order::Does does, st
     note.sign(key);
   }
   if (options.out.empty()) {
+    // The keyholders need the file with all signatures.
+    if (does == Order::Does::rehearse && !options.key.empty()) HF_CHECK(write_output(options.written, note.encode()));
     HF_TRY(const json::object answer, counter->give(note.encode()));
     return print_given(answer, as_json);
   }
@@ -355,7 +357,13 @@ Result<int> order(OrderOptions options, Order::Does does, bool as_json) {
   if (!options.written.empty()) {
     HF_TRY(const std::string bytes, read_file(options.written));
     HF_TRY(Note note, of_file(Note::parse(bytes), options.written));
-    HF_CHECK(of_file(Order::parse(note.text), options.written));
+    HF_TRY(const Order written, of_file(Order::parse(note.text), options.written));
+    // A rehearsal discloses all data, so nobody may sign one in the belief that it is a suspension.
+    if ((written.does == Order::Does::rehearse) != (does == Order::Does::rehearse)) {
+      return fail(Code::invalid, "cli.order.other", options.written,
+                  fmt::format("this order says '{}'; if you mean that, use 'holdfast {}'", written.says(),
+                              command_of(written.does)));
+    }
     HF_CHECK(finish(std::move(note), options, does, counter, as_json));
     return exit_ok;
   }
@@ -447,6 +455,21 @@ void add_gap_order(CLI::App& group, Session& session) {
   add_common(*command, *options);
   command->get_option("--output")->required();
   root->needs(command->get_option("--agreement"));
+}
+
+void add_rehearsal_order(CLI::App& group, Session& session) {
+  const auto options = std::make_shared<OrderOptions>();
+  CLI::App* command = add_command(
+      group, session, "allow-rehearsal", "Sign an order that lets a party open a copy of all data to test a recovery",
+      "  holdfast escrow allow-rehearsal agent --until 2d --key bytedance.key -o rehearsal.order\n"
+      "  holdfast escrow allow-rehearsal --order rehearsal.order --key treasury.key",
+      [&session, options] { return order(*options, Order::Does::rehearse, session.json); });
+  CLI::Option* const party = command->add_option("PARTY", options->name, "Party that may open a copy; it needs a key");
+  CLI::Option* const until =
+      command->add_option("--until", options->until, "End of the permission, such as 2d or 2026-12-24");
+  add_common(*command, *options);
+  party->needs(until)->needs(command->get_option("--output"));
+  until->needs(party);
 }
 
 void add_ticket_answers(CLI::App& group, Session& session) {

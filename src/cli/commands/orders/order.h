@@ -12,6 +12,7 @@ void add_order(CLI::App& program, Session& session);         ///< suspend, resum
 void add_ticket(CLI::App& program, Session& session);        ///< ask, list, end, and the next
 void add_ticket_answers(CLI::App& group, Session& session);  ///< approve and refuse, of the group `ticket`
 void add_gap_order(CLI::App& group, Session& session);       ///< declare-gap, of the group `store`
+void add_rehearsal_order(CLI::App& group, Session& session);  ///< allow-rehearsal, of the group `escrow`
 
 /// --ticket, of a command that reads by a flow; and the header that names it.
 void add_ticket_option(CLI::App& command, std::optional<std::uint64_t>& ticket);
