@@ -3217,6 +3217,32 @@ paths:
         '403': {$ref: '#/components/responses/Refused'}
         '409': {$ref: '#/components/responses/Conflict'}
         '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/escrow/rehearsals:
+    post:
+      tags: [custody]
+      operationId: reportRehearsal
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Report the result of a rehearsal (only the party that its order names)
+      description: The transfer key changes afterwards, so each keyholder's next fetch is a whole backup.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [order, backup, result]
+              properties:
+                order: {type: string, description: "The SHA-256 of the order's text, in hex"}
+                backup: {type: integer, description: The `entry` in the manifest of the tested copy}
+                result: {type: string, enum: [passed, failed]}
+      responses:
+        '204': {description: The result was logged.}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /v1/escrow/private/{path}:
     parameters: [{name: path, in: path, required: true, description: As for `/log/private`, schema: {type: string}, example: entries/000.p/3}]
     get:

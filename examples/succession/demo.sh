@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A refused rollback, a planned handover and a succession from escrow, in one log. docs/succession.md explains the commands.
+# A refused rollback, a planned handover, a rehearsal and a succession from escrow, in one log. docs/succession.md explains the commands.
 #   examples/succession/demo.sh build/quick        leaves its files in build/quick/demo-succession
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -54,21 +54,19 @@ serve() {
 }
 free_address() { "$python" -c 'import socket; print("%s:%d" % socket.create_server(("127.0.0.1", 0)).getsockname())'; }
 
-init_trustee() { # directory, party
+init_trustee() { # directory, party, options
   url[$1]=https://$(free_address)
-  local command=(holdfast init "$1" --trustee "$2" --origin us-users.example/evidence --enrolment
+  local command=(holdfast init "$1" --trustee "$2" "${@:3}" --invite app-us --invite treasury --invite agent
     --host 127.0.0.1 --listen "${url[$1]#https://}" --evidence-listen off --console-listen off)
   echo "\$ ${command[*]}"
   quietly "${command[@]}"
 }
-enrol_parties() { # directory
-  jq -r '"witnesses: " + ([{key: .witness_key, url}] | tojson)' witness.out >>"$1/holdfast.yaml"
-  serve "$1" >/dev/null
-  for party in app-us treasury agent; do
-    quietly holdfast invite $party --no-signing-key --dir "$1"
-    quietly holdfast enrol "$1/invitations/$party.invitation" --dir "$party@$1"
+enrol_app() { quietly holdfast enrol "$1/invitations/app-us.invitation" --dir "app-us@$1"; }
+enrol_keyholders() { # the trustee's directory, options
+  for party in treasury agent; do
+    quietly holdfast enrol "$1/invitations/$party.invitation" --dir $party --signing-key $party.key "${@:2}"
   done
-  echo "  The parties enrol there. Their profiles are app-us@$1, treasury@$1 and agent@$1."
+  echo "  treasury and agent enrol at $1."
 }
 draft() { # version, the trustee's directory and party
   local text name
@@ -78,12 +76,9 @@ draft() { # version, the trustee's directory and party
   echo "$text" >"v$1.yaml"
 }
 prepare_successor() { # version, directory, party
-  init_trustee "$2" "$3"
-  enrol_parties "$2"
-  stop "$2"
-  draft "$@"
+  init_trustee "$2" "$3" --succeed "v$(($1 - 1)).signed" --country US --witness "treasury=$(jq -r .url witness.out)"
   note "Version $1 names $3 and its log key. The operator and the overseer sign it."
-  show holdfast agreement sign "v$1.yaml" --in-force "v$(($1 - 1)).signed" --key bytedance.key -o "v$1.signed"
+  show holdfast agreement sign "$2/next.yaml" --in-force "v$(($1 - 1)).signed" --key bytedance.key -o "v$1.signed"
   show holdfast agreement sign "v$1.signed" --in-force "v$(($1 - 1)).signed" --key treasury.key
 }
 verify() { # directory
@@ -96,7 +91,7 @@ say 'Setup: oracle is the trustee, and treasury runs a witness. Any two of oracl
 for party in bytedance treasury agent; do
   holdfast key new $party -o $party.key >$party.vkey 2>output || fail "$(<output)"
 done
-init_trustee oracle oracle
+init_trustee oracle oracle --origin us-users.example/evidence
 witness=(holdfast witness --dir witness --name treasury.example/witness --log oracle/keys/log.vkey --listen "$(free_address)" --json)
 start witness witness.out "${witness[@]}"
 jq -r .witness_key witness.out >witness.vkey
@@ -107,7 +102,10 @@ for party in bytedance treasury; do quietly holdfast agreement sign v1.signed --
 stop witness
 rm witness.out
 start witness witness.out "${witness[@]}" --agreement v1.signed
-enrol_parties oracle
+jq -r '"witnesses: " + ([{key: .witness_key, url}] | tojson)' witness.out >>oracle/holdfast.yaml
+serve oracle
+enrol_app oracle
+enrol_keyholders oracle
 echo "\$ ${witness[*]} --agreement v1.signed &"
 show holdfast agreement adopt v1.signed --dir oracle
 printf 'subject,name\nana,Ana\nben,Ben\ncho,Cho\n' >people.csv
@@ -119,7 +117,7 @@ show cp -a oracle/data yesterday
 serve oracle
 note 'Today Ben is erased, and a keyholder fetches its copy.'
 show holdfast erase ben --yes --dir app-us@oracle
-show holdfast escrow fetch escrow --dir treasury@oracle
+show holdfast escrow fetch escrow --dir treasury
 note 'The server stops, and the old disk comes back, with Ben on it.'
 stop oracle
 show rm -r oracle/data
@@ -133,6 +131,10 @@ verify oracle
 
 say '2. The store moves to newco while the app runs'
 prepare_successor 2 newco newco
+note 'The app enrols at the empty server, so that it can switch at once.'
+serve newco
+enrol_app newco
+stop newco
 show holdfast key certificate --party newco --dir oracle
 old=(--server "${url[oracle]}" --cert oracle/clients/newco.crt --key oracle/clients/newco.key --ca oracle/tls/ca.crt)
 note 'The app keeps signing people up.'
@@ -141,6 +143,7 @@ show holdfast takeover v2.signed "${old[@]}" --address "${url[newco]}" --dir new
 serve newco
 wait "${pid[app]}" || fail "$(<app.log)"
 cat app.out
+enrol_keyholders newco --successor
 note 'newco confirms, and oracle destroys its keys.'
 show holdfast takeover v2.signed "${old[@]}" --confirm --dir newco
 [[ ! -e oracle/keys/root.keys && ! -e oracle/keys/log.key ]] || fail 'oracle still has its keys'
@@ -149,13 +152,23 @@ refused handover.moved holdfast get account ana --dir app-us@oracle
 stop oracle
 verify newco
 
-say '3. newco vanishes, and the other parties bring the service back from escrow'
-show holdfast escrow fetch escrow --dir treasury@newco
+say '3. agent rehearses a recovery while newco serves'
+show holdfast escrow allow-rehearsal agent --until 2d --key bytedance.key -o test.order --dir treasury
+show holdfast escrow allow-rehearsal --order test.order --dir treasury
+show holdfast escrow fetch trial --dir agent
+show holdfast escrow release trial --order test.order --key agent.key -o agent.share
+show env HOLDFAST_DIR=treasury holdfast escrow release trial/manifest --order test.order -o treasury.share
+show holdfast escrow rehearse trial --order test.order --share agent.share --share treasury.share --scratch . --dir agent
+expect passed
+show rm agent.share treasury.share
+
+say '4. newco vanishes, and the other parties bring the service back from escrow'
+show holdfast escrow fetch escrow --dir treasury
 note 'After that backup, Dan signs up and Cho is erased. The keyholder fetches only the log.'
 printf 'subject,name\ndan,Dan\n' >dan.csv
 show holdfast import profile dan.csv --dir app-us@newco
 show holdfast erase cho --yes --dir app-us@newco
-show holdfast escrow fetch escrow --log-only --dir treasury@newco
+show holdfast escrow fetch escrow --log-only --dir treasury
 note "newco's server, disk and keys are gone. oracle steps in, with an empty directory and new keys."
 { kill -KILL "${pid[newco]}" && wait "${pid[newco]}"; } 2>/dev/null || true
 show rm -r newco
@@ -168,6 +181,7 @@ show holdfast escrow release escrow/manifest --agreement v3.signed --key agent.k
 show holdfast takeover v3.signed --escrow escrow --share treasury.share --share agent.share --dir oracle-2
 expect '1 record deposited'
 serve oracle-2
+enrol_app oracle-2
 show holdfast key rotate-root --dir oracle-2
 note "Ana is back, Cho stays erased, and the app repeats Dan's deposit."
 show holdfast get account ana --dir app-us@oracle-2

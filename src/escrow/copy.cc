@@ -15,7 +15,7 @@ namespace fs = std::filesystem;
 
 /// A larger unit has its own file, so that later fetches do not write it again.
 constexpr std::size_t kPackedBytesMax = 64U << 10, kBufferBytes = 1U << 20;
-constexpr std::string_view kBackupPrefix = "backup-";
+constexpr std::string_view kBackupPrefix = "backup-", kKeyChangeFolder = "next-key";
 
 fs::path backup_path(const fs::path& folder, const Manifest& manifest) {
   return folder / (std::string(kBackupPrefix) + std::to_string(manifest.entry));
@@ -50,13 +50,24 @@ Result<void> keep_only_backup(const fs::path& folder, const fs::path& kept) {
 
 Result<void> read_frames(const fs::path& path, const FrameVisitor& visit) {
   std::ifstream file(path, std::ios::binary);
-  FrameParser parser(visit);
+  FrameParser parser(visit, true);
   for (Bytes piece(kBufferBytes, '\0'); file.read(piece.data(), std::ssize(piece)) || file.gcount() > 0;) {
     auto taken = parser.take({piece.data(), static_cast<std::size_t>(file.gcount())});
     if (!taken && taken.error().where.empty()) taken.error().where = path;
     HF_CHECK(taken);
   }
   return file.eof() && parser.is_between_frames() ? Result<void>() : damaged(path);
+}
+
+fs::path key_change_path(const fs::path& folder, std::uint64_t key_id) {
+  return folder / kKeyChangeFolder / std::to_string(key_id);
+}
+
+/// Nothing if the unit is damaged or missing. The frame points into `bytes`.
+std::optional<Frame> read_large(const fs::path& folder, const Digest& id, Bytes& bytes) {
+  bytes = read_file(large_path(folder, id), kFrameBytesMax).value_or("");
+  const auto frame = parse_frame(bytes);
+  return frame && frame->id == id && frame->kind == Frame::Kind::unit ? std::optional(*frame) : std::nullopt;
 }
 
 }  // namespace
@@ -84,17 +95,47 @@ Result<void> write_copy_file(const fs::path& path, ByteView bytes) {
   return write_file(path, bytes, 0600);
 }
 
-Result<void> read_backup(const fs::path& folder, const Manifest& manifest, const FrameVisitor& visit) {
+Result<void> read_backup(const fs::path& folder, const Manifest& manifest, const FrameVisitor& visit,
+                         const std::function<Result<void>(const std::string& path)>& on_damage) {
   Sha256 ids;
   HF_CHECK(read_frames(backup_path(folder, manifest), [&](const Frame& frame) -> Result<void> {
     ids.add(frame.id.view());
+    if (frame.is_damaged) return on_damage(backup_path(folder, manifest));
     if (frame.kind != Frame::Kind::reference) return visit(frame);
-    const fs::path path = large_path(folder, frame.id);
-    const Bytes bytes = read_file(path, kFrameBytesMax).value_or("");
-    const auto large = parse_frame(bytes);
-    return large && large->id == frame.id && large->kind == Frame::Kind::unit ? visit(*large) : damaged(path);
+    Bytes bytes;
+    const auto large = read_large(folder, frame.id, bytes);
+    return large ? visit(*large) : on_damage(large_path(folder, frame.id));
   }));
   return ids.finish() == manifest.digest ? Result<void>() : damaged(backup_path(folder, manifest));
+}
+
+Result<fs::path> begin_key_change(const fs::path& folder, std::uint64_t key_id) {
+  fs::path next = key_change_path(folder, key_id);
+  std::error_code failed;
+  fs::create_directories(next, failed);
+  if (!failed && fs::exists(folder / kMirrorFolder, failed))
+    fs::copy(folder / kMirrorFolder, next / kMirrorFolder, fs::copy_options::recursive, failed);
+  HF_CHECK(require_done(failed, next));
+  const Descriptor disk(::open(next.c_str(), O_RDONLY | O_CLOEXEC));
+  if (::syncfs(disk.get()) != 0) HF_CHECK(require_done({errno, std::generic_category()}, next));
+  return next;
+}
+
+bool has_key_change(const fs::path& folder, std::uint64_t key_id) {
+  return !paths_in(key_change_path(folder, key_id)).empty();
+}
+
+Result<void> finish_key_change(const fs::path& folder, std::uint64_t key_id) {
+  std::error_code failed;
+  for (const fs::path& part : paths_in(key_change_path(folder, key_id))) {
+    const fs::path place = folder / part.filename();
+    fs::remove_all(place, failed);
+    if (!failed) fs::rename(part, place, failed);
+    HF_CHECK(require_done(failed, place));
+    HF_CHECK(sync_folder_of(place));
+  }
+  fs::remove_all(folder / kKeyChangeFolder, failed);
+  return require_done(failed, folder / kKeyChangeFolder);
 }
 
 Result<Bytes> CopyUpdate::begin(const std::optional<Manifest>& present) {
@@ -105,7 +146,7 @@ Result<Bytes> CopyUpdate::begin(const std::optional<Manifest>& present) {
     present_ = Descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
     std::uint64_t offset = 0;
     static_cast<void>(read_frames(path, [&](const Frame& frame) {
-                        if (frame.kind == Frame::Kind::unit)
+                        if (frame.kind == Frame::Kind::unit && !frame.is_damaged)
                           packed_.push_back({frame.id, offset, frame.encoded.size()});
                         offset += frame.encoded.size();
                         return Result<void>();
@@ -116,7 +157,7 @@ Result<Bytes> CopyUpdate::begin(const std::optional<Manifest>& present) {
   for (const fs::path& group : paths_in(folder_ / "large")) {
     for (const fs::path& path : paths_in(group)) {
       const auto id = Digest::from(from_hex(path.filename().string()).value_or(""));
-      if (id && large_.emplace(*id, false).second) ids += id->view();
+      if (Bytes bytes; id && large_.emplace(*id, false).second && read_large(folder_, *id, bytes)) ids += id->view();
       if (std::error_code ignored; !id) fs::remove(path, ignored);
     }
   }

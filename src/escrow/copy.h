@@ -20,7 +20,15 @@ Result<Descriptor> lock_copy(const std::filesystem::path& folder);
 /// Writes a file that only its owner can read, and creates its folder.
 Result<void> write_copy_file(const std::filesystem::path& path, ByteView bytes);
 /// Visits the units of the backup in order. corrupt "escrow.damaged" unless they are exactly those of the manifest.
-Result<void> read_backup(const std::filesystem::path& folder, const Manifest& manifest, const FrameVisitor& visit);
+/// `on_damage` is called in place of a unit whose content is damaged, and may accept that.
+Result<void> read_backup(const std::filesystem::path& folder, const Manifest& manifest, const FrameVisitor& visit,
+                         const std::function<Result<void>(const std::string& path)>& on_damage = damaged);
+
+/// Returns a subfolder for the log under a new transfer key, because the present backup needs the present log.
+Result<std::filesystem::path> begin_key_change(const std::filesystem::path& folder, std::uint64_t key_id);
+bool has_key_change(const std::filesystem::path& folder, std::uint64_t key_id);
+/// Moves the log of the manifest's key into place, and deletes those of other keys. It may be repeated.
+Result<void> finish_key_change(const std::filesystem::path& folder, std::uint64_t key_id);
 
 /// Writes the next backup beside the present one, which stays usable until commit().
 class CopyUpdate {

@@ -15,10 +15,18 @@ Result<std::optional<Frame>> first_frame(ByteView bytes) {
     frame.payload = in.take(size);
     const ByteView covered = bytes.substr(0, bytes.size() - in.left()), checksum = in.take(Digest::kSize);
     if (!in.ok()) return std::nullopt;
-    if (digest_of(covered).view() != checksum) return damaged();
+    frame.is_damaged = digest_of(covered).view() != checksum;
   }
   frame.encoded = bytes.substr(0, bytes.size() - in.left());
   return frame;
+}
+
+/// The hash of the path, whose first half is XORed with the key's id.
+Digest bundle_id(std::string_view path, std::uint64_t key_id) {
+  const Digest hash = digest_of(path);
+  Bytes out;
+  put_u64(out, ByteReader(hash.view()).u64() ^ key_id);
+  return Digest::from(out.append(hash.view().substr(sizeof key_id))).value_or(hash);
 }
 
 }  // namespace
@@ -35,7 +43,7 @@ void put_frame(Bytes& out, const Frame& frame) {
 
 tl::unexpected<Error> damaged(std::string where) {
   return fail(Code::corrupt, "escrow.damaged", std::move(where),
-              "this part of the copy is damaged or missing; delete the file and run 'holdfast escrow fetch', or use "
+              "this part of the copy is damaged or missing; run 'holdfast escrow fetch', or use "
               "another keyholder's copy");
 }
 
@@ -45,6 +53,7 @@ Result<void> FrameParser::take(ByteView piece) {
   for (;;) {
     HF_TRY(const std::optional<Frame> frame, first_frame(ByteView(unread_).substr(used)));
     if (!frame) break;
+    if (frame->is_damaged && !visits_damaged_) return damaged();
     HF_CHECK(visit_(*frame));
     used += frame->encoded.size();
   }
@@ -54,14 +63,22 @@ Result<void> FrameParser::take(ByteView piece) {
 
 Result<Frame> parse_frame(ByteView bytes) {
   HF_TRY(const std::optional<Frame> frame, first_frame(bytes));
-  if (!frame || frame->encoded.size() != bytes.size()) return damaged();
+  if (!frame || frame->is_damaged || frame->encoded.size() != bytes.size()) return damaged();
   return *frame;
 }
 
-Bytes seal_private_bundle(const Key256& transfer_key, std::string_view path, ByteView bundle) {
+Bytes seal_private_bundle(const Key256& transfer_key, std::uint64_t key_id, std::string_view path, ByteView bundle) {
   Bytes out;
-  put_frame(out, {Frame::Kind::unit, digest_of(path), encrypt(transfer_key, path, bundle)});
+  put_frame(out, {Frame::Kind::unit, bundle_id(path, key_id), encrypt(transfer_key, path, bundle)});
   return out;
+}
+
+std::optional<std::uint64_t> key_id_of_bundle(std::string_view path, ByteView sealed) {
+  const auto frame = parse_frame(sealed);
+  if (!frame) return std::nullopt;
+  const Digest hash = digest_of(path);
+  const std::uint64_t key_id = ByteReader(frame->id.view()).u64() ^ ByteReader(hash.view()).u64();
+  return frame->id == bundle_id(path, key_id) ? std::optional(key_id) : std::nullopt;
 }
 
 Result<Bytes> open_private_bundle(const Key256& transfer_key, std::string_view path, ByteView sealed) {

@@ -48,6 +48,8 @@ Result<std::string> Manifest::sign(const Signer& log_key) const {
   Note note = titled_note(kManifestTitle, {{"entry", entry},
                                            {"at", to_rfc3339(at)},
                                            {"digest", to_base64(digest.view())},
+                                           {"key", key_id},
+                                           {"first-file", first_file},
                                            {"final", is_final},
                                            {"secrets", to_base64(secrets)},
                                            {"threshold", threshold},
@@ -68,6 +70,8 @@ Result<Manifest> Manifest::open(std::string_view text) {
   out.entry = json_count(members, "entry");
   out.at = from_rfc3339(json_string(members, "at")).value_or(0);
   out.digest = Hash::from(json_bytes(members, "digest")).value_or(Hash{});
+  out.key_id = json_count(members, "key");
+  out.first_file = json_count(members, "first-file");
   out.is_final = json_member(members, "final") == true;
   out.secrets = json_bytes(members, "secrets");
   out.threshold = json_count(members, "threshold");

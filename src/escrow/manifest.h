@@ -15,8 +15,6 @@ struct Secrets {
   static Result<Secrets> open(const Key256& secret, ByteView sealed);
 };
 
-/// The purpose for which the vault derives the transfer key.
-inline constexpr std::string_view kTransferKeyPurpose = "escrow";
 Key256 handover_secret(const Key256& transfer_key);
 
 /// The trustee's signed description of one transfer.
@@ -30,7 +28,9 @@ struct Manifest {
   std::uint64_t entry = 0;  ///< The snapshot was taken after this entry of the log.
   UnixMillis at = 0;
   Hash digest;
-  bool is_final = false;  ///< The trustee had stopped writing.
+  std::uint64_t key_id = 0;      ///< of the transfer key
+  std::uint64_t first_file = 0;  ///< how many units precede those of files; 0 in manifests of earlier releases
+  bool is_final = false;         ///< The trustee had stopped writing.
   Bytes secrets;
   std::uint64_t threshold = 0;
   std::vector<Share> shares;

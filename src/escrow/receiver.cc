@@ -45,7 +45,8 @@ Result<void> drop_unsynced_files(storage::Store& store) {
   }
 }
 
-Result<void> put_file_piece(storage::Store& store, const Row& row) {
+/// Returns true if the file is complete.
+Result<bool> put_file_piece(storage::Store& store, const Row& row) {
   storage::FileStore& files = store.files();
   const auto id = id_in<StoredFileId>(row.name);
   ByteReader value(row.value);
@@ -54,7 +55,9 @@ Result<void> put_file_piece(storage::Store& store, const Row& row) {
   HF_CHECK(mark_unsynced(store, id));
   if (offset == 0) HF_CHECK(files.create(id, size));
   if (!piece.empty()) HF_CHECK(files.write(id, offset, piece));
-  return offset + piece.size() < size ? Result<void>() : files.sync(id);
+  if (offset + piece.size() < size) return false;
+  HF_CHECK(files.sync(id));
+  return true;
 }
 
 }  // namespace
@@ -104,8 +107,29 @@ Result<void> Receiver::take(const Frame& frame) {
   HF_TRY(const std::vector<Row> rows, decode_rows(encoded));
   // A local unit that the sender also has begins after these rows.
   HF_CHECK(drop_while([&](const Unit& unit) { return unit.first <= rows.back().name; }));
+  if (part_of(rows.front().name) == Part::files) return take_file_piece(frame.id, rows.front());
+  kept_ids_.add(frame.id.view());
   for (const Row& row : rows) HF_CHECK(put(row));
   return pending_bytes_ < kPendingBytesMax ? Result<void>() : flush();
+}
+
+Result<void> Receiver::take_file_piece(const Digest& unit, const Row& row) {
+  has_reached_files_ = true;
+  if (has_skipped_ && !unfinished_file_ && offset_in(row.name) > 0) return {};
+  unfinished_file_ = id_in<StoredFileId>(row.name);
+  unfinished_ids_ += unit.view();
+  HF_TRY(const bool is_complete, put_file_piece(store_, row));
+  if (!is_complete) return {};
+  unfinished_file_.reset();
+  kept_ids_.add(std::exchange(unfinished_ids_, {}));
+  return {};
+}
+
+Result<void> Receiver::skip_file_piece() {
+  has_skipped_ = true;
+  unfinished_ids_.clear();
+  const auto file = std::exchange(unfinished_file_, std::nullopt);
+  return file ? store_.files().remove(*file) : Result<void>();
 }
 
 Result<void> Receiver::finish(const Hash& digest) {
@@ -120,7 +144,7 @@ Result<void> Receiver::finish(const Hash& digest) {
   }
   HF_CHECK(clear_unsynced_mark(store_));
   HF_TRY(const Hash found, survey());
-  if (found == digest) return {};
+  if (found == (has_skipped_ ? kept_ids_.finish() : digest)) return {};
   return fail(Code::corrupt, "escrow.differs", "",
               "the copied store does not have the digest that the trustee signed; run the command again, and check "
               "the disk if this repeats");
@@ -165,7 +189,7 @@ Result<void> Receiver::drop_locker_rows(const Unit& unit) {
 }
 
 Result<void> Receiver::put(const Row& row) {
-  if (part_of(row.name) == Part::files) return put_file_piece(store_, row);
+  if (part_of(row.name) == Part::files) return damaged();  // A piece is a unit of its own.
   if (part_of(row.name) == Part::blobs) {
     const storage::Blob blob{row.name.substr(1), Bytes(row.value)};
     return store_.put_blobs({&blob, 1});

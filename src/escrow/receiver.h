@@ -2,6 +2,8 @@
 
 #include <set>
 
+#include "base/hash.h"
+#include "base/stored_file.h"
 #include "escrow/frames.h"
 #include "escrow/units.h"
 #include "storage/movable.h"
@@ -19,6 +21,10 @@ class Receiver {
   Result<Bytes> begin();
   /// Takes the frames of the units in order.
   Result<void> take(const Frame& frame);
+  bool has_reached_files() const { return has_reached_files_; }
+  /// Takes the place of a damaged piece, in a transfer without references. The piece's whole file is left out, and
+  /// finish() then compares the store with the other units. The caller checks the ids against the manifest.
+  Result<void> skip_file_piece();
   /// Reads the whole store back. corrupt "escrow.differs" unless it has this digest.
   Result<void> finish(const Hash& digest);
 
@@ -28,6 +34,7 @@ class Receiver {
   Result<void> drop_while(const std::function<bool(const Unit&)>& is_outdated);
   Result<void> drop(const Unit& unit);
   Result<void> drop_locker_rows(const Unit& unit);
+  Result<void> take_file_piece(const Digest& unit, const Row& row);
   Result<void> put(const Row& row);
   storage::LockerChange& change_of(storage::Shelf shelf, const LockerId& locker);
   Result<void> flush();
@@ -35,7 +42,10 @@ class Receiver {
   using LockerName = std::pair<storage::Shelf, LockerId>;
   storage::MovableStore& store_;
   const Key256 &transfer_key_, &secret_;
-  bool is_surveyed_ = false;
+  bool is_surveyed_ = false, has_reached_files_ = false, has_skipped_ = false;
+  std::optional<StoredFileId> unfinished_file_;
+  Bytes unfinished_ids_;  ///< of that file's pieces so far
+  Sha256 kept_ids_;
   std::vector<Unit> local_;  ///< in order; those before `next_` are confirmed or dropped
   std::size_t next_ = 0;
   std::map<LockerName, storage::LockerChange> pending_;

@@ -4,6 +4,7 @@
 
 #include "escrow/frames.h"
 #include "escrow/units.h"
+#include "vault/files/completeness.h"
 
 namespace holdfast::escrow {
 namespace {
@@ -38,6 +39,7 @@ Result<void> send_store(storage::Store& store, const vault::RootKeys& roots, con
   const auto send = [&](const Unit& unit, const UnitReader& read) -> Result<void> {
     // A rotation may have added a root key just before the snapshot.
     if (std::exchange(is_first, false)) add_root_keys(roots, secrets);
+    if (part_of(unit.first) != Part::files) ++manifest.first_file;
     const bool has_keys = part_of(unit.first) < Part::records;
     if ((!has_keys || manifest.shares.empty()) && std::ranges::binary_search(known, unit.id)) {
       put_frame(out, {Frame::Kind::reference, unit.id});
@@ -51,6 +53,8 @@ Result<void> send_store(storage::Store& store, const vault::RootKeys& roots, con
     return is_due ? write(std::exchange(out, {})) : Result<void>();
   };
   HF_TRY(manifest.digest, scan_units(store, transfer.transfer_key, send));
+  // A disk may have gone away meanwhile. Without the manifest, a keyholder keeps its previous backup.
+  HF_CHECK(vault::check_completeness(store, "The transfer was abandoned."));
   manifest.secrets = secrets.seal(transfer.secret);
   HF_TRY(const std::string text, manifest.sign(log_key));
   put_frame(out, {Frame::Kind::manifest, {}, text});

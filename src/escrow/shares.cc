@@ -16,15 +16,10 @@ constexpr std::string_view kShareTitle = "Holdfast share 1\n";
 
 Hash commitment_to(ByteView share) { return sha256({kShareTitle, share}); }
 
-std::optional<VerifierKey> key_of_party(const agreement::Plan& plan, std::string_view name) {
-  const auto party = plan.find_party(name);
-  return party ? plan.parties[*party].key : std::nullopt;
-}
-
-/// A box holds a share, and the hash of the version that decides about it.
-Result<Bytes> box_share(const Key256& share, const agreement::Plan& plan, agreement::PartyIndex recipient) {
-  Bytes plain = Bytes(plan.hash.view()).append(share.view());
-  auto out = seal_to(plan.parties[recipient].key.value_or(VerifierKey()), plain);
+/// A box holds a share, and the hash of the document that decides about it.
+Result<Bytes> box_share(const Key256& share, const Hash& document, const VerifierKey& recipient) {
+  Bytes plain = Bytes(document.view()).append(share.view());
+  auto out = seal_to(recipient, plain);
   wipe(plain);
   return out;
 }
@@ -42,12 +37,17 @@ Result<Key256> unbox_share(const SigningKey& key, ByteView box, const Manifest::
 
 }  // namespace
 
+std::optional<VerifierKey> key_of_party(const agreement::Plan& plan, std::string_view name) {
+  const auto party = plan.find_party(name);
+  return party ? plan.parties[*party].key : std::nullopt;
+}
+
 Result<void> deal_shares(const agreement::Plan& plan, const agreement::Escrow& terms, const Key256& secret,
                          Manifest& manifest) {
   const auto shares = split_secret(secret, static_cast<unsigned>(terms.keyholders.size()), terms.threshold);
   manifest.threshold = terms.threshold;
   for (std::size_t i = 0; i < shares.size(); ++i) {
-    HF_TRY(Bytes box, box_share(shares[i], plan, terms.keyholders[i]));
+    HF_TRY(Bytes box, box_share(shares[i], plan.hash, plan.parties[terms.keyholders[i]].key.value_or(VerifierKey())));
     manifest.shares.push_back(
         {plan.parties[terms.keyholders[i]].name, commitment_to(shares[i].view()), std::move(box)});
   }
@@ -66,7 +66,6 @@ Result<OwnShare> open_own_share(const Manifest& manifest, const SigningKey& key)
 
 Result<ReleasedShare> release_share(const Manifest& manifest, std::span<const Note> versions, const SigningKey& key) {
   HF_ASSERT(!versions.empty());
-  HF_TRY(const OwnShare own, open_own_share(manifest, key));
   agreement::PlanPtr plan = manifest.plan;
   for (const Note& version : versions) {
     HF_TRY(agreement::PlanPtr next, agreement::compile_signing_terms(version.text));
@@ -74,13 +73,20 @@ Result<ReleasedShare> release_share(const Manifest& manifest, std::span<const No
                                           : agreement::check_quorum(*plan, *next, version));
     plan = std::move(next);
   }
-  HF_TRY(const Bytes box, box_share(own.value, *plan, plan->trustee()));
-  Note note = titled_note(kShareTitle, {{"holder", own.holder},
-                                        {"backup", manifest.entry},
-                                        {"to", plan->parties[plan->trustee()].key.value_or(VerifierKey()).text()},
-                                        {"sealed", to_base64(box)}});
+  const VerifierKey successor = plan->parties[plan->trustee()].key.value_or(VerifierKey());
+  HF_TRY(std::string text, release_share_to(manifest, successor, plan->hash, key));
+  return ReleasedShare{std::move(text), std::move(plan)};
+}
+
+Result<std::string> release_share_to(const Manifest& manifest, const VerifierKey& recipient, const Hash& document,
+                                     const SigningKey& key) {
+  HF_TRY(const OwnShare own, open_own_share(manifest, key));
+  HF_TRY(const Bytes box, box_share(own.value, document, recipient));
+  Note note = titled_note(
+      kShareTitle,
+      {{"holder", own.holder}, {"backup", manifest.entry}, {"to", recipient.text()}, {"sealed", to_base64(box)}});
   note.sign(key);
-  return ReleasedShare{note.encode(), std::move(plan)};
+  return note.encode();
 }
 
 Result<void> ShareCollector::add(std::string_view text) {
@@ -101,7 +107,7 @@ Result<void> ShareCollector::add(std::string_view text) {
   }
   if (json_string(members, "to") != successor_.verifier().text()) {
     return fail(Code::invalid, "escrow.share.recipient", holder,
-                "this share was released to another successor, whose key is " + json_text(members, "to"));
+                "this share was released to another party, whose key is " + json_text(members, "to"));
   }
   // Signing the version again to declare a gap must not need new shares.
   HF_TRY(Key256 share, unbox_share(successor_, json_bytes(members, "sealed"), *listed));

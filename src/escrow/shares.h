@@ -4,6 +4,8 @@
 
 namespace holdfast::escrow {
 
+std::optional<VerifierKey> key_of_party(const agreement::Plan& plan, std::string_view name);
+
 /// Splits `secret` among the keyholders, and adds their shares to the manifest.
 Result<void> deal_shares(const agreement::Plan& plan, const agreement::Escrow& terms, const Key256& secret,
                          Manifest& manifest);
@@ -22,6 +24,9 @@ struct ReleasedShare {
 /// `versions` are the signed versions after the manifest's, in order. The last must name a successor.
 /// Errors: those of open_own_share, check_quorum and check_succession.
 Result<ReleasedShare> release_share(const Manifest& manifest, std::span<const Note> versions, const SigningKey& key);
+/// The caller has checked that the signed `document` allows this. Errors: those of open_own_share.
+Result<std::string> release_share_to(const Manifest& manifest, const VerifierKey& recipient, const Hash& document,
+                                     const SigningKey& key);
 
 /// Collects released shares at the successor. Borrows both.
 class ShareCollector {

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "escrow/frames.h"
+#include "escrow/transfer_key.h"
 #include "evidence/names.h"
 #include "storage/copy.h"
 #include "storage/file_store.h"
@@ -17,15 +18,16 @@ constexpr std::uint32_t kUnitRowsMin = 6;
 /// Keys travel whole in every fetch, so they gain nothing from small units.
 constexpr std::uint32_t kRecordSpreadBits = 3, kKeySpreadBits = 7;
 constexpr std::size_t kUnitBytes = 32U << 10, kFilePieceBytes = 4U << 20, kNamesPerPage = 256;
-constexpr std::array<std::string_view, 9> kSkippedBlobs{"tile/",
-                                                        "agreement/",
-                                                        "order/",
-                                                        "statement/",
-                                                        evidence::kCheckpointPrefix,
-                                                        evidence::kSnapshotPrefix,
-                                                        evidence::kSnapshotChunkPrefix,
-                                                        evidence::kSubjectIndexPrefix,
-                                                        storage::kCopyMark};
+constexpr std::array<std::string_view, 10> kSkippedBlobs{"tile/",
+                                                         "agreement/",
+                                                         "order/",
+                                                         "statement/",
+                                                         evidence::kCheckpointPrefix,
+                                                         evidence::kSnapshotPrefix,
+                                                         evidence::kSnapshotChunkPrefix,
+                                                         evidence::kSubjectIndexPrefix,
+                                                         storage::kCopyMark,
+                                                         kSeedBlob};
 
 /// True for one name in 8, or one in 128 among keys, on every machine alike (FNV-1a).
 bool ends_unit(ByteView name) {

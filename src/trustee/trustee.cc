@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/random_buffer.h"
 #include "storage/shared.h"
+#include "escrow/transfer_key.h"
 #include "trustee/custody/rollback.h"
 #include "trustee/custody/succession.h"
 #include "trustee/files/downloads.h"
@@ -194,6 +195,8 @@ void Trustee::Impl::open_modules() {
 }
 
 Result<void> Trustee::Impl::start() {
+  // Every backup needs the seed, to open later copies of the log.
+  HF_CHECK(escrow::create_seed(store, state->active() != nullptr));
   if (!state->active()) return recover_from_restore(*this);
   HF_CHECK(start_clock());
   const bool went_back = log_ahead(clock.now()) > 0;

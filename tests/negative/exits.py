@@ -42,7 +42,7 @@ KINDS = {
     "gateway": None,
     "output": ("POST", "/v1/workloads/site/output", "{}", JSON),
 }
-#: A keyholder's backup has no release to prepare, so it writes its entry outside the one exit.
+#: The request of a keyholder.
 ESCROW = ("POST", "/v1/escrow/backups", b"", {"Content-Type": "application/octet-stream"})
 
 

@@ -59,3 +59,16 @@ def test_a_successor_recovers_the_escrow_copy(one, request):
     run("escrow", "check", copy, "--key", one.folder / "treasury.key")
     new.recover(copy, shares=[new.release(copy, holder) for holder in ("bytedance", "treasury")])
     check(new.start(), one.expected["escrow"], one.folder)
+
+
+@pytest.mark.full
+def test_the_escrow_copy_can_be_fetched_onto_before_and_after_its_key_changes(one, request):
+    copy = one.start().fetch("--log-only", into=one.folder / "escrow")
+    assert "backup" not in one.fetched
+    one.fetch(into=copy)
+    one.kill()
+    new = one.successor(parties=("app-us", "bytedance", "treasury"))
+    request.addfinalizer(new.stop)
+    new.sign()
+    new.recover(copy, shares=[new.release(copy, holder) for holder in ("bytedance", "treasury")])
+    run("escrow", "check", new.start().fetch("--log-only", into=copy), "--key", new.folder / "newco.key")

@@ -90,7 +90,7 @@ std::chrono::milliseconds Progress::elapsed() const {
 std::function<void(std::uint64_t done, std::uint64_t total)> show_progress(std::string what, std::string unit) {
   return [what = std::move(what), unit = std::move(unit), shown = std::shared_ptr<Progress>()](
              std::uint64_t done, std::uint64_t total) mutable {
-    if (!shown) shown = std::make_shared<Progress>(what, unit, total);
+    if (!shown) shown = std::make_shared<Progress>(what, unit, total > 0 ? std::optional(total) : std::nullopt);
     shown->update(done, done);
   };
 }

@@ -26,7 +26,7 @@ Task<void> send_store(Service& service, Exchange& exchange, TransferTo recipient
   HF_CO_TRY(Bytes piece, co_await stream->read());
   HF_CO_CHECK(co_await exchange.begin_stream(kTransferType));
   while (!piece.empty()) {
-    // A new version may have removed the keyholder, or ended the handover.
+    // An order may have suspended the caller, or a new version may have ended its right.
     HF_CO_CHECK(succession.authorise(exchange.caller(), recipient));
     if (service.stopping) co_return fail(Code::unavailable, "server.stopping", "", "the server is stopping; try again");
     HF_CO_CHECK(co_await exchange.send(piece));
@@ -47,6 +47,25 @@ Task<void> note_backup_stored(Service& service, Exchange& exchange) {
   const auto backup = parse_number(exchange.parameter(0));
   if (!backup) co_return fail(Code::invalid, "request.index", "backup", "expected the number of a backup");
   HF_CO_CHECK(co_await service.trustee.succession().note_stored(exchange.caller(), *backup));
+  exchange.answer(204, "", "");
+  co_return Result<void>{};
+}
+
+Task<void> note_rehearsal(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(exchange.require_media(kJson));
+  HF_CO_TRY(const std::string body, co_await exchange.body());
+  boost::system::error_code ignored;
+  const boost::json::value members = boost::json::parse(body, ignored);
+  const auto order = Hash::from(from_hex(holdfast::json_string(members, "order")).value_or(""));
+  const std::uint64_t backup = holdfast::json_count(members, "backup");
+  std::string result = holdfast::json_string(members, "result");
+  if (!order || backup == 0 || (result != "passed" && result != "failed")) {
+    co_return fail(Code::invalid, "request.json", "",
+                   "expected an object with the hash of the 'order', the number of the 'backup', and 'passed' or "
+                   "'failed' as the 'result'");
+  }
+  HF_CO_CHECK(
+      co_await service.trustee.succession().note_rehearsed(exchange.caller(), *order, backup, std::move(result)));
   exchange.answer(204, "", "");
   co_return Result<void>{};
 }
@@ -118,6 +137,7 @@ std::vector<Operation> custody_routes() {
   return {
       repeatable<send_backup>("/v1/escrow/backups", Discloses::by(Via::escrow)),
       {{"POST", "/v1/escrow/backups/{backup}/stored"}, Discloses::nothing(), Audience::certificate, note_backup_stored},
+      {{"POST", "/v1/escrow/rehearsals"}, Discloses::nothing(), Audience::certificate, note_rehearsal},
       {{"GET", "/v1/escrow/private/{path...}"},
        Discloses::by(Via::escrow),
        Audience::certificate,

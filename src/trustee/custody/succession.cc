@@ -4,6 +4,7 @@
 #include "escrow/frames.h"
 #include "escrow/sender.h"
 #include "escrow/shares.h"
+#include "escrow/transfer_key.h"
 #include "evidence/formats/private_bundle.h"
 #include "ledger/governance/custody.h"
 #include "ledger/governance/document.h"
@@ -11,8 +12,9 @@
 #include "trustee/custody/documents.h"
 #include "trustee/impl.h"
 #include "trustee/loops/await.h"
+#include "trustee/read/exit.h"
 #include "trustee/upkeep/key_monitor.h"
-#include "vault/files/files.h"
+#include "vault/files/completeness.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -25,31 +27,41 @@ evidence::Successor successor_of(const Trustee::Impl& self) {
       [](const ledger::Ledger& ledger) { return ledger.custody().successor.value_or(evidence::Successor{}); });
 }
 
-/// A keyholder's backup is logged here. The handover's entries cover the successor's copies.
-Result<escrow::Transfer> prepare_transfer(Trustee::Impl& self, const Caller& caller, Succession::Recipient recipient) {
-  HF_TRY(const auto active, self.active());
-  const agreement::Plan& plan = *active->plan;
+std::pair<std::uint64_t, std::size_t> key_position(const Trustee::Impl& self) {
+  return self.state->ledger(
+      [](const ledger::Ledger& ledger) { return std::pair(ledger.custody().key_epoch, ledger.custody().gaps.size()); });
+}
+
+Result<escrow::TransferKey> current_transfer_key(Trustee::Impl& self) {
+  if (self.is_frozen) HF_CHECK(escrow::create_seed(self.store, true));  // An earlier release may have stopped it.
+  const auto [epoch, gaps] = key_position(self);
+  return escrow::transfer_key_in_force(self.store, *self.vault, epoch, gaps);
+}
+
+/// A receiver deletes what a transfer lacks, and may have the last good copy of a lost file.
+Result<void> check_sendable(const Trustee::Impl& self) {
   if (self.options.keys) HF_CHECK(self.options.keys->can_sign());
+  return vault::check_completeness(self.store,
+                                   "Nothing was sent, so earlier copies keep them. The trustee must do the following.");
+}
+
+/// `logged` is the entry of a keyholder's backup. The handover's own entry covers the successor's copies.
+Result<escrow::Transfer> prepare_transfer(Trustee::Impl& self, const agreement::Plan& plan,
+                                          const std::optional<Disclosure>& logged) {
+  HF_TRY(escrow::TransferKey key, current_transfer_key(self));
   escrow::Transfer out;
-  out.transfer_key = self.vault->derive_secret(escrow::kTransferKeyPurpose);
+  out.transfer_key = std::move(key.key);
+  out.secret = logged ? Key256::random() : escrow::handover_secret(out.transfer_key);
+  out.manifest.key_id = key.id;
+  out.manifest.entry = logged ? logged->receipt : self.log().size() - 1;
+  out.manifest.at = logged ? logged->at : self.clock.now();
+  out.manifest.is_final = self.is_frozen;
   HF_TRY(out.manifest.agreement, documents_in(self.store)(ledger::DocumentKind::agreement, plan.hash));
-  if (recipient == Succession::Recipient::successor) {
-    out.secret = escrow::handover_secret(out.transfer_key);
-    out.manifest.entry = self.log().size() - 1;
-    out.manifest.at = self.clock.now();
-    out.manifest.is_final = self.is_frozen;
-    return out;
-  }
-  // The entry has this plan's version, so the log refuses it if the keyholders have changed meanwhile.
-  HF_TRY(const auto logged, self.log().append_and_wait(self.entry(*active, caller.name, evidence::EscrowFetched{})));
-  out.manifest.entry = logged.index;
-  out.manifest.at = logged.at;
-  out.secret = Key256::random();
-  if (plan.escrow) HF_CHECK(escrow::deal_shares(plan, *plan.escrow, out.secret, out.manifest));
+  if (logged && plan.escrow) HF_CHECK(escrow::deal_shares(plan, *plan.escrow, out.secret, out.manifest));
   return out;
 }
 
-Result<void> log_handover(Trustee::Impl& self, const Note& version, const evidence::Successor& successor) {
+Result<Prepared> prepare_handover(Trustee::Impl& self, const Note& version, const evidence::Successor& successor) {
   HF_TRY(const auto active, self.active());
   const agreement::PackReader packs = [&self](const auto& pack) { return self.find_pack(pack); };
   HF_TRY(const agreement::PlanPtr next, agreement::compile(version.text, packs));
@@ -60,9 +72,9 @@ Result<void> log_handover(Trustee::Impl& self, const Note& version, const eviden
     return fail(Code::invalid, "handover.gap", "gap",
                 "a planned handover loses no entries; sign a version without 'gap'");
   }
+  HF_CHECK(check_sendable(self));
   HF_CHECK(store_agreement(self.store, *next, version.encode(), packs));
-  HF_CHECK(self.append_now(self.own_name(), evidence::HandoverStarted{successor}));
-  return {};
+  return Prepared{{}, self.entry(*active, self.own_name(), evidence::HandoverStarted{successor})};
 }
 
 }  // namespace
@@ -82,39 +94,54 @@ Result<void> Succession::authorise(const Caller& caller, Recipient recipient) {
   return refusal;
 }
 
-Result<Succession::Stream> Succession::start_transfer(const Caller& caller, Recipient recipient, Bytes known_ids) {
-  HF_CHECK(authorise(caller, recipient));
+Result<Succession::Stream> Succession::claim_stream(const std::shared_ptr<TransferStream>& stream,
+                                                    Recipient recipient) {
   const std::lock_guard lock(mutex_);
   if (const auto running = current_.lock()) {
     if (recipient == Recipient::keyholder)
       return fail(Code::unavailable, "escrow.busy", "", "another backup is being sent; try again later", 5);
     running->close();
   }
-  HF_TRY(escrow::Transfer transfer, prepare_transfer(*impl_, caller, recipient));
-  transfer.known_ids = std::move(known_ids);
-  const auto stream = std::make_shared<TransferStream>();
-  boost::asio::post(thread_, [self = impl_, stream, work = std::move(transfer)]() mutable {
-    if (!self->is_frozen) give_way();
-    const auto sent = escrow::send_store(self->store, self->roots, *self->log_key, std::move(work),
-                                         [&](Bytes piece) { return stream->write(std::move(piece)); });
-    static_cast<void>(stream->write(sent ? Result<Bytes>() : tl::unexpected(sent.error())).has_value());
-  });
   Stream out(stream.get(), [stream](TransferStream*) { stream->close(); });
   current_ = out;
   return out;
 }
 
 Task<Succession::Stream> Succession::send_store(Caller caller, Recipient recipient, Bytes known_ids) {
-  const auto work = [&] { return start_transfer(caller, recipient, std::move(known_ids)); };
-  co_return co_await await_job(impl_->jobs, work);
+  const auto stream = std::make_shared<TransferStream>();
+  const auto claim = [&]() -> Result<Stream> {
+    HF_CHECK(authorise(caller, recipient));
+    HF_TRY(Stream claimed, claim_stream(stream, recipient));
+    HF_CHECK(check_sendable(*impl_));
+    return claimed;
+  };
+  HF_CO_TRY(Stream out, co_await await_job(impl_->jobs, claim));
+  HF_CO_TRY(const auto active, impl_->active());
+  std::optional<Disclosure> logged;
+  if (recipient == Recipient::keyholder) {
+    // The entry has this plan's version, so the log refuses it if the keyholders have changed meanwhile.
+    Prepared backup;
+    backup.entry = impl_->entry(*active, caller.name, evidence::EscrowFetched{});
+    HF_CO_TRY(logged, co_await Exit::release(*impl_, backup));
+  }
+  const auto prepare = [&] { return prepare_transfer(*impl_, *active->plan, logged); };
+  HF_CO_TRY(escrow::Transfer transfer, co_await await_job(impl_->jobs, prepare));
+  transfer.known_ids = std::move(known_ids);
+  boost::asio::post(thread_, [self = impl_, stream, work = std::move(transfer)]() mutable {
+    if (!self->is_frozen) give_way();
+    const auto sent = escrow::send_store(self->store, self->roots, *self->log_key, std::move(work),
+                                         [&](Bytes piece) { return stream->write(std::move(piece)); });
+    static_cast<void>(stream->write(sent ? Result<Bytes>() : tl::unexpected(sent.error())).has_value());
+  });
+  co_return out;
 }
 
 Task<Bytes> Succession::sealed_private_bundle(Caller caller, evidence::TileId bundle) {
   const auto work = [&]() -> Result<Bytes> {
     HF_CHECK(authorise(caller, successor_of(*impl_).to == caller.name ? Recipient::successor : Recipient::keyholder));
     HF_TRY(const Bytes parts, impl_->log().private_bundle(bundle));
-    return escrow::seal_private_bundle(impl_->vault->derive_secret(escrow::kTransferKeyPurpose),
-                                       evidence::private_path(bundle), parts);
+    HF_TRY(const escrow::TransferKey key, current_transfer_key(*impl_));
+    return escrow::seal_private_bundle(key.key, key.id, evidence::private_path(bundle), parts);
   };
   co_return co_await await_job(impl_->jobs, work);
 }
@@ -128,40 +155,61 @@ Task<void> Succession::note_stored(Caller caller, std::uint64_t backup) {
   co_return co_await await_job(impl_->jobs, work);
 }
 
+Task<void> Succession::note_rehearsed(Caller caller, Hash order, std::uint64_t backup, std::string result) {
+  const auto work = [&]() -> Result<void> {
+    HF_TRY(const auto active, impl_->active());
+    HF_CHECK(impl_->party(*active, caller));
+    HF_CHECK(impl_->append_now(caller.name, evidence::EscrowRehearsed{order, backup, result}));
+    return {};
+  };
+  auto noted = co_await await_job(impl_->jobs, work);
+  if (!noted) impl_->refuse(caller, "escrow", {}, noted.error());
+  co_return noted;
+}
+
 Task<Bytes> Succession::start_handover(Caller caller, std::string version, std::string address) {
-  const auto start = [&]() -> Result<Bytes> {
+  agreement::PlanPtr next;
+  std::optional<Prepared> unlogged;
+  const auto prepare = [&]() -> Result<void> {
     HF_TRY(const Note note, Note::parse(version));
-    HF_TRY(const agreement::PlanPtr next, agreement::compile_signing_terms(note.text));
+    HF_TRY(next, agreement::compile_signing_terms(note.text));
     const agreement::Party& trustee = next->parties[next->trustee()];
     if (caller.kind != Caller::Kind::party || caller.is_gateway || caller.name != trustee.name) {
       return fail(Code::refused, "handover.successor", trustee.name,
                   "only the trustee that the version names can take over; use a certificate for that party");
     }
-    const std::lock_guard lock(mutex_);
     const evidence::Successor known = successor_of(*impl_);
     if (known.document != next->hash || (known.address != address && may_serve())) {
       HF_CHECK(may_serve());
-      // The successor must not find out during the pause that files are lost.
-      HF_TRY(const vault::FileSurvey files, vault::survey_files(impl_->store));
-      HF_CHECK(vault::require_complete(files, "The handover was not started."));
-      HF_CHECK(log_handover(*impl_, note, {next->hash, trustee.name, address}));
+      HF_TRY(unlogged, prepare_handover(*impl_, note, {next->hash, trustee.name, address}));
     }
-    return escrow::seal_to(trustee.key.value_or(VerifierKey()),
-                           impl_->vault->derive_secret(escrow::kTransferKeyPurpose).view());
+    return {};
   };
-  auto started = co_await await_job(impl_->jobs, start);
+  auto started = co_await await_job(impl_->jobs, prepare);
+  if (started && unlogged) {
+    const auto logged = co_await Exit::release(*impl_, *unlogged);
+    if (!logged) started = tl::unexpected(logged.error());
+  }
   if (!started) impl_->refuse(caller, "escrow", {}, started.error());
-  co_return started;
+  HF_CO_CHECK(started);
+  const auto seal_key = [&]() -> Result<Bytes> {
+    HF_TRY(const escrow::TransferKey key, current_transfer_key(*impl_));
+    // This comes second, so that a successor that has just been replaced does not get the next key.
+    HF_CHECK(authorise(caller, Recipient::successor));
+    return escrow::seal_to(next->parties[next->trustee()].key.value_or(VerifierKey()), key.key.view());
+  };
+  co_return co_await await_job(impl_->jobs, seal_key);
 }
 
 Task<bool> Succession::stop_for_handover(Caller caller) {
   const auto work = [&]() -> Result<bool> {
     const std::lock_guard lock(mutex_);
+    const evidence::Successor successor = successor_of(*impl_);  // The log refuses it if another has replaced it.
     HF_CHECK(authorise(caller, Recipient::successor));
     if (impl_->is_frozen) return true;
     if (may_serve()) {
       impl_->role.leader().refusals->flush();
-      HF_CHECK(impl_->append_now(impl_->own_name(), evidence::HandoverStopped{successor_of(*impl_)}));
+      HF_CHECK(impl_->append_now(impl_->own_name(), evidence::HandoverStopped{successor}));
     }
     if (impl_->options.reopen) impl_->options.reopen();
     return false;

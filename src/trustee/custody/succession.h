@@ -26,6 +26,8 @@ class Succession {
   /// A private bundle of the log, encrypted. For keyholders and the successor.
   Task<Bytes> sealed_private_bundle(Caller caller, evidence::TileId bundle);
   Task<void> note_stored(Caller caller, std::uint64_t backup);
+  /// Only the party that the order names can report its rehearsal.
+  Task<void> note_rehearsed(Caller caller, Hash order, std::uint64_t backup, std::string result);
 
   /// Returns the transfer key, encrypted to the trustee of the signed version. It may be repeated.
   Task<Bytes> start_handover(Caller caller, std::string version, std::string address);
@@ -40,10 +42,11 @@ class Succession {
   Result<std::string> lineage() const;
 
  private:
-  Result<Stream> start_transfer(const Caller& caller, Recipient recipient, Bytes known_ids);
+  /// Claims the one stream. The successor displaces a keyholder.
+  Result<Stream> claim_stream(const std::shared_ptr<TransferStream>& stream, Recipient recipient);
 
   Trustee::Impl* impl_;
-  std::mutex mutex_;  ///< held while a transfer or a step of the handover starts
+  std::mutex mutex_;  ///< guards `current_`, and is held while the stop is logged
   std::weak_ptr<TransferStream> current_;
   boost::asio::thread_pool thread_{1};
 };

@@ -1,7 +1,7 @@
 #include "trustee/upkeep/upkeep.h"
 
 #include "trustee/impl.h"
-#include "vault/files/files.h"
+#include "vault/files/completeness.h"
 #include "vault/index/lookup_index.h"
 #include "vault/keys/key_maintenance.h"
 
@@ -28,8 +28,8 @@ Task<void> Upkeep::backup(Caller caller, std::string directory, std::string keys
     HF_CHECK(impl_->store.backup(directory, keys_directory));
     // The survey comes last, so that it also notices a disk that went away during the copy. The backup stays, because
     // one lost file must not leave the records without a backup.
-    HF_TRY(const vault::FileSurvey survey, vault::survey_files(impl_->store));
-    return vault::require_complete(survey, "The backup was written and can be restored, but it lacks these files.");
+    return vault::check_completeness(impl_->store,
+                                     "The backup was written and can be restored, but it lacks these files.");
   });
 }
 

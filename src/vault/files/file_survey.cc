@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 
+#include "vault/files/completeness.h"
 #include "vault/files/file_segments.h"
 #include "vault/files/files.h"
 #include "vault/index/index_items.h"
@@ -53,7 +54,7 @@ Result<void> drop_complete_files(const storage::Store& store, std::optional<Stor
 
 /// The record may have given up the file since its entry was read. The file was then freed, and is not lost.
 Result<bool> counts_as_missing(const storage::Store& store, const StoredFileId& id) {
-  HF_TRY(const auto accepted, store.get(storage::Shelf::records, kIndexLocker, "l" + Bytes(id.view())));
+  HF_TRY(const bool accepted, is_loss_accepted(store, id));
   if (accepted) return false;
   const storage::LockerRead read{kIndexLocker, std::nullopt, "k" + Bytes(id.view()), 1};
   HF_TRY(const storage::LockerContent entries, std::move(store.fetch(storage::Shelf::records, {&read, 1}).front()));
@@ -86,6 +87,11 @@ Result<void> require_complete(const FileSurvey& survey, std::string_view consequ
                   std::string(consequence) +
                   " Mount their disk, or copy them back from a backup. If they are lost for good, run 'holdfast "
                   "repair'. See 'Missing files' in backup.md");
+}
+
+Result<bool> is_loss_accepted(const storage::Store& store, const StoredFileId& id) {
+  HF_TRY(const auto mark, store.get(storage::Shelf::records, kIndexLocker, "l" + Bytes(id.view())));
+  return mark.has_value();
 }
 
 Result<void> accept_file_loss(storage::Store& store, std::span<const StoredFileId> ids) {

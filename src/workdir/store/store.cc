@@ -16,7 +16,7 @@
 #include "storage/rados/library/rados.h"
 #include "storage/rocksdb/foreign_backup.h"
 #include "storage/shared.h"
-#include "vault/files/files.h"
+#include "vault/files/completeness.h"
 #include "workdir/workdir.h"
 
 namespace holdfast {
@@ -122,8 +122,7 @@ Result<std::unique_ptr<storage::Store>> observe_store(const server::Config& conf
 
 Result<void> require_uploaded_files(const storage::Store& store, const std::string& data,
                                     std::string_view consequence) {
-  HF_TRY(const vault::FileSurvey survey, vault::survey_files(store));
-  auto complete = vault::require_complete(survey, consequence);
+  auto complete = vault::check_completeness(store, consequence);
   if (!complete && !data.empty()) complete.error().where = data + "/" + storage::kFilesFolder;
   return complete;
 }

@@ -94,6 +94,20 @@ class Trustee(Holdfast):
         self.fetched = json.loads(self.cli("escrow", "fetch", copy, "--json", *words, profile=holder).stdout)
         return copy
 
+    def allow_rehearsal(self, party="agent"):
+        """Returns the file of the order, which is logged."""
+        order, (first, second) = self.folder / "rehearsal.order", TRUSTEE_QUORUM
+        self.cli("escrow", "allow-rehearsal", party, "--until", "2d", "--key", self.folder / f"{first}.key", "-o", order, profile=first)
+        self.cli("escrow", "allow-rehearsal", "--order", order, "--key", self.folder / f"{second}.key", profile=second)
+        return order
+
+    def rehearsal_words(self, copy, order, scratch, party="agent", holders=("treasury", "agent")):
+        """Releases the shares, and returns the command that rehearses with them."""
+        for holder in holders:
+            run("escrow", "release", copy, "--order", order, "--key", self.folder / f"{holder}.key", "-o", self.folder / f"{holder}.share")
+        return ["escrow", "rehearse", copy, "--order", order, "--scratch", scratch, "--dir", self.dir, "--as", party,
+                "--signing-key", self.folder / f"{party}.key", *(f"--share={self.folder}/{holder}.share" for holder in holders)]
+
     def successor(self, name="newco", **options):
         self.others.append(Successor(self, name, **options))
         return self.others[-1]

@@ -1,4 +1,5 @@
 """Requests that get every documented status from the routes of escrow and handover, for test_openapi.py."""
+import hashlib
 import json
 
 JSON, TEXT, BYTES = ({"Content-Type": media} for media in ("application/json", "text/plain", "application/octet-stream"))
@@ -22,6 +23,11 @@ def exercise_custody(call, old):
     refusals("agent", "/v1/escrow/backups", b"", BYTES)
     for party, path in (("agent", "000.p/1"), ("agent", "999"), ("app-us", "000.p/1"), (None, "000.p/1")):
         call(old.client(party), "GET", f"/v1/escrow/private/entries/{path}")
+
+    order = hashlib.sha256(old.allow_rehearsal().read_bytes().rpartition(b"\n\n")[0] + b"\n").hexdigest()
+    result = json.dumps({"order": order, "backup": old.fetched["backup"], "result": "passed"})
+    refusals("agent", "/v1/escrow/rehearsals", result, JSON)
+    call(agent, "POST", "/v1/escrow/rehearsals", result, JSON)
 
     successor = old.client("newco")
     for version in (new.signed(3, ["bytedance", "treasury"]), new.sign()):

@@ -8,6 +8,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from custody.people import MARKER, VIDEO, audit, order, outcome
 from custody.rig import Incumbent, error_code
 from holdfast import bring_in, run
+from media import Media
 from social import App
 
 
@@ -98,7 +99,7 @@ def test_check_finds_damage_in_every_file_and_a_fetch_repairs_it(old, damage):
         data[len(data) // 5] ^= 1
         path.unlink() if damage == "missing" else path.write_bytes(data if damage == "changed" else path.read_bytes()[:-9])
         assert check(copy).returncode > 0, pattern
-        if pattern.startswith(("large", "log/checkpoint")):  # A fetch does not read the first, and keeps the second as evidence.
+        if pattern == "log/checkpoint":  # A fetch keeps it as evidence.
             path.unlink(missing_ok=True)
         assert check(old.fetch()).returncode == 0, pattern
 
@@ -152,3 +153,49 @@ def test_a_share_is_released_only_for_a_signed_succession(old):
     assert refusal(new.sign(["bytedance", "newco"])) == "agreement.quorum"
     assert refusal(new.sign(edit=lambda text: text.replace("zip: first 3", "zip: clear"))) == "agreement.quorum"
     assert refusal(new.sign(), "bytedance") == "escrow.share.none"
+
+
+def test_a_lost_file_stays_in_the_copy(old):
+    copy, new = old.fetch(), old.successor()
+    before = files_of(copy)
+    new.sign()
+    new.take_over("--copy-only")
+    next((old.dir / "data/files").glob("*/*")).unlink()
+    assert error_code(old.cli("escrow", "fetch", copy, profile="treasury", check=False)) == "vault.files.missing" and files_of(copy) == before
+    assert error_code(new.take_over(check=False)) == "vault.files.missing" and list((new.dir / "data/files").glob("*/*"))
+    assert outcome(old, "ana") == 200
+
+
+@pytest.mark.parametrize("piece", ["first", *(pytest.param(each, marks=pytest.mark.full) for each in ("last", "small", "keys"))])
+def test_a_damaged_file_does_not_block_the_recovery_of_the_rest(old, piece):
+    small = VIDEO[:60_000]
+    Media(old).put("posts", "ben", "first", created="2026-01-01T00:00:00Z")
+    Media(old).upload("posts.video", "ben", small, key="first")
+    copy, new = old.fetch(), old.successor()
+    old.kill()
+    last, first = sorted(copy.glob("large/*/*"), key=lambda path: path.stat().st_size)
+    path = {"first": first, "last": last}.get(piece) or next(copy.glob("backup-*"))
+    data = bytearray(path.read_bytes())
+    data[50 if piece == "keys" else -1000] ^= 1
+    path.write_bytes(data)
+    new.sign()
+    assert ("--skip-damaged-files" in new.recover(copy, check=False).stderr) == (piece != "keys")
+    done = new.recover(copy, "--skip-damaged-files", "--json", check=False)
+    if piece == "keys":
+        assert error_code(done) == "escrow.damaged"
+        return
+    assert len(json.loads(done.stdout)["lost_files"]) == 1
+    owner, video = ("ana", VIDEO) if piece == "small" else ("ben", small)
+    assert Media(new.start()).download("posts.video", owner, "first", flow="social").body == video
+    assert check(new.fetch()).returncode == 0
+
+
+def test_check_says_whose_share_needs_a_former_key(tmp_path):
+    with Incumbent(tmp_path) as old:
+        copy = old.start().fetch()
+        (tmp_path / "agent.key").unlink()
+        old.new_signing_key("agent")
+        old.adopt(2)
+        said = check(old.fetch("--log-only")).stdout
+        assert "needs 2 of: oracle, treasury" in said and "former key of agent" in said
+        assert "Any 2 of 3" in check(old.fetch(into=copy)).stdout

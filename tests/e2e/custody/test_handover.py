@@ -4,13 +4,16 @@ import http.client
 import itertools
 import json
 import socket
+import ssl
 from concurrent.futures import ThreadPoolExecutor, wait
 from urllib.parse import urlsplit
 
-from custody.people import audit, export_log, observe, outcome, use_rights_and_limits
+import pytest
+from custody.people import VIDEO, audit, export_log, observe, order, outcome, use_rights_and_limits
 from custody.rig import Incumbent, error_code
 from enrolling import invite
 from holdfast import SIGNERS, disclose, run
+from media import Media
 from social import App
 from softhsm import MODULE, SoftHsm
 from test_runs import built
@@ -210,3 +213,44 @@ def test_no_other_socket_gets_a_port_that_the_old_server_chose(tmp_path):
         confirmation.result()
         assert other.getsockname()[1] == 0
         assert_moved(old, new)
+
+
+@pytest.mark.parametrize("remedy", ["new key", pytest.param("option", marks=pytest.mark.full)])
+def test_the_old_server_is_stopped_only_if_the_new_one_could_start(tmp_path, remedy):
+    with Incumbent(tmp_path, ["notary"]) as old:
+        new, (witness,) = old.start().successor(), old.witnesses
+        new.sign()
+        (new.dir / "tls/server.key").chmod(0o644)
+        assert error_code(new.take_over(check=False)) == "key.file.wide"
+        (new.dir / "tls/server.key").chmod(0o600)
+        witness.stop()
+        assert error_code(new.take_over(check=False)) == "takeover.witnesses"
+        for path in (witness.folder / "agreement.signed", *witness.folder.glob("*.lineage")):
+            path.unlink()
+        witness.start()
+        assert error_code(new.take_over(check=False)) == "takeover.witnesses" and not old.status()["handover"]["stopped"]
+        if remedy == "option":
+            new.take_over("--skip-witness-check")
+        witness.stop()
+        (witness.folder / "logs").write_text(new.log_key)
+        witness.start()
+        new.take_over()
+        assert new.start().status()["trustee"] == "newco"
+
+
+@pytest.mark.parametrize("party, path", [("newco", "/v1/handover/copy"), pytest.param("agent", "/v1/escrow/backups", marks=pytest.mark.full)])
+def test_a_suspension_cuts_a_running_transfer(old, party, path):
+    new = old.successor()
+    App(old, "newco").call("POST", "/v1/handover", {"agreement": new.sign().read_text(), "url": new.address})
+    Media(old).upload("posts.video", "ana", VIDEO * 5, key="first")  # This is more than the sockets can buffer.
+    tls = ssl.create_default_context(cafile=old.dir / "tls/ca.crt")
+    tls.load_cert_chain(old.dir / f"clients/{party}.crt", old.dir / f"clients/{party}.key")
+    with contextlib.closing(http.client.HTTPSConnection(urlsplit(old.url).netloc, context=tls)) as connection:
+        connection.request("POST", path, b"", {"Content-Type": "application/octet-stream"})
+        response = connection.getresponse()
+        assert response.status == 200
+        order(old, "suspend", party)
+        with pytest.raises((http.client.IncompleteRead, OSError)):
+            response.read()
+    if party == "newco":
+        assert error_code(new.take_over(check=False)) == "party.suspended"

@@ -17,7 +17,7 @@ READ = tuple(person for person in PEOPLE if person != "leaver")
 UNKNOWN = "never-deposited"
 #: Their success would change the rules or the credentials in the middle of the search. All others must succeed for somebody.
 ALWAYS_REFUSED = {"adopt", "releaseModule", "giveOrder", "enrol", "renewCertificate", "startHandover", "copyForHandover", "stopForHandover",
-                  "confirmHandover"}
+                  "confirmHandover", "reportRehearsal"}
 NEED_ESCROW = {"fetchEscrowBackup", "confirmEscrowBackup", "encryptedPrivateBundle"}
 NEED_AUDITORS = {"privatePart", "privateBundle"}
 NEED_WORKLOAD = {"submitWorkload", "workloadActivity", "recordWorkloadLogRead", "startInstance", "instancePolicy", "recordConnection",
@@ -408,6 +408,11 @@ def fetch_store(search, party):
 @route("confirmEscrowBackup")
 def confirm_backup(search, party):
     yield Request({"backup": search.known.get("backup", 0)})
+
+
+@route("reportRehearsal")
+def report_rehearsal(search, party):
+    yield Request({}, json.dumps({"order": "0" * 64, "backup": 1, "result": "passed"}), JSON)
 
 
 @route("startHandover")

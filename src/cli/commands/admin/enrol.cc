@@ -27,7 +27,7 @@ constexpr std::string_view kPendingPrefix = ".enrolment-";
 
 struct EnrolOptions {
   std::string file, dir, signing_key;
-  bool passphrase = false;
+  bool passphrase = false, is_successor = false;
 };
 
 bool is_present(const std::string& path) {
@@ -95,12 +95,16 @@ class Enrolment {
 Result<void> Enrolment::check_directory() {
   HF_TRY(const auto before, read_profile(dir_));
   const auto log_key = read_file(dir_.log_verifier_key());
-  const bool is_other_server = log_key && *log_key != invitation_.log_key + "\n";
+  // A successor continues the log under the same name.
+  const bool moves = options_.is_successor && before && log_key &&
+                     log_key->starts_with(invitation_.log_key.substr(0, invitation_.log_key.find('+')) + "+");
+  const bool is_other_server = !moves && log_key && *log_key != invitation_.log_key + "\n";
   const bool has_other_files = !before && !is_present(pending_) &&
                                (is_present(dir_.authority_certificate()) || is_present(dir_.client_key(profile_.name)));
   if (is_other_server || has_other_files || (before && before->name != profile_.name)) {
     return fail(Code::conflict, "cli.enrol.directory", dir_.path(),
-                "this directory has the credentials of another party or server; give another one with --dir");
+                "this directory has the credentials of another party or server; give another one with --dir, or "
+                "add --successor if the trustee was replaced");
   }
   if (before && before->invitation == profile_.invitation) {
     return fail(Code::conflict, "invitation.used", dir_.path(),
@@ -266,6 +270,8 @@ void add_enrol(CLI::App& program, Session& session) {
                   [&session, options] { return run_enrol(*options, session.json); });
   command->add_option("FILE", options->file, "Invitation file, or - for standard input")->required();
   command->add_option("--dir", options->dir, "Profile directory (default: $HOLDFAST_DIR, or ~/.config/holdfast)");
+  command->add_flag("--successor", options->is_successor,
+                    "Move this profile to the trustee that has taken over, and keep its signing key");
   auto* passphrase = command->add_flag(
       "--passphrase", options->passphrase,
       "Encrypt the new signing key with a passphrase, read from the terminal or $HOLDFAST_PASSPHRASE");

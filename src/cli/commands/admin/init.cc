@@ -14,7 +14,9 @@
 #include "base/file.h"
 #include "base/note.h"
 #include "base/plain.h"
+#include "cli/commands/admin/init_successor.h"
 #include "cli/commands/admin/invite.h"
+#include "cli/commands/agreement/agreement_file.h"
 #include "cli/commands/groups.h"
 #include "cli/frame/command.h"
 #include "cli/frame/signing_key.h"
@@ -209,14 +211,21 @@ Result<void> make_trustee_profile(const WorkDir& dir, const InitOptions& options
 }
 
 /// Writes the invitations and prints the result. `result` is the JSON that every init prints.
-Result<int> invite_parties(const WorkDir& dir, const InitOptions& options, json::object result, bool as_json) {
+Result<int> invite_parties(const WorkDir& dir, const InitOptions& options, const agreement::Plan* in_force,
+                           json::object result, bool as_json) {
   HF_TRY(const std::string key_text, read_file(trustee_verifier_key(dir, options)));
   HF_TRY(const VerifierKey key, VerifierKey::parse(key_text));
   std::string text = fmt::format("{}: ready.\n\n  fingerprint of {}  {}\n\nBack up its signing key: {}\n", dir.path(),
                                  options.trustee, pki::fingerprint(key), dir.signing_key(options.trustee));
   json::object files;
   for (const std::string& party : options.invited) {
-    HF_TRY(const WrittenInvitation written, write_invitation(dir, {{party}}));
+    InvitationTerms terms{{party}};
+    if (in_force) {
+      const auto known = in_force->find_party(party);
+      terms.invitee.signs = !known || in_force->parties[*known].key.has_value();
+      terms.valid_for = std::chrono::days(14);  // The parties sign first, and enrol after the takeover.
+    }
+    HF_TRY(const WrittenInvitation written, write_invitation(dir, terms));
     if (files.empty()) {
       text += fmt::format("Send each party its invitation to {} privately. Each works once, until {}.\n",
                           written.server, to_rfc3339(written.expires));
@@ -226,6 +235,12 @@ Result<int> invite_parties(const WorkDir& dir, const InitOptions& options, json:
   }
   result["fingerprint"] = pki::fingerprint(key);
   result["invitations"] = std::move(files);
+  if (in_force && !as_json) {
+    print_line(fmt::format("{}\nThe next version is {}/next.yaml. If others own or control {}, add that to its entry.\n"
+                           "Have the parties sign it, and then run 'holdfast takeover'; see succession.md.",
+                           text, dir.path(), options.trustee));
+    return exit_ok;
+  }
   as_json ? print_json(result)
           : print_line(fmt::format("{0}\nStart it:         holdfast serve --dir {1}, or with systemd\n"
                                    "Invite a party:   holdfast invite NAME --dir {1}",
@@ -233,7 +248,8 @@ Result<int> invite_parties(const WorkDir& dir, const InitOptions& options, json:
   return exit_ok;
 }
 
-Result<int> init(InitOptions options, bool as_json) {
+Result<int> init(InitOptions options, const SuccessorOptions& successor, bool as_json) {
+  HF_TRY(const Predecessor before, successor.in_force.empty() ? Predecessor() : read_predecessor(successor, options));
   options.enrolment = options.enrolment || !options.invited.empty();
   HF_TRY(const VerifierKey log_key, make_workdir(options));
   const WorkDir dir(options.dir);
@@ -242,7 +258,10 @@ Result<int> init(InitOptions options, bool as_json) {
                       {"trustee", options.trustee},
                       {"origin", options.origin},
                       {"log_key", log_key.text()}};
-  if (options.enrolment) return invite_parties(dir, options, std::move(result), as_json);
+  if (before.plan) {
+    HF_TRY(result["next_version"], write_next_version(before, successor, options));
+  }
+  if (options.enrolment) return invite_parties(dir, options, before.plan.get(), std::move(result), as_json);
   if (as_json) {
     print_json(result);
     return exit_ok;
@@ -298,8 +317,8 @@ std::string configuration_of(const InitOptions& options) {
       "{}data: data\n"
       "root-keys: keys/root.keys   # without this file nothing in data/ can be read: keep a copy apart from its "
       "backups\n"
-      "log-key: keys/log.key\n",
-      options.origin, options.trust_domain, options.listen, evidence, console, enrolment);
+      "log-key: keys/log.key\n{}",
+      options.origin, options.trust_domain, options.listen, evidence, console, enrolment, options.witnesses);
 }
 
 Result<VerifierKey> make_workdir(InitOptions& options) {
@@ -334,12 +353,13 @@ Result<VerifierKey> make_workdir(InitOptions& options) {
 
 void add_init(CLI::App& program, Session& session) {
   const auto options = std::make_shared<InitOptions>();
+  const auto successor = std::make_shared<SuccessorOptions>();
   CLI::App* command =
       add_command(program, session, "init", "Create a working directory with configuration, keys and certificates",
                   "  holdfast init /srv/holdfast --trustee oracle\n"
                   "  holdfast init ./hf --trustee oracle --invite bytedance --invite treasury --listen 0.0.0.0:8443 "
                   "--host hf.example",
-                  [&session, options] { return init(*options, session.json); });
+                  [&session, options, successor] { return init(*options, *successor, session.json); });
   command->add_option("DIR", options->dir, "Directory to create")->required();
   command->add_option("--trustee", options->trustee, "Name of the trustee in the agreement")->capture_default_str();
   command->add_option("--party", options->parties, "Also issue a client certificate for this party; may be repeated")
@@ -368,6 +388,14 @@ void add_init(CLI::App& program, Session& session) {
   command->add_option(
       "--console-listen", options->console_listen,
       "Local listen address for web console sign-in, or 'off' (default: 127.0.0.1, evidence port + 10)");
+  CLI::Option* const succeed = command->add_option(
+      "--succeed", successor->in_force, "Agreement in force whose trustee you replace; drafts DIR/next.yaml from it");
+  succeed->excludes("--origin");
+  succeed->needs(command->add_option("--country", successor->country, "Your country, for that draft")->needs(succeed));
+  command->add_option("--witness", successor->witnesses, "NAME=URL of a witness of that agreement; may be repeated")
+      ->allow_extra_args(false)
+      ->needs(succeed);
+  add_rules_option(*command, successor->rules);
   add_token_options(*command, options->token);
 }
 

@@ -24,6 +24,7 @@ struct InitOptions {
   bool enrolment = false;            ///< the server issues certificates, and the trustee gets a signing key
   bool passphrase = false;           ///< encrypts that key
   std::vector<std::string> invited;  ///< parties that get an invitation; implies `enrolment`
+  std::string witnesses;             ///< that section of the configuration
 };
 
 /// Where people sign in when nobody says: on this machine alone, ten ports above the evidence, so that servers that are

@@ -10,14 +10,15 @@
 #include "base/plain.h"
 #include "cli/commands/admin/key_token.h"
 #include "cli/commands/custody/log_copy.h"
-#include "cli/commands/custody/witness_query.h"
 #include "cli/commands/orders/order.h"
 #include "cli/frame/progress.h"
 #include "config/rules_folder.h"
-#include "escrow/manifest.h"
+#include "escrow/transfer_key.h"
 #include "keys/files.h"
 #include "keys/stored_root_keys.h"
 #include "ledger/governance/custody.h"
+#include "succession/keyholder.h"
+#include "succession/witness_query.h"
 #include "trustee/upkeep/recovery.h"
 #include "vault/vault.h"
 #include "workdir/store/store.h"
@@ -44,12 +45,13 @@ Result<StoppedStore> open_stopped_store(const std::string& folder, const std::st
   return out;
 }
 
-Result<Key256> transfer_key_of(const StoppedStore& own) {
+Result<Key256> transfer_key_of(const StoppedStore& own, const std::string& copy) {
   pkcs11::Tokens tokens(keys::folder_of(own.config.root_keys));
   HF_TRY(const auto roots, keys::StoredRootKeys::load(own.config.root_keys, tokens));
   const SystemClock clock;
   HF_TRY(const auto vault, vault::Vault::create(*own.store, *roots, clock));
-  return vault->derive_secret(escrow::kTransferKeyPurpose);
+  HF_TRY(const std::uint64_t id, succession::key_id_of_copy(copy));
+  return escrow::transfer_key_with_id(*own.store, *vault, id);
 }
 
 /// An entry that is appended to an incomplete log forks it, so that no copy can complete it any more.
@@ -59,7 +61,7 @@ Result<void> require_no_witness_ahead(const StoppedStore& own, const trustee::Of
   if (!custody.checks_rollback) return {};
   // The witnesses learn of a declared gap only at the next start.
   if (!gap && !custody.gaps.empty()) gap = custody.gaps.back().gap;
-  const std::uint64_t seen = ask_witnessed_size(own.config, witnesses).most;
+  const std::uint64_t seen = succession::ask_witnessed_size(own.config, witnesses).most;
   if (seen <= log.log().size() || (gap && gap->covers(seen))) return {};
   return fail(Code::corrupt, "evidence.rollback", own.config.data,
               fmt::format("a witness has seen {} entries, but this store has {}. {}", seen, log.log().size(),
@@ -75,7 +77,7 @@ Result<void> complete_log(const RestoredOptions& options, const StoppedStore& ow
   const std::uint64_t before = log->log().size();
   if (before == 0) return fail(Code::not_found, "storage.none", own.config.data, "restore a backup here first");
   if (!options.log.empty()) {
-    HF_TRY(const Key256 transfer_key, log_copy::is_escrow_copy(options.log) ? transfer_key_of(own) : Key256());
+    HF_TRY(const Key256 transfer_key, log_copy::is_escrow_copy(options.log) ? transfer_key_of(own, options.log) : Key256());
     HF_TRY(const VerifierKey log_key, load_public_part(own.config.log_key));
     HF_TRY(const Evidence copy, log_copy::open_log_copy(options.log, transfer_key, log_key));
     HF_CHECK(log_copy::append_missing(*log, copy, show_progress("log", "entries")));

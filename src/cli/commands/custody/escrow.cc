@@ -1,182 +1,112 @@
-// holdfast escrow fetch|check|release
+// holdfast escrow fetch|check|release|rehearse
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
 
-#include "base/file.h"
 #include "base/plain.h"
-#include "cli/commands/custody/download.h"
 #include "cli/commands/custody/log_copy.h"
 #include "cli/commands/groups.h"
 #include "cli/commands/orders/order.h"
 #include "cli/evidence/evidence_place.h"
-#include "cli/evidence/evidence_source.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
 #include "cli/frame/progress.h"
 #include "cli/frame/signing_key.h"
-#include "escrow/copy.h"
 #include "escrow/shares.h"
-#include "evidence/formats/private_bundle.h"
-#include "ledger/governance/lineage.h"
-#include "log_copy/update.h"
-#include "verify/auditor.h"
+#include "succession/download.h"
+#include "succession/keyholder.h"
+#include "succession/rehearsal.h"
 
 namespace holdfast::cli {
 namespace {
 
-namespace fs = std::filesystem;
-
 struct EscrowOptions {
-  std::string folder, key, out;
-  std::vector<std::string> versions;
+  std::string folder, key, out, order, scratch = "/var/tmp";
+  std::vector<std::string> versions, shares;
   bool is_log_only = false;
   ClientOptions client;
+  EvidenceOptions evidence;
 };
 
-std::vector<evidence::TileId> bundles_of(std::uint64_t size) {
-  std::vector<evidence::TileId> out = evidence::tiles_of(size);
-  std::erase_if(out, [](const evidence::TileId& id) { return !id.entries; });
-  return out;
-}
-
-/// The private parts come first, because the mirror's checkpoint promises them. Returns the log's size.
-Result<std::uint64_t> fetch_escrow_log(const EscrowOptions& options, Client& client, std::uint64_t& bytes) {
-  const fs::path folder = options.folder;
-  HF_TRY(const fetch::HttpOptions http, find_credentials(options.client));
-  const std::string url = client.server() + "/log";
-  std::optional<VerifierKey> key;
-  if (const auto present = read_escrow_manifest(folder)) {
-    HF_TRY(key, log_copy::log_key_since(*present, url, http));
-  }
-  HF_TRY(auto source, verify::Source::open(url, http));
-  HF_TRY(const Evidence log, Evidence::read(std::move(source), url, key));
-  // Bundles beyond the mirror may be left from a server whose history was refused.
-  const auto mirror = log_copy::open_log_copy(folder / escrow::kMirrorFolder, Key256(), std::nullopt);
-  const std::uint64_t kept = mirror ? mirror->checkpoint.size : 0;
-  std::error_code ignored;
-  std::vector<std::string> missing;
-  for (const evidence::TileId& id : bundles_of(log.checkpoint.size)) {
-    std::string path = evidence::private_path(id);
-    if (id.number * evidence::kTileWidth + id.width > kept || !fs::exists(folder / path, ignored))
-      missing.push_back(std::move(path));
-  }
-  for (const std::string& path : missing) {
-    HF_TRY(const auto response, client.call("GET", "/v1/escrow/" + path));
-    HF_CHECK(escrow::write_copy_file(folder / path, response.body));
-    bytes += response.body.size();
-  }
-  HF_TRY(const log_copy::Copied copied,
-         log_copy::update_copy(log, folder / escrow::kMirrorFolder, show_progress("log export", "tiles")));
-  for (const std::string& path : missing) fs::remove_all(folder / (path + ".p"), ignored);
-  bytes += copied.bytes;
-  return log.checkpoint.size;
-}
-
 Result<int> fetch_escrow(const EscrowOptions& options, bool as_json) {
-  HF_TRY(Client client, Client::create(options.client));
-  HF_TRY(const Descriptor lock, escrow::lock_copy(options.folder));
-  escrow::CopyUpdate update(options.folder);
-  DownloadedStore backup;
-  if (!options.is_log_only) {
-    const auto present = read_escrow_manifest(options.folder);
-    HF_TRY(const Bytes known, update.begin(present ? std::optional(*present) : std::nullopt));
-    const auto take = [&](const escrow::Frame& frame) { return update.take(frame); };
-    HF_TRY(backup, download_store(client, "/v1/escrow/backups", known, take));
-  }
-  // A server whose log does not extend the mirror must not replace a good backup.
-  HF_TRY(std::uint64_t entries, fetch_escrow_log(options, client, backup.bytes));
+  HF_TRY(const auto fetched,
+         succession::fetch_copy(options.folder, options.client, options.is_log_only, terminal_reporter()));
   boost::json::object out{{"directory", options.folder}};
-  if (!options.is_log_only) {
-    HF_CHECK(update.commit(backup.manifest, backup.signed_text));
-    HF_CHECK(client.call("POST", fmt::format("/v1/escrow/backups/{}/stored", backup.manifest.entry)));
-    // Otherwise the copy would always lack that entry, and every succession would need a gap.
-    HF_TRY(entries, fetch_escrow_log(options, client, backup.bytes));
-    out["backup"] = backup.manifest.entry;
-  }
-  out["entries"] = entries;
-  out["bytes"] = backup.bytes;
-  const std::string stored = options.is_log_only ? "" : fmt::format("backup {} and ", backup.manifest.entry);
+  if (fetched.backup) out["backup"] = *fetched.backup;
+  out["entries"] = fetched.entries;
+  out["bytes"] = fetched.bytes;
+  const std::string stored = fetched.backup ? fmt::format("backup {} and ", *fetched.backup) : "";
   as_json ? print_json(out)
           : print_line(fmt::format("{}: has {}{}; {} transferred", options.folder, stored,
-                                   counted(entries, "log entry", "log entries"), size_text(backup.bytes)));
+                                   counted(fetched.entries, "log entry", "log entries"), size_text(fetched.bytes)));
   return exit_ok;
 }
 
-/// Checks the mirror against its checkpoint, and that it has the documents and the private bundles.
-Result<std::uint64_t> check_escrow_log(const fs::path& folder, const escrow::Manifest& manifest) {
-  constexpr std::uint64_t kEntriesAtOnce = 1U << 16;
-  HF_TRY(const VerifierKey key, log_copy::log_key_since(manifest, folder));
-  HF_TRY(const Evidence log, log_copy::open_log_copy(folder / escrow::kMirrorFolder, Key256(), key));
-  HF_CHECK(log.require(manifest.entry));
-  const std::uint64_t size = log.checkpoint.size;
-  ledger::Ledger ledger(verify::documents_of(*log.source));
-  Progress progress("log", "entries", size);
-  Result<void> admitted;
-  for (std::uint64_t next = 0; next < size;) {
-    HF_TRY(const evidence::HashReader hashes, log.hashes());
-    HF_CHECK(log.visit_entries(next, std::min(size, next + kEntriesAtOnce), hashes, [&](ByteView leaf, ByteView) {
-      const auto entry = evidence::Entry::decode(leaf);
-      if (admitted) admitted = entry ? ledger.admit(*entry) : tl::unexpected(entry.error());
-      if (admitted) ledger.apply(next, *entry);
-      ++next;
-    }));
-    HF_CHECK(of_file(admitted, log.place));
-    progress.update(next, next);
-  }
-  std::string lineage;
-  for (const std::string& path : ledger::lineage_paths(ledger)) lineage += path + "\n";
-  const fs::path lineage_file = folder / escrow::kMirrorFolder / ledger::kLineagePath;
-  if (!read_file(lineage_file).value_or("").starts_with(lineage)) return escrow::damaged(lineage_file);
-  for (const evidence::TileId& id : bundles_of(size)) {
-    const std::string path = evidence::private_path(id);
-    const Bytes bytes = read_file(folder / path).value_or("");
-    const auto frame = escrow::parse_frame(bytes);
-    if (!frame || frame->id != escrow::digest_of(path)) return escrow::damaged(folder / path);
-  }
-  return size;
+std::string who_can_open(const escrow::Manifest& manifest, const succession::CheckedCopy& copy) {
+  if (copy.former_keys.empty())
+    return fmt::format("Any {} of {} keyholders can open it.", manifest.threshold, manifest.shares.size());
+  const std::string current = copy.current_keys.size() < manifest.threshold
+                                  ? "The keys in force CANNOT open it"
+                                  : fmt::format("With the keys in force, it needs {} of: {}", manifest.threshold,
+                                                fmt::join(copy.current_keys, ", "));
+  return fmt::format(
+      "{}. Whoever has the former key of {} still holds a share. Run 'holdfast escrow fetch' to replace the shares.",
+      current, fmt::join(copy.former_keys, " or "));
 }
 
 Result<int> check_escrow(const EscrowOptions& options, bool as_json) {
-  HF_TRY(const escrow::Manifest manifest, read_escrow_manifest(options.folder));
+  HF_TRY(const escrow::Manifest manifest, succession::read_manifest(options.folder));
   std::string holder;
   if (!options.key.empty()) {
     HF_TRY(const SigningKey key, load_key(options.key));
     HF_TRY(const escrow::OwnShare share, escrow::open_own_share(manifest, key));
     holder = share.holder;
   }
-  std::uint64_t bytes = 0;
-  {
-    Progress progress("backup", std::string(kBytesUnit), std::nullopt);
-    HF_CHECK(escrow::read_backup(options.folder, manifest, [&](const escrow::Frame& frame) {
-      bytes += frame.encoded.size();
-      progress.update(bytes, bytes);
-      return Result<void>();
-    }));
-  }
-  HF_TRY(const std::uint64_t entries, check_escrow_log(options.folder, manifest));
+  HF_TRY(const auto copy, succession::check_copy(options.folder, manifest, terminal_reporter()));
   if (as_json) {
     print_json(boost::json::object{{"backup", manifest.entry},
                                    {"at", to_rfc3339(manifest.at)},
-                                   {"bytes", bytes},
-                                   {"entries", entries},
+                                   {"bytes", copy.bytes},
+                                   {"entries", copy.entries},
                                    {"threshold", manifest.threshold},
+                                   {"current_keys", boost::json::value_from(copy.current_keys)},
+                                   {"former_keys", boost::json::value_from(copy.former_keys)},
                                    {"share_checked", !holder.empty()}});
     return exit_ok;
   }
-  print_line(fmt::format("{}: intact. Backup {} from {} ({}), and {}. Any {} of {} keyholders can open it.",
-                         options.folder, manifest.entry, to_rfc3339(manifest.at), size_text(bytes),
-                         counted(entries, "log entry", "log entries"), manifest.threshold, manifest.shares.size()));
+  print_line(fmt::format("{}: intact. Backup {} from {} ({}), and {}. {}", options.folder, manifest.entry,
+                         to_rfc3339(manifest.at), size_text(copy.bytes),
+                         counted(copy.entries, "log entry", "log entries"), who_can_open(manifest, copy)));
   print_line(holder.empty() ? "To check your share too, add --key with your signing key."
                             : fmt::format("The share of {} matches the manifest.", holder));
   return exit_ok;
 }
 
+Result<int> release_for_rehearsal(const EscrowOptions& options, const escrow::Manifest& manifest, bool as_json) {
+  HF_TRY(const Note note, read_signed_note(options.order));
+  const bool has_log = options.evidence.log.empty() && log_copy::is_escrow_copy(options.folder);
+  HF_TRY(const Evidence log,
+         has_log ? succession::open_public_log(options.folder, manifest) : open_evidence(options.evidence));
+  HF_TRY(const auto order, succession::check_logged_order(note, log, manifest, terminal_reporter()));
+  HF_TRY(const SigningKey key, load_key(options.key));
+  HF_TRY(const std::string share, escrow::release_share_to(manifest, order.key, order.document, key));
+  HF_CHECK(write_output(options.out, share));
+  as_json
+      ? print_json(boost::json::object{{"file", options.out}, {"backup", manifest.entry}, {"to", order.party}})
+      : print_line(fmt::format("{}: your share of backup {} from {}, for a rehearsal. Only {} can open it, and with "
+                               "{} shares it can read all data in that backup.",
+                               options.out, manifest.entry, to_rfc3339(manifest.at), order.party, manifest.threshold));
+  return exit_ok;
+}
+
 Result<int> release_escrow_share(const EscrowOptions& options, bool as_json) {
+  if (options.versions.empty() == options.order.empty())
+    return fail(Code::invalid, "cli.usage", "", "give either --agreement for a succession, or --order for a rehearsal");
   std::vector<std::string> inputs = options.versions;
-  inputs.insert(inputs.end(), {options.key, options.folder, options.folder + "/manifest"});
+  inputs.insert(inputs.end(), {options.key, options.order, options.folder, options.folder + "/manifest"});
   HF_CHECK(require_output(options.out, inputs));
-  HF_TRY(const escrow::Manifest manifest, read_escrow_manifest(options.folder));
+  HF_TRY(const escrow::Manifest manifest, succession::read_manifest(options.folder));
+  if (!options.order.empty()) return release_for_rehearsal(options, manifest, as_json);
   std::vector<Note> versions;
   for (const std::string& path : options.versions) {
     HF_TRY(versions.emplace_back(), read_signed_note(path));
@@ -191,6 +121,59 @@ Result<int> release_escrow_share(const EscrowOptions& options, bool as_json) {
                                    options.out, manifest.entry, to_rfc3339(manifest.at), successor,
                                    share.version->version, share.version->version - 1));
   return exit_ok;
+}
+
+Result<int> rehearse_recovery(const EscrowOptions& options, bool as_json) {
+  static_cast<void>(harden_process().has_value());
+  HF_TRY(const Note order, read_signed_note(options.order));
+  HF_TRY(const std::string key_path, options.key.empty() ? own_signing_key(options.client.dir) : options.key);
+  HF_TRY(const SigningKey key, load_key(key_path));
+  HF_TRY(const auto done,
+         succession::rehearse(
+             {options.folder, options.scratch, options.shares, order, options.client, terminal_reporter()}, key));
+  if (done.lost_files > 0)
+    print_warning("the backup lacks " + counted(done.lost_files, "file", "files") +
+                  " that the trustee has declared lost");
+  if (done.without_records > 0) {
+    print_warning(
+        fmt::format("{} a logged deposit, but no record. Removal, expiry or an earlier restore can explain that",
+                    counted(done.without_records, "person has", "people have")));
+  }
+  if (as_json) {
+    print_json(boost::json::object{{"result", "passed"},
+                                   {"backup", done.backup},
+                                   {"entries", done.entries},
+                                   {"people", done.people},
+                                   {"records", done.records},
+                                   {"files", done.files},
+                                   {"lost_files", done.lost_files},
+                                   {"without_records", done.without_records}});
+    return exit_ok;
+  }
+  print_line(fmt::format("passed: backup {} agrees with {}. Decrypted {} of {}, and {} ({}).", done.backup,
+                         counted(done.entries, "log entry", "log entries"), counted(done.records, "record", "records"),
+                         counted(done.people, "person", "people"), counted(done.files, "file", "files"),
+                         size_text(done.file_bytes)));
+  print_line(
+      "The restored store is deleted, and the result is logged. Now delete the shares, which still open this backup.");
+  return exit_ok;
+}
+
+void add_escrow_rehearse(CLI::App& group, Session& session) {
+  const auto options = std::make_shared<EscrowOptions>();
+  CLI::App* command = add_command(
+      group, session, "rehearse", "Restore a copy for a test, decrypt all of it, delete it and log the result",
+      "  holdfast escrow rehearse /srv/escrow --order test.order --share treasury.share --share agent.share\n"
+      "  holdfast escrow rehearse copy --order test.order --share a.share --share b.share --scratch /mnt/big --json",
+      [&session, options] { return rehearse_recovery(*options, session.json); });
+  command->add_option("COPY", options->folder, "Directory of the copy")->required();
+  command->add_option("--order", options->order, "Signed order from 'holdfast escrow allow-rehearsal'")->required();
+  command->add_option("--share", options->shares, "File from 'holdfast escrow release'; repeat for each keyholder")
+      ->allow_extra_args(false);
+  command->add_option("--signing-key", options->key, "Your private signing key (default: the profile's)");
+  command->add_option("--scratch", options->scratch, "Directory with room for the temporary store")
+      ->capture_default_str();
+  add_client_options(*command, options->client);
 }
 
 }  // namespace
@@ -214,17 +197,22 @@ void add_escrow(CLI::App& program, Session& session) {
   checking->add_option("--key,-k", options->key, "Your private signing key, to check your share too");
 
   add_rehearsal_order(*group, session);
+  add_escrow_rehearse(*group, session);
 
   CLI::App* releasing = add_command(
-      *group, session, "release", "Encrypt your share of a backup to the successor that a signed version names",
+      *group, session, "release", "Encrypt your share of a backup to a successor, or to the party that rehearses",
       "  holdfast escrow release /srv/escrow --agreement next.signed --key treasury.key -o treasury.share\n"
       "  holdfast escrow release manifest --agreement v4.signed --agreement v5.signed -k agent.key -o agent.share",
       [&session, options] { return release_escrow_share(*options, session.json); });
   releasing->add_option("MANIFEST", options->folder, "The copy that the successor uses, or its manifest")->required();
   releasing
       ->add_option("--agreement", options->versions, "Signed version; repeat for each one since the backup, in order")
-      ->required()
       ->allow_extra_args(false);
+  CLI::Option* const order = releasing->add_option("--order", options->order, "Signed order that allows a rehearsal");
+  releasing
+      ->add_option("--log", options->evidence.log,
+                   "URL or directory of a log with that order (default: the copy's, or the profile's server)")
+      ->needs(order);
   releasing->add_option("--output,-o", options->out, "File for the encrypted share")->required();
   add_signing_key_option(*releasing, "--key,-k", options->key);
 }

@@ -4,11 +4,11 @@
 
 #include <boost/json.hpp>
 
-#include "agreement/syntax/yaml.h"
-#include "base/file.h"
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/frame/command.h"
+#include "cli/frame/progress.h"
+#include "succession/download.h"
 
 namespace holdfast::cli {
 
@@ -32,17 +32,10 @@ void warn_of_gap(const agreement::Gap& gap) {
                   counted(gap.to - gap.from, "log entry", "log entries")));
 }
 
-Result<std::string> read_note_text(const std::string& path) {
-  HF_TRY(std::string text, read_input(path, kNoteBytesMax));
-  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff"))
-    return fail(Code::invalid, "note.malformed", path, "this file was saved as UTF-16; save it as UTF-8");
-  text.erase(text.find_last_not_of(" \t\r\n") + 1);
-  agreement::normalise_saved_text(text);
-  return text;
-}
+succession::Reporter terminal_reporter() { return {print_warning, show_progress}; }
 
 Result<Note> read_signed_note(const std::string& path) {
-  HF_TRY(const std::string text, read_note_text(path));
+  HF_TRY(const std::string text, succession::read_note_text(path));
   auto note = of_file(Note::parse(text), path);
   if (!note) note.error().what = "this file has no readable signatures; give the file that the parties signed";
   return note;

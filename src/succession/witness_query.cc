@@ -1,4 +1,4 @@
-#include "cli/commands/custody/witness_query.h"
+#include "succession/witness_query.h"
 
 #include <algorithm>
 #include <charconv>
@@ -8,7 +8,7 @@
 #include "evidence/formats/checkpoint.h"
 #include "fetch/http_client.h"
 
-namespace holdfast::cli {
+namespace holdfast::succession {
 namespace {
 
 /// The status is 0 if the witness is unreachable.
@@ -59,9 +59,21 @@ WitnessedSize ask_witnessed_size(const server::Config& config, const WitnessPoli
   return out;
 }
 
-std::optional<std::uint64_t> version_followed_by(const WitnessAddress& witness, const std::string& origin) {
-  const fetch::Response response = call_witness(witness, witness_path(origin, "lineage"));
-  return response.ok() ? number_in_body(response) : std::nullopt;
+std::string why_witness_refuses(const WitnessAddress& witness, const std::string& origin, std::uint32_t version,
+                                const std::string& probe) {
+  const fetch::Response lineage = call_witness(witness, witness_path(origin, "lineage"));
+  if (lineage.status == 0) return "is unreachable";
+  const auto followed = lineage.ok() ? number_in_body(lineage) : std::nullopt;
+  if (followed) {
+    const fetch::Response key = call_witness(witness, "/witness.vkey");
+    if (key.ok() && key.body != witness.key.text() + "\n") return "is not the one that responds at its address";
+    if (*followed < version) return {};
+  }
+  // C2SP tlog-witness: an unknown key gets 403, and a known one 409 unless the witness has seen nothing yet.
+  const auto response = call_witness(witness, "/add-checkpoint", evidence::AddCheckpoint{0, {}, probe}.encode());
+  if (response.ok() || response.status == 409) return {};
+  return followed ? "already follows another version " + std::to_string(*followed)
+                  : "follows no agreement, and does not know the new key";
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::succession

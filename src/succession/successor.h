@@ -2,9 +2,13 @@
 
 #include "config/config.h"
 #include "escrow/manifest.h"
+#include "succession/reporter.h"
 #include "trustee/custody/offline_log.h"
 
-namespace holdfast::cli {
+namespace holdfast::succession {
+
+/// Opens a key file, and asks for its passphrase if necessary.
+using KeyLoader = std::function<Result<SigningKey>(const std::string& path)>;
 
 /// The working directory of a trustee that takes over. No server can open its store until finish().
 struct SuccessorDir {
@@ -12,11 +16,13 @@ struct SuccessorDir {
   Note version;
   agreement::PlanPtr plan;  ///< of `version`
   VerifierKey log_key;
+  std::string empty_checkpoint;  ///< signed with the log key, to ask witnesses whether they know it
   std::unique_ptr<storage::Store> store;
   std::unique_ptr<trustee::OfflineLog> log;
 
   /// Checks that the version names this directory's keys, and that its server could start.
-  static Result<SuccessorDir> open(const std::string& dir, const std::string& version_path, const SigningKey& key);
+  static Result<SuccessorDir> open(const std::string& dir, Note version, const SigningKey& key,
+                                   const KeyLoader& load_key);
   bool has_adopted() const;
   /// Checks that the copied log leads to the version, and that the manifest belongs to that log.
   Result<void> check(const escrow::Manifest& manifest) const;
@@ -24,10 +30,13 @@ struct SuccessorDir {
   Result<void> add_root_keys(const escrow::Secrets& secrets) const;
   Result<void> finish() const;
 
-  /// Warns of each witness that will not learn the new key by itself.
-  void warn_of_witnesses() const;
+  /// Warns of each witness that would refuse the new log key. conflict "takeover.witnesses" if the others are no
+  /// quorum.
+  Result<void> check_witnesses(const Reporter& reporter) const;
+  /// Checks the files that the server needs for TLS.
+  Result<void> check_tls() const;
   /// conflict "takeover.gap" if a witness has seen entries that the log lacks and the version does not declare.
   Result<void> require_gap_declared(const std::string& checkpoint) const;
 };
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::succession

@@ -3,7 +3,7 @@
 
 #include "config/config.h"
 
-namespace holdfast::cli {
+namespace holdfast::succession {
 
 struct WitnessedSize {
   std::uint64_t most = 0;
@@ -13,7 +13,9 @@ struct WitnessedSize {
 /// Without a signed `checkpoint` of the log, only witnesses that publish their last checkpoint can answer.
 WitnessedSize ask_witnessed_size(const server::Config& config, const WitnessPolicy& policy,
                                  const std::string& checkpoint = {});
-/// Nothing if the witness is unreachable or follows no agreement.
-std::optional<std::uint64_t> version_followed_by(const WitnessAddress& witness, const std::string& origin);
+/// Why the witness would refuse the log key of `version`; empty if it would accept it. `probe` is the checkpoint of the
+/// empty tree, signed with that key. It is consistent with every history, and changes no witness's key.
+std::string why_witness_refuses(const WitnessAddress& witness, const std::string& origin, std::uint32_t version,
+                                const std::string& probe);
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::succession

@@ -1,20 +1,21 @@
-#include "cli/commands/custody/successor.h"
+#include "succession/successor.h"
 
 #include <fmt/format.h>
 
 #include "agreement/signing/succession.h"
-#include "cli/commands/admin/key_token.h"
-#include "cli/commands/custody/log_copy.h"
-#include "cli/commands/custody/witness_query.h"
-#include "cli/frame/command.h"
+#include "base/file.h"
+#include "base/of_file.h"
 #include "config/rules_folder.h"
 #include "keys/files.h"
 #include "keys/root_key_set.h"
+#include "keys/server_keys.h"
 #include "storage/copy.h"
+#include "succession/opened_copy.h"
+#include "succession/witness_query.h"
 #include "workdir/store/store.h"
 #include "workdir/workdir.h"
 
-namespace holdfast::cli {
+namespace holdfast::succession {
 namespace {
 
 Result<void> check_successor_keys(const SuccessorDir& own, const SigningKey& key) {
@@ -36,15 +37,29 @@ Result<void> check_successor_keys(const SuccessorDir& own, const SigningKey& key
               "this server could not start; add the addresses of " + policy.missing(is_listed) + " to holdfast.yaml");
 }
 
+/// Opens the keys as the server will, so that a token that cannot sign is noticed now.
+Result<void> try_server_keys(SuccessorDir& own, const KeyLoader& load_key) {
+  const auto ignore = [](std::string_view, const std::string&, bool) {};
+  HF_TRY(const auto opened, keys::ServerKeys::open({own.config.root_keys, own.config.log_key, load_key, ignore}));
+  const Signer signer = opened->signer();
+  own.log_key = signer.verifier();
+  Note note{evidence::Checkpoint{own.config.origin, 0, evidence::empty_root()}.text(), {}};
+  HF_TRY(Bytes signature, signer.sign(note.text));
+  note.signatures.push_back({own.log_key.name(), own.log_key.id(), std::move(signature)});
+  own.empty_checkpoint = note.encode();
+  return {};
+}
+
 }  // namespace
 
-Result<SuccessorDir> SuccessorDir::open(const std::string& dir, const std::string& version_path,
-                                        const SigningKey& key) {
+Result<SuccessorDir> SuccessorDir::open(const std::string& dir, Note version, const SigningKey& key,
+                                        const KeyLoader& load_key) {
   SuccessorDir out;
   HF_TRY(out.config, server::load_config(WorkDir(dir).config()));
-  HF_TRY(out.version, read_signed_note(version_path));
-  HF_TRY(out.plan, of_file(agreement::compile(out.version.text, server::packs_in(out.config.rules)), version_path));
-  HF_TRY(out.log_key, load_public_part(out.config.log_key));
+  out.version = std::move(version);
+  HF_TRY(out.plan,
+         of_file(agreement::compile(out.version.text, server::packs_in(out.config.rules)), "the signed version"));
+  HF_CHECK(try_server_keys(out, load_key));
   HF_CHECK(check_successor_keys(out, key));
   HF_CHECK(find_store(out.config));
   HF_CHECK(require_owner(out.config.data, "holdfast takeover …"));
@@ -67,13 +82,8 @@ bool SuccessorDir::has_adopted() const {
 }
 
 Result<void> SuccessorDir::check(const escrow::Manifest& manifest) const {
-  const ledger::Ledger& ledger = log->ledger();
-  if (manifest.entry >= log->log().size() ||
-      std::ranges::count(ledger.adoptions(), manifest.plan->hash, &ledger::Ledger::Adoption::document) == 0) {
-    return fail(Code::conflict, "takeover.log", "",
-                "the log is older than the backup, or belongs to another store; use one keyholder's whole copy");
-  }
-  HF_CHECK(agreement::check_succession(*ledger.plan(), *plan, version));
+  HF_CHECK(require_log_of(manifest, *log));
+  HF_CHECK(agreement::check_succession(*log->ledger().plan(), *plan, version));
   HF_CHECK(log->check_version(version, log_key, server::packs_in(config.rules)));
   return {};
 }
@@ -97,21 +107,35 @@ Result<void> SuccessorDir::finish() const {
   return store->delete_blobs({&mark, 1});
 }
 
-void SuccessorDir::warn_of_witnesses() const {
+Result<void> SuccessorDir::check_witnesses(const Reporter& reporter) const {
+  const WitnessPolicy& policy = plan->witnesses;
+  std::vector<bool> will_follow(policy.witnesses.size());
   for (const WitnessAddress& witness : config.witnesses) {
-    const auto followed = version_followed_by(witness, config.origin);
-    if (followed >= plan->version) {
-      print_warning(
-          fmt::format("witness '{}' already follows a version {}. Unless it is this one, its operator must "
-                      "restart it with this version as --agreement",
-                      witness.key.name(), plan->version));
+    const std::string obstacle = why_witness_refuses(witness, config.origin, plan->version, empty_checkpoint);
+    for (std::size_t i = 0; i < will_follow.size(); ++i) {
+      if (policy.witnesses[i].key == witness.key) will_follow[i] = obstacle.empty();
     }
-    if (followed) continue;
-    print_warning(
-        fmt::format("witness '{}' is unreachable or follows no agreement. The new server may have to wait "
-                    "until its operator starts it with --agreement, or gives it the key {}",
-                    witness.key.name(), log_key.text()));
+    if (obstacle.empty()) continue;
+    reporter.warn(fmt::format("witness '{}' {}. Its operator must run it with --agreement, or add the log key {}",
+                              witness.key.name(), obstacle, log_key.text()));
   }
+  if (policy.empty() || policy.is_met(will_follow)) return {};
+  return fail(Code::conflict, "takeover.witnesses", "",
+              "the old server was not stopped, because the new one would have to wait for " +
+                  policy.missing(will_follow) +
+                  ". Follow the warnings, or add --skip-witness-check if the key will be replaced during the pause");
+}
+
+Result<void> SuccessorDir::check_tls() const {
+  HF_CHECK(require_private(config.tls.key));
+  for (const std::string& path : {config.tls.certificate, config.tls.client_ca}) {
+    HF_TRY(const std::string pem, read_file(path));
+    HF_TRY(const CertificateFacts facts, of_file(read_certificate(pem), path));
+    if (path != config.tls.certificate || facts.not_after > SystemClock().now()) continue;
+    return fail(Code::invalid, "takeover.certificate", path,
+                "your server's certificate has expired; renew it with 'holdfast key certificate --server'");
+  }
+  return {};
 }
 
 Result<void> SuccessorDir::require_gap_declared(const std::string& checkpoint) const {
@@ -135,4 +159,4 @@ Result<void> SuccessorDir::require_gap_declared(const std::string& checkpoint) c
                           cause, size, most > size ? std::to_string(most) : "UPPER-BOUND", to_base64(root.view())));
 }
 
-}  // namespace holdfast::cli
+}  // namespace holdfast::succession

@@ -1,0 +1,28 @@
+#pragma once
+
+#include "escrow/manifest.h"
+#include "succession/reporter.h"
+#include "trustee/custody/offline_log.h"
+
+namespace holdfast::succession {
+
+/// A keyholder's copy together with the secret that its shares give, in a recovery or a rehearsal.
+struct OpenedCopy {
+  std::string folder;
+  escrow::Manifest manifest;
+  Key256 secret;
+  escrow::Secrets secrets;
+
+  /// `shares` are the files that were released to `key`. Errors: those of ShareCollector.
+  static Result<OpenedCopy> open(const std::string& folder, std::span<const std::string> shares, const SigningKey& key);
+  /// Appends the entries that `log` lacks from this or another copy, and returns that copy's log, which borrows this.
+  Result<log_copy::Evidence> import_log(const std::string& from, trustee::OfflineLog& log,
+                                        const Reporter& reporter) const;
+  /// Makes `store` equal to the backup, and returns the bytes read. corrupt "escrow.damaged".
+  Result<std::uint64_t> restore(storage::Store& store, bool skips_damaged_files, const Reporter& reporter) const;
+};
+
+/// conflict "takeover.log" unless the manifest belongs to this log.
+Result<void> require_log_of(const escrow::Manifest& manifest, const trustee::OfflineLog& log);
+
+}  // namespace holdfast::succession

@@ -1,0 +1,213 @@
+#include "succession/rehearsal.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+#include <unordered_map>
+
+#include "ledger/governance/custody.h"
+#include "storage/copy.h"
+#include "storage/rocksdb/store.h"
+#include "succession/keyholder.h"
+#include "succession/opened_copy.h"
+#include "succession/scratch_folder.h"
+#include "trustee/upkeep/whole.h"
+#include "vault/files/completeness.h"
+#include "vault/files/file_segments.h"
+#include "vault/lifecycle/lifecycle.h"
+#include "vault/records/records.h"
+
+namespace holdfast::succession {
+namespace {
+
+/// The root keys never reach the disk, so nobody can read or serve a store that a power cut leaves behind.
+class UnstoredRootKeys final : public vault::LoadedRootKeys {
+ public:
+  explicit UnstoredRootKeys(const escrow::Secrets& secrets) {
+    std::vector<vault::RootKey> keys;
+    keys.reserve(secrets.root_keys.size() + 1);
+    for (const Key256& key : secrets.root_keys) keys.push_back(vault::RootKey::of(key.copy()));
+    if (keys.empty()) keys.push_back(vault::RootKey::of(Key256::random()));  // The vault then names what is missing.
+    replace_keys(std::move(keys));
+  }
+  Result<void> add_new() override { return {}; }
+  Result<void> drop_old() override { return {}; }
+};
+
+/// Everybody who has a key in the backup, and whether they have a record.
+using People = std::unordered_map<Pseudonym, bool, FixedHasher>;
+
+Result<void> decrypt_file(const storage::Store& store, StoredFile file, Rehearsal& out) {
+  const std::uint64_t size = file.size_bytes;
+  vault::FileReader reader(store.files(), std::move(file));
+  for (std::uint64_t offset = 0; offset < size;) {
+    const auto segments = reader.read(offset, size);
+    if (!segments) {
+      HF_TRY(const bool is_lost, vault::is_loss_accepted(store, reader.file().id));
+      if (!is_lost) HF_CHECK(segments);
+      ++out.lost_files;
+      return {};
+    }
+    for (const Bytes& segment : *segments) offset += segment.size();
+  }
+  ++out.files;
+  out.file_bytes += size;
+  return {};
+}
+
+/// Returns whether the subject has a record.
+Result<bool> decrypt_subject(const storage::Store& store, const vault::Vault& vault, const vault::Subject& subject,
+                             Rehearsal& out) {
+  const std::uint64_t before = out.records;
+  std::vector<StoredFile> files;
+  const auto visit = [&](vault::CollectionId, const auto& stored) {
+    ++out.records;
+    for (const vault::FieldValue& field : stored.record.values) {
+      if (auto file = StoredFile::decode(field.value)) files.push_back(*std::move(file));
+    }
+    return true;
+  };
+  HF_CHECK(vault.records().read_all(subject, visit, visit));
+  for (StoredFile& file : files) HF_CHECK(decrypt_file(store, std::move(file), out));
+  return out.records > before;
+}
+
+/// Returns the number of lockers that have records and no key.
+Result<std::uint64_t> decrypt_records(const storage::Store& store, const vault::Vault& vault,
+                                      const log_copy::OnProgress& progress, People& people, Rehearsal& out) {
+  constexpr std::size_t kLockersAtOnce = 256;
+  std::uint64_t keyless = 0;
+  for (std::optional<LockerId> after;; progress(out.people, people.size())) {
+    HF_TRY(const std::vector<LockerId> lockers, vault.list(after, kLockersAtOnce));
+    if (lockers.empty()) return keyless;
+    after = lockers.back();
+    for (const LockerId& locker : lockers) {
+      const auto subject = vault.open_locker(locker);
+      if (!subject && vault::is_unknown(subject.error())) {
+        keyless += vault::is_hold_locker(locker) ? 0U : 1U;
+        continue;
+      }
+      if (!subject) return tl::unexpected(subject.error());
+      HF_TRY(const bool has_records, decrypt_subject(store, vault, *subject, out));
+      people[subject->pseudonym()] = has_records;
+      out.people += has_records && !subject->is_hold() ? 1U : 0U;
+    }
+  }
+}
+
+/// The person whom an entry shows to be in the store. An import's entry names nobody.
+std::optional<Pseudonym> depositor_in(const evidence::Entry& entry) {
+  const auto* const deposit = std::get_if<evidence::Deposited>(&entry.event);
+  return deposit ? deposit->subject : std::nullopt;
+}
+
+/// A restore at `restored` may have lost the people who joined before it.
+Result<void> compare_with_log(const trustee::OfflineLog& log, const People& people, std::uint64_t keyless,
+                              UnixMillis restored, Rehearsal& out) {
+  std::set<Pseudonym> missing, empty;
+  std::uint64_t revived = 0, later_erasures = log.ledger().erasures_unfinished().size();
+  HF_CHECK(log.log().entries(0, log.log().size(), [&](std::uint64_t index, ByteView record) -> Result<bool> {
+    HF_TRY(const evidence::Entry entry, evidence::Entry::decode(record));
+    if (const auto* const erasure = std::get_if<evidence::ErasureDone>(&entry.event)) {
+      later_erasures += index > out.backup ? 1U : 0U;
+      revived += index < out.backup ? people.count(erasure->subject) : 0U;
+    }
+    const auto who = depositor_in(entry);
+    if (!who || index > out.backup || log.ledger().erased(*who) || log.ledger().erasing(*who)) return true;
+    const auto found = people.find(*who);
+    if (found == people.end() && entry.at > restored) missing.insert(*who);
+    if (found == people.end() || !found->second) empty.insert(*who);
+    return true;
+  }));
+  out.without_records = empty.size();
+  // An erasure that ran during the backup leaves records without their key.
+  keyless -= std::min(keyless, later_erasures);
+  if (missing.empty() && revived == 0 && keyless == 0) return {};
+  return fail(Code::corrupt, "escrow.rehearsal.differs", "",
+              fmt::format("the backup contradicts the log; ask the trustee to explain it. People missing: {}. People "
+                          "whose records have no key: {}. Erased people who still have a key: {}",
+                          missing.size(), keyless, revived));
+}
+
+/// Decrypts everything in a restored store, and compares it with the log.
+Result<void> check_contents(storage::Store& store, const trustee::OfflineLog& log, const escrow::Secrets& secrets,
+                            const Reporter& reporter, Rehearsal& out) {
+  HF_CHECK(trustee::check_whole(store));
+  HF_CHECK(vault::check_completeness(store, "The trustee did not send them, and must do the following."));
+  UnstoredRootKeys roots(secrets);
+  const SystemClock clock;
+  HF_TRY(const auto vault, vault::Vault::create(store, roots, clock));
+  HF_CHECK(trustee::bind_history(store, *vault, log.log()));
+  People people;
+  HF_CHECK(vault->lifecycle().visit_keys([&](const vault::Erasure& each) {
+    people.emplace(each.pseudonym, false);
+    return true;
+  }));
+  HF_TRY(const auto keyless, decrypt_records(store, *vault, reporter.progress("decrypt", "people"), people, out));
+  return compare_with_log(log, people, keyless, vault->lifecycle().restored_at().value_or(0), out);
+}
+
+Result<Rehearsal> restore_and_check(const OpenedCopy& copy, const std::string& folder, const Reporter& reporter) {
+  HF_TRY(const auto store, storage::open_rocksdb(folder + "/data", {}));
+  // No server opens a store with this mark, and neither `takeover` nor `store copy` removes one with this text.
+  const storage::Blob mark{std::string(storage::kCopyMark), "a rehearsal"};
+  HF_CHECK(store->put_blobs({&mark, 1}));
+  HF_TRY(const auto log, trustee::OfflineLog::open(*store, copy.manifest.plan->log.value_or(VerifierKey()).name()));
+  HF_CHECK(copy.import_log(copy.folder, *log, reporter));
+  HF_CHECK(require_log_of(copy.manifest, *log));
+  HF_CHECK(copy.restore(*store, false, reporter));
+  Rehearsal out{copy.manifest.entry, log->log().size()};
+  HF_CHECK(check_contents(*store, *log, copy.secrets, reporter, out));
+  return out;
+}
+
+/// The server's log has the newest version and suspensions. Reading it also shows that the server is reachable.
+Result<ledger::RehearsalOrder> check_order_at_server(const RehearsalOptions& options, const std::string& url,
+                                                     const escrow::Manifest& manifest) {
+  HF_TRY(const fetch::HttpOptions http, find_credentials(options.server));
+  HF_TRY(auto source, verify::Source::open(url, http));
+  HF_TRY(const auto log, log_copy::Evidence::read(std::move(source), url, std::nullopt));
+  return check_logged_order(options.order, log, manifest, options.reporter);
+}
+
+}  // namespace
+
+Result<ledger::RehearsalOrder> check_logged_order(const Note& order, const log_copy::Evidence& log,
+                                                  const escrow::Manifest& manifest, const Reporter& reporter) {
+  HF_TRY(const ledger::Ledger ledger, replay_log(log, manifest, reporter));
+  const UnixMillis now = SystemClock().now();
+  HF_TRY(ledger::RehearsalOrder out, ledger::check_rehearsal_order(*ledger.plan(), order, now));
+  HF_CHECK(ledger.may_receive(out.party, now));
+  if (ledger.custody().find_rehearsal(out.document)) return out;
+  return fail(Code::refused, "escrow.rehearsal.unlogged", log.place,
+              "this log does not have the order. Give it with 'holdfast escrow allow-rehearsal', and then fetch the "
+              "copy again, or name a newer log with --log");
+}
+
+Result<Rehearsal> rehearse(const RehearsalOptions& options, const SigningKey& key) {
+  ScratchFolder scratch;
+  HF_CHECK(scratch.create(options.scratch + "/holdfast-rehearsal-"));
+  HF_TRY(Client client, Client::create(options.server));
+  HF_TRY(const OpenedCopy copy, OpenedCopy::open(options.copy, options.shares, key));
+  HF_TRY(const auto order, check_order_at_server(options, client.server() + "/log", copy.manifest));
+  if (order.key != key.verifier()) {
+    return fail(Code::refused, "escrow.rehearsal.key", "--signing-key",
+                fmt::format("this is not the key of '{}', the party that the order names", order.party));
+  }
+  auto result = restore_and_check(copy, scratch.path(), options.reporter);
+  HF_CHECK(scratch.remove());
+  const boost::json::object report{{"order", to_hex(order.document.view())},
+                                   {"backup", copy.manifest.entry},
+                                   {"result", result ? "passed" : "failed"}};
+  auto logged = client.call("POST", "/v1/escrow/rehearsals", boost::json::serialize(report),
+                            {{"Content-Type", "application/json"}});
+  if (!logged) {
+    logged.error().what += fmt::format(". The result was not logged, so run the command again as '{}'. It was: {}",
+                                       order.party, result ? "passed" : result.error().text());
+  }
+  HF_CHECK(logged);
+  if (!result) result.error().what += ". The rehearsal is logged as failed, and its store is deleted";
+  return result;
+}
+
+}  // namespace holdfast::succession

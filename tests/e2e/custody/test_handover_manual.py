@@ -1,0 +1,49 @@
+"""Runs the commands of "Planned handover" in docs/succession.md as they are written."""
+import pathlib
+import re
+import shlex
+import shutil
+
+from custody.people import outcome
+from custody.rig import Incumbent, Successor
+from enrolling import invite, turn_on_enrolment
+from holdfast import free_port, run
+
+MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/succession.md"
+
+
+def steps():
+    """Pairs of who runs a command, and the command."""
+    block = re.search(r"## Planned handover.*?```sh\n(.*?)```", MANUAL.read_text(), re.S)[1]
+    return [line.split("$ ", 1) for line in block.replace("\\\n", "").splitlines()]
+
+
+def test_a_handover_takes_twelve_commands_and_no_edit(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    with Incumbent(tmp_path, ["notary"]) as old:
+        turn_on_enrolment(old)
+        old.start().deposit(old.client("app-us"), "ana")
+        for party in ("bytedance", "treasury"):
+            run("enrol", invite(old, party), "--dir", party, "--signing-key", f"{party}.key")
+        run("enrol", invite(old, "app-us", "--no-signing-key"), "--dir", "app-us")
+        shutil.copy(old.in_force, "current.signed")
+        new, address = Successor.__new__(Successor), f"127.0.0.1:{free_port()}"
+        new.folder, new.dir, new.process = tmp_path, tmp_path / "newco", None
+        # The parties send each other these files, and have other addresses.
+        places = {"/var/lib/holdfast": f"{new.dir} --evidence-listen off", "https://old.example:8443": old.url, "new.example:8443": address,
+                  "0.0.0.0:8443": address, "new.example": "127.0.0.1", "https://notary.example": old.witnesses[0].url, "/backup/": "backup-",
+                  "/vault/": "keys-", "next.yaml": "newco/next.yaml", "old-ca.crt": f"{old.dir}/tls/ca.crt", "enrol ": "enrol newco/invitations/",
+                  **{name: f"{old.dir}/clients/{name}" for name in ("newco.crt", "newco.key")}}
+        assert len(steps()) == 12
+        for who, command in steps():
+            if command == "systemctl start holdfast":
+                old.others.append(new.launch())
+                new.wait_for(new.is_ready)
+                continue
+            for written, real in places.items():
+                command = command.replace(written, real)
+            monkeypatch.setenv("HOLDFAST_DIR", str(old.dir if who == "oracle" else tmp_path / who))
+            assert "warning" not in run(*shlex.split(command)[1:]).stderr, command
+        assert "ana@example.org" in run("get", "support", "ana", "--dir", "bytedance").stdout + run("get", "account", "ana", "--dir", "app-us").stdout
+        run("escrow", "fetch", "copy", "--dir", "treasury")
+        assert outcome(old, "ana") == "handover.moved" and not (old.dir / "keys/root.keys").exists()
