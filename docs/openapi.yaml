@@ -2503,6 +2503,7 @@ paths:
                   agreement: {type: integer, description: The version of the agreement in force}
                   tag: {type: string}
                   superseded: {type: boolean, description: Present and true if a newer release is in force}
+                  snapshot: {enum: ['off', none, due, final, frozen], description: 'With `final` and `frozen`, a handover needs the writers stopped'}
                   runs_on: {enum: [runc, kubernetes]}
                   reads: {type: array, description: Reads that wait for this gateway. Each is sent once, items: {$ref: '#/components/schemas/OutputRequest'}}
                   destinations: {type: array, items: {$ref: '#/components/schemas/Destination'}}
@@ -2630,6 +2631,153 @@ paths:
         '403': {$ref: '#/components/responses/Refused'}
         '404': {$ref: '#/components/responses/NotFound'}
         '408': {$ref: '#/components/responses/Timeout'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/instances/{instance}/pieces:
+    parameters: [{$ref: '#/components/parameters/workload'}, {$ref: '#/components/parameters/instance'}]
+    post:
+      tags: [gateways]
+      operationId: addSnapshotPieces
+      summary: Append pieces to the instance's next snapshot
+      parameters:
+        - {$ref: '#/components/parameters/GatewayProof'}
+        - {$ref: '#/components/parameters/IdempotencyKey'}
+        - {name: batch, in: query, required: true, schema: {type: integer}, description: Counts the accepted batches. Batch 0 begins a snapshot and is empty}
+        - {name: part, in: query, schema: {type: string, maxLength: 300}}
+        - {name: reuse, in: query, schema: {type: boolean}, description: Take the whole part from the previous snapshot}
+      requestBody:
+        description: For each piece, its SHA-256, a varint length and its bytes. A length of 0 leaves the bytes out.
+        content: {application/octet-stream: {schema: {type: string, format: binary}}}
+      responses:
+        '200':
+          description: The positions of the pieces whose bytes are needed. The batch is accepted only if there are none.
+          content: {application/json: {schema: {type: object, required: [needed], properties: {needed: {type: array, items: {type: integer}}}}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/instances/{instance}/snapshots:
+    parameters: [{$ref: '#/components/parameters/workload'}, {$ref: '#/components/parameters/instance'}]
+    post:
+      tags: [gateways]
+      operationId: reportSnapshot
+      parameters: [{$ref: '#/components/parameters/GatewayProof'}, {$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Complete a snapshot, or record its failure or its restoration
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [result]
+              properties:
+                result: {enum: [saved, final, failed, restored]}
+                batches: {type: integer, description: The number of accepted batches. Not with `restored`}
+                snapshot: {type: integer, description: Only with `restored`}
+      responses:
+        '201':
+          description: It is logged. The receipt is the number of a new snapshot.
+          content: {application/json: {schema: {type: object, required: [receipt], properties: {receipt: {type: integer}}}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '413': {$ref: '#/components/responses/Large'}
+        '415': {$ref: '#/components/responses/Media'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/snapshots:
+    parameters: [{$ref: '#/components/parameters/workload'}]
+    get:
+      tags: [workloads]
+      operationId: listSnapshots
+      summary: List the stored snapshots, newest first (trustee and gateway)
+      responses:
+        '200':
+          description: The snapshots, and the state of the last one on each running machine.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [snapshots, machines]
+                properties:
+                  logged: {type: integer, description: 'The last snapshot in the log, which may have expired. 0 if there is none'}
+                  machines: {type: array, items: {type: object, properties: {machine: {type: string}, last: {enum: [pending, saved, failed]}}}}
+                  snapshots:
+                    type: array
+                    items:
+                      type: object
+                      properties:
+                        snapshot: {type: integer}
+                        at: {type: string, format: date-time}
+                        machine: {type: string}
+                        version: {type: integer, description: Of the release}
+                        size_bytes: {type: integer}
+                        final: {type: boolean, description: It was taken for a handover}
+                        handed_over: {type: boolean, description: It is a final snapshot of the previous trustee}
+                        restored: {type: boolean}
+                        parts: {type: array, items: {type: string}}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    post:
+      tags: [workloads]
+      operationId: askForSnapshot
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Make a snapshot due now (trustee only)
+      responses:
+        '202':
+          description: The gateways take it after their next policy.
+          content: {application/json: {schema: {type: object, additionalProperties: false}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/snapshots/{snapshot}:
+    parameters: [{$ref: '#/components/parameters/workload'}, {name: snapshot, in: path, required: true, schema: {type: integer}}]
+    get:
+      tags: [gateways]
+      operationId: readSnapshot
+      summary: Read a page of one part of a snapshot
+      parameters:
+        - {$ref: '#/components/parameters/GatewayProof'}
+        - {name: part, in: query, required: true, schema: {type: string}}
+        - {name: from, in: query, required: true, schema: {type: integer}, description: 0 for the first page}
+      responses:
+        '200':
+          description: About 4 MiB of the part.
+          headers: {Holdfast-Next: {schema: {type: integer}, description: '`from` for the next page, or 0 after the last'}}
+          content: {application/octet-stream: {schema: {type: string, format: binary}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/workloads/{workload}/snapshots/{snapshot}/deletion:
+    parameters: [{$ref: '#/components/parameters/workload'}, {name: snapshot, in: path, required: true, schema: {type: integer}}]
+    post:
+      tags: [custody]
+      operationId: relayVolumeDeletion
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Have the old gateway delete the volumes of a final snapshot
+      description: After a confirmed handover, the old server passes the successor's `ask` to the gateway, and the gateway's `done` back.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [step], properties: {step: {enum: [ask, look, done]}}}}}
+      responses:
+        '200':
+          description: The state since this server's start.
+          content: {application/json: {schema: {type: object, properties: {asked: {type: boolean}, deleted: {type: boolean}}}}}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
         '413': {$ref: '#/components/responses/Large'}
         '415': {$ref: '#/components/responses/Media'}
         '503': {$ref: '#/components/responses/Unavailable'}
@@ -3314,16 +3462,22 @@ paths:
       operationId: stopForHandover
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       summary: Stop the service for a handover (successor only)
-      description: From now on, callers get 503 `handover.moved`, with the successor's address in `where`.
+      description: Workloads first take their final snapshots, and resume if the request is not repeated within 15 seconds. Then callers get 503 `handover.moved`, with the successor's address in `where`.
       responses:
         '200':
-          description: The stop is logged. Repeat the request until `frozen` is true. The server is unreachable for a moment in between.
+          description: Repeat the request until `frozen` is true. The server is unreachable for a moment in between.
           content:
             application/json:
-              schema: {type: object, required: [frozen], properties: {frozen: {type: boolean, description: The store no longer changes}}}
+              schema:
+                type: object
+                required: [frozen]
+                properties:
+                  frozen: {type: boolean, description: The store no longer changes}
+                  saving: {type: array, items: {type: string}, description: The workloads whose final snapshots are not complete}
         '400': {$ref: '#/components/responses/Invalid'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
+        '409': {$ref: '#/components/responses/Conflict'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/handover/confirmation:
     post:

@@ -14,6 +14,7 @@
 #include "trustee/upkeep/whole.h"
 #include "vault/files/completeness.h"
 #include "vault/files/file_segments.h"
+#include "vault/files/snapshot_shelf.h"
 #include "vault/lifecycle/lifecycle.h"
 #include "vault/records/records.h"
 
@@ -144,6 +145,7 @@ Result<void> check_contents(storage::Store& store, const trustee::OfflineLog& lo
     return true;
   }));
   HF_TRY(const auto keyless, decrypt_records(store, *vault, reporter.progress("decrypt", "people"), people, out));
+  HF_TRY(out.snapshots, vault::SnapshotShelf(store, *vault).check_all());
   return compare_with_log(log, people, keyless, vault->lifecycle().restored_at().value_or(0), out);
 }
 

@@ -23,8 +23,8 @@ struct RehearsalOptions {
 
 struct Rehearsal {
   std::uint64_t backup = 0, entries = 0;
-  std::uint64_t people = 0, records = 0, files = 0, file_bytes = 0;  ///< that were decrypted
-  std::uint64_t lost_files = 0;                                      ///< whose loss the trustee has accepted
+  std::uint64_t people = 0, records = 0, files = 0, file_bytes = 0, snapshots = 0;  ///< that were decrypted
+  std::uint64_t lost_files = 0;  ///< whose loss the trustee has accepted
   /// People with a logged deposit and no record. Removal, expiry and an earlier restore can explain that.
   std::uint64_t without_records = 0;
 };

@@ -10,6 +10,7 @@
 #include "escrow/receiver.h"
 #include "ledger/governance/custody.h"
 #include "log_copy/restore/restore.h"
+#include "succession/app_data.h"
 #include "succession/download.h"
 #include "succession/keyholder.h"
 #include "succession/opened_copy.h"
@@ -51,14 +52,17 @@ class PlannedTakeover {
 
   Result<json::object> run() {
     HF_CHECK(copy());
+    HF_TRY(json::array left_behind, warn_of_data_left_behind(options_, own_));
     if (!options_.is_copy_only && !manifest_.is_final) {
       HF_CHECK(own_.check_tls());
       if (!options_.skips_witness_check) HF_CHECK(own_.check_witnesses(options_.reporter));
       auto finished = stop_and_copy();
-      if (!finished) finished.error().what += ". The service may be stopped now; run this command again to finish";
+      if (!finished && !finished.error().slug.starts_with("workload.snapshot."))
+        finished.error().what += ". The service may be stopped now; run this command again to finish";
       HF_CHECK(finished);
     }
-    return json::object{{"bytes", bytes_}, {"sha256", to_hex(manifest_.digest.view())}};
+    return json::object{
+        {"bytes", bytes_}, {"sha256", to_hex(manifest_.digest.view())}, {"left_behind", std::move(left_behind)}};
   }
 
  private:
@@ -77,11 +81,24 @@ class PlannedTakeover {
     return own_.add_root_keys(secrets);
   }
 
+  /// The workloads' final snapshots come first, and take as long as their release allows.
+  Result<void> stop() {
+    const log_copy::OnProgress progress = options_.reporter.progress("final snapshots", "seconds");
+    const auto begun = std::chrono::steady_clock::now();
+    for (bool is_frozen = false;; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
+      HF_CHECK(await_predecessor([&]() -> Result<bool> {
+        HF_TRY(const auto response, client_.call("POST", "/v1/handover/stop"));
+        const json::value state = json_of_response(response);
+        is_frozen = json_member(state, "frozen") == true;
+        return is_frozen || !json_items(state, "saving").empty();
+      }));
+      if (is_frozen) return {};
+      progress(static_cast<std::uint64_t>((std::chrono::steady_clock::now() - begun) / std::chrono::seconds(1)), 0);
+    }
+  }
+
   Result<void> stop_and_copy() {
-    HF_CHECK(await_predecessor([this]() -> Result<bool> {
-      HF_TRY(const auto response, client_.call("POST", "/v1/handover/stop"));
-      return json_member(json_of_response(response), "frozen") == true;
-    }));
+    HF_CHECK(stop());
     HF_CHECK(copy());
     if (manifest_.is_final) return {};
     return fail(Code::conflict, "takeover.serving", client_.server(),
@@ -164,7 +181,9 @@ Result<json::object> take_from_escrow(const TakeoverOptions& options, const Succ
   HF_CHECK(trustee::mark_restored(*own.store));
   HF_TRY(json::array lost, settle_lost_files(options, *own.store));
   HF_TRY(json::array missing, log_copy::writes_since(own.log->log(), manifest.entry));
+  HF_TRY(json::array left_behind, warn_of_data_left_behind(options, own));
   return json::object{{"bytes", bytes},
+                      {"left_behind", std::move(left_behind)},
                       {"sha256", to_hex(manifest.digest.view())},
                       {"missing_writes", std::move(missing)},
                       {"lost_files", std::move(lost)}};

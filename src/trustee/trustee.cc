@@ -24,7 +24,7 @@
 #include "trustee/upkeep/restored_holds.h"
 #include "trustee/upkeep/upkeep.h"
 #include "trustee/upkeep/whole.h"
-#include "trustee/workloads/workloads.h"
+#include "trustee/workloads/snapshots.h"
 #include "trustee/write/writes.h"
 #include "vault/files/files.h"
 
@@ -72,7 +72,7 @@ struct Trustee::Facades {
   Workloads workloads{impl};
   Evidence evidence{impl};
   Replication replication{impl};
-  Succession succession{impl};
+  Succession succession{impl, workloads.snapshots()};
 };
 
 Trustee::Trustee(std::unique_ptr<Impl> impl) : impl_(std::move(impl)), facades_(new Facades{*this, *impl_}) {}
@@ -95,6 +95,7 @@ Replication& Trustee::replication() { return facades_->replication; }
 Trustee::~Trustee() {
   LeaderRole* const leader = impl_->role.is_leader() ? &impl_->role.leader() : nullptr;
   impl_->stopping = true;
+  facades_->workloads.snapshots().join();
   if (leader) {
     leader->files.join();
     leader->sweeper.join();

@@ -28,6 +28,8 @@ SECTION = """workloads:
       web: {port: 8000, to: subjects, limit: 100MiB per address and hour}
 """
 KUBERNETES = "    runs-on: kubernetes\n"
+SNAPSHOTS = "    snapshots: {keep: 7d}\n"
+BYTES = {"Content-Type": "application/octet-stream"}
 LOGS = "    logs: {to: [mailer], use: essential.service.operations, approved-by: trustee, for-at-most: 4h}\n"
 SERVICE = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "spec": {"ports": [{"port": 8000}]}}
 
@@ -191,6 +193,22 @@ class Gateway:
         return self.call("POST", f"{self.path}/reports",
                          {"traffic": [{"name": name, **zeros, **totals} for name, totals in traffic.items()],
                           "blocked": [{"attempt": attempt, "count": count} for attempt, count in (blocked or {}).items()]})
+
+    def send_pieces(self, batch, *pieces, with_bytes=True):
+        body = b"".join(hashlib.sha256(each).digest() + (varint(len(each)) + each if with_bytes else b"\0") for each in pieces)
+        return self.client.call("POST", f"{self.path}/pieces?batch={batch}&part=volume/data", body, BYTES | self.proof)
+
+    def save(self, *pieces, result="saved"):
+        """Returns the number of a new snapshot with one volume."""
+        for answer in (self.send_pieces(0), self.send_pieces(1, *pieces), self.end_snapshot(result)):
+            assert answer.status < 300, answer.body
+        return answer.json()["receipt"]
+
+    def end_snapshot(self, result):
+        return self.call("POST", f"{self.path}/snapshots", {"result": result, "batches": 2})
+
+    def read_snapshot(self, snapshot):
+        return self.call("GET", f"/v1/workloads/{self.workload}/snapshots/{snapshot}?part=volume/data&from=0")
 
     def stop(self):
         return self.call("DELETE", self.path)

@@ -164,9 +164,8 @@ class WorkloadRules {
   Result<void> has_snapshots(const evidence::Entry& entry, std::string_view name, std::uint64_t instance) const {
     HF_TRY(const agreement::Workload* const workload, of_gateway(entry, name));
     HF_CHECK(running(name, instance));
-    if (workload->snapshots) return {};
-    return fail(Code::refused, "workload.snapshot.undeclared", workload->name,
-                "the agreement in force has no 'snapshots' for this workload");
+    HF_CHECK(snapshot_terms(*workload));
+    return {};
   }
 
   Result<const Ledger::ReleasedModule*> in_force(std::string_view name, const Hash& hash, std::uint32_t version) const {
@@ -233,6 +232,12 @@ Result<void> check_runtime(const agreement::Workload& workload, bool has_manifes
               has_manifests
                   ? "the release has manifests, but the agreement lacks 'runs-on: kubernetes' for this workload"
                   : "the agreement runs this workload on Kubernetes, so its release needs 'manifests'");
+}
+
+Result<agreement::SnapshotTerms> snapshot_terms(const agreement::Workload& workload) {
+  if (workload.snapshots) return *workload.snapshots;
+  return fail(Code::refused, "workload.snapshot.undeclared", workload.name,
+              "the agreement in force allows no snapshots of this workload; add 'snapshots: {keep: 7d}' to it");
 }
 
 Result<void> Ledger::may_read_output(std::string_view workload, std::string_view party,

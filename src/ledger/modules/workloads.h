@@ -81,6 +81,8 @@ bool is_about_workload(const evidence::Event& event);
 const evidence::Reservation* reservation_of(const evidence::Event& event);
 /// Checks that a release is of the kind that the agreement runs. Errors: refused "workload.runtime".
 Result<void> check_runtime(const agreement::Workload& workload, bool has_manifests);
+/// Errors: refused "workload.snapshot.undeclared".
+Result<agreement::SnapshotTerms> snapshot_terms(const agreement::Workload& workload);
 /// True for a machine's name: 1 to 253 letters, digits, '-', '_' and '.'.
 bool is_machine_name(std::string_view name);
 

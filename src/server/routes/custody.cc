@@ -95,8 +95,10 @@ Task<void> start_handover(Service& service, Exchange& exchange) {
 }
 
 Task<void> stop_for_handover(Service& service, Exchange& exchange) {
-  HF_CO_TRY(const bool is_frozen, co_await service.trustee.succession().stop_for_handover(exchange.caller()));
-  exchange.answer(200, kJson, is_frozen ? "{\"frozen\":true}\n" : "{\"frozen\":false}\n");
+  HF_CO_TRY(const auto state, co_await service.trustee.succession().stop_for_handover(exchange.caller()));
+  boost::json::object out{{"frozen", state.is_frozen}};
+  if (!state.saving.empty()) out["saving"] = boost::json::value_from(state.saving);
+  exchange.answer(200, kJson, boost::json::serialize(out) + "\n");
   co_return Result<void>{};
 }
 
@@ -129,6 +131,7 @@ Result<void> check_handover(Service& service, const Route& route) {
   const std::string_view path = route.path;
   // The console's static files hold no data, and they show a browser where the service has moved.
   if (path == "/" || path == "/log" || path.starts_with("/console/")) return {};
+  if (path.ends_with("/snapshots/{snapshot}/deletion")) return {};
   const bool reads_log = route.method == "GET" && (path.starts_with("/log/") || path.starts_with("/v1/escrow/"));
   return succession.may_serve(reads_log || path.starts_with("/v1/handover") || path == "/healthz");
 }

@@ -5,9 +5,11 @@
 
 #include "server/http/fields.h"
 #include "server/http/query.h"
+#include "server/routes/guards.h"
 #include "server/routes/receipt.h"
 #include "server/routes/routes.h"
 #include "trustee/jobs/modules.h"
+#include "trustee/workloads/snapshots.h"
 
 namespace holdfast::server {
 namespace {
@@ -139,6 +141,63 @@ Task<void> take_report(Service& service, Exchange& exchange) {
   co_return respond(exchange, 201, "{}\n");
 }
 
+Result<std::uint64_t> required_number(const std::optional<std::string>& text, const char* name) {
+  if (const auto number = parse_number(text.value_or(""))) return *number;
+  return fail(Code::invalid, "request.index", name, "expected a number");
+}
+
+trustee::Snapshots& snapshots_of(Service& service) { return service.trustee.workloads().snapshots(); }
+
+Task<void> list_snapshots(Service& service, Exchange& exchange) {
+  auto listed = co_await snapshots_of(service).list(exchange.caller(), exchange.parameter(0));
+  co_return respond(exchange, 200, std::move(listed));
+}
+
+Task<void> ask_for_snapshot(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(snapshots_of(service).ask(exchange.caller(), exchange.parameter(0)));
+  co_return respond(exchange, 202, "{}\n");
+}
+
+Task<void> read_snapshot(Service& service, Exchange& exchange) {
+  static constexpr std::string_view kKnown[] = {"part", "from"};
+  HF_CO_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
+  HF_CO_TRY(const std::uint64_t snapshot, required_number(exchange.parameter(1), "snapshot"));
+  HF_CO_TRY(const std::uint64_t from, required_number(query.text("from"), "from"));
+  const std::string part = query.text("part").value_or("");
+  HF_CO_TRY(auto page,
+            co_await snapshots_of(service).read(exchange.caller(), exchange.parameter(0), snapshot, part, from));
+  exchange.set_field("Cache-Control", "no-store");
+  exchange.set_field("Holdfast-Next", std::to_string(page.next));
+  exchange.answer(200, "application/octet-stream", std::move(page.bytes));
+  co_return Result<void>();
+}
+
+Task<void> add_snapshot_pieces(Service& service, Exchange& exchange) {
+  static constexpr std::string_view kKnown[] = {"batch", "part", "reuse"};
+  HF_CO_TRY(const Query query, Query::parse(exchange.match().query, kKnown));
+  HF_CO_TRY(auto id, instance_of(exchange));
+  HF_CO_CHECK(exchange.require_media("application/octet-stream"));
+  trustee::Snapshots::Batch batch{0, query.text("part").value_or(""), query.text("reuse") == "true", {}};
+  HF_CO_TRY(batch.number, required_number(query.text("batch"), "batch"));
+  HF_CO_TRY(batch.pieces, co_await exchange.body(kWorkloadBodyBytesMax));
+  auto needed = co_await snapshots_of(service).add(exchange.caller(), std::move(id), std::move(batch));
+  co_return respond(exchange, 200, std::move(needed));
+}
+
+Task<void> report_snapshot(Service& service, Exchange& exchange) {
+  HF_CO_TRY(auto id, instance_of(exchange));
+  HF_CO_TRY(std::string body, co_await json_body(exchange));
+  const auto index = co_await snapshots_of(service).report(exchange.caller(), std::move(id), std::move(body));
+  co_return respond_with_receipt(exchange, 201, index);
+}
+
+Task<void> relay_deletion(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(idempotency_key(exchange));
+  HF_CO_TRY(const std::uint64_t snapshot, required_number(exchange.parameter(1), "snapshot"));
+  HF_CO_TRY(const std::string body, co_await json_body(exchange));
+  co_return respond(exchange, 200, snapshots_of(service).relay_deletion(exchange.caller(), snapshot, body));
+}
+
 }  // namespace
 
 std::vector<Operation> workload_routes() {
@@ -163,6 +222,15 @@ std::vector<Operation> workload_routes() {
       route({"POST", "/v1/workloads/{workload}/instances/{instance}/connections"}, reserve_bytes<true>),
       route({"POST", "/v1/workloads/{workload}/instances/{instance}/reservations"}, reserve_bytes<false>),
       route({"POST", "/v1/workloads/{workload}/instances/{instance}/reports"}, take_report),
+      route({"POST", "/v1/workloads/{workload}/instances/{instance}/pieces", false, true}, add_snapshot_pieces),
+      route({"POST", "/v1/workloads/{workload}/instances/{instance}/snapshots"}, report_snapshot),
+      route({"GET", "/v1/workloads/{workload}/snapshots"}, list_snapshots, Discloses::by(Via::workload_host)),
+      route({"POST", "/v1/workloads/{workload}/snapshots"}, ask_for_snapshot),
+      route({"GET", "/v1/workloads/{workload}/snapshots/{snapshot}", false, true}, read_snapshot,
+            Discloses::by(Via::workload_host)),
+      // It can be repeated, and a stopped server could not store a response.
+      with_guards(Guards::own_idempotency,
+                  route({"POST", "/v1/workloads/{workload}/snapshots/{snapshot}/deletion"}, relay_deletion)),
   };
 }
 

@@ -14,6 +14,7 @@
 #include "trustee/loops/await.h"
 #include "trustee/read/exit.h"
 #include "trustee/upkeep/key_monitor.h"
+#include "trustee/workloads/snapshots.h"
 #include "vault/files/completeness.h"
 
 namespace holdfast::trustee {
@@ -124,7 +125,10 @@ Task<Succession::Stream> Succession::send_store(Caller caller, Recipient recipie
     backup.entry = impl_->entry(*active, caller.name, evidence::EscrowFetched{});
     HF_CO_TRY(logged, co_await Exit::release(*impl_, backup));
   }
-  const auto prepare = [&] { return prepare_transfer(*impl_, *active->plan, logged); };
+  const auto prepare = [&]() -> Result<escrow::Transfer> {
+    HF_CHECK(snapshots_.expire());  // The version in force may have just ended them.
+    return prepare_transfer(*impl_, *active->plan, logged);
+  };
   HF_CO_TRY(escrow::Transfer transfer, co_await await_job(impl_->jobs, prepare));
   transfer.known_ids = std::move(known_ids);
   boost::asio::post(thread_, [self = impl_, stream, work = std::move(transfer)]() mutable {
@@ -201,18 +205,23 @@ Task<Bytes> Succession::start_handover(Caller caller, std::string version, std::
   co_return co_await await_job(impl_->jobs, seal_key);
 }
 
-Task<bool> Succession::stop_for_handover(Caller caller) {
-  const auto work = [&]() -> Result<bool> {
+Task<Succession::StopState> Succession::stop_for_handover(Caller caller) {
+  const auto work = [&]() -> Result<StopState> {
     const std::lock_guard lock(mutex_);
     const evidence::Successor successor = successor_of(*impl_);  // The log refuses it if another has replaced it.
     HF_CHECK(authorise(caller, Recipient::successor));
-    if (impl_->is_frozen) return true;
+    if (impl_->is_frozen) return StopState{true};
     if (may_serve()) {
-      impl_->role.leader().refusals->flush();
-      HF_CHECK(impl_->append_now(impl_->own_name(), evidence::HandoverStopped{successor}));
+      HF_TRY(std::vector<std::string> saving, snapshots_.freeze());
+      if (!saving.empty()) return StopState{false, std::move(saving)};
+      HF_CHECK(snapshots_.while_frozen([&]() -> Result<void> {
+        impl_->role.leader().refusals->flush();
+        HF_CHECK(impl_->append_now(impl_->own_name(), evidence::HandoverStopped{successor}));
+        return {};
+      }));
     }
-    if (impl_->options.reopen) impl_->options.reopen();
-    return false;
+    if (!may_serve() && impl_->options.reopen) impl_->options.reopen();
+    return StopState{};
   };
   co_return co_await await_job(impl_->jobs, work);
 }
@@ -228,7 +237,7 @@ Task<void> Succession::confirm_handover(Caller caller, std::string checkpoint) {
                   "the successor has not continued the log, so the keys were kept; finish 'holdfast takeover' and "
                   "start the new server first");
     }
-    const storage::Blob mark{kConfirmedBlob, successor.address};
+    const storage::Blob mark{kConfirmedBlob, successor.address + "\n" + successor.to + "\n"};
     HF_CHECK(impl_->store.put_blobs({&mark, 1}));
     if (impl_->options.reopen) impl_->options.reopen();
     return {};

@@ -8,6 +8,8 @@
 
 namespace holdfast::trustee {
 
+class Snapshots;
+
 /// Backups for keyholders, and the handover to a successor (docs/succession.md).
 class Succession {
  public:
@@ -15,7 +17,7 @@ class Succession {
   /// Dropping it ends the transfer.
   using Stream = std::shared_ptr<TransferStream>;
 
-  explicit Succession(Trustee::Impl& impl) : impl_(&impl) {}
+  Succession(Trustee::Impl& impl, Snapshots& snapshots) : impl_(&impl), snapshots_(snapshots) {}
   /// Waits for the transfer in progress, whose Stream must have been dropped.
   void join() { thread_.join(); }
 
@@ -31,8 +33,13 @@ class Succession {
 
   /// Returns the transfer key, encrypted to the trustee of the signed version. It may be repeated.
   Task<Bytes> start_handover(Caller caller, std::string version, std::string address);
-  /// Closes the log, and has the server open the store again without any writer. Returns true once that has happened.
-  Task<bool> stop_for_handover(Caller caller);
+  struct StopState {
+    bool is_frozen = false;
+    std::vector<std::string> saving{};  ///< the workloads whose final snapshots are not complete
+  };
+  /// Saves the workloads, closes the log, and has the server open the store again without any writer. The caller
+  /// repeats it until that has happened.
+  Task<StopState> stop_for_handover(Caller caller);
   /// `checkpoint` must be signed with the successor's log key. Errors: conflict "handover.unconfirmed".
   Task<void> confirm_handover(Caller caller, std::string checkpoint);
   /// unavailable "handover.moved" after the stop. `is_for_handover`: only after the confirmation.
@@ -46,12 +53,13 @@ class Succession {
   Result<Stream> claim_stream(const std::shared_ptr<TransferStream>& stream, Recipient recipient);
 
   Trustee::Impl* impl_;
+  Snapshots& snapshots_;
   std::mutex mutex_;  ///< guards `current_`, and is held while the stop is logged
   std::weak_ptr<TransferStream> current_;
   boost::asio::thread_pool thread_{1};
 };
 
-/// The successor's address, once it has confirmed the handover of this store.
+/// The successor's address and name on a line each, once it has confirmed the handover of this store.
 Result<std::optional<std::string>> confirmed_successor(const storage::Store& store);
 
 }  // namespace holdfast::trustee

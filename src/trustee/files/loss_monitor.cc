@@ -16,7 +16,9 @@ constexpr int kSurveyPauseFactor = 100;
 
 bool declares_files(const Trustee::Impl& self) {
   const auto active = self.state->active();
-  return active && std::ranges::any_of(active->plan->collections, &agreement::Collection::has_files);
+  const auto has_snapshots = [](const agreement::Workload& each) { return each.snapshots.has_value(); };
+  return active && (std::ranges::any_of(active->plan->collections, &agreement::Collection::has_files) ||
+                    std::ranges::any_of(active->plan->workloads, has_snapshots));
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "sealed/provenance/workload_spec.h"
 #include "trustee/read/exit.h"
 #include "trustee/workloads/requests.h"
+#include "trustee/workloads/snapshots.h"
 #include "trustee/workloads/workloads.h"
 #include "workload/manifests/fields.h"
 
@@ -194,7 +195,11 @@ Task<std::string> Workloads::policy(Caller caller, InstanceId id, PolicyRequest 
     if (const auto failure = impl_->log_failure.load()) co_return tl::unexpected<Error>(*failure);
     const std::uint64_t orders = impl_->state->orders_taken();
     const UnixMillis now = impl_->clock.now();
-    const auto read = [&](const ledger::Ledger& ledger) { return policy_of(ledger, id, request, now); };
+    const auto read = [&](const ledger::Ledger& ledger) {
+      Result<json::object> out = policy_of(ledger, id, request, now);
+      if (out) (*out)["snapshot"] = snapshots_->demand(ledger, id.index, now);
+      return out;
+    };
     HF_CO_TRY(json::object current, impl_->state->ledger(read));
     note_contact(id.index, containers, request.rollout);
     const std::string tag = to_hex(sha256(json::serialize(current)).view()).substr(0, 32);

@@ -5,6 +5,7 @@
 #include "ledger/limits/window.h"
 #include "ledger/modules/workloads.h"
 #include "trustee/workloads/requests.h"
+#include "trustee/workloads/snapshots.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -136,7 +137,8 @@ Task<std::uint64_t> append_for_workload(Trustee::Impl& self, Caller caller, evid
 }
 
 Result<void> Trustee::check_confinement(const Caller& caller) const {
-  if (caller.kind != Caller::Kind::party) return {};
+  // A server that has handed over has no agreement, and check_handover refuses all routes that serve data.
+  if (caller.kind != Caller::Kind::party || !impl_->options.moved_to.empty()) return {};
   const auto active = impl_->state->active();
   const auto party = active ? active->plan->find_party(caller.name) : std::nullopt;
   const agreement::Workload* workload = party ? active->plan->workload_of(*party) : nullptr;
@@ -152,6 +154,9 @@ Result<void> Trustee::check_confinement(const Caller& caller) const {
   impl_->refuse(caller, "workload", {}, error);
   return tl::unexpected<Error>(std::move(error));
 }
+
+Workloads::Workloads(Trustee::Impl& impl) : impl_(&impl), snapshots_(std::make_unique<Snapshots>(impl, *this)) {}
+Workloads::~Workloads() = default;
 
 std::vector<std::string> Workloads::names() const {
   std::vector<std::string> out;
@@ -269,6 +274,11 @@ void Workloads::note_contact(std::uint64_t instance, json::array containers, std
   const bool is_new =
       last_contact_.insert_or_assign(instance, Contact{now, std::move(containers), std::move(rollout)}).second;
   if (is_new) std::erase_if(last_contact_, [now](const auto& each) { return each.second.at + kContactLasts < now; });
+}
+
+std::optional<bool> Workloads::deploys(std::uint64_t instance) const {
+  const std::optional<Contact> contact = last_contact(instance);
+  return contact ? std::optional(!contact->rollout.empty()) : std::nullopt;
 }
 
 std::optional<Workloads::Contact> Workloads::last_contact(std::uint64_t instance) const {

@@ -16,10 +16,17 @@
 
 namespace holdfast::trustee {
 
+class Snapshots;
+
 /// The server's side of confined workloads. Requests and responses are JSON, as docs/openapi.yaml describes them.
 class Workloads {
  public:
-  explicit Workloads(Trustee::Impl& impl) : impl_(&impl) {}
+  explicit Workloads(Trustee::Impl& impl);
+  ~Workloads();
+
+  Snapshots& snapshots() { return *snapshots_; }  ///< snapshots.h
+  /// Nothing if the instance is out of contact. Otherwise, true if it is a cluster's deployer.
+  std::optional<bool> deploys(std::uint64_t instance) const;
 
   /// Names one instance in a request.
   struct InstanceId {
@@ -97,6 +104,7 @@ class Workloads {
   mutable std::mutex contact_mutex_;
   std::map<std::uint64_t, Contact> last_contact_;  ///< under contact_mutex_
   std::vector<std::weak_ptr<PendingRead>> reads_;  ///< under contact_mutex_
+  std::unique_ptr<Snapshots> snapshots_;
 };
 
 }  // namespace holdfast::trustee

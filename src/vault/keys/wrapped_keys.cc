@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/priority.h"
+#include "vault/files/snapshot_shelf.h"
 #include "vault/records/items.h"
 
 namespace holdfast::vault {
@@ -19,7 +20,7 @@ constexpr unsigned kMissesPerRefresh = 256;
 constexpr std::string_view kKeysScrubbedItem = "scrubbed";
 
 bool is_own_key_locker(const LockerId& locker) {
-  return locker == kVaultLocker || locker == kTodoLocker ||
+  return locker == kVaultLocker || locker == kTodoLocker || locker.view().starts_with(kSnapshotLockerPrefix) ||
          std::ranges::find(kTreeRootLockers, locker) != kTreeRootLockers.end();
 }
 

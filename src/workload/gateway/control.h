@@ -82,6 +82,7 @@ class Control {
   virtual Async<Result<Grant>> reserve(ServerLink& server, const ReserveCall& call) = 0;
   virtual Result<void> report(const Report& report) = 0;
   virtual Result<void> stop() = 0;
+  virtual SnapshotStore& snapshots() = 0;
 };
 
 }  // namespace holdfast::workload

@@ -47,7 +47,7 @@ class SnapshotStore {
   virtual ~SnapshotStore() = default;
   /// The workload's snapshots from all machines, newest first.
   virtual Result<std::vector<SnapshotInfo>> list() = 0;
-  /// Checks each piece against its digest before `sink` gets it.
+  /// The server authenticates each piece before `sink` gets it.
   virtual Result<void> read(std::uint64_t snapshot, const std::string& part, const ByteSink& sink) = 0;
   /// Writes the parts in order, and returns the snapshot's id. A failure is logged, and keeps the earlier snapshots.
   virtual Result<std::uint64_t> save(const std::vector<SnapshotPart>& parts, bool is_final) = 0;

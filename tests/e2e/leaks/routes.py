@@ -18,6 +18,8 @@ UNKNOWN = "never-deposited"
 #: Their success would change the rules or the credentials in the middle of the search. All others must succeed for somebody.
 ALWAYS_REFUSED = {"adopt", "releaseModule", "giveOrder", "enrol", "renewCertificate", "startHandover", "copyForHandover", "stopForHandover",
                   "confirmHandover", "reportRehearsal"}
+#: These agreements allow no snapshots. test_snapshot_api.py checks who can read one.
+ALWAYS_REFUSED |= {"addSnapshotPieces", "reportSnapshot", "askForSnapshot", "readSnapshot", "relayVolumeDeletion"}
 NEED_ESCROW = {"fetchEscrowBackup", "confirmEscrowBackup", "encryptedPrivateBundle"}
 NEED_AUDITORS = {"privatePart", "privateBundle"}
 NEED_WORKLOAD = {"submitWorkload", "workloadActivity", "recordWorkloadLogRead", "startInstance", "instancePolicy", "recordConnection",
@@ -459,7 +461,7 @@ def read_module_log(search, party):
 
 
 # ---- confined workloads; activity.py checks who receives their markers
-@route("listWorkloads", "workloadActivity", "workloadRollout", "workloadManifests")
+@route("listWorkloads", "listSnapshots", "askForSnapshot", "workloadActivity", "workloadRollout", "workloadManifests")
 def name_workload(search, party):
     yield Request({"workload": WORKLOAD, "hash": search.known.get("release", "0")})
 
@@ -514,6 +516,16 @@ def reserve(search, party):
 @route("reportActivity")
 def report_activity(search, party):
     yield Request(instance(search), json.dumps({"traffic": [], "blocked": [{"attempt": "udp", "count": 1}]}), JSON)
+
+
+@route("addSnapshotPieces", "reportSnapshot", "relayVolumeDeletion")
+def report_snapshot(search, party):
+    yield Request({**instance(search), "snapshot": 1}, "{}", JSON)
+
+
+@route("readSnapshot")
+def read_snapshot(search, party):
+    yield Request({"workload": WORKLOAD, "snapshot": 1}, query="?part=secrets&from=0")
 
 
 @route("stopInstance")

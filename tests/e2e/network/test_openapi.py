@@ -11,6 +11,7 @@ import yaml
 
 from custody.rig import Incumbent
 from custody.routes import exercise_custody
+from custody.snapshot_routes import exercise_snapshots, with_snapshots
 from enrolling import enrolment_body, invite, turn_on_enrolment
 from holdfast import BINARY, ROOT, SMALLEST_MODULE, Holdfast, run
 from media import start_media
@@ -109,6 +110,8 @@ def answers(tmp_path_factory, social_exchanges, file_exchanges):
         one.stop()
     with Incumbent(tmp_path_factory.mktemp("openapi-custody")) as old:
         exercise_custody(call, old.start())
+    with Incumbent(tmp_path_factory.mktemp("openapi-snapshots"), edit=with_snapshots) as old:
+        exercise_snapshots(call, old.start())
     return seen
 
 

@@ -40,6 +40,7 @@
 #include "trustee/trustee.h"
 #include "vault/keys/root_keys.h"
 #include "witness/rounds/rounds.h"
+#include "trustee/workloads/snapshots.h"
 #include "workdir/store/store.h"
 #include "workdir/workdir.h"
 
@@ -259,6 +260,7 @@ class Serving {
     HF_CHECK(destroy_key_files(config_));
     trustee::TrusteeOptions options;
     options.moved_to = successor_address(config_);
+    const std::string successor = successor_party(config_);
     log_.event(server::LogLevel::warn, "handover.done",
                "this server has destroyed its keys; delete its backups, and any keys in a token");
     config_.root_keys = config_.log_key = "";
@@ -266,6 +268,7 @@ class Serving {
     TemporaryRootKeys roots;
     HF_TRY(SigningKey unused, SigningKey::generate(config_.origin));
     HF_TRY(const auto trustee, trustee::Trustee::open(*store, roots, std::move(unused), clock_, std::move(options)));
+    trustee->workloads().snapshots().set_successor(successor);
     HF_TRY(const auto server, server::Server::create(config_, *trustee, {.signals = &signals_}));
     HF_CHECK(say_ready(server->ports(), server->console_url(), true));
     return server->run();

@@ -146,6 +146,7 @@ Result<int> rehearse_recovery(const EscrowOptions& options, bool as_json) {
                                    {"people", done.people},
                                    {"records", done.records},
                                    {"files", done.files},
+                                   {"snapshots", done.snapshots},
                                    {"lost_files", done.lost_files},
                                    {"without_records", done.without_records}});
     return exit_ok;
@@ -154,6 +155,9 @@ Result<int> rehearse_recovery(const EscrowOptions& options, bool as_json) {
                          counted(done.entries, "log entry", "log entries"), counted(done.records, "record", "records"),
                          counted(done.people, "person", "people"), counted(done.files, "file", "files"),
                          size_text(done.file_bytes)));
+  print_line(done.snapshots == 0 ? "The backup has no snapshot of a workload."
+                                 : fmt::format("Decrypted {} of workloads. No app was started.",
+                                               counted(done.snapshots, "snapshot", "snapshots")));
   print_line(
       "The restored store is deleted, and the result is logged. Now delete the shares, which still open this backup.");
   return exit_ok;

@@ -4,6 +4,7 @@
 
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 
 #include "base/descriptor.h"
 #include "base/file.h"
@@ -19,6 +20,13 @@ Result<bool> retire_if_confirmed(const server::Config& config, storage::Store& s
   HF_CHECK(escrow::shred_keys(store));
   HF_CHECK(write_file(retirement_mark(config), *address));
   return true;
+}
+
+std::string successor_party(const server::Config& config) {
+  std::ifstream mark(retirement_mark(config));
+  std::string address, party;
+  std::getline(mark, address) >> party;
+  return party;
 }
 
 Result<void> destroy_key_files(const server::Config& config) {

@@ -9,6 +9,8 @@ namespace holdfast::cli {
 
 /// If the successor has confirmed, this shreds the store's keys, notes the successor's address and returns true.
 Result<bool> retire_if_confirmed(const server::Config& config, storage::Store& store);
+/// Empty if an earlier release has retired the server.
+std::string successor_party(const server::Config& config);
 /// Overwrites and deletes the files of the root keys and the log key. It may be repeated.
 Result<void> destroy_key_files(const server::Config& config);
 

@@ -2,9 +2,11 @@
 #include "succession/takeover.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <boost/json.hpp>
 
+#include "agreement/signing/succession.h"
 #include "base/json_access.h"
 #include "cli/commands/custody/log_copy.h"
 #include "cli/commands/groups.h"
@@ -13,6 +15,7 @@
 #include "cli/frame/progress.h"
 #include "cli/frame/signing_key.h"
 #include "ledger/governance/custody.h"
+#include "succession/app_data.h"
 
 namespace holdfast::cli {
 namespace {
@@ -22,8 +25,51 @@ using succession::SuccessorDir;
 
 struct TakeoverArguments : succession::TakeoverOptions {
   std::string version, signing_key;
-  bool confirms = false;
+  bool confirms = false, deletes_volumes = false;
 };
+
+/// A directory without the trustee's profile can still confirm.
+Result<std::vector<succession::OldVolumes>> find_old_volumes(const TakeoverArguments& options) {
+  const auto find = [&]() -> Result<std::vector<succession::OldVolumes>> {
+    HF_TRY(const Note version, read_signed_note(options.version));
+    HF_TRY(const agreement::PlanPtr plan, agreement::compile_signing_terms(version.text));
+    return succession::list_old_volumes({options.predecessor.dir, plan->parties[plan->trustee()].name, {}, {}, {}, {}});
+  };
+  auto found = find();
+  if (found || options.deletes_volumes) return found;
+  print_warning("workloads' volumes remain at the old trustee, but could not be listed: " + found.error().text());
+  return std::vector<succession::OldVolumes>();
+}
+
+std::string_view fate_of(const succession::OldVolumes& volumes, bool deletes) {
+  if (volumes.is_deleted) return "Their gateway reports that it has deleted them";
+  if (volumes.snapshot == 0) return "They remain, and you have no final snapshot of them";
+  if (!volumes.is_restored) return "They remain until you have restored them with 'holdfast workload run'";
+  return deletes ? "Their gateway has not reported the deletion. It must be running; then repeat this command"
+                 : "They remain. You have restored them, so --delete-volumes can delete them";
+}
+
+int print_confirmation(const TakeoverArguments& options, const std::vector<succession::OldVolumes>& all, bool as_json) {
+  std::string text = options.predecessor.server +
+                     " reports that it has destroyed its keys. Run 'holdfast key rotate-root' if you have not yet.";
+  json::array volumes;
+  bool is_complete = true;
+  for (const succession::OldVolumes& each : all) {
+    text += fmt::format("\nOld volumes of '{}'{}: {}{}. {}.", each.workload,
+                        each.machine.empty() ? "" : " on " + each.machine, fmt::join(each.names, ", "),
+                        each.names.empty() ? "any that it has" : "", fate_of(each, options.deletes_volumes));
+    volumes.push_back(json::object{{"workload", each.workload},
+                                   {"machine", each.machine},
+                                   {"volumes", json::value_from(each.names)},
+                                   {"restored", each.is_restored},
+                                   {"deleted", each.is_deleted}});
+    is_complete = is_complete && (each.is_deleted || each.snapshot == 0 || !options.deletes_volumes);
+  }
+  json::object out{{"confirmed", true}};
+  if (!volumes.empty()) out["old_volumes"] = std::move(volumes);
+  as_json ? print_json(out) : print_line(text);
+  return is_complete ? exit_ok : exit_error;
+}
 
 /// The proof is a checkpoint from the successor's own running server.
 Result<int> run_confirmation(const TakeoverArguments& options, bool as_json) {
@@ -32,11 +78,10 @@ Result<int> run_confirmation(const TakeoverArguments& options, bool as_json) {
   auto own = open_evidence(place);
   if (!own) own.error().what += ". The new server must be running before the old one destroys its keys";
   if (!own) return tl::unexpected(own.error());
+  HF_TRY(std::vector<succession::OldVolumes> volumes, find_old_volumes(options));
   HF_CHECK(succession::confirm_takeover(options, own->note));
-  as_json ? print_json(json::object{{"confirmed", true}})
-          : print_line(options.predecessor.server +
-                       " reports that it has destroyed its keys. Run 'holdfast key rotate-root' if you have not yet.");
-  return exit_ok;
+  HF_CHECK(succession::settle_old_volumes(options, options.deletes_volumes, volumes));
+  return print_confirmation(options, volumes, as_json);
 }
 
 void print_takeover(const TakeoverArguments& options, const SuccessorDir& own, const json::object& result) {
@@ -52,6 +97,10 @@ void print_takeover(const TakeoverArguments& options, const SuccessorDir& own, c
       own.plan->parties[own.plan->trustee()].name,
       options.copy.empty() ? "Start the server now, and then run this command with --confirm"
                            : "Continue with 'After a restore' in backup.md, and then run 'holdfast key rotate-root'"));
+  for (const agreement::Workload& workload : own.plan->workloads) {
+    if (workload.snapshots)
+      print_line(fmt::format("'holdfast workload run {}' restores that workload's newest snapshot.", workload.name));
+  }
 }
 
 Result<int> run_takeover(const TakeoverArguments& options, bool as_json) {
@@ -106,6 +155,10 @@ void add_takeover(CLI::App& program, Session& session) {
   command->add_flag("--confirm", options->confirms, "Have the old server destroy its keys; yours must be running")
       ->excludes(copy)
       ->excludes(copy_only);
+  command
+      ->add_flag("--delete-volumes", options->deletes_volumes,
+                 "Have the old gateways delete the volumes that you have restored")
+      ->needs("--confirm");
   command
       ->add_flag("--skip-witness-check", options->skips_witness_check,
                  "Stop the old server although the witnesses may not accept your log key yet")

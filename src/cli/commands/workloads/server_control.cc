@@ -47,6 +47,13 @@ workload::OutputRequest parse_read(const boost::json::value& read) {
   return out;
 }
 
+workload::SnapshotDemand parse_snapshot_demand(std::string_view word) {
+  using enum workload::SnapshotDemand;
+  if (word == "final" || word == "frozen") return word == "final" ? final : frozen;
+  if (word == "due" || word == "none") return word == "due" ? due : none;
+  return off;
+}
+
 Result<boost::json::value> parse_body_or_problem(const Result<fetch::Response>& response) {
   if (response && !response->ok()) return tl::unexpected<Error>(error_of(*response));
   return parse_response(response);
@@ -54,7 +61,9 @@ Result<boost::json::value> parse_body_or_problem(const Result<fetch::Response>& 
 
 }  // namespace
 
-ServerControl::ServerControl(Settings settings) : settings_(std::move(settings)) {
+ServerControl::ServerControl(Settings settings)
+    : settings_(std::move(settings)),
+      snapshots_(settings_.http, settings_.server + "/v1/workloads/" + settings_.workload, settings_.proof, instance_) {
   settings_.http.timeout = kControlTimeout;
   settings_.http.connect_timeout = kControlConnectTimeout;
 }
@@ -156,6 +165,7 @@ Result<workload::Policy> ServerControl::policy(const std::string& seen, const wo
   HF_CHECK(check_runs_on(response));
   workload::Policy out{json_text(response, "tag"), json_number(response, "agreement"), {}};
   out.is_superseded = json_member(response, "superseded") == true;
+  out.snapshot = parse_snapshot_demand(json_text(response, "snapshot"));
   for (const boost::json::value& each : json_items(response, "reads")) out.reads.push_back(parse_read(each));
   for (const char* kind : {"destinations", "ports"}) {
     for (const boost::json::value& each : json_items(response, kind)) out.endpoints.push_back(parse_endpoint(each));

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/commands/workloads/server_snapshots.h"
 #include "cli/commands/workloads/workload.h"
 #include "sealed/provenance/statement.h"
 #include "workload/gateway/control.h"
@@ -36,6 +37,7 @@ class ServerControl final : public workload::Control {
                                                    const workload::ReserveCall& call) override;
   Result<void> report(const workload::Report& report) override;
   Result<void> stop() override;
+  workload::SnapshotStore& snapshots() override { return snapshots_; }
 
  private:
   Result<fetch::Response> exchange(const char* method, const std::string& path, const boost::json::object& body);
@@ -48,6 +50,7 @@ class ServerControl final : public workload::Control {
   boost::json::value listed_;
   sealed::ModuleStatement release_;
   std::atomic<std::uint64_t> instance_ = 0;
+  ServerSnapshots snapshots_;
   std::mutex mutex_;
   std::vector<fetch::HttpClient> idle_;  ///< under mutex_
 };

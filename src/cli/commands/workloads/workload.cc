@@ -19,6 +19,7 @@ void add_workload(CLI::App& program, Session& session) {
   add_workload_run(*group, session);
   add_workload_status(*group, session);
   add_workload_logs(*group, session);
+  add_workload_snapshot(*group, session);
 }
 
 void add_image_limit(CLI::App& command, std::string& limit) {

@@ -16,6 +16,7 @@ inline fetch::Headers json_body_headers() { return {{"Content-Type", "applicatio
 void add_workload_approval(CLI::App& group, Session& session);  ///< submit, show, sign, release, withdraw
 void add_workload_status(CLI::App& group, Session& session);    ///< list, stop
 void add_workload_logs(CLI::App& group, Session& session);
+void add_workload_snapshot(CLI::App& group, Session& session);
 void add_workload_run(CLI::App& group, Session& session);
 void add_workload_try(CLI::App& group, Session& session);
 

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <chrono>
+#include <map>
+
+#include "ledger/modules/workloads.h"
+#include "vault/files/snapshot_shelf.h"
+
+namespace holdfast::trustee {
+
+/// Decides when an instance takes a snapshot. It forgets everything at a restart, which resumes the workloads of a
+/// handover that has not stopped the server yet.
+class SnapshotSchedule {
+ public:
+  using Moment = std::chrono::steady_clock::time_point;
+
+  /// "none", "due", "final" or "frozen" (workload::SnapshotDemand). `newest` may be null.
+  std::string_view demand(std::uint64_t index, const ledger::Workloads::Instance& instance,
+                          const agreement::SnapshotTerms& terms, const vault::SnapshotHeader* newest, UnixMillis now,
+                          Moment moment) const;
+  /// Makes a snapshot due that begins after this call.
+  void ask(std::uint64_t instance) { states_[instance].is_asked = true; }
+  void note_begun(std::uint64_t instance, Moment moment);
+  /// True if the snapshot in progress began in the present freeze.
+  bool may_be_final(std::uint64_t instance, Moment moment) const;
+  void note_ended(std::uint64_t instance, std::string_view result, UnixMillis now);
+  /// "pending", "saved" or "failed", of the snapshot that was asked for.
+  std::string_view outcome(std::uint64_t instance) const;
+
+  /// Starts or extends the freeze for a handover. It ends by itself if the successor stops asking.
+  void freeze(Moment moment);
+  /// Keeps the freeze from ending by itself. Returns false if it has ended.
+  bool hold(Moment moment);
+  void thaw() { frozen_until_ = {}; }
+  bool has_final(std::uint64_t instance) const { return state_of(instance).has_final; }
+  bool has_failed_final(std::uint64_t instance) const;
+
+ private:
+  struct State {
+    bool is_asked = false, is_saving = false, began_frozen = false, has_final = false;
+    UnixMillis failed_at = 0;
+  };
+  State state_of(std::uint64_t instance) const;
+
+  std::map<std::uint64_t, State> states_;
+  Moment frozen_until_;
+};
+
+/// The snapshots that the agreement lets the trustee keep. `all` and the result are newest first.
+std::vector<vault::SnapshotHeader> snapshots_to_keep(const std::vector<vault::SnapshotHeader>& all,
+                                                     const agreement::Plan& plan, UnixMillis now,
+                                                     UnixMillis restored_at);
+
+}  // namespace holdfast::trustee

@@ -1,0 +1,86 @@
+#include "trustee/workloads/snapshot_schedule.h"
+
+#include <gtest/gtest.h>
+
+namespace holdfast::trustee {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr UnixMillis kDay = 86'400'000, kStart = 1000 * kDay;
+
+struct SnapshotScheduleTest : testing::Test {
+  SnapshotScheduleTest() {
+    instance.started_at = newest.at = kStart;
+    newest.until = kStart + 7 * kDay;
+    newest.workload = plan.workloads.emplace_back().name = "site";
+    plan.workloads[0].snapshots = terms;
+  }
+  std::string_view demand(UnixMillis after) const {
+    return schedule.demand(1, instance, terms, &newest, kStart + after, moment);
+  }
+  void save(std::string_view result) {
+    schedule.note_begun(1, moment);
+    schedule.note_ended(1, result, kStart + kDay);
+  }
+  std::size_t kept(UnixMillis after, UnixMillis restored_at = 0) const {
+    return snapshots_to_keep({newest, newest}, plan, kStart + after, restored_at).size();
+  }
+
+  agreement::SnapshotTerms terms{24h, 7 * 24h};
+  agreement::Plan plan;
+  ledger::Workloads::Instance instance;
+  vault::SnapshotHeader newest;
+  SnapshotSchedule schedule;
+  SnapshotSchedule::Moment moment{1h};
+};
+
+TEST_F(SnapshotScheduleTest, IsDueByAgeOrReleaseAndPausesAfterAFailure) {
+  EXPECT_EQ(demand(kDay - 1), "none");
+  EXPECT_EQ(demand(kDay), "due");
+  instance.version = 2;
+  EXPECT_EQ(demand(1000), "none");
+  EXPECT_EQ(demand(60'000), "due");
+  save("failed");
+  EXPECT_EQ(demand(kDay + 1000), "none");
+  schedule.ask(1);
+  EXPECT_EQ(demand(kDay + 1000), "due");
+}
+
+TEST_F(SnapshotScheduleTest, AFinalSnapshotCountsOnlyInItsOwnFreeze) {
+  schedule.note_begun(1, moment);
+  schedule.freeze(moment);
+  EXPECT_FALSE(schedule.may_be_final(1, moment));
+  EXPECT_EQ(demand(0), "final");
+  save("final");
+  EXPECT_EQ(demand(0), "frozen");
+  moment += 1min;
+  EXPECT_EQ(demand(0), "none");
+  schedule.freeze(moment);
+  EXPECT_EQ(demand(0), "final");
+  save("failed");
+  EXPECT_TRUE(schedule.has_failed_final(1));
+  EXPECT_EQ(demand(0), "none");
+}
+
+TEST_F(SnapshotScheduleTest, TheShorterTermApplies) {
+  EXPECT_EQ(kept(7 * kDay - 1), 2U);
+  plan.workloads[0].snapshots = {24h, 30 * 24h};
+  EXPECT_EQ(kept(7 * kDay), 0U);
+  plan.workloads[0].snapshots = {24h, 48h};
+  EXPECT_EQ(kept(2 * kDay), 0U);
+  plan.workloads[0].snapshots.reset();
+  EXPECT_EQ(kept(0), 0U);
+}
+
+TEST_F(SnapshotScheduleTest, ALateRecoveryKeepsTheNewestUntilItIsRestored) {
+  EXPECT_EQ(kept(21 * kDay, kStart + 20 * kDay), 1U);
+  EXPECT_EQ(kept(27 * kDay, kStart + 20 * kDay), 0U);
+  newest.restored_at = kStart + kDay;
+  EXPECT_EQ(kept(21 * kDay, kStart + 20 * kDay), 1U);
+  newest.restored_at = kStart + 21 * kDay;
+  EXPECT_EQ(kept(21 * kDay, kStart + 20 * kDay), 0U);
+}
+
+}  // namespace
+}  // namespace holdfast::trustee

@@ -1,0 +1,102 @@
+#pragma once
+
+#include <boost/asio/thread_pool.hpp>
+#include <thread>
+
+#include "trustee/workloads/snapshot_schedule.h"
+#include "trustee/workloads/workloads.h"
+#include "vault/files/snapshot_draft.h"
+
+namespace holdfast::trustee {
+
+/// The server's side of workloads' snapshots (docs/snapshots.md). Thread-safe.
+class Snapshots {
+ public:
+  Snapshots(Trustee::Impl& impl, const Workloads& workloads);
+  void join();
+
+  // ---- for gateways
+  /// A snapshot is a series of numbered batches. Batch 0 begins it, and has no pieces.
+  struct Batch {
+    std::uint64_t number = 0;
+    std::string part;
+    bool reuses_part = false;
+    Bytes pieces;
+  };
+  struct Page {
+    Bytes bytes;
+    std::uint64_t next = 0;  ///< 0 at the end of the part
+  };
+  Task<std::string> add(Caller caller, Workloads::InstanceId id, Batch batch);
+  /// Logs that a snapshot is complete, has failed or was restored. Returns the entry's index.
+  Task<std::uint64_t> report(Caller caller, Workloads::InstanceId id, std::string request);
+  Task<Page> read(Caller caller, std::string workload, std::uint64_t snapshot, std::string part, std::uint64_t from);
+  /// The member `snapshot` of an instance's policy.
+  std::string_view demand(const ledger::Ledger& ledger, std::uint64_t index, UnixMillis now) const;
+
+  // ---- for the trustee
+  /// The gateway may call it too.
+  Task<std::string> list(Caller caller, std::string workload);
+  /// Makes a snapshot due at each running instance.
+  Result<void> ask(const Caller& caller, const std::string& workload);
+  /// Destroys the snapshots that the agreement in force does not allow. It blocks.
+  Result<void> expire();
+
+  // ---- for a handover: snapshot_handover.cc
+  /// Has the instances stop their writers and take a final snapshot, for as long as the call is repeated. Returns those
+  /// that have not finished. Errors: conflict "workload.snapshot.failed", "workload.snapshot.unreachable".
+  Result<std::vector<std::string>> freeze();
+  /// Calls `stop` unless the freeze has ended. No workload resumes meanwhile, however long the log takes.
+  Result<void> while_frozen(const std::function<Result<void>()>& stop);
+  /// Tells a server that has destroyed its keys who may ask for the deletion of the old volumes.
+  void set_successor(std::string party);
+  /// Passes that request from the successor to a gateway, and the gateway's report back.
+  Result<std::string> relay_deletion(const Caller& caller, std::uint64_t snapshot, const std::string& request);
+
+ private:
+  struct Draft {
+    std::unique_ptr<vault::SnapshotDraft> pieces;
+    std::uint64_t next_batch = 1;
+    UnixMillis began_at = 0, until = 0;
+  };
+  struct Running {
+    ledger::Workloads::Instance instance;
+    agreement::SnapshotTerms terms;
+  };
+
+  Result<Running> authorise(const Caller& caller, const Workloads::InstanceId& id) const;
+  /// The instances of the workload that run for the present trustee. conflict "workload.snapshot.unreachable".
+  Result<std::map<std::uint64_t, std::string>> reachable_machines(const std::string& workload) const;
+  void expire_until_stopped(const std::stop_token& stop);
+  // The caller holds store_mutex_ for these.
+  Result<void> reload();
+  const vault::SnapshotHeader* newest(const ledger::Workloads::Instance& instance) const;
+  Result<vault::SnapshotHeader> find(const std::string& workload, std::uint64_t snapshot) const;
+  Result<Draft*> draft_at(std::uint64_t instance, std::uint64_t batch);
+  void begin_draft(std::uint64_t index, const Running& running);
+  Result<std::uint64_t> commit(const Caller& caller, const Running& running, evidence::WorkloadSaved saved,
+                               std::uint64_t batches);
+  Result<std::uint64_t> log_restored(const Caller& caller, const evidence::WorkloadRestored& restored);
+
+  Trustee::Impl* impl_;
+  const Workloads& workloads_;
+
+  std::mutex store_mutex_;  ///< guards the next four; locked before the ledger and mutex_
+  vault::SnapshotShelf shelf_;
+  std::map<std::uint64_t, Draft> drafts_;  ///< by instance
+  std::pair<LockerId, vault::SnapshotContents> being_read_;
+  bool has_garbage_ = false;
+
+  mutable std::mutex mutex_;  ///< guards the rest; never held during I/O, because event loops take it
+  /// Both mutexes are held to change these two, so either one is enough to read them.
+  std::vector<vault::SnapshotHeader> headers_;
+  bool is_loaded_ = false;
+  SnapshotSchedule schedule_;
+  std::string successor_;
+  std::map<std::uint64_t, bool> deletions_;  ///< by snapshot; true once its volumes are deleted
+
+  boost::asio::thread_pool thread_{1};
+  std::jthread expiry_;
+};
+
+}  // namespace holdfast::trustee

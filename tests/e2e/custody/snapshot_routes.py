@@ -1,0 +1,37 @@
+"""Requests that get every documented status from the routes of workloads' snapshots, for test_openapi.py."""
+import json
+
+from workload_api import BYTES, JSON, SECTION, SNAPSHOTS, Gateway, approve, with_workload
+
+
+def with_snapshots(text):
+    return with_workload(text, SECTION + SNAPSHOTS)
+
+
+def exercise_snapshots(call, old):
+    gateway, trustee, listed = Gateway(old), old.client("oracle"), "/v1/workloads/site/snapshots"
+    gateway.start(approve(old))
+    callers = (old.client(), old.client("bytedance"), trustee, gateway.client)
+
+    def post(path, body, media):
+        for headers in ({"If-Match": "stale"}, {"Content-Type": "image/png"}, {**media, "Content-Length": str(64 << 20)}):
+            call(gateway.client, "POST", path, None, headers | gateway.proof)
+        for client in callers:
+            call(client, "POST", path, body, media | gateway.proof)
+
+    for instance, batch in ((gateway.path, 0), (gateway.path, 7), (gateway.path + "99", 0)):
+        post(f"{instance}/pieces?batch={batch}", b"", BYTES)
+        post(f"{instance}/snapshots", '{"result": "saved", "batches": 1}', JSON)
+    snapshot = gateway.save(b"rows")
+    post(f"{listed}/{snapshot}/deletion", '{"step": "look"}', JSON)
+    for client in callers:
+        for path in ("", "/x", f"/{snapshot}?part=volume/data&from=0", f"/{snapshot}?part=other&from=0"):
+            call(client, "GET", listed + path, None, gateway.proof)
+        gateway.policy()
+        call(client, "POST", listed)
+    gateway.stop()
+    for path, headers in ((listed, {}), (listed, {"If-Match": "stale"}), ("/v1/workloads/none/snapshots", {})):
+        call(trustee, "POST", path, None, headers)
+    new = old.successor()
+    call(old.client("newco"), "POST", "/v1/handover", json.dumps({"agreement": new.sign().read_text(), "url": new.address}), JSON)
+    call(old.client("newco"), "POST", "/v1/handover/stop")
