@@ -109,7 +109,7 @@ holdfast_room(witness_rounds DIR witness/rounds USES evidence evidence_formats f
 holdfast_room(witness USES ledger agreement evidence_formats base LIBS Boost::headers Threads::Threads)
 holdfast_room(workload_sandbox DIR workload/sandbox USES workload_image workload_host provenance base LIBS Boost::json fmt::fmt Threads::Threads)
 holdfast_room(workload_cluster DIR workload/cluster USES workload_manifests workload_image workload_host provenance base LIBS Boost::json fmt::fmt Threads::Threads)
-holdfast_room(workload FOLDERS gateway USES workload_cluster workload_sandbox workload_image workload_host workload_filter ledger agreement provenance base LIBS Boost::headers OpenSSL::SSL OpenSSL::Crypto fmt::fmt Threads::Threads)
+holdfast_room(workload FOLDERS gateway snapshots USES workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter ledger agreement provenance base LIBS Boost::headers Boost::json OpenSSL::SSL OpenSSL::Crypto fmt::fmt Threads::Threads)
 # An installation's directory, the client for its server, and its store.
 holdfast_room(workdir DIR workdir USES pki config fetch vault agreement base LIBS Boost::json fmt::fmt)
 holdfast_room(workdir_store DIR workdir/store USES workdir config vault evidence storage_rados_library storage_rocksdb storage_local storage base LIBS fmt::fmt)

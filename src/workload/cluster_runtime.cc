@@ -4,10 +4,16 @@
 
 #include "workload/cluster/deployer.h"
 #include "workload/cluster/inspect.h"
+#include "workload/cluster/rollout.h"
+#include "workload/manifests/claims.h"
 #include "workload/runtime.h"
+#include "workload/snapshots/agent.h"
 
 namespace holdfast::workload {
 namespace {
+
+constexpr std::chrono::minutes kPodsStopWithin{10};
+constexpr std::chrono::milliseconds kPodsCheckEvery{500};
 
 class ClusterRuntime final : public Runtime {
  public:
@@ -42,9 +48,46 @@ class ClusterRuntime final : public Runtime {
     return {{}, setup_.deploys ? status_ : ""};
   }
 
-  bool awaits_removal() const override {
+  std::string_view awaited_deployer() const override {
     const std::lock_guard lock(mutex_);
-    return awaits_removal_;
+    // The gateway cannot tell that release's pods from the others.
+    if (awaits_removal_) return "the cluster still runs a withdrawn release";
+    const Result<VolumeState> volumes = VolumeState::parse(record_.volume_state);
+    return !volumes || volumes->is_restoring() ? kClosedForRestore : "";
+  }
+
+  Result<void> limit(const RunLimits& limits, const std::stop_token& stop) override {
+    std::unique_lock lock(mutex_);
+    if (std::exchange(limits_, limits) != limits) {
+      applied_ = nullptr;
+      status_ = "pending";
+    }
+    changed_.notify_all();
+    if (!started_.cluster || !limits.is_held) return {};
+    // A restore also waits for its images, however long their import takes.
+    if (limits.is_restoring) changed_.wait(lock, stop, [this] { return applied_ != nullptr; });
+    lock.unlock();
+    for (const Moment until = steady_now() + kPodsStopWithin; steady_now() < until;) {
+      if (applied() && has_stopped(setup_.kubectl, limits).value_or(false)) return {};
+      HF_CHECK(sleep_unless_stopped(stop, kPodsCheckEvery));
+    }
+    return fail(Code::unavailable, "workload.cluster", setup_.kubectl.workload,
+                "the pods did not stop within ten minutes; look for an unfinished rollout or Job");
+  }
+
+  bool is_up() const override {
+    std::unique_lock lock(mutex_);
+    if (!limits_.is_held) return status_ == "ready";
+    lock.unlock();
+    const auto release = applied();
+    return release && rollout_progress(setup_.kubectl, *release) == Progress::done;
+  }
+
+  Result<CommandEnd> execute(const std::string& container, const std::vector<std::string>& words,
+                             const Streams& streams) const override {
+    if (!applied()) return CommandEnd{1, "[the release is not applied yet]"};
+    const ContainerPath path = parse_container_path(container);
+    return setup_.kubectl.execute(path.object, path.container, words, streams);
   }
 
   Result<std::string> read(const OutputRequest& request) const override {
@@ -66,19 +109,27 @@ class ClusterRuntime final : public Runtime {
   }
 
  private:
+  std::shared_ptr<const ConfinedRelease> applied() const {
+    const std::lock_guard lock(mutex_);
+    return applied_;
+  }
+
   void run(const std::stop_token& stop) {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, stop, [this] { return started_.cluster.has_value(); });
     while (!stop.stop_requested()) {
       const sealed::WorkloadSpec spec = started_;
+      const RunLimits limits = limits_;
       lock.unlock();
-      const std::chrono::seconds pause = deployer_.step(spec);
+      const std::chrono::seconds pause = deployer_.step(spec, limits);
       lock.lock();
       record_ = deployer_.record();
       awaits_removal_ = deployer_.awaits_removal();
+      if (limits != limits_) continue;
       applied_ = deployer_.applied();
+      changed_.notify_all();
       if (spec == staged_) status_ = deployer_.status();
-      changed_.wait_for(lock, stop, pause, [&] { return started_ != spec; });
+      changed_.wait_for(lock, stop, pause, [&] { return started_ != spec || limits_ != limits; });
     }
   }
 
@@ -87,6 +138,7 @@ class ClusterRuntime final : public Runtime {
   mutable std::mutex mutex_;  ///< guards the members from here to `thread_`
   std::condition_variable_any changed_;
   sealed::WorkloadSpec staged_, started_;
+  RunLimits limits_;
   std::string_view status_ = "pending";
   AdmissionRecord record_;
   bool awaits_removal_ = false;

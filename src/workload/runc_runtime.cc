@@ -29,12 +29,36 @@ class RuncRuntime final : public Runtime {
     return {};
   }
 
-  void stop_replaced() override { pod_->stop_except(staged_); }
-  void start_staged() override { pod_->start(staged_); }
+  void stop_replaced() override {
+    const std::lock_guard lock(mutex_);
+    std::erase_if(started_, [this](const auto& each) { return std::ranges::count(staged_, each) == 0; });
+    pod_->stop_except(staged_);
+  }
+
+  void start_staged() override {
+    const std::lock_guard lock(mutex_);
+    started_ = staged_;
+    pod_->start(allowed());
+  }
+
+  Result<void> limit(const RunLimits& limits, const std::stop_token& /*stop*/) override {
+    const std::lock_guard lock(mutex_);
+    limits_ = limits;
+    pod_->stop_except(allowed());
+    pod_->start(allowed());
+    return {};
+  }
+
+  Result<CommandEnd> execute(const std::string& container, const std::vector<std::string>& words,
+                             const Streams& streams) const override {
+    return pod_->execute(container, words, streams);
+  }
+
+  bool is_up() const override { return pod_->is_up(); }
   void stop() override { pod_->stop_except({}); }
   InstanceState state() const override { return {pod_->states()}; }
 
-  bool awaits_removal() const override { return false; }
+  std::string_view awaited_deployer() const override { return {}; }
 
   Result<std::string> read(const OutputRequest& request) const override {
     if (request.canary || request.is_previous || !request.pod.empty()) {
@@ -49,6 +73,13 @@ class RuncRuntime final : public Runtime {
   }
 
  private:
+  Bundles allowed() const {
+    Bundles out = started_;
+    std::erase_if(out,
+                  [this](const auto& each) { return limits_.is_held && !limits_.running.contains(each->spec.name); });
+    return out;
+  }
+
   Result<std::shared_ptr<const Bundle>> stage_container(const sealed::ContainerSpec& container, const PodSetup& setup) {
     const auto found =
         std::ranges::find_if(staged_, [&](const auto& each) { return each->spec.name == container.name; });
@@ -70,6 +101,9 @@ class RuncRuntime final : public Runtime {
   std::optional<PrivateTmpfs> runtime_files_;
   std::string runc_;
   Bundles staged_;
+  std::mutex mutex_;  ///< guards started_ and limits_
+  Bundles started_;
+  RunLimits limits_;
   std::unique_ptr<Pod> pod_;
 };
 

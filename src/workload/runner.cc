@@ -3,6 +3,7 @@
 #include <atomic>
 
 #include "workload/sandbox.h"
+#include "workload/snapshots/agent.h"
 
 namespace holdfast::workload {
 namespace {
@@ -36,14 +37,17 @@ class Instance {
 
   Result<void> run() {
     HF_CHECK(control_.start());
+    start_snapshot_agent();
     end_ = apply_first_policy();
     if (end_) {
       start_task(sandbox_.loop().get_executor(), follow_policy());
       start_task(sandbox_.loop().get_executor(), send_reports());
       launch_.gateway.notify("the start is logged and the gateway is open; starting the containers");
-      sandbox_.runtime().start_staged();
+      start_containers();
       sandbox_.loop().run();
     }
+    gateway_.shut_down();
+    snapshots_.reset();
     sandbox_.finish();
     gateway_.drop_credit(true);
     log_stop(gateway_.unreported());
@@ -65,11 +69,41 @@ class Instance {
     }
   }
 
+  void start_snapshot_agent() {
+    if (!launch_.snapshots) return;
+    const auto end_instance = [this](const Result<void>& end) {
+      asio::post(sandbox_.loop(), [this, end] {
+        end_ = end;
+        sandbox_.loop().stop();
+      });
+    };
+    snapshots_ = std::make_unique<SnapshotAgent>(*launch_.snapshots, sandbox_.runtime(), launch_.events, end_instance);
+  }
+
+  void start_containers() {
+    sandbox_.runtime().start_staged();
+    if (snapshots_) snapshots_->set_release(staged_);
+  }
+
+  /// Closes everything if this machine has a reason of its own. A handover's snapshot begins only after that.
+  Result<void> apply(Policy policy, Moment asked) {
+    std::string_view reason = snapshots_ ? snapshots_->closed_reason() : sandbox_.runtime().awaited_deployer();
+    if (is_handover(policy.snapshot)) reason = kClosedForHandover;
+    if (!reason.empty()) {
+      for (Policy::Entry& each : policy.endpoints) each.closed = reason;
+    }
+    if (std::exchange(was_closed_, !reason.empty()) && reason.empty() && upgrade_ == Upgrade::none)
+      gateway_.hold_clients_until(steady_now() + kHoldClientsFor);
+    Result<void> applied = gateway_.apply(policy, asked + kLease);
+    if (snapshots_) snapshots_->set_demand(policy.snapshot, asked);
+    return applied;
+  }
+
   Result<void> apply_first_policy() {
     const Moment asked = steady_now();
     HF_TRY(const Policy policy, control_.policy("", sandbox_.runtime().state()));
     serve_reads(policy);
-    return gateway_.apply(policy, asked + kLease);
+    return apply(policy, asked);
   }
 
   /// Logs the last totals and the stop. Returns false if the trustee had stopped the instance. It blocks.
@@ -118,10 +152,7 @@ class Instance {
     Result<Policy> policy = co_await run_blocking(sandbox_.pools().watch, fetch);
     if (gateway_.is_shut_down()) co_return Result<void>();
     if (policy) {
-      if (sandbox_.runtime().awaits_removal()) {  // The gateway cannot tell that release's pods from the others.
-        for (Policy::Entry& each : policy->endpoints) each.closed = "the cluster still runs a withdrawn release";
-      }
-      const Result<void> applied = gateway_.apply(*policy, asked + kLease);
+      const Result<void> applied = apply(*policy, asked);
       if (!applied && policy->tag != seen_) launch_.gateway.notify(applied.error().text());
       seen_ = policy->tag;
       last_reason_.clear();
@@ -129,7 +160,7 @@ class Instance {
       if (policy->is_superseded) {
         begin_upgrade();
       } else if (upgrade_ == Upgrade::none && std::exchange(has_containers_to_start_, false)) {
-        sandbox_.runtime().start_staged();
+        start_containers();
         gateway_.hold_clients_until(steady_now() + kHoldClientsFor);
         seen_.clear();  // The server learns of the new containers at once.
       }
@@ -145,6 +176,7 @@ class Instance {
   }
 
   void close_for(const Error& error) {
+    if (snapshots_ && error.slug == "handover.moved") snapshots_->set_moved();
     // A server that responds may say why it is unavailable.
     const bool has_reason = is_loss_of_contact(error) && !error.slug.starts_with("http.");
     if (has_reason && std::exchange(last_reason_, error.slug) != error.slug) launch_.gateway.notify(error.text());
@@ -177,6 +209,7 @@ class Instance {
   Async<void> prepare_upgrade() {
     const auto stage = [this]() -> Result<void> {
       HF_TRY(const sealed::WorkloadSpec spec, next_release_());
+      staged_ = std::make_shared<const sealed::WorkloadSpec>(spec);
       return sandbox_.runtime().stage(spec);
     };
     const auto stop_replaced = [this] {
@@ -194,6 +227,7 @@ class Instance {
       co_await pause_for(kRetryAfter);
     }
     gateway_.hold_clients_until(Moment::max());
+    if (snapshots_) snapshots_->set_release(nullptr);
     co_await run_blocking(sandbox_.pools().upgrade, stop_replaced);
     upgrade_ = Upgrade::ready;
   }
@@ -268,12 +302,18 @@ class Instance {
   Upgrade upgrade_ = Upgrade::none;
   bool has_containers_to_start_ = false;  ///< They start once a policy has opened their destinations.
   std::atomic<bool> is_stop_logged_ = false;
+  bool was_closed_ = false;
+  std::shared_ptr<const sealed::WorkloadSpec> staged_ = std::make_shared<const sealed::WorkloadSpec>(launch_.spec);
+  std::unique_ptr<SnapshotAgent> snapshots_;
 };
 
 }  // namespace
 
 Result<void> run_instance(const Launch& launch, const SandboxNetwork& network, Control& control,
                           const NextRelease& next_release) {
+  // The sandbox creates the volumes, which a later start must not take for restored ones.
+  if (launch.snapshots && launch.snapshots->state.phase != VolumeState::Phase::unknown)
+    HF_CHECK(launch.snapshots->data.write_state(launch.snapshots->state));
   Sandbox sandbox(launch, network, &control);
   HF_CHECK(sandbox.prepare(launch.events));
   return Instance(sandbox, control, launch, next_release).run();

@@ -12,6 +12,7 @@
 namespace holdfast::workload {
 
 struct ClusterSetup;
+struct SnapshotSetup;
 
 struct Launch {
   sealed::WorkloadSpec spec;
@@ -20,8 +21,9 @@ struct Launch {
   GatewayOptions gateway;
   PodEvents events;
   std::chrono::seconds stop_grace{10};
-  std::string output_folder;              ///< of the OutputLog
-  const ClusterSetup* cluster = nullptr;  ///< set: the containers run there, and keep running when the instance ends
+  std::string output_folder;                 ///< of the OutputLog
+  const ClusterSetup* cluster = nullptr;     ///< set: the containers run there, and keep running when the instance ends
+  const SnapshotSetup* snapshots = nullptr;  ///< null for a trial, and for a cluster's second gateway
 };
 
 /// Fetches the release in force, which the next Control::start names, and imports its images. It runs on a thread of

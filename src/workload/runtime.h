@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "workload/host/run_limits.h"
 #include "workload/runner.h"
 
 namespace holdfast::workload {
@@ -18,8 +19,15 @@ class Runtime {
   /// Stops what runs on this machine, and blocks until it has ended.
   virtual void stop() = 0;
   virtual InstanceState state() const = 0;
-  /// True if containers of a withdrawn release may run, and this process cannot stop them.
-  virtual bool awaits_removal() const = 0;
+  /// Why nothing may pass until another machine's deployer has acted; empty if there is no such reason.
+  virtual std::string_view awaited_deployer() const = 0;
+  /// Also applies to later releases. Once a release has started, it blocks until the held containers have ended.
+  virtual Result<void> limit(const RunLimits& limits, const std::stop_token& stop) = 0;
+  /// True if the release has started completely.
+  virtual bool is_up() const = 0;
+  /// Runs one of the release's commands in a running container, and blocks.
+  virtual Result<CommandEnd> execute(const std::string& container, const std::vector<std::string>& words,
+                                     const Streams& streams) const = 0;
   /// Blocks. Any thread may call it.
   virtual Result<std::string> read(const OutputRequest& request) const = 0;
   /// Where a published port leads on the inside, in the order in which to try.

@@ -137,7 +137,7 @@ Result<void> check_volume_commands(const WorkloadSpec& spec, const VolumeSpec& v
   if (!volume.restore_to.empty() && !is_absolute_path("/" + volume.restore_to))
     return bad_volume(volume, "'restore-to' must be a file's path relative to the volume, such as state.db");
   if (volume.timeout_s == 0 || volume.timeout_s > kCommandSecondsMax)
-    return bad_volume(volume, "'timeout' must be from 1s to 1d");
+    return bad_volume(volume, "'timeout' must be 1 to 86400 seconds");
   // A cluster's names are checked against its manifests.
   const auto keeps_running = [&spec](const std::string& name) {
     if (spec.cluster) return is_word(name, "-./");

@@ -18,6 +18,7 @@ namespace {
 namespace json = boost::json;
 
 constexpr const char* kRecordName = "admission";
+constexpr const char* kVolumeStateAnnotation = "holdfast.internal/snapshot-state";
 constexpr std::chrono::milliseconds kEnforcedWithin{5000}, kProbeEvery{50};
 
 // An update that leaves the spec alone is not checked. Otherwise the finalizers of an earlier release's pods could not
@@ -61,9 +62,9 @@ spec:
     expression: object.spec.containers + object.spec.?initContainers.orValue([])
   validations:
   - message: an image is not in an admitted release (revision {revision})
-    expression: variables.containers.all(c, c.image in ['NONE']{images})
+    expression: variables.containers.all(c, c.image in ['{snapshot_image}']{images})
   - message: the pod's template is not in an admitted release
-    expression: object.metadata.?labels[?'{label}'].orValue('absent') in ['NONE']{templates}
+    expression: object.metadata.?labels[?'{label}'].orValue('absent') in ['{no_template}']{templates}
   - message: debug containers are not allowed
     expression: size(object.spec.?ephemeralContainers.orValue([])) == 0
   - message: each container must drop NET_RAW
@@ -91,7 +92,7 @@ std::set<std::string> string_set(const json::array& list) {
 
 /// A selector's list cannot be empty, so it always has a word that is neither an image nor a digest.
 std::string admitted_list(const AdmissionRecord& record, std::set<std::string> AdmissionRecord::Release::*member) {
-  std::set<std::string> all{"NONE"};
+  std::set<std::string> all{kNoTemplate};
   for (const auto& each : record.releases) all.insert((each.second.*member).begin(), (each.second.*member).end());
   return fmt::format("{}", fmt::join(all, ","));
 }
@@ -115,6 +116,7 @@ json::array admission_objects(const std::string& workload, const AdmissionRecord
   for (const char c : kAllowedVolumes) volumes += c == ' ' ? ") || has(v." : std::string(1, c);
   const auto objects = read_yaml_objects(fmt::format(
       kAdmissionYaml, fmt::arg("system", kSystemNamespace), fmt::arg("workload", workload),
+      fmt::arg("snapshot_image", kSnapshotImage), fmt::arg("no_template", kNoTemplate),
       fmt::arg("label", kTemplateLabel), fmt::arg("volumes", volumes + ")"), fmt::arg("lists", lists),
       fmt::arg("images", images), fmt::arg("templates", templates), fmt::arg("revision", record.revision())));
   HF_ASSERT(objects.has_value());
@@ -138,6 +140,7 @@ Result<AdmissionRecord> AdmissionRecord::load(const Kubectl& kubectl) {
   boost::system::error_code damaged;  // Then nothing is admitted until the release in force is applied again.
   const json::value state = json::parse(json_string(data, "state"), damaged);
   out.ready = json_string(state, "ready");
+  out.volume_state = json_string(field_at(found.front(), "metadata.annotations"), kVolumeStateAnnotation);
   for (const auto& each : json_object(state, "services")) out.services[each.key()] = json_string(each.value());
   for (const auto& each : json_object(state, "releases")) {
     out.releases[each.key()] = {string_set(json_items(each.value(), "images")),
@@ -184,6 +187,12 @@ bool AdmissionRecord::await_enforced(const Kubectl& kubectl) const {
     std::this_thread::sleep_for(kProbeEvery);
   }
   return false;
+}
+
+Result<void> save_volume_state(const Kubectl& kubectl, const std::string& text) {
+  HF_CHECK(kubectl.run({"annotate", "configmap", kRecordName, "--namespace", kSystemNamespace, "--overwrite",
+                        fmt::format("{}={}", kVolumeStateAnnotation, text)}));
+  return {};
 }
 
 Result<void> install_admission(const Kubectl& kubectl) {

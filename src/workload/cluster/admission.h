@@ -10,6 +10,12 @@
 
 namespace holdfast::workload {
 
+/// The trustee's pod that reads and writes claims. Its image and its template label are always admitted, and no release
+/// can have either.
+inline constexpr const char* kSnapshotPod = "holdfast-snapshot";
+inline constexpr const char* kSnapshotImage = "images.holdfast.internal/tar:1";
+inline constexpr const char* kNoTemplate = "NONE";
+
 struct AdmissionRecord {
   struct Release {
     std::set<std::string> images, templates;
@@ -18,6 +24,7 @@ struct AdmissionRecord {
   std::map<std::string, Release> releases;      ///< whose pods may run, by their hashes in hex
   std::string ready;                            ///< the release whose rollout has succeeded, while it is the only one
   std::map<std::string, std::string> services;  ///< cluster IPs, by the name of a published port
+  std::string volume_state{};                   ///< as of load(). Only save_volume_state changes it
 
   /// Empty in a new cluster. Errors: conflict "workload.cluster" if the cluster is another workload's.
   static Result<AdmissionRecord> load(const Kubectl& kubectl);
@@ -32,6 +39,9 @@ struct AdmissionRecord {
   /// Selects the pods of no admitted release.
   std::string stray_selector() const;
 };
+
+/// Annotates the record, so that save() on another thread leaves the text alone.
+Result<void> save_volume_state(const Kubectl& kubectl, const std::string& text);
 
 /// The namespaces with their Pod Security levels, the ValidatingAdmissionPolicy with its binding, and the record.
 boost::json::array admission_objects(const std::string& workload, const AdmissionRecord& record);

@@ -8,6 +8,7 @@
 #include "workload/cluster/rollout.h"
 #include "workload/cluster/secrets.h"
 #include "workload/manifests/checks.h"
+#include "workload/manifests/claims.h"
 #include "workload/manifests/fields.h"
 
 namespace holdfast::workload {
@@ -108,12 +109,14 @@ Result<void> Deployer::deploy(const sealed::WorkloadSpec& spec) {
   HF_TRY(const auto release,
          or_status("refused", ClusterRelease::parse(document, spec.cluster.value_or(sealed::ClusterSpec{}))));
   HF_CHECK(or_status("refused", check_release(release, kubectl_.workload)));
+  HF_CHECK(or_status("refused", check_saved_claims(release.objects, spec.volumes)));
   const Result<void> has_images = registry_.require(release.images);
   if (!has_images && registry_.has_new_archives()) return {};
   HF_CHECK(or_status("missing-image", has_images));
   HF_TRY(json::array secrets,
          or_status("missing-secret", load_secrets(release.objects, setup_.secrets_folder, kubectl_.workload)));
-  const auto confined = std::make_shared<const ConfinedRelease>(confine_release(release, kubectl_.workload, wanted_));
+  const ConfinedRelease whole = confine_release(release, kubectl_.workload, wanted_);
+  const auto confined = std::make_shared<const ConfinedRelease>(limit_release(whole, limits_));
   if (Result<void> tried = try_release(kubectl_, *confined); !tried) {
     HF_CHECK(kubectl_.run({"get", "--raw=/readyz"}));  // An API server that is down has refused nothing.
     return or_status("refused", std::move(tried));
@@ -124,8 +127,9 @@ Result<void> Deployer::deploy(const sealed::WorkloadSpec& spec) {
   HF_CHECK(or_status("missing-secret", apply_secrets(kubectl_, secrets)));
   AdmissionRecord next = record_;
   next.releases[hash] = {confined->images, confined->templates};
-  if (next.ready != hash) next.ready.clear();
+  if (next.ready != hash || limits_.is_held) next.ready.clear();
   HF_CHECK(save(next));
+  if (limits_.is_restoring) HF_CHECK(create_claims(kubectl_, whole));
   HF_TRY(const json::array applied, or_status("failed", apply_release(kubectl_, *confined)));
   // A port that gets another Service keeps the old one until the rollout has succeeded.
   services_ = service_addresses(applied, release);
@@ -176,14 +180,16 @@ Result<void> Deployer::remove_stray_jobs() const {
   return {};
 }
 
-std::chrono::seconds Deployer::step(const sealed::WorkloadSpec& spec) {
+std::chrono::seconds Deployer::step(const sealed::WorkloadSpec& spec, const RunLimits& limits) {
   std::set<std::string> errors;
   const auto report = [&](const Result<void>& result) {
     if (result) return;
     const std::string key = std::string(result.error().slug) + result.error().where;
     if (errors.insert(key).second && !last_errors_.contains(key)) setup_.notify(result.error().text());
   };
-  if (const Hash hash = spec.hash(kubectl_.workload); std::exchange(wanted_, hash) != hash) {
+  if (const Hash hash = spec.hash(kubectl_.workload); wanted_ != hash || limits_ != limits) {
+    wanted_ = hash;
+    limits_ = limits;
     applied_ = nullptr;
     status_ = "pending";
     last_errors_.clear();
@@ -192,7 +198,9 @@ std::chrono::seconds Deployer::step(const sealed::WorkloadSpec& spec) {
     const Result<std::string> imported = registry_.advance();
     if (!imported || !imported->empty()) setup_.notify(imported ? "imported " + *imported : imported.error().text());
     report(remove_withdrawn());
-    report(status_ == "ready" ? forget_replaced() : applied_ ? follow_rollout() : deploy(spec));
+    // The rollout of a held release would succeed without its pods, and prune its Jobs.
+    if (!applied_ || !limits_.is_held)
+      report(status_ == "ready" ? forget_replaced() : applied_ ? follow_rollout() : deploy(spec));
   } else {
     report(recover());
   }

@@ -6,6 +6,7 @@
 
 #include "workload/cluster/admission.h"
 #include "workload/cluster/registry.h"
+#include "workload/host/run_limits.h"
 #include "workload/manifests/confine.h"
 
 namespace holdfast::workload {
@@ -31,7 +32,7 @@ class Deployer {
   /// Removes the pods of releases that were withdrawn while no deployer ran. A second gateway fails instead.
   Result<void> recover();
   /// Returns how long to wait before the next step. `spec` is the release in force, whose start is logged.
-  std::chrono::seconds step(const sealed::WorkloadSpec& spec);
+  std::chrono::seconds step(const sealed::WorkloadSpec& spec, const RunLimits& limits);
   /// Removes everything except claims, for a workload without a release in force.
   Result<void> remove_all();
 
@@ -67,6 +68,7 @@ class Deployer {
   bool may_have_strays_ = true;
   bool awaits_removal_ = false;
   Hash wanted_;
+  RunLimits limits_;
   std::string_view status_ = "pending";
   std::shared_ptr<const ConfinedRelease> applied_;
   std::map<std::string, std::string> services_;  ///< of `applied_`, as in the record

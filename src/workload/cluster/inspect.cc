@@ -162,7 +162,7 @@ Result<std::string> find_drift(const Kubectl& kubectl, const AdmissionRecord& re
   HF_TRY(std::string out, find_changed(kubectl, expected));
   if (record.ready.empty()) out += "drift: the rollout has not succeeded, so pods of an earlier release may run\n";
   std::set<std::string> known{"ConfigMap/holdfast", "Secret/holdfast", "ConfigMap/kube-root-ca.crt",
-                              "ServiceAccount/default"};
+                              "ServiceAccount/default", std::string("Pod/") + kSnapshotPod};
   for (const json::value& each : release->objects) known.insert(kind_and_name(each));
   for (const auto& each : secrets_used(release->objects)) known.insert("Secret/" + each.first);
   HF_TRY(const json::array live,

@@ -39,6 +39,20 @@ Result<boost::json::array> Kubectl::apply(const boost::json::array& objects, boo
                        objects);
 }
 
+Command Kubectl::command(std::vector<std::string> arguments) const {
+  arguments.insert(arguments.begin(),
+                   {program, "--kubeconfig", kubeconfig, "--cache-dir", cache_folder, "--namespace=" + workload});
+  return {std::move(arguments), network};
+}
+
+Result<CommandEnd> Kubectl::execute(const std::string& object, const std::string& container,
+                                    const std::vector<std::string>& words, const Streams& streams) const {
+  Command call = command(
+      {"exec", object, "--quiet", "--container=" + container, streams.input ? "--stdin=true" : "--stdin=false", "--"});
+  call.words.insert(call.words.end(), words.begin(), words.end());
+  return stream_command(call, streams);
+}
+
 boost::json::value new_object(const char* kind, const std::string& space, const std::string& name) {
   return boost::json::object{
       {"apiVersion", "v1"}, {"kind", kind}, {"metadata", boost::json::object{{"name", name}, {"namespace", space}}}};

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "workload/host/stream.h"
 
 namespace holdfast::workload {
 
@@ -22,6 +23,11 @@ struct Kubectl {
   /// Returns the objects that the command prints. `objects`, if there are any, are its file.
   Result<boost::json::array> objects(std::vector<std::string> arguments, const boost::json::array& objects = {}) const;
   Result<boost::json::array> apply(const boost::json::array& objects, bool is_dry_run = false) const;
+  /// A call in the workload's namespace, without a time limit.
+  Command command(std::vector<std::string> arguments) const;
+  /// Runs `words` in a pod, or in a pod of KIND/NAME. An empty `container` is the pod's default one.
+  Result<CommandEnd> execute(const std::string& object, const std::string& container,
+                             const std::vector<std::string>& words, const Streams& streams) const;
 };
 
 boost::json::value new_object(const char* kind, const std::string& space, const std::string& name);

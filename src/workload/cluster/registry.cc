@@ -64,6 +64,14 @@ Result<void> Registry::push(const std::string& path) const {
   return {};
 }
 
+Result<void> Registry::pull(const Hash& image, const std::string& layout) const {
+  return run_command({{settings_.skopeo, "--insecure-policy", "--command-timeout=30m", "copy", "--quiet",
+                       "--preserve-digests", "--src-tls-verify=false", "--dest-oci-accept-uncompressed-layers",
+                       fmt::format("docker://{}@{}", settings_.repository, sealed::image_digest_text(image)),
+                       "oci:" + layout + ":image"},
+                      settings_.network});
+}
+
 Result<void> Registry::require(const std::map<std::string, Hash>& images) const {
   for (const auto& [name, digest] : images) {
     const std::string text = sealed::image_digest_text(digest);

@@ -31,6 +31,8 @@ class Registry {
   bool has_new_archives() const { return import_.valid() || !next_archive(false).empty(); }
   /// Errors: not_found "workload.image.digest".
   Result<void> require(const std::map<std::string, Hash>& images) const;
+  /// Writes an image as an OCI layout.
+  Result<void> pull(const Hash& image, const std::string& layout) const;
 
  private:
   struct Attempt {

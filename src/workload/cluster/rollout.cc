@@ -4,6 +4,8 @@
 #include <boost/json.hpp>
 
 #include "base/json_access.h"
+#include "workload/cluster/admission.h"
+#include "workload/manifests/claims.h"
 #include "workload/manifests/fields.h"
 
 namespace holdfast::workload {
@@ -48,6 +50,12 @@ bool has_outdated_failure(const json::value& deployment, const json::array& repl
 bool blocks_stateful_set(const json::value& pod, const ConfinedRelease& release) {
   return !label_of(pod, "statefulset.kubernetes.io/pod-name").empty() && !has_condition(pod, "Ready") &&
          !release.templates.contains(label_of(pod, kTemplateLabel));
+}
+
+bool may_run(const json::value& object, const RunLimits& limits) {
+  return !limits.is_held || std::ranges::any_of(limits.running, [&](const std::string& each) {
+    return parse_container_path(each).object == kind_and_name(object);
+  });
 }
 
 }  // namespace
@@ -103,6 +111,56 @@ Result<Progress> rollout_progress(const Kubectl& kubectl, const ConfinedRelease&
     out = std::max(out, found.try_emplace(kind_and_name(each), Progress::failed).first->second);
   }
   return out;
+}
+
+ConfinedRelease limit_release(ConfinedRelease release, const RunLimits& limits) {
+  for (json::value& each : std::exchange(release.objects, json::array())) {
+    const std::string kind = json_string(each, "kind"), label = label_of(pod_template_of(each), kTemplateLabel);
+    if (kind == "Job" && (limits.is_held || limits.finished_jobs.contains(label))) continue;
+    if (kind == "CronJob" && limits.is_held) object_at(each, "spec")["suspend"] = true;
+    if (is_among(kind, "Deployment StatefulSet") && !may_run(each, limits)) object_at(each, "spec")["replicas"] = 0;
+    release.objects.push_back(std::move(each));
+  }
+  return release;
+}
+
+Result<bool> has_stopped(const Kubectl& kubectl, const RunLimits& limits) {
+  HF_TRY(const json::array live, kubectl.objects({"get", "deployments,statefulsets,jobs,pods"}));
+  std::set<std::string> allowed{kNoTemplate};
+  for (const json::value& each : live) {
+    if (may_run(each, limits)) allowed.insert(label_of(pod_template_of(each), kTemplateLabel));
+  }
+  return std::ranges::all_of(live, [&](const json::value& each) {
+    if (json_string(each, "kind") != "Pod") return may_run(each, limits) || progress_of(each) != Progress::running;
+    return allowed.contains(label_of(each, kTemplateLabel)) ||
+           is_among(json_string(field_at(each, "status.phase")), "Succeeded Failed");
+  });
+}
+
+Result<std::set<std::string>> completed_jobs(const Kubectl& kubectl) {
+  HF_TRY(const json::array jobs, kubectl.objects({"get", "jobs", "--selector", kReleaseLabel}));
+  std::set<std::string> out;
+  for (const json::value& each : jobs) {
+    if (progress_of(each) == Progress::done) out.insert(label_of(pod_template_of(each), kTemplateLabel));
+  }
+  return out;
+}
+
+Result<std::set<std::string>> existing_claims(const Kubectl& kubectl) {
+  HF_TRY(const json::array claims, kubectl.objects({"get", "persistentvolumeclaims"}));
+  std::set<std::string> out;
+  for (const json::value& each : claims) out.insert(name_of(each));
+  return out;
+}
+
+Result<void> create_claims(const Kubectl& kubectl, const ConfinedRelease& release) {
+  HF_TRY(const auto existing, existing_claims(kubectl));
+  json::array missing;
+  for (const auto& [name, claim] : claims_of(release.objects)) {
+    if (!existing.contains(name)) missing.push_back(claim);
+  }
+  HF_CHECK(kubectl.apply(missing));
+  return {};
 }
 
 }  // namespace holdfast::workload

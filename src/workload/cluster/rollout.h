@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "workload/cluster/kubectl.h"
+#include "workload/host/run_limits.h"
 #include "workload/manifests/confine.h"
 
 namespace holdfast::workload {
@@ -15,5 +16,15 @@ Result<void> try_release(const Kubectl& kubectl, const ConfinedRelease& release)
 Result<boost::json::array> apply_release(const Kubectl& kubectl, const ConfinedRelease& release);
 /// The worst progress among the release's Deployments, StatefulSets and Jobs.
 Result<Progress> rollout_progress(const Kubectl& kubectl, const ConfinedRelease& release);
+
+/// Scales what is held to zero, which also pauses its autoscaler. It suspends CronJobs, and leaves Jobs out.
+ConfinedRelease limit_release(ConfinedRelease release, const RunLimits& limits);
+/// True if no pod runs, or is about to, except those that `limits` allow.
+Result<bool> has_stopped(const Kubectl& kubectl, const RunLimits& limits);
+/// The template labels of the Jobs that have succeeded.
+Result<std::set<std::string>> completed_jobs(const Kubectl& kubectl);
+Result<std::set<std::string>> existing_claims(const Kubectl& kubectl);
+/// Creates the claims that the release's StatefulSets would create.
+Result<void> create_claims(const Kubectl& kubectl, const ConfinedRelease& release);
 
 }  // namespace holdfast::workload

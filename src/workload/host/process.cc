@@ -53,6 +53,9 @@ struct ChildSetup {
     const std::string& exposed = setup.command.exposed;
     is_ready = is_ready &&
                (exposed.empty() || mount(exposed.c_str(), kExposedFolder, nullptr, MS_BIND | MS_REC, nullptr) == 0);
+    constexpr unsigned long kInert = MS_BIND | MS_REMOUNT | MS_NOSYMFOLLOW | MS_NODEV | MS_NOSUID | MS_NOEXEC;
+    if (setup.command.distrusts_exposed)
+      is_ready = is_ready && mount(nullptr, kExposedFolder, nullptr, kInert, nullptr) == 0;
   }
   if (is_ready && close_range(STDERR_FILENO + 1, ~0U, 0) == 0) {
     const std::array<const char*, 3> environment{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", nullptr};

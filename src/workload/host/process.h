@@ -33,6 +33,8 @@ struct Command {
   /// not reach it through the private folders above it.
   std::string exposed{};
   bool inherits_environment = false;
+  /// True: the kernel follows no link, and opens no device, in the exposed folder.
+  bool distrusts_exposed = false;
 };
 
 /// Without `errors`, both its outputs go to `output`. Errors: unavailable "workload.system".

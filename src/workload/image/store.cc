@@ -110,7 +110,15 @@ Result<void> ImageStore::import(const ImageArchive& archive, const Image& image,
   if (rename(unpacked.c_str(), folder_of(image.id).c_str()) != 0 && !has(image.id)) {
     return system_failure("move the image into " + folder_);
   }
+  if (rename(layout.c_str(), (folder_of(image.id) + "/layout").c_str()) != 0 && find_layout(image.id).empty()) {
+    return system_failure("move the image's layers into " + folder_);
+  }
   return {};
+}
+
+std::string ImageStore::find_layout(const Hash& id) const {
+  const std::string layout = folder_of(id) + "/layout";
+  return access(layout.c_str(), F_OK) == 0 ? layout : "";
 }
 
 Result<UnpackedImage> ImageStore::get(const Hash& id) const {

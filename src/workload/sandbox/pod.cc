@@ -170,6 +170,43 @@ std::vector<ContainerState> Pod::states() const {
   return out;
 }
 
+bool Pod::is_up() const {
+  const std::lock_guard lock(mutex_);
+  const Time before = std::chrono::steady_clock::now() - std::chrono::seconds(1);
+  return std::ranges::all_of(containers_, [before](const Container& each) {
+    if (each.bundle->spec.restart == sealed::Restart::on_failure) return each.has_finished;
+    return each.runtime != 0 && each.started_at < before;
+  });
+}
+
+Result<CommandEnd> Pod::execute(const std::string& name, const std::vector<std::string>& words,
+                                const Streams& streams) const {
+  HF_TRY(const std::string nsenter, find_program("nsenter", "util-linux"));
+  const auto find_runtime = [&]() -> pid_t {
+    const std::lock_guard lock(mutex_);
+    const auto found =
+        std::ranges::find_if(containers_, [&](const auto& each) { return each.bundle->spec.name == name; });
+    return found == containers_.end() ? 0 : found->runtime;
+  };
+  const pid_t runtime = find_runtime();
+  if (runtime == 0) return CommandEnd{kStartFailed, "[the container does not run]"};
+  // runc's state is valid only in its own namespaces. The command gets the network in which runc is started.
+  const auto beside_runc = [&](std::vector<std::string> own) {
+    own.insert(own.begin(), {nsenter, "--target", std::to_string(runtime), "--mount", "--pid", "--root", "--wd", "--"});
+    return Command{std::move(own), network_.descriptor()};
+  };
+  const std::string state = std::string(kExposedFolder) + "/state", pid_file = state + "/command.pid";
+  Command command = beside_runc({runc_, "--root", state, "exec", "--pid-file", pid_file, name});
+  command.words.insert(command.words.end(), words.begin(), words.end());
+  // runc gives the command a process group of its own.
+  const auto kill_group = [&] {
+    if (find_runtime() != runtime) return;
+    static_cast<void>(run_command(beside_runc({"sh", "-ec", "id=$(cat \"$0\"); kill -s KILL -- \"-$id\"", pid_file})));
+  };
+  unlink(("/proc/" + std::to_string(runtime) + "/root" + pid_file).c_str());
+  return stream_command(command, streams, kill_group);
+}
+
 void Pod::supervise(Container& container) {
   const sealed::ContainerSpec& spec = container.bundle->spec;
   std::chrono::milliseconds delay = kRestartDelayMin;
@@ -210,6 +247,7 @@ Result<int> Pod::run_once(Container& container) {
   if (container.is_stopping) return 0;
   HF_TRY(const pid_t runtime, spawn(command, nothing.get(), their_output.get()));
   container.runtime = runtime;
+  container.started_at = std::chrono::steady_clock::now();
   lock.unlock();
   close(their_output.release());
   relay_output(container.bundle->spec.name, output.get());

@@ -10,6 +10,7 @@
 #include <thread>
 #include <vector>
 
+#include "workload/host/stream.h"
 #include "workload/sandbox/bundle.h"
 #include "workload/sandbox/container_state.h"
 #include "workload/sandbox/network.h"
@@ -50,6 +51,12 @@ class Pod {
   /// Stops all other containers, and waits for them.
   void stop_except(const Bundles& kept);
   std::vector<ContainerState> states() const;
+  /// True if each task has finished, and each other container has run for a second.
+  bool is_up() const;
+  /// Runs a command in a container, with its user, limits and confinement. One call at a time. A container that does
+  /// not run gives an exit code other than 0. Errors: those of stream_command.
+  Result<CommandEnd> execute(const std::string& name, const std::vector<std::string>& words,
+                             const Streams& streams) const;
 
  private:
   using Time = std::chrono::steady_clock::time_point;
@@ -61,6 +68,7 @@ class Pod {
     bool is_stopping = false, has_finished = false;
     std::uint64_t restarts = 0;
     Time stable_at{};  ///< It counts as restarting until then.
+    Time started_at{};
   };
   void supervise(Container& container);
   Result<int> run_once(Container& container);

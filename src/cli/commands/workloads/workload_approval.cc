@@ -15,6 +15,7 @@
 #include "cli/frame/progress.h"
 #include "cli/frame/signing_key.h"
 #include "workload/image/archive.h"
+#include "workload/manifests/claims.h"
 
 namespace holdfast::cli {
 namespace {
@@ -27,6 +28,47 @@ struct ApprovalOptions {
   ClientOptions client;
 };
 
+void print_release_row(std::string_view label, const std::string& value) {
+  if (!value.empty()) print_line(fmt::format("  {:11} {}", label, value));
+}
+
+/// A line break in a value must not pass for another row.
+std::string words_in_one_line(const std::vector<std::string>& words) {
+  std::string out;
+  for (const std::string& word : words) {
+    if (!out.empty()) out += ' ';
+    out += is_plain_line(word) ? shell_word(word) : boost::json::serialize(boost::json::string(word));
+  }
+  return out;
+}
+
+void print_saved_volumes(const sealed::WorkloadSpec& spec) {
+  for (const sealed::VolumeSpec& volume : spec.volumes) {
+    if (volume.method == sealed::VolumeSpec::Method::files) print_line("volume " + volume.name + ": saved as files");
+    if (volume.method != sealed::VolumeSpec::Method::command) continue;
+    print_line(fmt::format("volume {}: saved by a command in {}", volume.name, volume.container));
+    print_release_row("save", words_in_one_line(volume.save));
+    print_release_row("needs", words_in_one_line(volume.needs));
+    print_release_row("restore-when", words_in_one_line(volume.restore_when));
+    print_release_row("restore", words_in_one_line(volume.restore));
+    print_release_row("restore-to", volume.restore_to);
+    print_release_row("ready", words_in_one_line(volume.ready));
+    print_release_row("timeout", fmt::format("{} s", volume.timeout_s));
+  }
+  if (const auto unsaved = spec.unsaved_volumes(); !unsaved.empty())
+    print_line(fmt::format("not saved     {}", fmt::join(unsaved, ", ")));
+}
+
+/// A cluster's manifests are private, so a statement that lists some claims also lists the others.
+void note_unlisted_volume(sealed::WorkloadSpec& spec, const std::string& name) {
+  if (std::ranges::count(spec.volumes, name, &sealed::VolumeSpec::name) > 0) return;
+  print_warning(
+      fmt::format("volume '{}' is in no backup, escrow copy or handover. Under the file's top-level "
+                  "'volumes', give it 'files', a 'save' command, or 'none'",
+                  to_plain(name)));
+  if (spec.cluster && !spec.volumes.empty()) spec.volumes.push_back({name});
+}
+
 /// Everything that a signer agrees to.
 void print_containers(const sealed::WorkloadSpec& spec) {
   if (spec.cluster) {
@@ -35,27 +77,20 @@ void print_containers(const sealed::WorkloadSpec& spec) {
     for (const Hash& image : spec.cluster->images) print_line("image         " + sealed::image_digest_text(image));
   }
   for (const sealed::ContainerSpec& container : spec.containers) {
-    const auto row = [](std::string_view label, const std::string& value) {
-      if (!value.empty()) print_line(fmt::format("  {:12}{}", label, value));
-    };
-    // A line break in a value must not pass for another row.
-    const auto one_line = [](const std::string& text) {
-      return is_plain_line(text) ? shell_word(text) : boost::json::serialize(boost::json::string(text));
-    };
+    const auto row = print_release_row;
     print_line("container " + container.name);
     row("image", sealed::image_digest_text(container.image));
-    std::string command;
-    for (const std::string& word : container.command) command += (command.empty() ? "" : " ") + one_line(word);
-    row("command", command.empty() ? "the image's" : command);
+    row("command", container.command.empty() ? "the image's" : words_in_one_line(container.command));
     row("user", container.user);
     row("workdir", container.workdir);
-    for (const auto& [name, value] : container.environment) row("environment", name + "=" + one_line(value));
+    for (const auto& [name, value] : container.environment) row("environment", name + "=" + words_in_one_line({value}));
     for (const auto& [path, volume] : container.volumes) row("volume", fmt::format("{} at {}", volume, path));
     row("tmpfs", fmt::format("{}", fmt::join(container.tmpfs, ", ")));
     row("secrets", fmt::format("{}", fmt::join(container.secrets, ", ")));
     if (container.restart == sealed::Restart::on_failure) row("restart", "on-failure");
     row("limits", fmt::format("{} of memory, {} processes", size_text(container.memory_bytes), container.processes));
   }
+  print_saved_volumes(spec);
 }
 
 Result<StatementFile> read_workload_statement(const std::string& path) {
@@ -80,6 +115,7 @@ Result<void> print_release(const sealed::ModuleStatement& statement, const std::
     return {};
   }
   HF_TRY(const auto release, workload::ClusterRelease::parse(manifests, *statement.cluster()));
+  print_saved_volumes(statement.workload.value_or(sealed::WorkloadSpec{}));
   print_cluster_release(release, shown);
   return {};
 }
@@ -102,6 +138,10 @@ Result<WorkloadSubmission> make_submission(const ApprovalOptions& options) {
     HF_TRY(const auto release, build_cluster_release(file, scratch, bytes_max));
     manifests = release.encode();
     file.spec.cluster = release.spec(manifests);
+    HF_CHECK(workload::check_saved_claims(release.objects, file.spec.volumes));
+    for (const auto& claim : workload::claims_of(release.objects)) note_unlisted_volume(file.spec, claim.first);
+  } else {
+    for (const std::string& name : file.spec.unsaved_volumes()) note_unlisted_volume(file.spec, name);
   }
   return WorkloadSubmission{sealed::workload_statement(file.name, file.version, std::move(file.spec)),
                             std::move(manifests)};

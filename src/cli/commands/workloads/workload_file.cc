@@ -26,8 +26,9 @@ class WorkloadFileReader {
     const agreement::Terms terms =
         has_manifests
             ? agreement::Terms(root, "a workload file with manifests",
-                               {"workload", "version", "manifests", "images", "services", "omit"}, findings_)
-            : agreement::Terms(root, "a workload file", {"workload", "version", "containers", "manifests"}, findings_);
+                               {"workload", "version", "manifests", "images", "services", "omit", "volumes"}, findings_)
+            : agreement::Terms(root, "a workload file", {"workload", "version", "containers", "manifests", "volumes"},
+                               findings_);
     if (const Node* node = terms.required("workload", "the workload's name in the agreement")) {
       out_.name = text(*node, "a name");
       if (!sealed::is_release_name(out_.name)) expected(*node, "a name with a-z, 0-9 and '-'");
@@ -40,6 +41,10 @@ class WorkloadFileReader {
     } else if (const Node* node = terms.required("containers", "the containers, by name")) {
       agreement::each_named(*node, "container", sealed::kContainersMax, findings_,
                             [this](const Node::Member& member) { read_container(member); });
+    }
+    if (const Node* node = terms.optional("volumes")) {
+      if (node->kind != Node::Kind::map) expected(*node, "a mapping such as {uploads: files}");
+      for (const Node::Member& member : node->members) read_volume(member);
     }
     return std::move(out_);
   }
@@ -108,6 +113,36 @@ class WorkloadFileReader {
       } else {
         out_.named_images[member.key].path = folder_ / text(member.value, "a path");
       }
+    }
+  }
+
+  void read_volume(const Node::Member& member) {
+    using Method = sealed::VolumeSpec::Method;
+    sealed::VolumeSpec& volume = out_.spec.volumes.emplace_back();
+    volume.name = member.key;
+    if (member.value.kind != Node::Kind::map) {
+      if (member.value.text == "files") {
+        volume.method = Method::files;
+      } else if (member.value.text != "none") {
+        expected(member.value, "how the volume is saved: 'files', 'none', or a mapping with a 'save' command");
+      }
+      return;
+    }
+    const agreement::Terms terms(
+        member.value, "a volume",
+        {"container", "save", "restore", "restore-when", "restore-to", "ready", "needs", "timeout"}, findings_);
+    constexpr std::string_view kWords = "a list of words, such as [pg_dump, app]";
+    volume.method = Method::command;
+    if (const Node* node = terms.required("container", "the container in which the commands run"))
+      volume.container = text(*node, "a container's name");
+    volume.save = list(terms.required("save", "a command that writes the data to standard output"), kWords);
+    volume.restore = list(terms.optional("restore"), kWords);
+    volume.restore_when = list(terms.optional("restore-when"), kWords);
+    volume.ready = list(terms.optional("ready"), kWords);
+    volume.needs = list(terms.optional("needs"), "a list of containers");
+    if (const Node* node = terms.optional("restore-to")) volume.restore_to = text(*node, "a file in the volume");
+    if (const Node* node = terms.optional("timeout")) {
+      volume.timeout_s = agreement::number_of(*node, "a number of seconds, up to 86400", 86400, findings_).value_or(0);
     }
   }
 

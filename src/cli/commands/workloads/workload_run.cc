@@ -9,7 +9,9 @@
 #include <boost/url/parse.hpp>
 #include <filesystem>
 #include <memory>
+#include <thread>
 
+#include "agreement/syntax/spelling.h"
 #include "base/file.h"
 #include "base/gateway_proof.h"
 #include "base/json_access.h"
@@ -24,16 +26,19 @@
 #include "workload/cluster/secrets.h"
 #include "workload/runner.h"
 #include "workload/sandbox/output_log.h"
+#include "workload/snapshots/lifecycle.h"
 
 namespace holdfast::cli {
 namespace {
 
 /// The key of the authority inside a sandbox is discarded at once, so its certificates need no renewal.
 constexpr int kSandboxCertificateDays = 3650;
+/// In the workload's folder: the image archives of the snapshot that is being restored.
+constexpr const char* kRestoredImages = "/scratch/restored";
 
 struct WorkloadRunOptions {
   std::string name, machine, secrets, image_limit, state = kWorkloadStateDefault;
-  std::string kubeconfig, network, registry, kubectl;
+  std::string kubeconfig, network, registry, kubectl, restore;
   bool is_gateway_only = false;
   std::vector<std::string> images;
   GatewayFlags gateway;
@@ -132,11 +137,13 @@ Result<Descriptor> lock_workload(const std::string& folder) {
   return lock;
 }
 
-/// The files given with --image, then those in the machine's inbox, newest first.
-std::vector<std::string> image_candidates(const WorkloadRunOptions& options, const std::string& inbox) {
+/// The files given with --image, then those of a snapshot and in the machine's inbox, newest first.
+std::vector<std::string> image_candidates(const WorkloadRunOptions& options, const std::string& folder) {
   std::vector<std::filesystem::directory_entry> waiting;
   std::error_code ignored;
-  for (const auto& file : std::filesystem::directory_iterator(inbox, ignored)) waiting.push_back(file);
+  for (const char* each : {kRestoredImages, "/inbox"}) {
+    for (const auto& file : std::filesystem::directory_iterator(folder + each, ignored)) waiting.push_back(file);
+  }
   std::ranges::sort(waiting, std::greater(), [&ignored](const auto& file) { return file.last_write_time(ignored); });
   std::vector<std::string> out = options.images;
   for (const auto& file : waiting) out.push_back(file.path());
@@ -149,9 +156,12 @@ Result<void> import_missing_images(const WorkloadRunOptions& options, const work
   const workload::ImageStore store(launch.images_folder);
   const auto is_missing = [&store](const sealed::ContainerSpec& each) { return !store.has(each.image); };
   const std::string scratch = folder + "/scratch", inbox = folder + "/inbox";
+  const auto is_wanted = [&](const Hash& id) {
+    return spec.volumes.empty() ? !store.has(id) : store.find_layout(id).empty();
+  };
   std::string others;
-  for (const std::string& path : image_candidates(options, inbox)) {
-    if (std::ranges::none_of(spec.containers, is_missing)) break;
+  for (const std::string& path : image_candidates(options, folder)) {
+    if (std::ranges::none_of(spec.images(), is_wanted)) break;
     launch.gateway.notify("reading " + path);
     const auto archive = workload::ImageArchive::open(path, scratch, bytes_max);
     if (!archive && std::ranges::count(options.images, path) > 0) return tl::unexpected<Error>(archive.error());
@@ -159,11 +169,13 @@ Result<void> import_missing_images(const WorkloadRunOptions& options, const work
     for (const workload::Image& image : archive ? archive->images() : std::vector<workload::Image>()) {
       if (std::ranges::count(spec.images(), image.id) == 0) {
         others += fmt::format("; {} has {}", path, sealed::image_digest_text(image.id));
-      } else if (!store.has(image.id)) {
+      } else if (is_wanted(image.id)) {
         HF_CHECK(store.import(*archive, image, scratch));
       }
     }
   }
+  std::error_code ignored;
+  std::filesystem::remove_all(folder + kRestoredImages, ignored);
   const auto missing = std::ranges::find_if(spec.containers, is_missing);
   if (missing == spec.containers.end()) return {};
   return fail(Code::invalid, "workload.image.digest", missing->name,
@@ -240,9 +252,30 @@ Result<workload::ClusterSetup> open_cluster(const WorkloadRunOptions& options, c
                   inbox,
                   network.descriptor(),
                   bytes_max,
-                  [&options, inbox] { return image_candidates(options, inbox); }};
+                  [&options, folder] { return image_candidates(options, folder); }};
   HF_CHECK(workload::install_admission(out.kubectl));
   return out;
+}
+
+Result<workload::RestoreRequest> restore_request(const std::string& option, const workload::Launch& launch) {
+  const auto snapshot = agreement::parse_count(option);
+  if (!snapshot && !option.empty() && option != "none")
+    return fail(Code::invalid, "cli.usage", "--restore", "expected a snapshot's number, or 'none'");
+  return workload::RestoreRequest{snapshot.value_or(0), option == "none", launch.pod.secrets_folder,
+                                  launch.output_folder + kRestoredImages};
+}
+
+/// A gateway that restarts after a handover starts nothing, but the successor may still ask it to delete the volumes.
+Result<int> await_volume_deletion(const workload::SnapshotSetup& setup, ServerControl& control, Error moved) {
+  HF_TRY(const workload::VolumeState state, setup.data.read_state());
+  if (!workload::awaits_deletion(state)) return tl::unexpected<Error>(std::move(moved));
+  setup.notify("the workload has been handed over; its volumes stay until the successor asks for their deletion");
+  while (!control.fetch_release()) {
+    HF_TRY(const bool is_deleted, workload::delete_volumes_if_asked(setup, state));
+    if (is_deleted) return exit_ok;
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+  }
+  return fail(Code::unavailable, "workload.interrupted", "", "the server serves again; run this command again");
 }
 
 Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
@@ -251,6 +284,7 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   const std::string state =
       std::filesystem::weakly_canonical(std::filesystem::absolute(options.state, ignored), ignored);
   HF_TRY(workload::Launch launch, make_launch(options, state, as_json));
+  HF_TRY(const workload::RestoreRequest restore, restore_request(options.restore, launch));
   HF_CHECK(workload::prepare_host(options.kubeconfig.empty()));
   prctl(PR_SET_DUMPABLE, 0);  // A core dump would hold keys and the workload's traffic.
   HF_TRY(const ServerControl::Settings settings, control_settings(options));
@@ -262,8 +296,9 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
            json_member(control.listed(), "release").is_null();
   };
   const Result<sealed::ModuleStatement> release = control.fetch_release();
-  if (!must_remove_pods(release)) HF_CHECK(release);
-  HF_CHECK(check_gateway_names(launch.gateway, control.listed()));
+  const bool has_moved = !release && release.error().slug == "handover.moved" && !options.is_gateway_only;
+  if (!must_remove_pods(release) && !has_moved) HF_CHECK(release);
+  if (!has_moved) HF_CHECK(check_gateway_names(launch.gateway, control.listed()));
   HF_TRY(const Descriptor lock, lock_workload(folder));
   HF_TRY(const auto network,
          settings.is_cluster ? workload::SandboxNetwork::attach(options.network) : workload::SandboxNetwork::create());
@@ -271,6 +306,14 @@ Result<int> run_workload(const WorkloadRunOptions& options, bool as_json) {
   if (settings.is_cluster) {
     HF_TRY(cluster, open_cluster(options, launch, network, control));
     launch.cluster = &cluster;
+  }
+  const auto data = settings.is_cluster ? workload::open_cluster_data(cluster) : workload::open_local_data(launch);
+  workload::SnapshotSetup snapshots{control.snapshots(), *data, settings.machine, launch.gateway.notify};
+  if (has_moved) return await_volume_deletion(snapshots, control, release.error());
+  if (release && !options.is_gateway_only) {
+    HF_TRY(snapshots.state,
+           workload::prepare_volumes(snapshots, release->workload.value_or(sealed::WorkloadSpec{}), restore));
+    launch.snapshots = &snapshots;
   }
   HF_CHECK(add_vault_access(settings, launch));
   const auto unpack = [&](const Result<sealed::ModuleStatement>& fetched) -> Result<sealed::WorkloadSpec> {
@@ -317,6 +360,9 @@ void add_workload_run(CLI::App& group, Session& session) {
   run->add_option("--secrets", options->secrets,
                   "Folder with one file for each secret (default: STATE/workloads/NAME/secrets)");
   run->add_option("--machine", options->machine, "Name of this machine in the public log (default: the host name)");
+  CLI::Option* const restore =
+      run->add_option("--restore", options->restore,
+                      "Snapshot to restore if there are no volumes: its number, or none (default: the newest)");
   run->add_option("--stop-timeout", options->stop_timeout_s, "Seconds that containers get to stop (default: 10)")
       ->check(whole_number());
   CLI::Option* const kubeconfig = run->add_option("--kubeconfig", options->kubeconfig,
@@ -329,7 +375,8 @@ void add_workload_run(CLI::App& group, Session& session) {
           ->needs(kubeconfig);
   run->add_flag("--gateway-only", options->is_gateway_only, "Relay for a cluster that another machine deploys to")
       ->needs(kubeconfig)
-      ->excludes(registry);
+      ->excludes(registry)
+      ->excludes(restore);
   run->add_option("--kubectl", options->kubectl, "Path of kubectl (default: from the system's folders)")
       ->needs(kubeconfig);
   add_image_limit(*run, options->image_limit);

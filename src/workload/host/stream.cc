@@ -1,0 +1,130 @@
+#include "workload/host/stream.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/syscall.h>
+
+#include <array>
+#include <condition_variable>
+#include <csignal>
+#include <mutex>
+
+namespace holdfast::workload {
+namespace {
+
+constexpr std::size_t kStreamChunkBytes = 64U << 10, kMessageBytesKept = 16U << 10;
+constexpr int kStopCheckEveryMs = 100, kAbortWithinMs = 2000;
+
+Result<void> check_not_stopped(const std::stop_token& stop) {
+  if (!stop.stop_requested()) return {};
+  return fail(Code::unavailable, "workload.interrupted", "", "a stop, an upgrade or a handover interrupted this work");
+}
+
+Result<void> open_pipe(Descriptor& reader, Descriptor& writer) {
+  std::array<int, 2> ends{};
+  if (pipe2(ends.data(), O_CLOEXEC) != 0) return system_failure("open a pipe");
+  reader = Descriptor(ends[0]);
+  writer = Descriptor(ends[1]);
+  return {};
+}
+
+class StreamedChild {
+ public:
+  explicit StreamedChild(const Streams& streams) : streams_(streams) {}
+
+  Result<CommandEnd> run(const Command& command, const std::function<void()>& abort) {
+    HF_TRY(const pid_t child, start(command));
+    Result<void> pumped = pump(child);
+    if (!pumped) {
+      if (abort) {
+        abort();
+        output_ = Descriptor();
+        pollfd ended{process_.get(), POLLIN, 0};
+        poll(&ended, 1, kAbortWithinMs);
+      }
+      kill(child, SIGKILL);
+      kill(-child, SIGKILL);
+    }
+    const int exit_code = wait_for_exit(child);
+    HF_CHECK(std::move(pumped));
+    return CommandEnd{exit_code, std::move(messages_)};
+  }
+
+ private:
+  Result<pid_t> start(const Command& command) {
+    HF_CHECK(check_not_stopped(streams_.stop));
+    Descriptor input, output, errors;
+    HF_CHECK(open_pipe(input, input_));
+    HF_CHECK(open_pipe(output_, output));
+    HF_CHECK(open_pipe(errors_, errors));
+    if (fcntl(input_.get(), F_SETFL, O_NONBLOCK) != 0) return system_failure("configure a pipe");
+    return spawn(command, input.get(), streams_.output ? output.get() : errors.get(), errors.get());
+  }
+
+  Result<void> pump(pid_t child) {
+    process_ = Descriptor(static_cast<int>(syscall(SYS_pidfd_open, child, 0)));
+    if (!process_) return system_failure("open a process descriptor");
+    // If the program stops reading, its exit code says whether that is a failure.
+    const ByteSink feed = [this](ByteView bytes) -> Result<void> {
+      while (input_ && !bytes.empty()) HF_CHECK(step(bytes));
+      return check_not_stopped(streams_.stop);
+    };
+    if (streams_.input) HF_CHECK(streams_.input(feed));
+    input_ = Descriptor();
+    ByteView nothing;
+    while (output_ || errors_ || process_) HF_CHECK(step(nothing));
+    return {};
+  }
+
+  Result<void> step(ByteView& unsent) {
+    HF_CHECK(check_not_stopped(streams_.stop));
+    if (std::chrono::steady_clock::now() > started_ + streams_.timeout) {
+      return fail(Code::unavailable, "workload.command.timeout", "",
+                  "the command did not end in time; correct it, or raise the volume's 'timeout'");
+    }
+    std::array<pollfd, 4> watched{{{input_.get(), POLLOUT, 0},
+                                   {output_.get(), POLLIN, 0},
+                                   {errors_.get(), POLLIN, 0},
+                                   {process_.get(), POLLIN, 0}}};
+    if (poll(watched.data(), watched.size(), kStopCheckEveryMs) <= 0) return {};
+    if (watched[0].revents != 0) {
+      const ssize_t sent = write(input_.get(), unsent.data(), unsent.size());
+      if (sent > 0) unsent.remove_prefix(static_cast<std::size_t>(sent));
+      if (sent < 0 && errno == EPIPE) input_ = Descriptor();
+    }
+    if (watched[1].revents != 0) {
+      if (const ByteView bytes = read_from(output_); !bytes.empty()) HF_CHECK(streams_.output(bytes));
+    }
+    if (watched[2].revents != 0) messages_ += read_from(errors_);
+    if (messages_.size() > kMessageBytesKept) messages_.erase(0, messages_.size() - kMessageBytesKept);
+    if (watched[3].revents != 0) process_ = Descriptor();
+    return {};
+  }
+
+  ByteView read_from(Descriptor& pipe) {
+    const ssize_t size = read(pipe.get(), chunk_.data(), chunk_.size());
+    if (size == 0) pipe = Descriptor();
+    return {chunk_.data(), size < 0 ? 0 : static_cast<std::size_t>(size)};
+  }
+
+  const Streams& streams_;
+  const std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
+  Descriptor input_, output_, errors_, process_;  ///< Each is closed when it has ended.
+  Bytes chunk_ = Bytes(kStreamChunkBytes, '\0');
+  std::string messages_;
+};
+
+}  // namespace
+
+Result<CommandEnd> stream_command(const Command& command, const Streams& streams, const std::function<void()>& abort) {
+  return StreamedChild(streams).run(command, abort);
+}
+
+Result<void> sleep_unless_stopped(const std::stop_token& stop, std::chrono::milliseconds time) {
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any().wait_for(lock, stop, time, [] { return false; });
+  return check_not_stopped(stop);
+}
+
+}  // namespace holdfast::workload

@@ -1,0 +1,34 @@
+// Streams any amount of data through a program, in constant memory.
+#pragma once
+
+#include <chrono>
+#include <stop_token>
+
+#include "workload/host/process.h"
+
+namespace holdfast::workload {
+
+using ByteSource = std::function<Result<void>(const ByteSink&)>;
+
+struct Streams {
+  ByteSource input{};
+  ByteSink output{};  ///< Without it, standard output counts among the messages.
+  std::stop_token stop{};
+  std::chrono::seconds timeout = std::chrono::hours(24);
+};
+
+struct CommandEnd {
+  int exit_code = 0;
+  std::string messages;  ///< the last 16 KiB of standard error
+};
+
+/// After an error, the program is killed before its input ends, so it cannot take a part for the whole. `abort` is then
+/// called first, for processes outside its process group. SIGPIPE must be ignored. Errors: those of the streams;
+/// unavailable "workload.command.timeout", "workload.interrupted", "workload.system".
+Result<CommandEnd> stream_command(const Command& command, const Streams& streams,
+                                  const std::function<void()>& abort = {});
+
+/// Errors: unavailable "workload.interrupted", as soon as a stop is requested.
+Result<void> sleep_unless_stopped(const std::stop_token& stop, std::chrono::milliseconds time);
+
+}  // namespace holdfast::workload

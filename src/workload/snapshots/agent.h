@@ -1,0 +1,78 @@
+#pragma once
+
+#include <condition_variable>
+#include <thread>
+
+#include "workload/snapshots/volume_copier.h"
+
+namespace holdfast::workload {
+
+/// Restores an instance's volumes, takes the snapshots that the server asks for, and stops the containers for a
+/// handover. It works on a thread of its own, and only its destructor blocks.
+class SnapshotAgent {
+ public:
+  using OnEnd = std::function<void(const Result<void>&)>;
+  /// Create it before the containers start. Its thread calls `on_end` if the instance must end, because a restore has
+  /// failed or the volumes are deleted.
+  SnapshotAgent(const SnapshotSetup& setup, Runtime& runtime, const PodEvents& events, OnEnd on_end);
+  SnapshotAgent(const SnapshotAgent&) = delete;
+  SnapshotAgent& operator=(const SnapshotAgent&) = delete;
+  ~SnapshotAgent();
+
+  /// Names the release that has started; null during an upgrade. It interrupts the work for the previous one.
+  void set_release(std::shared_ptr<const sealed::WorkloadSpec> release);
+  /// Passes on the demand of a policy that was requested at `asked`, and that the gateway has applied.
+  void set_demand(SnapshotDemand demand, Moment asked);
+  /// The server says that the service has moved to a successor.
+  void set_moved();
+  /// Why ports and destinations must be closed; empty if they may be open.
+  std::string_view closed_reason() const;
+
+ private:
+  using Phase = VolumeState::Phase;
+  /// One step's copy of the members that other threads change.
+  struct Work {
+    const sealed::WorkloadSpec& spec;
+    std::optional<SnapshotDemand> demand;
+    bool has_moved;
+    std::stop_token stop;
+  };
+
+  void run(const std::stop_token& stop);
+  Result<void> step(const Work& work);
+  Result<void> load(const Work& work);
+  Result<void> finish_restore(const Work& work);
+  Result<void> save(const Work& work, bool is_final);
+  Result<void> prepare_save(const Work& work, bool is_final);
+  Result<std::string> describe_contents(const sealed::WorkloadSpec& spec) const;
+  Result<void> stay_frozen(const Work& work);
+  Result<void> enter(Phase phase, std::set<std::string> volumes = {}, std::uint64_t last = 0);
+  Result<void> run_only(std::set<std::string> containers, const std::stop_token& stop);
+  Result<void> run_all(const std::stop_token& stop);
+  void interrupt();
+
+  const SnapshotSetup& setup_;
+  Runtime& runtime_;
+  const PodEvents& events_;
+  OnEnd on_end_;
+  bool is_held_ = false, has_ended_ = false, has_been_up_ = false;  ///< Only `thread_` uses them.
+
+  mutable std::mutex mutex_;  ///< guards the members from here to `thread_`
+  std::condition_variable_any changed_;
+  VolumeState state_;  ///< Only `thread_` changes it, and reads it without the mutex.
+  std::shared_ptr<const sealed::WorkloadSpec> release_;
+  std::optional<SnapshotDemand> demand_;  ///< empty until a policy is newer than `saved_at_`
+  Moment saved_at_;
+  bool has_moved_ = false, has_news_ = false;
+  std::stop_source interruption_;
+  std::jthread thread_;
+};
+
+inline constexpr std::string_view kClosedForRestore = "the volumes are being restored";
+inline constexpr std::string_view kClosedForHandover = "the workload is being handed over";
+
+inline bool is_handover(std::optional<SnapshotDemand> demand) {
+  return demand == SnapshotDemand::final || demand == SnapshotDemand::frozen;
+}
+
+}  // namespace holdfast::workload

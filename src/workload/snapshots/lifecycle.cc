@@ -1,0 +1,208 @@
+#include "workload/snapshots/lifecycle.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "base/file.h"
+#include "base/json_access.h"
+#include "base/plain.h"
+#include "workload/snapshots/format.h"
+
+namespace holdfast::workload {
+namespace {
+
+using Snapshots = std::vector<SnapshotInfo>;
+using VolumeNames = std::set<std::string>;
+
+std::string describe(const SnapshotInfo& snapshot) {
+  return fmt::format("snapshot {} of machine '{}' ({})", snapshot.id, snapshot.machine, to_rfc3339(snapshot.at));
+}
+
+Result<VolumeNames> existing_among(WorkloadData& data, VolumeNames names) {
+  HF_TRY(const VolumeNames existing, data.volumes());
+  std::erase_if(names, [&](const std::string& name) { return !existing.contains(name); });
+  return names;
+}
+
+Result<void> remove_existing(WorkloadData& data, const VolumeNames& names, WorkloadData::Removal removal) {
+  HF_TRY(const VolumeNames existing, existing_among(data, names));
+  return existing.empty() ? Result<void>() : data.remove(existing, removal);
+}
+
+bool has_volumes(const Snapshots& all) {
+  return std::ranges::any_of(all, [](const SnapshotInfo& each) { return !volumes_in(each).empty(); });
+}
+
+Result<SnapshotInfo> choose_snapshot(const Snapshots& all, std::uint64_t wanted) {
+  std::set<std::string> machines;
+  std::string newest;
+  for (const SnapshotInfo& each : all) {
+    if (each.id == wanted) return each;
+    if (machines.insert(each.machine).second)
+      newest += fmt::format("--restore {} for {}, or ", each.id, describe(each));
+  }
+  if (wanted != 0 || all.empty()) {
+    return fail(Code::not_found, "workload.restore.unknown", "",
+                fmt::format("there is no snapshot {}. Pass {}--restore none to start empty", wanted, newest));
+  }
+  if (machines.size() == 1 || !has_volumes(all)) return all.front();
+  return fail(Code::conflict, "workload.restore.ambiguous", "",
+              fmt::format("several machines have snapshots. Pass {}--restore none to start empty", newest));
+}
+
+/// Volumes that are incomplete, or of unknown origin, would be served and then saved as the newest snapshot.
+Result<void> check_kept_volumes(const SnapshotSetup& setup, const VolumeState& state, const Snapshots& all,
+                                const VolumeNames& missing, std::uint64_t wanted) {
+  const auto refuse = [](const std::string& reason) {
+    return fail(Code::conflict, "workload.restore.exists", "",
+                reason +
+                    ", and a restore never overwrites a volume. Move all volumes away to restore, or pass "
+                    "--restore none to start with those that exist");
+  };
+  if (wanted != 0 && wanted != state.restored) return refuse("this workload already has volumes here");
+  if (!has_volumes(all)) return {};
+  if (state.phase == VolumeState::Phase::unknown)
+    return refuse("the volumes here do not stem from " + describe(all.front()));
+  // The service may have returned to its former trustee.
+  if (awaits_deletion(state) && all.front().id > state.last)
+    return refuse("the volumes here were handed over before " + describe(all.front()));
+  const auto own = std::ranges::find_if(
+      all, [&](const SnapshotInfo& each) { return each.machine == setup.machine || each.id == state.restored; });
+  if (own != all.begin()) setup.notify("keeping the volumes here; the newest is " + describe(all.front()));
+  const SnapshotInfo& compared = own == all.end() ? all.front() : *own;
+  for (const std::string& name : volumes_in(compared)) {
+    if (missing.contains(name))
+      return refuse(fmt::format("volume '{}' of {} is missing here", name, describe(compared)));
+  }
+  return {};
+}
+
+/// An earlier release may have made the snapshot.
+Result<void> check_forms(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec, const SnapshotInfo& snapshot,
+                         const boost::json::object& forms) {
+  const VolumeNames saved = volumes_in(snapshot);
+  for (const std::string& name : saved) {
+    const auto volume = std::ranges::find(spec.volumes, name, &sealed::VolumeSpec::name);
+    if (volume != spec.volumes.end() && form_of(*volume) == json_string(forms, name)) continue;
+    return fail(Code::conflict, "workload.restore.release", name,
+                fmt::format("{} needs '{}' for this volume. Release the 'volumes' of version {} again, or choose "
+                            "another snapshot with --restore",
+                            describe(snapshot), json_text(forms, name), snapshot.version));
+  }
+  std::vector<std::string> absent = spec.unsaved_volumes();
+  for (const sealed::VolumeSpec& each : spec.volumes) {
+    if (each.method != sealed::VolumeSpec::Method::none && !saved.contains(each.name)) absent.push_back(each.name);
+  }
+  if (!absent.empty()) setup.notify(fmt::format("not in the snapshot, so not restored: {}", fmt::join(absent, ", ")));
+  return {};
+}
+
+Result<void> fetch_secrets(const SnapshotSetup& setup, std::uint64_t snapshot, const std::string& folder) {
+  namespace fs = std::filesystem;
+  HF_TRY(const boost::json::value secrets, read_json_part(setup.store, snapshot, kSecretsPart));
+  for (const auto& each : secrets.get_object()) {
+    const std::string name = each.key(), closed = fmt::format("/{}/", name);
+    const auto content = from_base64(json_string(each.value()));
+    if (!content || !is_plain_line(name) || closed.starts_with("//") || closed.find("/../") != std::string::npos) {
+      return fail(Code::corrupt, "workload.restore.damaged", kSecretsPart,
+                  "a secret of the snapshot is malformed; choose another snapshot with --restore");
+    }
+    const fs::path path = fs::path(folder) / name;
+    std::error_code unknown;
+    if (!fs::exists(path.parent_path(), unknown)) HF_CHECK(make_folder(path.parent_path()));
+    if (!fs::exists(fs::symlink_status(path, unknown))) {
+      HF_CHECK(write_file(path, *content, 0600));
+    } else if (read_file(path).value_or("") != *content) {
+      setup.notify(fmt::format("keeping secret '{}', which differs from the one in the snapshot", name));
+    }
+  }
+  return {};
+}
+
+Result<void> fetch_image(const SnapshotSetup& setup, std::uint64_t snapshot, const Hash& image,
+                         const std::string& folder) {
+  HF_CHECK(make_folder(folder));
+  const std::string path = fmt::format("{}/{}.tar", folder, to_hex(image.view()));
+  const Descriptor file(open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  if (!file) return system_failure("create " + path);
+  return setup.store.read(snapshot, image_part(image), [&](ByteView bytes) { return write_all(file.get(), bytes); });
+}
+
+Result<VolumeState> begin_restore(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec,
+                                  const SnapshotInfo& snapshot, const RestoreRequest& request) {
+  HF_TRY(const boost::json::value contents, read_json_part(setup.store, snapshot.id, kContentsPart));
+  HF_CHECK(check_forms(setup, spec, snapshot, json_object(contents, "volumes")));
+  setup.notify("restoring " + describe(snapshot));
+  HF_CHECK(fetch_secrets(setup, snapshot.id, request.secrets_folder));
+  const std::vector<Hash> images = spec.images();
+  for (const Hash& image : std::set(images.begin(), images.end())) {
+    if (std::ranges::count(snapshot.parts, image_part(image)) == 0 || setup.data.has_image(image)) continue;
+    // The trustee may have the image's file. Otherwise the import asks for it.
+    const Result<void> fetched = fetch_image(setup, snapshot.id, image, request.archives_folder);
+    if (!fetched) setup.notify("an image of the snapshot cannot be read: " + fetched.error().text());
+  }
+  VolumeState out{VolumeState::Phase::loading, snapshot.id};
+  if (volumes_in(snapshot).empty()) return out;
+  for (const auto& each : json_items(contents, "finished_jobs")) out.finished_jobs.insert(json_string(each));
+  return out;
+}
+
+}  // namespace
+
+Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec,
+                                    const RestoreRequest& request) {
+  using Phase = VolumeState::Phase;
+  HF_TRY(VolumeState state, setup.data.read_state());
+  Result<Snapshots> listed = request.is_declined ? Snapshots() : setup.store.list();
+  // It matters only to a machine without volumes that all snapshots have expired.
+  if (!listed && listed.error().slug != "workload.snapshot.expired") HF_CHECK(listed);
+  const Snapshots all = listed.value_or(Snapshots());
+  if (state.phase == Phase::loading) {
+    setup.notify("discarding what an interrupted restore wrote");
+    HF_CHECK(remove_existing(setup.data, state.volumes, WorkloadData::Removal::for_reuse));
+    if (request.is_declined) return VolumeState{Phase::starting};
+    HF_TRY(const SnapshotInfo snapshot,
+           choose_snapshot(all, request.snapshot != 0 ? request.snapshot : state.restored));
+    return begin_restore(setup, spec, snapshot, request);
+  }
+  VolumeNames wanted;
+  for (const sealed::VolumeSpec& each : spec.volumes) {
+    if (each.method != sealed::VolumeSpec::Method::none) wanted.insert(each.name);
+  }
+  HF_TRY(const VolumeNames existing, wanted.empty() ? setup.data.volumes() : existing_among(setup.data, wanted));
+  const bool has_nothing_to_lose = wanted.empty() && state.phase != Phase::unknown && !has_volumes(all);
+  if (!existing.empty() || has_nothing_to_lose) {
+    for (const std::string& name : existing) wanted.erase(name);
+    HF_CHECK(check_kept_volumes(setup, state, all, wanted, request.snapshot));
+    if (state.phase == Phase::unknown && request.is_declined) state.phase = Phase::starting;
+    return state;
+  }
+  HF_CHECK(listed);
+  if (all.empty() && request.snapshot == 0)
+    return VolumeState{request.is_declined || state.phase != Phase::unknown ? Phase::starting : Phase::unknown};
+  HF_TRY(const SnapshotInfo snapshot, choose_snapshot(all, request.snapshot));
+  return begin_restore(setup, spec, snapshot, request);
+}
+
+bool awaits_deletion(const VolumeState& state) { return state.phase == VolumeState::Phase::frozen && state.last != 0; }
+
+Result<bool> delete_volumes_if_asked(const SnapshotSetup& setup, const VolumeState& state) {
+  // The former trustee's server may be restarting, or gone for good.
+  if (!awaits_deletion(state) || !setup.store.is_deletion_asked(state.last).value_or(false)) return false;
+  HF_CHECK(remove_existing(setup.data, state.volumes, WorkloadData::Removal::for_good));
+  HF_TRY(const VolumeNames left, setup.data.volumes());
+  for (const std::string& name : state.volumes) {
+    if (left.contains(name))
+      return fail(Code::unavailable, "workload.volumes.remain", name, "this volume still exists; delete it yourself");
+  }
+  HF_CHECK(setup.store.report_deleted(state.last));
+  HF_CHECK(setup.data.write_state({VolumeState::Phase::frozen}));
+  setup.notify(fmt::format("deleted the volumes that the successor has restored: {}", fmt::join(state.volumes, ", ")));
+  if (!left.empty()) setup.notify(fmt::format("these volumes did not move, and remain: {}", fmt::join(left, ", ")));
+  return true;
+}
+
+}  // namespace holdfast::workload

@@ -1,0 +1,25 @@
+// What happens to the volumes while no container runs: before an instance starts, and after a handover.
+#pragma once
+
+#include "workload/snapshots/data.h"
+
+namespace holdfast::workload {
+
+struct RestoreRequest {
+  std::uint64_t snapshot = 0;  ///< 0: the newest
+  bool is_declined = false;    ///< The workload starts with the volumes that exist, or with empty ones.
+  std::string secrets_folder;
+  std::string archives_folder;  ///< gets the missing images, whose import verifies them
+};
+
+/// Decides whether the instance begins with a restore, and then fetches the missing images and secrets. It discards
+/// what an interrupted restore wrote. Errors: "workload.restore.*"; those of the store.
+Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::WorkloadSpec& spec,
+                                    const RestoreRequest& request);
+
+/// True if the successor may still ask for the volumes' deletion.
+bool awaits_deletion(const VolumeState& state);
+/// Deletes the volumes of the last snapshot if the successor asks for it. True once that is done and reported.
+Result<bool> delete_volumes_if_asked(const SnapshotSetup& setup, const VolumeState& state);
+
+}  // namespace holdfast::workload

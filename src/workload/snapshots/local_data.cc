@@ -1,0 +1,94 @@
+// A workload's data under runc: folders in the machine's state folder.
+#include <filesystem>
+
+#include "base/file.h"
+#include "workload/runner.h"
+#include "workload/snapshots/format.h"
+
+namespace holdfast::workload {
+namespace {
+
+class LocalData final : public WorkloadData {
+ public:
+  explicit LocalData(const Launch& launch) : pod_(launch.pod), images_(launch.images_folder) {}
+
+  Result<VolumeState> read_state() override {
+    const Result<std::string> text = read_file(state_file());
+    if (!text && text.error().code == Code::not_found) return VolumeState{};
+    HF_CHECK(text);
+    return VolumeState::parse(*text);
+  }
+
+  Result<void> write_state(const VolumeState& state) override {
+    HF_CHECK(make_folder(pod_.volumes_folder));
+    return write_file(state_file(), state.encode(), 0600);
+  }
+
+  Result<std::set<std::string>> volumes() override {
+    std::set<std::string> out;
+    std::error_code failed;
+    for (const auto& each : std::filesystem::directory_iterator(pod_.volumes_folder, failed)) {
+      if (const std::string name = each.path().filename(); sealed::is_release_name(name)) out.insert(name);
+    }
+    if (failed && failed != std::errc::no_such_file_or_directory) return system_failure("list " + pod_.volumes_folder);
+    return out;
+  }
+
+  Result<CommandEnd> run_tool(const std::string& volume, std::vector<std::string> words,
+                              const Streams& streams) override {
+    HF_TRY(const std::string env, find_program("env", "coreutils"));
+    words.insert(words.begin(), {env, "--chdir", kExposedFolder});
+    return stream_command(
+        {.words = std::move(words), .is_isolated = true, .exposed = folder_of(volume), .distrusts_exposed = true},
+        streams);
+  }
+
+  void detach() override {}
+  Result<void> require_unused(const std::string& /*volume*/, const std::stop_token& /*stop*/) override { return {}; }
+
+  /// The contents go first, because the trustee may have made the folder a link to another disk.
+  Result<void> remove(const std::set<std::string>& names, Removal /*removal*/) override {
+    for (const std::string& name : names) {
+      HF_TRY(const CommandEnd end, run_tool(name, {"sh", "-ec", "find . -mindepth 1 -delete; sync -f ."}, {}));
+      if (end.exit_code != 0 || std::remove(folder_of(name).c_str()) != 0) {
+        return fail(Code::unavailable, "workload.volumes.remain", folder_of(name),
+                    "this volume cannot be deleted; unmount and delete it yourself");
+      }
+    }
+    return sync_folder_of(state_file());
+  }
+
+  bool has_image(const Hash& image) override { return !images_.find_layout(image).empty(); }
+
+  ByteSource image_source(const Hash& image, const std::stop_token& stop) override {
+    if (!has_image(image)) return {};
+    return [this, image, stop](const ByteSink& sink) { return archive_folder(images_.find_layout(image), sink, stop); };
+  }
+
+  Result<std::map<std::string, std::string>> secrets(const sealed::WorkloadSpec& spec) override {
+    std::map<std::string, std::string> out;
+    for (const sealed::ContainerSpec& container : spec.containers) {
+      for (const std::string& name : container.secrets) {
+        HF_TRY(const std::string content, read_file(pod_.secrets_folder + "/" + name));
+        out[name] = to_base64(content);
+      }
+    }
+    return out;
+  }
+
+  Result<std::set<std::string>> finished_jobs() override { return {}; }
+
+ private:
+  std::string folder_of(const std::string& volume) const { return pod_.volumes_folder + "/" + volume; }
+  /// It is among the volumes, so that it is moved or deleted with them.
+  std::string state_file() const { return pod_.volumes_folder + "/.snapshot-state"; }
+
+  const PodSetup& pod_;
+  ImageStore images_;
+};
+
+}  // namespace
+
+std::unique_ptr<WorkloadData> open_local_data(const Launch& launch) { return std::make_unique<LocalData>(launch); }
+
+}  // namespace holdfast::workload

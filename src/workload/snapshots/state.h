@@ -1,0 +1,33 @@
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "base/result.h"
+
+namespace holdfast::workload {
+
+/// What the volumes hold. It is stored with them before each step, so that a killed gateway can continue.
+struct VolumeState {
+  enum class Phase : std::uint8_t {
+    unknown,   ///< No state is stored.
+    starting,  ///< The workload has not started completely on these volumes yet.
+    serving,
+    loading,   ///< A restore writes to `volumes`. After an interruption, they are discarded.
+    checking,  ///< The data is restored, and the `ready` commands have not passed yet.
+    freezing,  ///< A handover waits for the last snapshot.
+    frozen,    ///< `volumes` have not changed since the snapshot `last`.
+  };
+  Phase phase = Phase::unknown;
+  std::uint64_t restored = 0, last = 0;  ///< snapshots; 0: none
+  std::set<std::string> volumes{}, finished_jobs{};
+
+  bool is_restoring() const { return phase == Phase::loading || phase == Phase::checking; }
+  bool is_handing_over() const { return phase == Phase::freezing || phase == Phase::frozen; }
+  std::string encode() const;
+  /// An empty text is the unknown phase. Errors: corrupt "workload.volumes.state".
+  static Result<VolumeState> parse(const std::string& text);
+};
+
+}  // namespace holdfast::workload

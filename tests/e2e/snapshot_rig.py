@@ -1,0 +1,81 @@
+"""A trustee whose workload `site` has snapshots, and real gateways for it and for its successor."""
+import contextlib
+import http.client
+import json
+
+from custody.rig import Incumbent
+from holdfast import BINARY, HANG_SECONDS, free_port, run
+from workload_api import JSON, SECTION, with_workload
+from workload_rig import Instance, Site, wait_until
+
+
+class Machine(Instance):
+    def __init__(self, trustee, name, options, launcher=()):
+        self.folder, self.trustee, self.launcher = trustee.folder, trustee, launcher
+        if not (trustee.dir / "clients/gateway-site-us.key").exists():
+            run("key", "certificate", "--gateway", "site-us", "--dir", trustee.dir)
+        super().__init__(self, name, options)
+        self.volumes = self.state / "workloads/site/volumes"
+        trustee.others.append(self)
+
+    def run_command(self, machine, options):
+        return list(map(str, [*self.launcher, BINARY, "workload", "run", "site", "--dir", self.trustee.dir, "--as", "gateway-site-us",
+                              "--machine", machine, "--state", self.state, "--publish", "web=127.0.0.1:0", "--stop-timeout", 1, *options]))
+
+    def says(self, text):
+        """Waits for a message, or for a line in the output file."""
+        def both():
+            return self.printed() + self.logged()
+        wait_until(lambda: self.process.poll() is not None or text in both(), lambda: f"'{text}' in\n{both()}")
+        assert text in both(), both()
+        return self
+
+    def fails(self, code):
+        assert self.says(f"[{code}]").process.wait(HANG_SECONDS) != 0
+        return self.printed()
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+    def page(self, path="/"):
+        """None if the port is closed."""
+        connection = http.client.HTTPConnection(*self.says("is published").published(), timeout=60)
+        with contextlib.closing(connection), contextlib.suppress(ConnectionError):
+            connection.request("GET", path)
+            return connection.getresponse().read().decode()
+
+
+class SnapshotTrustee(Incumbent):
+    def __init__(self, folder, terms=""):
+        super().__init__(folder, edit=lambda text: with_workload(text, f"{SECTION}{terms}    snapshots: {{every: 1d, keep: 7d}}\n"))
+        config = self.dir / "holdfast.yaml"
+        config.write_text(config.read_text().replace("127.0.0.1:0", f"127.0.0.1:{free_port()}", 1))
+        self.releases = 0
+        self.start()
+
+    def submit(self, check=True, **members):
+        self.releases += 1
+        file = self.folder / "workload.yaml"
+        file.write_text(json.dumps({"workload": "site", "version": self.releases, **members}) + "\n")
+        return self.cli("workload", "submit", file, "--sign-with", self.folder / "bytedance.key", "-o", self.folder / "site.statement",
+                        profile="bytedance", check=check)
+
+    def release(self, **members):
+        self.submit(**members)
+        Site.approve(self)
+
+    def snapshot(self):
+        """The new snapshot's number, or None if it failed."""
+        done = self.cli("workload", "snapshot", "site", "--json", profile="oracle", check=False)
+        assert done.returncode == 0 or "workload.snapshot.failed" in done.stdout + done.stderr, done.stdout + done.stderr
+        return json.loads(done.stdout)["snapshots"][0]["snapshot"] if done.returncode == 0 else None
+
+    def snapshots(self):
+        return self.client("oracle").call("GET", "/v1/workloads/site/snapshots").json()["snapshots"]
+
+    def ask_for_deletion(self, snapshot):
+        """As the successor. True once a gateway has reported it."""
+        response = self.client("newco").call("POST", f"/v1/workloads/site/snapshots/{snapshot}/deletion", '{"step": "ask"}', JSON)
+        assert response.status == 200, response.body
+        return response.json()["deleted"]

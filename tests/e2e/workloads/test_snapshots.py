@@ -1,0 +1,201 @@
+"""Snapshots under runc: saving, restoring on another machine, and a handover. Shell scripts stand in for a database and a mirror."""
+import contextlib
+import os
+import re
+import shutil
+import sqlite3
+import subprocess
+import sys
+
+import pytest
+
+from holdfast import ROOT
+from snapshot_rig import Machine, SnapshotTrustee
+from workload_rig import Image, Site, descendants, needs_root, program_of, wait_until
+
+pytestmark = needs_root
+
+
+def sh(script):
+    return ["sh", "-ec", script]
+
+
+def service(script, **settings):
+    return {"image": "web.tar", "command": sh(f"trap exit TERM; {script}; echo up; sleep 3600 & wait"), **settings}
+
+
+CONTAINERS = {
+    "web": service("trap 'echo last >>/db/rows; exit' TERM; httpd -p 8000 -h /www", secrets=["key", "token"],
+                   volumes={"/www": "uploads", "/db": "database", "/cache": "cache"}),
+    "db": service("usleep 200000; touch /tmp/listens", volumes={"/db": "database", "/cache": "cache"}),
+    "storage": service("httpd -p 9000 -h /www"),
+    "mirror": service("true", user="app", volumes={"/state": "mirror", "/cache": "cache"})}
+# The tests steer these commands by files in the volume that is not saved.
+VOLUMES = {
+    "database": {"container": "db", "save": sh("[ ! -e /cache/script ] || . /cache/script; cat /db/rows"),
+                 "restore-when": ["test", "-e", "/tmp/listens"],
+                 "restore": sh("test -e /tmp/listens; cat >>/db/rows; while [ -e /cache/slow ]; do usleep 20000; done")},
+    "uploads": "files", "cache": "none",
+    "mirror": {"container": "mirror", "save": ["wget", "-qO-", "http://storage:9000/"], "needs": ["storage"], "restore-to": "own/state.db",
+               "ready": sh("echo erasing; test ! -e /cache/erasing; test -w /state/own/state.db")}}
+
+
+def put(folder, files):
+    for name, content in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(content)
+
+
+@pytest.fixture
+def old(tmp_path):
+    Image().save(tmp_path / "web.tar")
+    with SnapshotTrustee(tmp_path) as trustee:
+        yield trustee
+
+
+def start_first(old, **changes):
+    old.release(containers=CONTAINERS, volumes=VOLUMES | changes)
+    put(old.folder / "state-one/workloads/site/secrets", {"key": "first", "token": "t0ken"})
+    one = Machine(old, "one", ("--image", old.folder / "web.tar")).says("web: up").says("db: up")
+    put(one.volumes, {"database/rows": "mira\n", "uploads/index.html": "Zoë"})
+    return one
+
+
+def tree(folder):
+    def facts(path):
+        status = path.lstat()
+        content = path.readlink() if path.is_symlink() else path.is_file() and (path.read_bytes(), int(status.st_mtime))
+        return status.st_mode, status.st_uid, status.st_gid, status.st_nlink, content
+    return {path.relative_to(folder): facts(path) for path in (folder, *folder.rglob("*"))}
+
+
+def test_signers_see_how_each_volume_is_saved(old):
+    done = old.submit(containers=CONTAINERS, volumes={name: VOLUMES[name] for name in ("mirror", "uploads", "cache")})
+    assert re.findall(r"volume '(\w+)' is in no backup", done.stderr) == ["database"]
+    shown = " ".join(old.cli("workload", "show", "site", profile="treasury").stdout.split())
+    assert "needs storage restore-to own/state.db" in shown and "volume uploads: saved as files not saved cache, database" in shown
+    for volumes, cause in (({"uplods": "files"}, "no container has"), ({"uploads": None}, "how the volume is saved"),
+                           ({"mirror": VOLUMES["mirror"] | {"restore-to": "../x"}}, "relative to the volume"),
+                           ({"mirror": VOLUMES["mirror"] | {"needs": ["minio"]}}, "must name containers"),
+                           ({"database": VOLUMES["database"] | {"restore-when": []}}, "pg_isready")):
+        assert cause in old.submit(False, containers=CONTAINERS, volumes=volumes).stderr
+
+
+def test_another_machine_restores_everything_although_it_is_killed_twice(old):
+    one = start_first(old)
+    uploads = one.volumes / "uploads"
+    put(uploads, {"東" * 80 + "/line\nbreak": "x" * 300_000, "--remove-files": ""})
+    (uploads / "large").unlink()  # The image has it.
+    (uploads / "outside").symlink_to(old.folder / "web.tar")
+    os.link(uploads / "index.html", uploads / "same")
+    os.chown(uploads / "same", 3_000_000, 77)
+    os.mkfifo(uploads / "pipe", 0o600)
+    snapshot = old.snapshot()
+    assert snapshot and one.stop() == 0, one.printed() + one.logged()
+
+    own = old.folder / "state-two/workloads/site"
+    put(own, {"secrets/key": "second", "volumes/cache/slow": "", "volumes/cache/erasing": ""})
+    two = Machine(old, "two", ()).says("keeping secret 'key'").says("db: up")
+    rows = two.volumes / "database/rows"
+    wait_until(lambda: rows.exists() and rows.read_text(), two.logged)
+    assert "web: up" not in two.logged()
+    two.kill()
+    (two.volumes / "cache/slow").unlink()
+    two = Machine(old, "two", ()).says("discarding").says("web: up").says("[ready mirror] erasing")
+    two.kill()
+    two = Machine(old, "two", ()).says("waiting until volume 'mirror'").says("destination 'mail' is closed")
+    assert two.page() is None and [each["restored"] for each in old.snapshots()] == [False]
+    (two.volumes / "cache/erasing").unlink()
+    assert two.says("port 'web' is open again").page() == "Zoë" and old.snapshots()[-1]["restored"]
+    assert tree(two.volumes / "uploads") == tree(uploads) and rows.read_text() == "mira\n"
+    assert [(own / name).read_text() for name in ("secrets/key", "secrets/token", "volumes/mirror/own/state.db")] == ["second", "t0ken", "hello\n"]
+
+    newer = old.snapshot()
+    assert f"--restore {newer} for" in Machine(old, "three", ()).fails("workload.restore.ambiguous")
+    Machine(old, "three", ("--restore", 9999)).fails("workload.restore.unknown")
+    Machine(old, "one", ("--restore", newer)).fails("workload.restore.exists")
+    shutil.rmtree(one.volumes / "database")
+    assert "volume 'database'" in Machine(old, "one", ()).fails("workload.restore.exists")
+    (old.folder / "state-four/workloads/site/volumes/uploads").mkdir(parents=True)
+    Machine(old, "four", ()).fails("workload.restore.exists")
+    old.release(containers=CONTAINERS, volumes=VOLUMES | {"database": "files"})
+    Machine(old, "three", ("--restore", snapshot)).fails("workload.restore.release")
+    Site.assert_good(old)
+
+
+def test_commands_are_confined_and_a_failed_snapshot_disturbs_nothing(old):
+    one = start_first(old, database=VOLUMES["database"] | {"timeout": 3})
+    put(one.volumes, {"cache/script": """facts() { grep -E '^(Cap|Seccomp:|NoNewPrivs|Uid)' /proc/$1/status; cat /proc/$1/cgroup
+                                                   for each in net user mnt pid; do readlink /proc/$1/ns/$each; done; }
+                                         test "$(facts $$)" = "$(facts 1)" """})
+    good = old.snapshot()
+    assert good, one.logged()
+    for script, cause in (("echo half; echo mira@example.org >&2; exit 77", "'save' failed"), ("exit 0", "'save' printed nothing"),
+                          ("/bin/usleep 99000000 | cat", "[workload.command.timeout]")):
+        put(one.volumes, {"cache/script": script})
+        assert old.snapshot() is None and one.says(cause)
+    assert "/bin/usleep" not in map(program_of, descendants(one.process.pid))
+    (one.volumes / "cache/script").unlink()
+    with contextlib.closing(sqlite3.connect(one.volumes / "uploads/mira.db")) as database:
+        database.execute("create table people (name)")
+        assert old.snapshot() is None and one.says("[workload.snapshot.database]")
+    assert "mira" not in one.printed() and "mira@example.org" in one.logged() and "mira.db" in one.logged()
+    assert [each["snapshot"] for each in old.snapshots()] == [good] and one.page() == "Zoë" and one.logged().count(": up") == 4
+
+
+@pytest.mark.parametrize("restarts", [pytest.param(False, marks=pytest.mark.full), True])
+def test_a_handover_loses_no_write_and_deletes_only_what_moved(old, restarts):
+    one, new = start_first(old), old.successor()
+    new.sign()
+    put(one.volumes, {"cache/script": "exit 1"})
+    assert "workload.snapshot.failed" in new.take_over(check=False).stderr
+    assert one.says("port 'web' is open again").page() == "Zoë"
+    (one.volumes / "cache/script").unlink()
+    new.take_over()
+    last = re.search(r"saved snapshot (\d+), the last", one.says(", the last").printed())[1]
+    assert one.page() is None and not descendants(one.process.pid)
+    if restarts:
+        one.kill()
+        one = Machine(old, "one", ()).says("has been handed over")
+    two = Machine(new.start(), "two", ()).says("port 'web' is open again")
+    assert two.page() == "Zoë" and (two.volumes / "database/rows").read_text() == "mira\nlast\nlast\n"
+    new.take_over("--confirm")
+    assert (one.volumes / "database/rows").exists()
+    wait_until(lambda: old.ask_for_deletion(last), one.printed)
+    assert one.says("remain: cache").process.wait(60) == 0 and [each.name for each in one.volumes.glob("[a-z]*")] == ["cache"]
+
+
+@pytest.mark.full
+def test_a_failed_restore_starts_no_app_and_can_be_declined(old):
+    one = start_first(old, database=VOLUMES["database"] | {"restore": sh("cat >/db/rows; exit 1")})
+    assert old.snapshot() and one.stop() == 0
+    two = Machine(old, "two", ())
+    assert two.fails("workload.command.failed") and "web: up" not in two.logged()
+    two = Machine(old, "two", ("--restore", "none")).says("web: up")
+    assert two.page() == "hello\n" and not (two.volumes / "database/rows").exists()
+
+
+@pytest.mark.full
+def test_postgresql_is_refused_as_files_and_saved_on_schedule_by_its_dump(tmp_path):
+    sys.path.append(str(ROOT / "examples/workload"))
+    import oci_image
+    layer = oci_image.package_layer(["postgresql", "dash", "coreutils"], without=["libllvm*", "libz3*", "locales", "libc-l10n"])
+    oci_image.write_layout(tmp_path / "image", [layer], {"User": "app", "StopSignal": "SIGINT", "Env": ["PGDATA=/db/data", "PGDATABASE=postgres"]})
+
+    def tool(script):
+        return sh(f"PATH=$(echo /usr/lib/postgresql/*/bin):$PATH; export PGHOST=localhost; {script}")
+    count = "create table if not exists starts (); insert into starts default values; select count(*) from starts"
+    containers = {"db": {"image": "image", "volumes": {"/db": "database"},
+                         "command": tool("[ -e $PGDATA ] || initdb --no-sync; exec postgres -k /tmp -c jit=off")},
+                  "app": {"image": "image", "restart": "on-failure", "command": tool(f"psql -qtAc '{count}'")}}
+    with SnapshotTrustee(tmp_path) as old:
+        old.release(containers=containers, volumes={"database": "files"})
+        one = Machine(old, "one", ("--image", tmp_path / "image")).says("app: 1\n")
+        assert old.snapshot() is None and one.says("has a PostgreSQL database")
+        old.release(containers=containers, volumes={"database": {
+            "container": "db", "save": tool("pg_dump --clean --if-exists"), "restore-when": tool("pg_isready"),
+            "restore": tool("psql -q -v ON_ERROR_STOP=1 --single-transaction -f -")}})
+        with pytest.raises(subprocess.TimeoutExpired):
+            one.process.wait(30)  # The first snapshot is due a minute after the start.
+        assert one.says("saved snapshot").stop() == 0
+        Machine(old, "two", ()).says("app: 2\n")

@@ -1,0 +1,86 @@
+"""Claims are saved, handed over, deleted and restored. The one cluster is emptied, and then serves as the successor's."""
+import contextlib
+import json
+import re
+import shutil
+
+import oci_image
+from kube_cluster import KUBECTL, REGISTRY, WITH_OWN_VAR_LIB, Cluster, write_busybox_image
+from kube_site import CLAIM, job, manifest, server, service
+from snapshot_rig import Machine, SnapshotTrustee
+from workload_api import KUBERNETES
+from workload_rig import descendants, program_of, wait_until
+
+MOUNT = [{"name": "data", "mountPath": "/data"}]
+WEB = "trap 'echo last >>/data/log; exit' TERM; echo $KEY >/tmp/key; ln -s /data /tmp/data; httpd -p 8000 -h /tmp; sleep inf & wait"
+DATABASE = "trap exit TERM; httpd -p 8000 -h /data; sleep inf & wait"
+VOLUMES = {"data-db-0": {"container": "StatefulSet/db/main", "save": ["cat", "/data/rows"], "restore": ["sh", "-c", "cat >>/data/rows"],
+                         "restore-when": ["test", "-e", "/tmp/accepts"], "ready": ["test", "-s", "/data/rows"]},
+           "uploads": "files"}
+
+
+def with_uploads(each):
+    pod = each["spec"]["template"]["spec"]
+    pod["volumes"], pod["containers"][0]["volumeMounts"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "uploads"}}], MOUNT
+    return each
+
+
+OBJECTS = [service(), manifest("PersistentVolumeClaim", "uploads", spec=CLAIM), with_uploads(job("seed", "echo seeded >>/data/log")),
+           with_uploads(server(command=["sh", "-c", WEB], envFrom=[{"secretRef": {"name": "web"}}])),
+           server(name="db", kind="StatefulSet", command=["sh", "-c", DATABASE], volumeMounts=MOUNT,
+                  spec={"serviceName": "db", "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": CLAIM}]})]
+
+
+def empty(cluster):
+    cluster.kubectl("delete", "configmaps,secrets,services", "--all")
+    cluster.kubectl("delete", "configmaps,secrets", "--all", "--namespace=holdfast-system")
+    cluster.kubectl("replace", "--force", "--filename", cluster.folder / "disks.yaml")
+    registry = next(pid for pid in descendants(cluster.process.pid) if program_of(pid) == "docker-registry")
+    shutil.rmtree(f"/proc/{registry}/root/var/lib/images/docker/registry/v2/repositories/site")
+
+
+def test_a_successor_gets_the_claims_images_and_secrets_and_runs_no_finished_job(tmp_path):
+    oci_image.write_layout(tmp_path / "tar", [oci_image.package_layer(["tar", "dash", "coreutils", "findutils", "diffutils"])], {})
+    (tmp_path / "objects.yaml").write_text("".join(f"---\n{json.dumps(each)}\n" for each in OBJECTS))
+    (tmp_path / "secrets/web").mkdir(parents=True)
+    (tmp_path / "secrets/web/KEY").write_text("s3cret")
+    with contextlib.ExitStack() as cleanup:
+        cluster = Cluster(tmp_path, cleanup)
+        cluster.node.run(*WITH_OWN_VAR_LIB, "skopeo", "--insecure-policy", "copy", "--preserve-digests", "--dest-tls-verify=false",
+                         f"oci:{tmp_path}/tar:latest", f"docker://{REGISTRY}/tar:1")
+        hand_over(cluster, cleanup.enter_context(SnapshotTrustee(tmp_path, KUBERNETES)))
+
+
+def hand_over(cluster, old):
+    def deployer(trustee, name, *options):
+        return Machine(trustee, name, ("--network", cluster.border.path, "--kubeconfig", cluster.folder / "kubeconfig", "--kubectl", KUBECTL,
+                                       "--registry", REGISTRY, *options), WITH_OWN_VAR_LIB)
+
+    def in_database(script):
+        return cluster.kubectl("exec", "statefulset/db", "--", "sh", "-ec", script)
+
+    def running():
+        return cluster.kubectl("get", "pods", "--selector=app", "--field-selector=status.phase=Running", "--output=name").split()
+
+    image = write_busybox_image(old.folder / "app", "true")
+    old.release(manifests=["objects.yaml"], images={"app": "app"}, volumes=VOLUMES)
+    one = deployer(old, "one", "--image", image, "--secrets", old.folder / "secrets").says("rollout: ready")
+    digest = in_database("head -c 5000000 /dev/urandom >/data/rows; touch /tmp/accepts; md5sum /data/rows")
+    assert old.snapshot(), one.printed() + one.logged()
+    new = old.successor()
+    new.sign()
+    new.take_over()
+    last = re.search(r"saved snapshot (\d+), the last", one.says(", the last").printed())[1]
+    assert one.page() is None and running() == []
+    new.start().take_over("--confirm")
+    old.ask_for_deletion(last)
+    assert one.says("deleted the volumes").process.wait(60) == 0 and cluster.kubectl("get", "pvc", "--output=name") == ""
+
+    empty(cluster)
+    deployer(new, "two").says("rolling-out").says("[restore-when").kill()
+    two = deployer(new, "two").says("discarding").says("restoring snapshot").says("rolling-out")
+    assert wait_until(running, two.printed) == ["pod/db-0"] and two.page() is None
+    in_database("touch /tmp/accepts")
+    two.says("port 'web' is open again").says("rollout: ready")
+    assert (two.page("/key"), two.page("/data/log"), in_database("md5sum /data/rows")) == ("s3cret\n", "seeded\nlast\n", digest)
+    assert cluster.kubectl("get", "jobs", "--output=name") == ""
