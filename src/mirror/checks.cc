@@ -19,9 +19,10 @@ constexpr const char* kDueChecks = R"(
   SELECT subject, c.collection, stage IS 'requested', is_waived, residue IS NOT NULL,
          stage IS NULL OR hold = 'approved' AND (deleted_at < ?1 OR NOT EXISTS (
            SELECT 1 FROM rows r WHERE r.subject = c.subject AND r.collection = c.collection))
-  FROM checks c LEFT JOIN people p USING (subject)
+  FROM checks c LEFT JOIN people p USING (subject) LEFT JOIN doubts d USING (subject)
   WHERE outcome IS NULL AND due <= ?2 AND coalesce(p.since, c.since) < ?1
-    AND (p.subject IS NULL OR stage = 'requested' AND (hold = 'requests' OR retry_at IS NOT 0))
+    AND (p.subject IS NULL OR stage = 'requested' AND (hold = 'requests' OR retry_at IS NOT 0 OR d.subject IS NOT NULL))
+    AND d.row IS NULL
   ORDER BY due LIMIT 10000)";
 
 /// The stream must pass the inspection, because a change from before it can name another file.
@@ -176,6 +177,7 @@ void Checks::record_person(const InspectedPerson& person) {
 void Checks::record(const Inspection& inspection) {
   store_problems_.clear();
   has_unproven_files_ = false;
+  has_inspected_ = true;
   for (const StoreAddress& store : mapping_.stores) record_store(store, inspection.stores.at(store.name));
   for (const InspectedPerson& person : inspection.people) {
     for (const KnownFile& file : person.new_files)

@@ -19,6 +19,8 @@ class Checks {
   void hurry();
   /// A sentence for each store that cannot be used.
   const std::vector<std::string>& store_problems() const { return store_problems_; }
+  /// True once the stores have been looked at.
+  bool has_inspected() const { return has_inspected_; }
 
  private:
   Result<void> start(const agreement::PlanPtr& plan, UnixMillis current_at);
@@ -33,7 +35,7 @@ class Checks {
   VaultClient& vault_;
   const Mapping& mapping_;
   std::vector<std::string> store_problems_;
-  bool has_unproven_files_ = true;
+  bool has_unproven_files_ = true, has_inspected_ = false;
   const UnixMillis created_ = now();
   UnixMillis started_ = 0, rests_until_ = 0, stores_due_ = 0;
   std::int64_t position_ = 0;  ///< of the traces, when the inspection started

@@ -20,6 +20,7 @@ json::array pending_erasures(State& state, const Mapping& mapping) {
   constexpr const char* kPending = R"(
     SELECT subject, coalesce(c.deadline, c.since), remains, residue, stage IS 'requested', CASE
       WHEN outcome IS NOT NULL THEN 'nothing is left; waiting until the mirror is current'
+      WHEN subject IN contested_people THEN 'the account with this id may be another person''s; see the pauses'
       WHEN coalesce(problem, failure, doubt) IS NOT NULL THEN coalesce(iif(deleted_at IS NULL, problem, NULL), failure, doubt, problem)
       WHEN stage = 'requested' AND (hold IS NOT 'approved' OR retry_at IS NOT NULL) THEN 'not started'
       WHEN is_incomplete AND remains ->> 'rows' = '{}' THEN 'incomplete: files stay, as with ''report-only''; --paths lists them'

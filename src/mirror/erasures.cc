@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "mirror/erase_hook.h"
+#include "mirror/identities.h"
+#include "mirror/restoration.h"
 
 namespace holdfast::mirror {
 
@@ -19,6 +21,13 @@ void Erasures::approve(std::string_view stage, std::string_view pause) {
   if (!is_burst) state_.run("INSERT INTO approvals VALUES (?, ?, ?)", {stage, now(), count});
 }
 
+/// The erasures since a snapshot arrive together, which is no sign of an accident.
+void Erasures::approve_requests() {
+  if (Restoration(state_).is_from_snapshot())
+    state_.run("UPDATE people SET hold = 'approved' WHERE stage = 'requested' AND hold IS NULL");
+  approve("requested", "requests");
+}
+
 bool Erasures::has_deleted_people() {
   return !state_
               .value(
@@ -33,6 +42,7 @@ bool Erasures::is_app_erasing(UnixMillis current_at) {
   static constexpr UnixMillis kBackgroundJob = 600'000;
   constexpr const char* kCalls = R"(
     SELECT 1 FROM people WHERE stage = 'requested' AND hold = 'approved' AND collection = ?1
+      AND subject NOT IN (SELECT subject FROM doubts)
       AND (retry_at <= ?2 OR since >= ?3 OR problem IS NOT NULL AND ?4 >= ?3 OR
            since >= ?3 - ?5 AND EXISTS (SELECT 1 FROM rows WHERE rows.subject = people.subject AND collection = ?1)) LIMIT 1)";
   return std::ranges::any_of(mapping_.people(), [&](const CollectionMapping& people) {
@@ -100,7 +110,13 @@ Result<void> Erasures::finish_erasing() {
     HF_CHECK(vault_.erase(ids));
     for (const std::string& id : ids) {
       state_.run("INSERT OR IGNORE INTO tombstones VALUES (?, 1)", {state_.hash(id)});
-      begin_check(id);
+      if (state_.person(id).doubt == Person::Doubt::contested) {
+        // What the app has under this id is another person's, who now gets a subject of their own.
+        state_.run("REPLACE INTO tombstones VALUES (?, 1)", {state_.hash(id)});
+        state_.end_check(id, "not-checked");
+      } else {
+        begin_check(id);
+      }
       state_.forget(id);
     }
     HF_CHECK(state_.purge());
@@ -109,20 +125,25 @@ Result<void> Erasures::finish_erasing() {
 
 Result<void> Erasures::adopt_records(const RowSource& source, const std::function<void()>& on_record) {
   const bool is_shared = source.collection().depositors.size() > 1;
-  const bool was_copied = !state_.value("SELECT 1 FROM rows WHERE collection = ? LIMIT 1", {source.tag()}).is_null;
+  // After a restore of the app, the vault is the newer side, so nothing goes from it without confirmation.
+  const bool is_vault_newer = Restoration(state_).is_from_snapshot();
+  const bool was_copied = !Restoration(state_).is_running() &&
+                          !state_.value("SELECT 1 FROM rows WHERE collection = ? LIMIT 1", {source.tag()}).is_null;
   std::set<std::string> requested;
   HF_CHECK(vault_.list(source.collection().name, true, [&](const ListedRecord& record) -> Result<void> {
     on_record();
     const std::string& id = record.subject;
     const Person::Stage stage = state_.person(id).stage;
-    if (stage == Person::Stage::erased) requested.insert(id);
+    if (stage == Person::Stage::erased && !is_vault_newer) requested.insert(id);
     if (stage == Person::Stage::erased) return {};
     if (stage == Person::Stage::unknown && source.mapping().is_people) {
       // In a shared collection, another depositor may have created them.
       const bool was_erased = !state_.value("SELECT 1 FROM tombstones WHERE hash = ?", {state_.hash(id)}).is_null;
       if (is_shared && !was_erased) return {};
+      const bool erases = was_erased && !is_shared && !is_vault_newer;
+      if (!erases) Identities(state_).doubt(source, record);
       state_.run("INSERT INTO people (subject, collection, stage, hold) VALUES (?, ?, ?, 'missing')",
-                 {id, source.tag(), was_erased && !is_shared ? "erasing" : "deleted"});
+                 {id, source.tag(), erases ? "erasing" : "deleted"});
       state_.person_changed(id);
       state_.wake(id);
     }
@@ -170,8 +191,27 @@ Result<void> Erasures::receive_notices(const std::function<Result<void>()>& chec
     }
     HF_CHECK(state_.commit());
   }
-  approve("requested", "requests");
+  approve_requests();
   return {};
+}
+
+Result<void> Erasures::find_past_requests(std::chrono::milliseconds erase_within) {
+  constexpr const char* kPage = R"(
+    SELECT pseudonym FROM pseudonyms WHERE pseudonym > ? AND +subject IS NOT NULL
+      AND pseudonym NOT IN (SELECT pseudonym FROM notices WHERE pseudonym IS NOT NULL) ORDER BY pseudonym LIMIT 8192)";
+  for (auto page = state_.texts(kPage, {""}); !page.empty(); page = state_.texts(kPage, {page.back()})) {
+    HF_TRY(const auto erased, vault_.erased_among(mapping_.collections.front().name, page));
+    for (const auto& [pseudonym, at] : erased) {
+      const std::string id = state_.value("SELECT subject FROM pseudonyms WHERE pseudonym = ?", {pseudonym}).text;
+      note_request(id, at + erase_within.count());
+      if (!Restoration(state_).is_from_snapshot()) continue;
+      // The notice is acknowledged, so whatever held this erasure up has been decided.
+      state_.run("DELETE FROM excused WHERE who = ?", {id});
+      state_.run("UPDATE people SET hold = NULL WHERE subject = ?", {id});
+    }
+  }
+  approve_requests();
+  return state_.commit();
 }
 
 Result<void> Erasures::run_hooks(UnixMillis files_known_at) {
@@ -194,7 +234,8 @@ Result<void> Erasures::run_hooks(UnixMillis files_known_at) {
     // If the mapping's prefix has changed, the rest of an old id may be somebody else's.
     std::vector<std::string> ids = state_.texts(
         "SELECT subject FROM people WHERE stage = 'requested' AND hold = 'approved' AND collection = ? "
-        "AND retry_at <= ? AND instr(subject, ?) = 1 AND since < ? LIMIT 20",
+        "AND retry_at <= ? AND instr(subject, ?) = 1 AND since < ? AND subject NOT IN (SELECT subject FROM doubts) "
+        "LIMIT 20",
         {std::int64_t{agreement::tag_of(people.name)}, now(), people.id_prefix, files_known_at});
     if (ids.empty()) continue;
     HF_CHECK(state_.commit());

@@ -27,6 +27,8 @@ class Erasures {
   // ---- to the app
   /// `check` runs before the notices are used, because a restore makes their numbers mean something else.
   Result<void> receive_notices(const std::function<Result<void>()>& check);
+  /// Asks the vault about everybody, because the state may be older than the acknowledgement of their notice.
+  Result<void> find_past_requests(std::chrono::milliseconds erase_within);
   /// Starts the app's hook for those who wait for it, and records its results. It does not block. A request
   /// waits until it is older than `files_known_at`, because afterwards no row names the person's files.
   Result<void> run_hooks(UnixMillis files_known_at);
@@ -34,6 +36,7 @@ class Erasures {
 
  private:
   void approve(std::string_view stage, std::string_view pause);
+  void approve_requests();
   bool is_app_erasing(UnixMillis current_at);
   void begin_check(const std::string& id);
   void note_request(const std::string& id, UnixMillis due);

@@ -122,12 +122,16 @@ std::string location_sql(const CollectionMapping& mapped, const FileMapping& fil
                      is_kept_sql(mapped), enclosed(file.sql), file.is_prefix ? "NULL" : "''");
 }
 
+bool has_distinctive_category(const agreement::Field& field) {
+  const auto categories = {"user.contact.email", "user.contact.phone_number", "user.government_id"};
+  return is_text(field.type) &&
+         std::ranges::any_of(categories, [&](const char* category) { return field.category.starts_with(category); });
+}
+
 std::vector<std::string> distinctive_sql(const CollectionMapping& mapped, const FieldExpressions& fields) {
   std::vector<std::string> out;
   for (const auto& [field, sql] : fields) {
-    for (const char* const category : {"user.contact.email", "user.contact.phone_number", "user.government_id"}) {
-      if (field->category.starts_with(category) && is_text(field->type)) out.push_back(sql);
-    }
+    if (has_distinctive_category(*field)) out.push_back(sql);
   }
   out = mapped.distinctive.value_or(out);
   for (std::string& sql : out)

@@ -43,6 +43,8 @@ FieldExpressions fields_sql(const Mapping& mapping, const Catalogue& catalogue, 
 /// These give a text, or NULL if the row has no such thing of its subject.
 std::string location_sql(const CollectionMapping& mapped, const FileMapping& file);
 std::vector<std::string> distinctive_sql(const CollectionMapping& mapped, const FieldExpressions& fields);
+/// True if a value of the field usually belongs to only one person.
+bool has_distinctive_category(const agreement::Field& field);
 
 /// PostgreSQL could not compute or encode a value of some row.
 template <class T>

@@ -5,7 +5,9 @@
 #include <algorithm>
 
 #include "base/plain.h"
+#include "mirror/identities.h"
 #include "mirror/new_tables.h"
+#include "mirror/restoration.h"
 #include "mirror/streamed_files.h"
 
 namespace holdfast::mirror {
@@ -95,8 +97,13 @@ Result<void> Session::check_everything() {
     if (open_source(*mapped)) return restart(mapped->name + " can be read again");
   }
   HF_CHECK(mirror_.erasures.receive_notices([this] { return check_vault(); }));
-  if (mirror_.health.problems.empty() && has_caught_up_)
+  for (const TableSync& table : tables_) {
+    if (table.source().mapping().is_people) Identities(state_).advance(table.source());
+  }
+  if (mirror_.health.problems.empty() && has_caught_up_) {
     HF_CHECK(mirror_.checks.advance(plan_, mirror_.health.current_at));
+    Restoration(state_).end_if_done();
+  }
   std::ranges::copy(mirror_.checks.store_problems(), std::back_inserter(mirror_.health.attention));
   // The slot must never be ahead of the state, or the next start would take it for another mirror's.
   if (applied_ > state_.setting("position").number) state_.set("position", applied_);
@@ -167,11 +174,21 @@ Result<void> Session::note_position() {
   if (!std::exchange(has_caught_up_, true)) {
     state_.run("UPDATE removals SET row = NULL WHERE hold = 'missing'");
     state_.set("copying", {});
+    for (const TableSync& table : tables_) {
+      if (!table.source().mapping().is_people) continue;
+      Identities(state_).doubt_missing(table.source());
+      if (std::string warning = protect_doubted_ids(control_, state_, table.source()); !warning.empty())
+        mirror_.health.warnings.push_back(std::move(warning));
+    }
   }
+  HF_CHECK(save_state_if_asked(mirror_.folder, state_));
   return mirror_.report();
 }
 
 Result<void> Session::run_hooks() {
+  // A restored store is recognised by its files, and a hook may delete the only ones.
+  if (!mirror_.mapping.stores.empty() && !mirror_.checks.has_inspected() && Restoration(state_).is_from_snapshot())
+    return {};
   UnixMillis files_known_at = mirror_.mapping.stores.empty() ? INT64_MAX : mirror_.health.current_at;
   const auto has_polled_files = [](const TableSync& table) {
     return table.source().is_polled() && !table.source().mapping().files.empty();

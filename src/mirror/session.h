@@ -55,7 +55,11 @@ class Session {
   Result<void> check_lost_columns(const RowSource& source);
   void add_warnings(const RowSource& source);
   void forget_unmapped();
+  bool is_other_database() const;
+  bool is_slot_lost() const;
+  Result<void> check_continuity(Connection& replication);
   Result<void> open_slot(Connection replication);
+  Result<void> identify_people();
   Result<void> repair();
   Result<void> copy();
   void announce(std::string activity);
@@ -78,6 +82,7 @@ class Session {
   agreement::PlanPtr plan_;
   Catalogue catalogue_;
   Slot slot_;
+  std::string system_;  ///< as identify_source names the database
   std::deque<TableSync> tables_;
   std::vector<const CollectionMapping*> broken_;  ///< those that cannot be read
   std::string publication_hazard_;                ///< what keeps the publication from breaking the app's updates

@@ -5,8 +5,10 @@
 #include "base/file.h"
 #include "base/plain.h"
 #include "mirror/erase_hook.h"
+#include "mirror/identities.h"
 #include "mirror/mirror.h"
 #include "mirror/new_tables.h"
+#include "mirror/restoration.h"
 #include "mirror/session.h"
 #include "mirror/streamed_files.h"
 
@@ -184,9 +186,50 @@ void Session::forget_unmapped() {
   state_.set("hooks", state_.hash(hooks));
 }
 
+bool Session::is_other_database() const {
+  return system_ != state_.setting("system").text || slot_.end_of_log < state_.setting("position").number;
+}
+
+bool Session::is_slot_lost() const { return !slot_.is_usable || slot_.confirmed > state_.setting("position").number; }
+
+/// Begins a restoration if the ids may have gone to other people since the state last saw the database.
+Result<void> Session::check_continuity(Connection& replication) {
+  HF_TRY(system_, identify_source(replication));
+  Restoration restoration(state_);
+  // A physical backup has the same identifier, but no slot. A slot that is ahead shows that the state is an old one.
+  bool is_broken = restoration.is_saved_state() || is_other_database() ||
+                   (is_slot_lost() && (slot_.is_usable || slot_.started != state_.setting("started").text));
+  for (const CollectionMapping& people : mirror_.mapping.people()) {
+    const std::int64_t tag = agreement::tag_of(people.name), oid = catalogue_.at(people.table).oid;
+    if (oid == 0) continue;
+    const std::string setting = fmt::format("table {}", tag);
+    const State::Value known = state_.setting(setting);
+    // The state of an earlier release has no fingerprints.
+    if (known.is_null) state_.run("UPDATE copies SET basis = NULL WHERE collection = ?", {tag});
+    // A dump that is loaded into the same database creates the table again.
+    is_broken = is_broken || (!known.is_null && known.number != oid && !catalogue_.at(people.table).is_view);
+    state_.set(setting, oid);
+  }
+  if (is_broken && !state_.setting("position").is_null) restoration.begin();
+  return state_.commit();
+}
+
+Result<void> Session::identify_people() {
+  if (state_.setting("identifying").is_null) return {};
+  announce("comparing the database's people with the vault's");
+  for (TableSync& table : tables_) {
+    if (table.source().mapping().is_people) HF_CHECK(table.identify());
+  }
+  // The others can still ask the vault for their erasure, whose notice names only a pseudonym.
+  HF_CHECK(register_people(
+      state_, mirror_.vault, mirror_.mapping.collections.front().name,
+      state_.texts("SELECT subject FROM doubts JOIN people USING (subject) WHERE stage IS NOT 'requested'")));
+  state_.set("identifying", {});
+  return state_.commit();
+}
+
 Result<void> Session::open_slot(Connection replication) {
   const Mapping& mapping = mirror_.mapping;
-  HF_TRY(const std::string system, identify_source(replication));
   HF_TRY(slot_, read_slot(control_, mapping));
   const std::int64_t position = state_.setting("position").number;
   // A running transaction can miss a table that joins the publication. A new slot waits for those transactions.
@@ -198,8 +241,7 @@ Result<void> Session::open_slot(Connection replication) {
     has_new_member =
         has_new_member || (table.is_followed() && known.find(" " + table.membership + " ") == std::string::npos);
   }
-  const bool is_other = system != state_.setting("system").text || slot_.end_of_log < position;
-  const bool is_lost = !slot_.is_usable || slot_.confirmed > position;
+  const bool is_other = is_other_database(), is_lost = is_slot_lost();
   // A crash also sets a slot back, but a copy of the server's disk looks the same.
   const bool may_be_restored = slot_.confirmed < position && slot_.started != state_.setting("started").text;
   if (is_other || is_lost || has_new_member || may_be_restored) state_.run("UPDATE copies SET basis = NULL");
@@ -207,7 +249,8 @@ Result<void> Session::open_slot(Connection replication) {
     state_.run("UPDATE tombstones SET may_return = 0");
     state_.run("UPDATE checks SET started = NULL");
     // Another database may have given these ids to other people.
-    state_.run("UPDATE people SET hold = 'requests', retry_at = 0 WHERE stage = 'requested'");
+    state_.run("UPDATE people SET hold = iif(?, hold, 'requests'), retry_at = 0 WHERE stage = 'requested'",
+               {std::int64_t{Restoration(state_).is_from_snapshot()}});
   }
   if (is_other || is_lost || has_new_member) {
     const std::string_view why = is_other  ? "the database was restored or replaced"
@@ -224,7 +267,7 @@ Result<void> Session::open_slot(Connection replication) {
     state_.set("position", slot_.confirmed);
     state_.set("partial until", {});
   }
-  state_.set("system", system);
+  state_.set("system", system_);
   state_.set("started", slot_.started);
   state_.set("publication", slot_.publication);
   state_.set("members", members);
@@ -246,12 +289,15 @@ Result<void> Session::repair() {
     state_.set("repair", "listing");
   }
   if (state_.setting("repair").is_null) return {};
+  if (const auto& terms = plan_->mirrored_by) HF_CHECK(mirror_.erasures.find_past_requests(terms->erase_within));
   for (const TableSync& table : tables_) {
     const std::string activity = "listing the vault's records of " + table.source().mapping().name;
     const auto listed =
         mirror_.erasures.adopt_records(table.source(), [&] { static_cast<void>(report_progress(activity)); });
     if (listed) continue;
-    if (listed.error().code != Code::refused) return tl::unexpected<Error>(listed.error());
+    // Without the list, a new or a saved state would not know which ids the vault has.
+    const bool needs_list = state_.setting("position").is_null || Restoration(state_).is_from_snapshot();
+    if (listed.error().code != Code::refused || needs_list) return tl::unexpected<Error>(listed.error());
     // A suspended party can still deposit.
     mirror_.health.warnings.push_back(
         "the vault may have records that the database lacks; restart the mirror when it may list them: " +
@@ -325,11 +371,13 @@ Result<void> Session::start() {
   // The database or the agreement may have changed since an inspection.
   state_.run("UPDATE checks SET outcome = NULL, due = 0");
   HF_CHECK(open_tables(is_first_run));
+  HF_CHECK(check_continuity(replication));
   HF_CHECK(mirror_.erasures.finish_erasing());
   HF_CHECK(mirror_.erasures.receive_notices([this] { return check_vault(); }));
   state_.set("copying", 1);
   HF_CHECK(repair());
   HF_CHECK(open_slot(std::move(replication)));
+  HF_CHECK(identify_people());
   HF_CHECK(copy());
   announce("following " + control_.display());
   return {};

@@ -86,6 +86,12 @@ Result<void> Database::commit() { return execute("COMMIT; BEGIN"); }
 
 Result<void> Database::purge() { return execute("COMMIT; PRAGMA wal_checkpoint(TRUNCATE); BEGIN"); }
 
+Result<void> Database::copy_to(const std::string& path) {
+  HF_CHECK(execute("COMMIT"));
+  run("VACUUM INTO ?", {path});
+  return execute("BEGIN");
+}
+
 void Database::rollback() {
   failure_.clear();
   // Some errors have already ended the transaction.

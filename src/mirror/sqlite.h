@@ -45,6 +45,8 @@ class Database {
   void rollback();
   /// Commits, and empties the write-ahead log, which still has the deleted rows.
   Result<void> purge();
+  /// Commits, and writes the content to a new file, without any deleted rows.
+  Result<void> copy_to(const std::string& path);
 
  private:
   Result<void> execute(const char* script);

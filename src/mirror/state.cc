@@ -68,6 +68,26 @@ constexpr const char* kSchema = R"(
     hash INT, sealed TEXT, tag TEXT, due INT DEFAULT 0, attempts INT DEFAULT 0, problem TEXT, UNIQUE (subject, collection, key, field));
   CREATE INDEX IF NOT EXISTS due_file_copies ON file_copies (due) WHERE due IS NOT NULL;
   CREATE INDEX IF NOT EXISTS failed_file_copies ON file_copies (problem) WHERE problem IS NOT NULL;
+
+  -- Hashes by which a person's row is recognised (identities.h). `person` is the hash of their id.
+  CREATE TABLE IF NOT EXISTS fingerprints (person INT, hash INT, until INT, PRIMARY KEY (person, hash)) WITHOUT ROWID;
+  CREATE INDEX IF NOT EXISTS shared_fingerprints ON fingerprints (hash);
+  CREATE INDEX IF NOT EXISTS expiring_fingerprints ON fingerprints (until) WHERE until IS NOT NULL;
+  CREATE TABLE IF NOT EXISTS recently_erased (person INTEGER PRIMARY KEY, collection INT, until INT);
+  -- `row` has the id, but does not resemble the person. `is_same` is the administrator's confirmation.
+  CREATE TABLE IF NOT EXISTS doubts (subject TEXT PRIMARY KEY, collection INT, row TEXT, is_same INT DEFAULT 0) WITHOUT ROWID;
+  CREATE INDEX IF NOT EXISTS contests ON doubts (collection, row) WHERE row IS NOT NULL;
+  -- What a restoration does not wait for (restoration.h): the subjects of checks, and the hashes of returned people.
+  CREATE TABLE IF NOT EXISTS excused (who PRIMARY KEY) WITHOUT ROWID;
+
+  CREATE TEMP VIEW contested_people AS SELECT subject FROM doubts INDEXED BY contests CROSS JOIN people USING (subject)
+    WHERE row IS NOT NULL AND NOT is_same AND NOT (stage IS 'deleted' AND hold IS 'approved');
+  CREATE TEMP VIEW returned_people AS SELECT target AS hash FROM retries JOIN links USING (collection, row)
+    WHERE code = 'mirror.subject.erased';
+  CREATE TEMP VIEW awaited_checks AS
+    SELECT subject, coalesce(problem, failure) IS NOT NULL OR is_incomplete OR
+                    started <= ended AND outcome IS NULL AND deleted_at IS NULL AS is_stuck
+    FROM checks LEFT JOIN people USING (subject) WHERE subject NOT IN excused;
 )";
 
 constexpr std::size_t kCachedPeopleMax = 131'072;
@@ -136,9 +156,12 @@ const Person& State::person(const std::string& id) {
   if (people_.size() >= kCachedPeopleMax) people_.clear();
   const auto [place, is_new] = people_.try_emplace(id);
   if (!is_new) return place->second;
-  for (Row& row : rows("SELECT stage, collection, pseudonym FROM people WHERE subject = ?", {id})) {
+  for (Row& row : rows("SELECT stage, p.collection, pseudonym, is_same, row FROM people p LEFT JOIN doubts USING "
+                       "(subject) WHERE subject = ?",
+                       {id})) {
     const auto leaving = row[0].text == "deleted" ? Person::Stage::deleted : Person::Stage::erased;
     place->second = {row[0].is_null ? Person::Stage::live : leaving, row[1].number, std::move(row[2].text)};
+    if (!row[3].is_null) place->second.doubt = row[4].is_null ? Person::Doubt::unseen : Person::Doubt::contested;
   }
   return place->second;
 }
@@ -163,12 +186,17 @@ void State::forget(const std::string& id) {
     run("DELETE FROM joined_rows WHERE subject = ?", {id});
     run("DELETE FROM traces WHERE subject = ?", {id});
   }
+  run("UPDATE fingerprints SET until = ? WHERE person = ?", {now() + kFingerprintsKept, hash(id)});
+  run("DELETE FROM doubts WHERE subject = ?", {id});
   run("DELETE FROM people WHERE subject = ?", {id});
   person_changed(id);
   wake(id);
 }
 
 void State::end_check(const std::string& id, std::string_view outcome) {
+  run("REPLACE INTO recently_erased SELECT ?, collection, ? FROM checks WHERE subject = ?",
+      {hash(id), now() + kFingerprintsKept, id});
+  run("DELETE FROM excused WHERE who = ?", {id});
   if (run("DELETE FROM checks WHERE subject = ?", {id}) == 0) return;
   run("INSERT INTO tallies VALUES (?, '', 1) ON CONFLICT DO UPDATE SET count = count + 1", {outcome});
   run("REPLACE INTO outcomes SELECT pseudonym, ? FROM pseudonyms WHERE subject = ?", {outcome, id});

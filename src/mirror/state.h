@@ -15,6 +15,9 @@ std::int64_t keyed_hash(const Key256& key, std::string_view text);
 /// The hash of a row whose record is stored, but must be sent again. No keyed hash is even.
 inline constexpr std::int64_t kStale = 2;
 
+/// How long the fingerprints of an erased person or a changed row stay. A dump of the database may still have that row.
+inline constexpr UnixMillis kFingerprintsKept = 86'400'000;
+
 struct Person {
   enum class Stage : std::uint8_t {
     unknown,
@@ -25,8 +28,17 @@ struct Person {
   Stage stage = Stage::unknown;
   std::int64_t collection = 0;  ///< whose table lists them; 0 if that has left the mapping
   std::string pseudonym;        ///< empty until the server has given one
+  /// Whether their id may be somebody else's in this database (identities.h).
+  enum class Doubt : std::uint8_t {
+    none,
+    unseen,     ///< no live row has the id
+    contested,  ///< a row has it, and does not resemble them
+  };
+  Doubt doubt = Doubt::none;
 
-  bool has_records() const { return stage == Stage::live || stage == Stage::deleted; }
+  /// The stage of whoever the database's rows with this id belong to.
+  Stage stage_of_rows() const { return doubt == Doubt::none ? stage : Stage::unknown; }
+  bool has_records() const { return stage_of_rows() == Stage::live || stage_of_rows() == Stage::deleted; }
 };
 
 /// XSalsa20-Poly1305, in base64.

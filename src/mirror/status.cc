@@ -12,6 +12,7 @@
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "mirror/erasure_status.h"
+#include "mirror/restoration.h"
 #include "mirror/row_source.h"
 
 namespace holdfast::mirror {
@@ -26,7 +27,7 @@ struct Pause {
   std::array<const char*, 2> confirm;
 };
 
-constexpr std::array<Pause, 9> kPauses{{
+constexpr std::array<Pause, 12> kPauses{{
     {"deletions",
      "the app deleted more people than 'erasures-per-hour' allows. Confirming erases them in the vault",
      "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold = 'deletions'",
@@ -39,8 +40,26 @@ constexpr std::array<Pause, 9> kPauses{{
     {"missing-people",
      "people are gone without a DELETE: from a polled table or view, after a TRUNCATE or a lost slot, or by the "
      "mapping's 'where'. Confirming erases them in the vault",
-     "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold = 'missing'",
-     {"UPDATE people SET hold = 'approved' WHERE stage = 'deleted' AND hold = 'missing'"}},
+     "SELECT count(*) FROM people WHERE stage = 'deleted' AND hold = 'missing' AND subject NOT IN (SELECT subject FROM "
+     "doubts WHERE row IS NOT NULL)",
+     {"UPDATE people SET hold = 'approved' WHERE stage = 'deleted' AND hold = 'missing' AND subject NOT IN (SELECT "
+      "subject FROM doubts WHERE row IS NOT NULL)"}},
+    {"same-people",
+     "rows do not resemble the people whom the vault has under their ids, as after a restore. If they are the same "
+     "people, confirming mirrors them, and runs their pending erasures in the app",
+     "SELECT count(*) FROM contested_people",
+     {"UPDATE doubts SET is_same = 1 WHERE subject IN contested_people"}},
+    {"other-people",
+     "if those rows are other people's, confirming erases the former people in the vault, and gives the new ones "
+     "subjects of their own",
+     "SELECT count(*) FROM contested_people",
+     {"UPDATE people SET stage = 'deleted', hold = 'approved' WHERE subject IN contested_people"}},
+    {"unfinished",
+     "the restored app stays closed, because erasures have not finished in it. Confirming lets it open while they stay "
+     "pending",
+     "SELECT count(*) FROM awaited_checks WHERE is_stuck AND (SELECT value FROM settings WHERE name = 'restoration') = "
+     "'snapshot'",
+     {"REPLACE INTO excused SELECT subject FROM awaited_checks WHERE is_stuck"}},
     {"missing-rows",
      "rows are gone from the database without a DELETE. Confirming removes their records",
      "SELECT count(*) FROM removals LEFT JOIN people USING (subject) WHERE removals.hold = 'missing' AND stage IS NULL",
@@ -65,8 +84,7 @@ constexpr std::array<Pause, 9> kPauses{{
      "the database has erased people again. Delete their rows, unless they have signed up again. Confirming mirrors "
      "them",
      "SELECT count(*) FROM retries WHERE code = 'mirror.subject.erased'",
-     {"UPDATE tombstones SET may_return = 1 WHERE hash IN (SELECT target FROM retries JOIN links USING (collection, "
-      "row) WHERE code = 'mirror.subject.erased')",
+     {"UPDATE tombstones SET may_return = 1 WHERE hash IN returned_people",
       "UPDATE retries SET due = 0, code = NULL WHERE code = 'mirror.subject.erased'"}},
     {"first-copy",
      "the vault has erased people before, and this state is new. Make sure that the database does not have them. "
@@ -152,6 +170,24 @@ std::int64_t paused_count(const json::object& status, const std::string& pause) 
   return number_in(json_object(json_object(status, "pauses"), pause), "count");
 }
 
+std::string saved_path(const std::string& folder) { return folder + "/state.saved"; }
+
+/// A copy that nobody has taken must not keep the ids of people who are erased later.
+void remove_abandoned_copy(const std::string& folder) {
+  constexpr UnixMillis kTakenWithin = 60'000;
+  struct stat copy {};
+  const std::string path = saved_path(folder);
+  if (::lstat(path.c_str(), &copy) == 0 && now() - copy.st_ctime * 1000 > kTakenWithin) ::unlink(path.c_str());
+  for (const char* const ending : {".new", ".new-journal", ".new-wal"}) ::unlink((path + ending).c_str());
+}
+
+std::string why_behind(const json::object& status) {
+  if (json_member(status, "running") != true) return "it is not running";
+  const json::array& problems = json_items(status, "problems");
+  if (!problems.empty() && problems.front().is_string()) return to_plain(problems.front().get_string());
+  return "it is " + json_text(status, "activity");
+}
+
 }  // namespace
 
 Result<Descriptor> lock_folder(const std::string& folder) {
@@ -218,6 +254,8 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
                  {"problems", json::value_from(health.problems)},
                  {"attention", json::value_from(health.attention)},
                  {"copying", is_copying},
+                 {"restoring", Restoration(state).is_running()},
+                 {"restore_waits_for", json::value_from(Restoration(state).obstacles())},
                  {"warnings", json::value_from(health.warnings)},
                  {"pauses", pauses},
                  {"rejected", rejected},
@@ -238,9 +276,20 @@ Result<bool> take_requests(const std::string& folder, State& state) {
     for (const char* const statement : pause.confirm) {
       if (statement) state.run(statement);
     }
+    state.people_changed();
   }
   HF_CHECK(state.commit());
   return true;
+}
+
+Result<void> save_state_if_asked(const std::string& folder, State& state) {
+  remove_abandoned_copy(folder);
+  if (!take_request(folder, "save")) return {};
+  const std::string path = saved_path(folder), beside = path + ".new";
+  Result<void> saved = Restoration(state).save_state(beside);
+  if (saved && ::rename(beside.c_str(), path.c_str()) != 0) saved = file_error(path);
+  remove_abandoned_copy(folder);
+  return saved;
 }
 
 Result<json::object> read_status(const std::string& folder) {
@@ -263,7 +312,7 @@ Result<json::object> read_status(const std::string& folder) {
   return std::move(out);
 }
 
-Result<json::object> await_status(const std::string& folder) {
+Result<json::object> await_status(const std::string& folder, UnixMillis deadline) {
   HF_CHECK(read_status(folder));
   const UnixMillis asked = now();
   HF_CHECK(replace_file(request_path(folder, "refresh"), "", 0644, true));
@@ -272,9 +321,51 @@ Result<json::object> await_status(const std::string& folder) {
     HF_TRY(json::object status, read_status(folder));
     const bool is_stuck = number_in(status, "updated_at_ms") > asked && status["problems"] != json::array();
     if (status["running"] == false || is_stuck) return status;
-    if (!is_taken || number_in(status, "current_at_ms") <= asked) continue;
-    status["current"] = true;  // The vault has what the caller waited for, however long that took.
+    const bool has_caught_up = is_taken && number_in(status, "current_at_ms") > asked;
+    if (!has_caught_up && now() < deadline) continue;
+    status["current"] = has_caught_up;  // The vault has what the caller waited for, however long that took.
     return status;
+  }
+}
+
+Result<std::vector<std::string>> awaited_by_app(const std::string& folder, UnixMillis deadline) {
+  std::vector<std::string> out;
+  const auto status = await_status(folder, deadline);
+  if (!status && status.error().code == Code::not_found) return std::vector<std::string>{"the mirror to start"};
+  HF_CHECK(status);
+  if (json_member(*status, "current") != true) out.push_back("the mirror to catch up: " + why_behind(*status));
+  for (const json::value& each : json_items(*status, "restore_waits_for")) {
+    if (each.is_string()) out.push_back(to_plain(each.get_string()));
+  }
+  if (out.empty() && json_member(*status, "restoring") == true) out.emplace_back("the mirror's last check");
+  return out;
+}
+
+Result<Descriptor> open_saved_state(const std::string& folder, UnixMillis deadline) {
+  const auto not_saved = [&](const std::string& why) {
+    return fail(Code::unavailable, "mirror.save", folder,
+                "the mirror has not saved its state: " + why + "; see 'holdfast mirror status', or raise --timeout");
+  };
+  // The mirror may only be reconnecting.
+  for (;; std::this_thread::sleep_for(kStatusPoll)) {
+    HF_TRY(json::object status, await_status(folder, deadline));
+    if (status["current"] == true) break;
+    if (status["running"] == false || now() >= deadline) return not_saved(why_behind(status));
+  }
+  const std::string path = saved_path(folder);
+  ::unlink(path.c_str());
+  HF_CHECK(replace_file(request_path(folder, "save"), "", 0644, true));
+  HF_CHECK(replace_file(request_path(folder, "refresh"), "", 0644, true));
+  for (;; std::this_thread::sleep_for(kStatusPoll)) {
+    if (Descriptor copy = open_plain(path, O_RDONLY)) {
+      ::unlink(path.c_str());
+      return copy;
+    }
+    HF_TRY(json::object status, read_status(folder));
+    if (status["running"] == false || now() >= deadline || status["problems"] != json::array()) {
+      take_request(folder, "save");
+      return not_saved(why_behind(status));
+    }
   }
 }
 

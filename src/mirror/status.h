@@ -28,12 +28,19 @@ Result<std::vector<std::string>> write_status(const std::string& folder, State& 
                                               const Health& health);
 /// Applies the requests that wait in the folder. Returns true if there were any.
 Result<bool> take_requests(const std::string& folder, State& state);
+/// Writes the copy that open_saved_state waits for. Call it only when the mirror has caught up.
+Result<void> save_state_if_asked(const std::string& folder, State& state);
 
 // ---- for the administrator
 /// With the members `running`, `lag_seconds` and `current`. Errors: not_found "mirror.status".
 Result<boost::json::object> read_status(const std::string& folder);
-/// Returns the status once the mirror has caught up with the present, or cannot.
-Result<boost::json::object> await_status(const std::string& folder);
+/// Returns the status once the mirror has caught up with the present, or cannot. After `deadline`, it is not `current`.
+Result<boost::json::object> await_status(const std::string& folder, UnixMillis deadline = INT64_MAX);
+/// What an app on a restored database must still wait for, in sentences that name nobody.
+Result<std::vector<std::string>> awaited_by_app(const std::string& folder, UnixMillis deadline);
+/// Waits until the mirror has caught up with the present, and returns a copy of its state as a file without a name.
+/// Errors: unavailable "mirror.save".
+Result<Descriptor> open_saved_state(const std::string& folder, UnixMillis deadline);
 enum class Verdict : std::uint8_t { well, needs_attention, failing };
 Verdict verdict_of(const boost::json::object& status);
 /// Lets a pause go ahead if it affects at most `count`. Errors: conflict "mirror.pause"; unavailable "mirror.stopped".

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "mirror/identities.h"
 #include "mirror/table_sync.h"
 
 namespace holdfast::mirror {
@@ -93,6 +94,14 @@ Result<void> TableSync::scan_polled(const Check& check, std::int64_t& count) {
   state_.run("DELETE FROM seen");
   count = 0;
   return read_all();
+}
+
+Result<void> TableSync::identify() {
+  Result<void> outcome = source_.read(reader_, {}, [this](SourceRow& row) {
+    if (row.is_live) Identities(state_).recognise(source_, row);
+    return Result<void>();
+  });
+  return is_bad_value(outcome) ? Result<void>() : outcome;  // The copy recognises the others.
 }
 
 Result<void> TableSync::scan(bool is_copy, const Check& check) {

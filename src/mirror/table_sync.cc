@@ -4,6 +4,8 @@
 #include <unordered_set>
 
 #include "mirror/file_copies.h"
+#include "mirror/identities.h"
+#include "mirror/restoration.h"
 #include "mirror/traces.h"
 
 namespace holdfast::mirror {
@@ -34,6 +36,7 @@ std::vector<std::string> ids_of(const ChangedRows& rows) {
 void TableSync::begin(Cause cause) {
   cause_ = cause;
   is_first_copy_ = false;
+  reads_snapshot_ = Restoration(state_).is_from_snapshot() && !state_.setting("copying").is_null;
   has_retries_ = !state_.value("SELECT 1 FROM retries WHERE collection = ? LIMIT 1", {source_.tag()}).is_null;
   has_removals_ = !state_.value("SELECT 1 FROM removals LIMIT 1").is_null;
 }
@@ -64,17 +67,20 @@ void TableSync::release(const std::string& id, const Stored& stored, Loss loss) 
   // A poll cannot tell a deleted person from one whom a view now hides, unless it has seen the row as not live.
   const bool has_vanished = cause_ == Cause::poll && is_people && loss == Loss::missing &&
                             state_.value("SELECT 1 FROM seen WHERE row = ?", {id + '\t'}).is_null;
-  const bool is_held = has_vanished || (cause_ >= Cause::copy &&
-                                        (is_people || loss == Loss::missing || (is_new && loss == Loss::excluded)));
+  // What happens to a row says nothing about a person whose id is in doubt.
+  const bool is_doubted = state_.person(stored.record.subject).doubt != Person::Doubt::none;
+  const bool is_held =
+      has_vanished || is_doubted ||
+      (cause_ >= Cause::copy && (is_people || loss == Loss::missing || (is_new && loss == Loss::excluded)));
   const State::Argument hold = or_null(is_held ? "missing" : "");
   const std::string& subject = stored.record.subject;
   if (stored.has_record) {
     // An ordinary update of a row must not vouch for what a wrong mapping has done to it.
-    const State::Argument row = or_null(is_new && loss != Loss::missing ? "" : std::string_view(id));
+    const State::Argument row = or_null(is_doubted || (is_new && loss != Loss::missing) ? "" : std::string_view(id));
     state_.run("REPLACE INTO removals VALUES (?, ?, ?, ?, ?)", {subject, source_.tag(), stored.record.key, row, hold});
     has_removals_ = true;
   }
-  if (source_.tables().size() > 1 &&
+  if (source_.tables().size() > 1 && !is_doubted &&
       (loss == Loss::excluded || (source_.is_polled() && state_.person(subject).stage == Person::Stage::deleted)))
     state_.run("INSERT OR IGNORE INTO joined_rows VALUES (?, ?, ?)", {subject, source_.tag(), id});
   if (!is_people) return;
@@ -111,8 +117,20 @@ void TableSync::drop(const std::string& id) {
   take_attempts(id);
   const Stored stored = find(id);
   if (stored.exists) release(id, stored, Loss::missing);
+  if (source_.mapping().is_people) Identities(state_).note_deleted_row(source_, id);
   state_.run("DELETE FROM rows WHERE collection = ? AND row = ?", {source_.tag(), id});
   state_.run("DELETE FROM links WHERE collection = ? AND row = ?", {source_.tag(), id});
+}
+
+std::optional<Rejection> TableSync::take_person(SourceRow& row) {
+  if (!Identities(state_).recognise(source_, row)) {
+    return as_rejection({Code::conflict, "mirror.subject.reused", "",
+                         "the vault may have another person under this id; confirm 'same-people' or 'other-people'"});
+  }
+  if (!row.is_live) return std::nullopt;
+  auto rejection = admit_person(row.subject);
+  if (!rejection) Identities(state_).remember(row);
+  return rejection;
 }
 
 /// Only a live row in a table of people creates a person.
@@ -133,7 +151,10 @@ std::optional<Rejection> TableSync::admit_person(const std::string& id) {
           {Code::conflict, "mirror.subject.erased", "",
            "a person with this id was erased. Delete the row, or confirm 'returned' if they have signed up again"});
     }
-    state_.end_check(id, "not-checked");  // What the app has of them is a living person's again.
+    if (!state_.value("SELECT 1 FROM tombstones WHERE hash = ?", {state_.hash(id)}).is_null) {
+      state_.end_check(id, "not-checked");  // What the app has of them is a living person's again.
+      state_.run("DELETE FROM fingerprints WHERE person = ?", {state_.hash(id)});
+    }
     state_.run("INSERT INTO people (subject, collection) VALUES (?, ?)", {id, source_.tag()});
     state_.wake(id);
   } else {
@@ -205,12 +226,13 @@ Result<void> TableSync::take(SourceRow& row, Outbox& outbox) {
     release(row.id, before, Loss::excluded);
   // Only a deletion erases without confirmation. Each deleted person is looked up before that, and so comes here.
   if (is_people && row.is_filtered) hold_erasure(row.subject);
-  if (is_people && row.is_live && !row.subject.empty()) rejection = admit_person(row.subject);
+  if (reads_snapshot_) Restoration(state_).erase_again(source_, row);
+  if (is_people && !row.subject.empty()) rejection = take_person(row);
   remember_traces(row);
   const Person& person = state_.person(row.subject);
-  const Person::Stage stage = person.stage;
+  const Person::Stage stage = person.stage_of_rows();
   out.has_pseudonym = !person.pseudonym.empty();
-  if (is_people && !row.is_live && stage == Person::Stage::unknown && !before.has_record) {
+  if (is_people && !row.is_live && person.stage == Person::Stage::unknown && !before.has_record) {
     drop(row.id);  // Its id is usually the person's, which must not stay.
     return {};
   }
@@ -221,7 +243,9 @@ Result<void> TableSync::take(SourceRow& row, Outbox& outbox) {
   std::vector<std::string>& links = row.joined;
   if (stage == Person::Stage::unknown || is_settled) links.push_back(std::exchange(after.record.subject, {}));
 
+  bool references_erased = false;
   const auto has_records = [&](const std::string& id) {
+    references_erased = references_erased || state_.person(id).stage_of_rows() == Person::Stage::erased;
     links.push_back(id);
     return state_.person(id).has_records() && (out.referenced.push_back(id), true);
   };
@@ -239,6 +263,11 @@ Result<void> TableSync::take(SourceRow& row, Outbox& outbox) {
       rejection = {"vault.reference.unknown", "", "the row references somebody who is unknown or erased"};
   }
   if (!save(row.id, before, after)) rejection = duplicate();
+  // The vault has removed this record with the person whom it references, so there is nothing to confirm.
+  if (references_erased && fate == RowSource::Fate::removed) {
+    state_.run("UPDATE removals SET hold = NULL WHERE subject = ? AND collection = ? AND key = ?",
+               {row.subject, source_.tag(), row.key});
+  }
 
   if (before.exists && (source_.has_links() || before.record.subject.empty()))
     state_.run("DELETE FROM links WHERE collection = ? AND row = ?", {source_.tag(), row.id});

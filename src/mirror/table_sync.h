@@ -22,6 +22,8 @@ class TableSync {
   /// confirmation. `check` gets the count of rows now and then, and runs once more before any counts as missing.
   using Check = std::function<Result<void>(std::int64_t rows, bool is_last)>;
   Result<void> scan(bool is_copy, const Check& check);
+  /// Looks in a table of people for those whose ids are in doubt. It precedes the copy, in which rows reference them.
+  Result<void> identify();
   /// True if the database has interrupted the last copy, and scan() will continue it.
   bool can_resume();
   /// Records that the stream now tells all changes.
@@ -66,6 +68,7 @@ class TableSync {
   Result<void> take(SourceRow& row, Outbox& outbox);
   void remember_traces(const SourceRow& row);
   void queue_files(const SourceRow& row, const Stored& before, const Stored& after);
+  std::optional<Rejection> take_person(SourceRow& row);
   std::optional<Rejection> admit_person(const std::string& id);
   Stored find(const std::string& id);
   bool save(const std::string& id, const Stored& before, Stored& after);
@@ -85,7 +88,7 @@ class TableSync {
   FailingRows failing_;  ///< as of the last poll, so that the next need not search for them
   Cause cause_ = Cause::change;
   // These spare a lookup for each row in the usual case:
-  bool is_first_copy_ = false, has_retries_ = false, has_removals_ = false;
+  bool is_first_copy_ = false, has_retries_ = false, has_removals_ = false, reads_snapshot_ = false;
 };
 
 }  // namespace holdfast::mirror

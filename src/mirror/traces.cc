@@ -51,6 +51,7 @@ std::vector<std::string> folders_of(const std::string& path) {
 }
 
 void Traces::add(const std::string& subject, std::string_view store, std::int64_t origin, const std::string& text) {
+  if (state_.person(subject).doubt == Person::Doubt::contested) return;
   const bool is_live = state_.person(subject).stage == Person::Stage::live;
   if (state_.person(subject).stage == Person::Stage::unknown &&
       state_.value("SELECT 1 FROM checks WHERE subject = ?", {subject}).is_null)

@@ -165,6 +165,19 @@ Result<void> VaultClient::register_subjects(const std::string& collection,
   return {};
 }
 
+Result<std::map<std::string, UnixMillis>> VaultClient::erased_among(const std::string& collection,
+                                                                    const std::vector<std::string>& pseudonyms) {
+  auto response = transport_({"POST",
+                              path_of(collection, "sync"),
+                              {{"Content-Type", "application/json"}},
+                              json::serialize(json::value_from(pseudonyms))});
+  std::map<std::string, UnixMillis> out;
+  HF_CHECK(parse_response(std::move(response), [&](const json::object& erased) {
+    for (const auto& each : erased) out[each.key()] = from_rfc3339(each.value().as_string()).value();
+  }));
+  return out;
+}
+
 Result<Rejections> VaultClient::import(const std::string& collection, std::string csv, std::size_t rows,
                                        bool declares) {
   constexpr std::size_t kFirstLine = 2;

@@ -55,6 +55,9 @@ class VaultClient {
   /// Replaces each person's last known pseudonym by the current one (registerSubjects in docs/openapi.yaml).
   Result<void> register_subjects(const std::string& collection,
                                  std::map<std::string, std::optional<std::string>>& people);
+  /// When each of these people was erased on request, also if the notice is acknowledged. It leaves out the others.
+  Result<std::map<std::string, UnixMillis>> erased_among(const std::string& collection,
+                                                         const std::vector<std::string>& pseudonyms);
   /// With `declares`, the rows have only a subject, who can then be referenced.
   Result<Rejections> import(const std::string& collection, std::string csv, std::size_t rows, bool declares = false);
   Result<std::vector<Notice>> notices(std::int64_t after);

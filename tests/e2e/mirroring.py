@@ -186,10 +186,12 @@ class Shop(Mirror):
     def notices(self):
         return self.server.client("app-us").call("GET", "/v1/notices").json()["waiting"]
 
-    def restore(self, records, keys):
+    def restore(self, records, keys, log=None):
         self.server.stop()
         shutil.rmtree(self.server.dir / "data")
         run("restore", records, "--keys", keys, "--to", self.server.dir / "data")
+        if log:
+            run("store", "mark-restored", "--dir", self.server.dir, "--log", log)
         self.server.start()
 
     def remove(self):

@@ -1,5 +1,6 @@
 #include "trustee/write/sync.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <unordered_set>
 
@@ -37,6 +38,29 @@ class PendingErasures {
   std::unordered_set<Pseudonym, FixedHasher> pending_;
 };
 
+/// Repeats what the mirror's notices have said about these pseudonyms, for a state that is older than they are.
+Result<std::string> past_erasures(Trustee::Impl& self, const std::string& mirror,
+                                  const boost::json::array& pseudonyms) {
+  boost::json::object out;
+  for (const boost::json::value& text : pseudonyms) {
+    const auto parsed = Pseudonym::from(text.is_string() ? from_base64url(text.get_string()).value_or("") : "");
+    if (!parsed) return fail(Code::invalid, "request.sync", "", "each item of the list must be a pseudonym");
+    const Pseudonym& who = *parsed;
+    const bool was_notified = self.state->ledger([&](const ledger::Ledger& ledger) {
+      return ledger.erased(who) &&
+             std::ranges::count(ledger.notices().progress(0, who, mirror), mirror, &ledger::NoticeProgress::party) > 0;
+    });
+    if (!was_notified) continue;
+    // Only the entry tells a request from the loss of a key in a restore, which must delete nobody in the app.
+    HF_CHECK(self.role.leader().subject_index->search(who, [&](std::uint64_t, ByteView record) {
+      const auto entry = evidence::Entry::decode(record);
+      const auto* const done = entry ? std::get_if<evidence::ErasureDone>(&entry->event) : nullptr;
+      if (done && done->subject == who && !done->cause) out[text.get_string()] = to_rfc3339(entry->at);
+    }));
+  }
+  return boost::json::serialize(out);
+}
+
 Result<std::string> pseudonyms_for_mirror(Trustee::Impl& self, const Caller& caller, const std::string& collection,
                                           const std::string& request) {
   HF_TRY(const auto active, self.active());
@@ -45,8 +69,10 @@ Result<std::string> pseudonyms_for_mirror(Trustee::Impl& self, const Caller& cal
   boost::system::error_code wrong;
   boost::json::value parsed = boost::json::parse(request, wrong);
   boost::json::object* const people = parsed.if_object();
-  if (!people) return fail(Code::invalid, "request.sync", "", R"(expected JSON such as {"person-1": null})");
+  if (!people && !parsed.is_array())
+    return fail(Code::invalid, "request.sync", "", R"(expected JSON such as {"person-1": null})");
   HF_CHECK(self.append_now(caller.name, evidence::Deposited{collection, std::nullopt, 0, 0, salted(request).digest}));
+  if (!people) return past_erasures(self, caller.name, parsed.get_array());
   std::vector<std::string_view> ids;
   for (const auto& person : *people) ids.push_back(person.key());
   const auto subjects = self.vault->open_or_create(ids);

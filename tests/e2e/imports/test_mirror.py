@@ -240,6 +240,8 @@ def test_a_restore_of_the_vault_erases_nobody_in_the_app_and_revives_nobody(shop
     shop.restore(tmp_path / "records", tmp_path / "keys")
     [notice] = shop.server.client("app-us").call("GET", "/v1/notices").json()["notices"]
     assert notice["pseudonym"] == pseudonym and json.loads(notice["entry"])["cause"] == "restore" and shop.read(1) != 404
+    app = shop.server.client("app-us")
+    assert app.call("POST", "/v1/collections/users/sync", json.dumps([pseudonym]), {"Content-Type": "application/json"}).json() == {}
     shop.start().settle()
     assert shop.users() == list(range(3, 12)) and (shop.read(1), shop.read(2), shop.read(11)["users"]["about"]) == (404, 404, "later")
 

@@ -1,4 +1,4 @@
-// holdfast mirror run|status|confirm|preview|compare|remove
+// holdfast mirror run|status|confirm|preview|compare|save|ready|remove
 #include "mirror/mirror.h"
 
 #include <fmt/format.h>
@@ -26,7 +26,7 @@ constexpr std::size_t kDifferencesKept = 1000;
 
 struct MirrorOptions {
   std::string mapping = "mirror.yaml", state, pause, subject;
-  std::int64_t count = 0;
+  std::int64_t count = 0, save_seconds = 300, ready_seconds = 5;
   bool waits = false, repairs = false, searches = false, lists_paths = false;
   ClientOptions client;
 
@@ -84,6 +84,34 @@ Result<int> show_mirror(const MirrorOptions& options, bool as_json) {
   return verdict == mirror::Verdict::well      ? exit_ok
          : verdict == mirror::Verdict::failing ? exit_unavailable
                                                : exit_error;
+}
+
+Result<int> save_mirror(const MirrorOptions& options, bool) {
+  if (::isatty(STDOUT_FILENO) == 1)
+    return fail(Code::invalid, "cli.usage", "", "the state is binary; redirect the output to a file");
+  HF_TRY(const Descriptor copy,
+         mirror::open_saved_state(options.folder(), mirror::now() + options.save_seconds * 1000));
+  for (std::string piece(1u << 20, '\0');;) {
+    const ssize_t size = ::read(copy.get(), piece.data(), piece.size());
+    if (size == 0 && std::fflush(stdout) == 0) return exit_ok;
+    if (size <= 0 || std::fwrite(piece.data(), static_cast<std::size_t>(size), 1, stdout) != 1) {
+      return fail(Code::unavailable, "mirror.save", "",
+                  "the output is incomplete, so discard it: " + std::generic_category().message(errno));
+    }
+  }
+}
+
+Result<int> check_mirror_ready(const MirrorOptions& options, bool as_json) {
+  HF_TRY(const auto awaited, mirror::awaited_by_app(options.folder(), mirror::now() + options.ready_seconds * 1000));
+  if (as_json) {
+    print_json(boost::json::object{{"ready", awaited.empty()}, {"waits_for", boost::json::value_from(awaited)}});
+  } else if (awaited.empty()) {
+    print_line("ready: the mirror is current, and no erasure waits to run again");
+  } else {
+    print_line(fmt::format("waiting for {}; see 'holdfast mirror status --state {}'", fmt::join(awaited, ", and for "),
+                           options.folder()));
+  }
+  return awaited.empty() ? exit_ok : exit_error;
 }
 
 Result<int> preview_mirror(const MirrorOptions& options, bool as_json) {
@@ -219,6 +247,18 @@ void add_mirror(CLI::App& program, Session& session) {
   compare->add_flag("--repair", options->repairs,
                     "If anything differs, have the mirror send every row again and remove other records");
   add_client_options(*compare, options->client);
+  const auto add_timeout = [](CLI::App* command, std::int64_t& seconds) {
+    command->add_option("--timeout", seconds, "Seconds to wait for the mirror to catch up")
+        ->capture_default_str()
+        ->check(whole_number())
+        ->check(CLI::Range(1, 86'400));
+  };
+  add_timeout(add("save", "Write a copy of the running mirror's state, after a dump of the database",
+                  "mirror.yaml > state.db", "--state /var/lib/holdfast-mirror > state.db", save_mirror),
+              options->save_seconds);
+  add_timeout(add("ready", "Check that the erasures since a snapshot have run again in the restored app", "mirror.yaml",
+                  "--state /var/lib/holdfast-mirror --json", check_mirror_ready),
+              options->ready_seconds);
   add("remove", "Drop the mirror's replication slot and publication", "mirror.yaml", "mirror.yaml --json",
       remove_mirror);
 }

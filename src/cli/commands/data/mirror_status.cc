@@ -99,6 +99,7 @@ void print_mirror_status(const boost::json::object& status, const std::string& f
   print_mirror_files(status);
   print_mirror_erasures(status);
   if (const std::string copy = json_text(status, "last_copy"); !copy.empty()) status_line("last change", copy);
+  for (const auto& each : json_items(status, "restore_waits_for")) status_line("restore waits for", plain_item(each));
   for (const auto& pause : json_object(status, "pauses")) {
     print_line(fmt::format("\nPAUSED ({0}): {1}:\n  holdfast mirror confirm {2} {0} --state {3}",
                            json_count(pause.value(), "count"), json_text(pause.value(), "text"),
