@@ -867,13 +867,17 @@ paths:
       description: |
         A notice names only a pseudonym, so the mirror stores each one before it deposits anything. A new person gets a key, and stays unknown
         until their first record. The request is logged as a deposit of no records, and can be repeated.
+
+        A mirror with a restored state sends a list of pseudonyms instead. The response then has, by pseudonym, the time of each requested
+        erasure of which the mirror was notified, also if that notice is acknowledged.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content:
           application/json:
             schema:
-              type: object
+              type: [object, array]
+              items: {type: string}
               description: By subject id, the last pseudonym that the mirror had. It is empty if the mirror has erased them itself, and null for a stranger
               additionalProperties: {type: [string, 'null']}
             example: {person-1: null}
@@ -3298,6 +3302,27 @@ paths:
         '409': {$ref: '#/components/responses/Conflict'}
         '413': {$ref: '#/components/responses/Large'}
         '415': {$ref: '#/components/responses/Media'}
+        '500': {$ref: '#/components/responses/Failed'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+  /v1/recovery/settlement:
+    post:
+      tags: [governing]
+      operationId: settleRecovery
+      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      summary: Let flows use the people who were not in a recovered backup (trustee only)
+      description: |
+        If a recovered log has restrictions, objections or erasures that match nobody, flows withhold everybody who is not in the backup
+        (`recovery.unsettled`). `recovery.entries` in the status lists those requests. Repeat them first. The decision is logged as `recovery.settled`.
+      responses:
+        '200':
+          description: Nobody is withheld any more. `settled` is false if nobody was, and nothing is logged then.
+          content:
+            application/json:
+              schema: {type: object, required: [settled], properties: {settled: {type: boolean}, receipt: {type: integer}}}
+              example: {settled: true, receipt: 5013}
+        '400': {$ref: '#/components/responses/Invalid'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Refused'}
         '500': {$ref: '#/components/responses/Failed'}
         '503': {$ref: '#/components/responses/Unavailable'}
   /v1/backup:

@@ -636,6 +636,11 @@ bool Doctor::examine_server() {
     examine_witnesses(metrics->body);
     examine_cluster(metrics->body);
     examine_server_keys(metrics->body);
+    if (statistic_in(metrics->body, "recovery_unsettled") > 0) {
+      bad("recovery", "flows withhold everybody who is not in the recovered backup",
+          "repeat the requests that 'holdfast status --as TRUSTEE' lists, then run 'holdfast store settle --as "
+          "TRUSTEE'");
+    }
     if (const double missing = statistic_in(metrics->body, "uploaded_files_missing"); missing > 0)
       bad("uploaded files", fmt::format("missing or truncated: {:.0f}", missing), kFilesMend);
   }

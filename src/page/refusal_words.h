@@ -9,7 +9,7 @@ namespace holdfast::page {
 
 /// A refusal's code in words; empty for what is rare, whose code docs/errors.md has.
 inline std::string_view because(std::string_view reason) {
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 41> words{{
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 42> words{{
       {"agreement.ended", "the agreement's last day had passed"},
       {"aggregate.budget", "the flow's privacy budget was spent"},
       {"aggregate.spent", "the flow's privacy budget was spent"},
@@ -41,6 +41,7 @@ inline std::string_view because(std::string_view reason) {
       {"subject.erased", "the subject had asked to be erased"},
       {"subject.hold", "the id named a legal hold, not a person"},
       {"subject.objected", "the subject had objected to that use"},
+      {"recovery.unsettled", "the subject was not in the backup from which the server was recovered"},
       {"subject.restricted", "the subject had restricted the use of their data"},
       {"subject.unconsented", "the subject had not consented to that use"},
       {"ticket.ended", "the ticket had ended"},

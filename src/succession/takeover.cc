@@ -178,7 +178,7 @@ Result<json::object> take_from_escrow(const TakeoverOptions& options, const Succ
   HF_CHECK(own.require_gap_declared(checkpoint));
   HF_TRY(const std::uint64_t bytes, copy.restore(*own.store, options.skips_damaged_files, options.reporter));
   HF_CHECK(own.add_root_keys(copy.secrets));
-  HF_CHECK(trustee::mark_restored(*own.store));
+  HF_CHECK(trustee::mark_restored(*own.store, manifest.entry));
   HF_TRY(json::array lost, settle_lost_files(options, *own.store));
   HF_TRY(json::array missing, log_copy::writes_since(own.log->log(), manifest.entry));
   HF_TRY(json::array left_behind, warn_of_data_left_behind(options, own));

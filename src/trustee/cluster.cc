@@ -9,6 +9,7 @@
 #include "trustee/handover.h"
 #include "trustee/read/exit.h"
 #include "trustee/replication.h"
+#include "trustee/upkeep/recovered_rights.h"
 #include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
@@ -58,6 +59,8 @@ Task<evidence::Appended> Replication::take_entry(evidence::Entry entry) {
     co_return fail(Code::refused, "cluster.entry", "",
                    "a follower can submit entries only for flows in force; the leader handles this request");
   }
+  if (is_recovery_unsettled(*impl_))
+    co_return fail(Code::refused, "cluster.entry", "", "a recovery is unsettled; the leader handles this request");
   // A follower that has stalled holds records against a time that is long past.
   std::chrono::microseconds lag_max = std::chrono::seconds(2);
   if (impl_->runs && release && release->run) lag_max += impl_->runs->options().run_max;

@@ -20,6 +20,7 @@
 #include "trustee/replication.h"
 #include "trustee/rights/console_sessions.h"
 #include "trustee/rights/rights.h"
+#include "trustee/upkeep/recovered_rights.h"
 #include "trustee/upkeep/recovery.h"
 #include "trustee/upkeep/restored_holds.h"
 #include "trustee/upkeep/upkeep.h"
@@ -208,6 +209,7 @@ Result<void> Trustee::Impl::start() {
   refresh_modules();
   if (restored) HF_CHECK(restore_holds(*this));
   HF_CHECK(refresh_lookups());
+  if (restored) HF_CHECK(match_recovered_rights(*this));
   HF_CHECK(record_begun_erasures());
   // The recovery compares keys with records, so it needs the erasures finished. Otherwise KeyUpkeep finishes them.
   if (restored) HF_CHECK(finish_erasures());
@@ -275,12 +277,14 @@ Chosen Trustee::Impl::choices_of(const vault::Subject& subject) const {
 }
 
 bool Trustee::Impl::readable(const Pseudonym& who) const {
+  if (is_withheld(*this, who)) return false;
   return state->ledger([&](const ledger::Ledger& ledger) {
     return !ledger.restricted(who) && !ledger.erasing(who) && !ledger.erased(who);
   });
 }
 
 bool Trustee::Impl::may_use(const agreement::Flow& flow, const vault::Subject& subject) const {
+  if (is_withheld(*this, subject.pseudonym())) return false;
   return state->ledger([&](const ledger::Ledger& ledger) { return ledger.may_use(flow, subject.pseudonym()); });
 }
 

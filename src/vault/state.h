@@ -41,6 +41,13 @@ struct FinishedState {
   std::atomic<UnixMillis> restored_at{0};
 };
 
+/// The marks on the pseudonyms of new subjects (newcomers.cc).
+struct NewcomerState {
+  std::atomic<bool> is_marking{false};  ///< written under `mutex`, read without it
+  mutable std::mutex mutex;
+  Bytes key, note;  ///< guarded by `mutex`
+};
+
 /// The entries of the record index.
 struct EntryState {
   /// A commit locks its owners and unique values, from the first entry that it writes to the last that it deletes.

@@ -75,6 +75,7 @@ Result<void> Vault::Impl::start() {
   batch_key = derive_key(vault_key, "holdfast vault batch answers");
   index_key = derive_key(vault_key, "holdfast vault index");
   HF_TRY(finished.erasures, erasures_so_far());
+  HF_CHECK(load_newcomers());
   return load_version_floor();
 }
 
@@ -185,6 +186,7 @@ Result<std::pair<Subject, Bytes>> Vault::Impl::make_subject(const LockerId& lock
   const Key256 naming_key = derive_key(subject.key_, "holdfast vault pseudonym");
   const Hash name = hmac_sha256(naming_key.view(), locker.view());
   subject.pseudonym_ = *Pseudonym::from(name.view().substr(0, Pseudonym::kSize));
+  if (!is_hold_locker(locker)) subject.pseudonym_ = marked(subject.pseudonym_).value_or(subject.pseudonym_);
   Bytes raw;
   raw.reserve(kSubjectKeyBytes);
   raw.append(subject.key_.view()).append(subject.pseudonym_.view());

@@ -33,6 +33,9 @@ inline constexpr std::string_view kErasuresItem = "erasures";
 /// Beside it: the floor of record versions, and the time of the last restore.
 inline constexpr std::string_view kVersionsItem = "versions";
 
+/// In the same locker, while a recovery is unsettled: the key of the newcomers' marks, and the trustee's note.
+inline constexpr std::string_view kNewcomersItem = "unsettled";
+
 /// Lockers of the vault's own. A subject's locker is a MAC, which meets one of these with odds of 2^-128.
 inline constexpr LockerId kBatchLocker{
     {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2}};  ///< records: answers, erasures, history
@@ -125,6 +128,7 @@ struct Vault::Impl {
   Gate gate;
   ErasingState erasing;
   FinishedState finished;
+  NewcomerState newcomers;
   EntryState entry_state;
   SchemaState schema_state{store, kIndexLocker};
   LookupState lookup_state{store, kIndexLocker};
@@ -362,6 +366,10 @@ struct Vault::Impl {
   /// Raises the floor above every version that these lockers have issued. The caller holds finished.mutex.
   Result<void> raise_version_floor(std::span<const LockerId> erased);
   Result<void> store_version_floor(std::uint64_t floor, UnixMillis restored);
+
+  Result<void> load_newcomers();
+  /// The pseudonym with a newcomer's mark; nothing unless newcomers are being marked.
+  std::optional<Pseudonym> marked(Pseudonym pseudonym) const;
 
   // ---- holders.cc
   /// Has the draft's locker know whose it is, for holders().

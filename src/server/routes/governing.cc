@@ -79,6 +79,13 @@ Task<void> confirm_clock(Service& service, Exchange& exchange) {
   co_return Result<void>{};
 }
 
+Task<void> settle_recovery(Service& service, Exchange& exchange) {
+  HF_CO_TRY(const auto index, co_await service.trustee.upkeep().settle_recovery(exchange.caller()));
+  exchange.answer(200, kJson,
+                  index ? fmt::format("{{\"settled\":true,\"receipt\":{}}}\n", *index) : "{\"settled\":false}\n");
+  co_return Result<void>{};
+}
+
 struct BackupPlaces {
   std::string directory, keys_directory;
 };
@@ -147,6 +154,7 @@ std::vector<Operation> governing_routes() {
       {{"GET", "/v1/status"}, Discloses::nothing(), Audience::certificate, status},
       {{"POST", "/v1/root-key/rotation"}, Discloses::nothing(), Audience::certificate, rotate_root_key},
       {{"POST", "/v1/clock"}, Discloses::nothing(), Audience::certificate, confirm_clock},
+      {{"POST", "/v1/recovery/settlement"}, Discloses::nothing(), Audience::certificate, settle_recovery},
       {{"POST", "/v1/backup"}, Discloses::by(Via::custody), Audience::certificate, backup},
       {{"GET", "/v1/receipts/{index}"}, Discloses::by(Via::log), Audience::certificate, receipt},
       {{"GET", "/v1/entries/{index}"}, Discloses::by(Via::log), Audience::certificate, entry},

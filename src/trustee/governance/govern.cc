@@ -23,6 +23,7 @@
 #include "trustee/governance/unfit.h"
 #include "trustee/impl.h"
 #include "trustee/upkeep/key_monitor.h"
+#include "trustee/upkeep/recovered_rights.h"
 #include "trustee/upkeep/whole.h"
 #include "trustee/write/lookup_index.h"
 #include "trustee/write/record_schema.h"
@@ -139,6 +140,7 @@ Result<std::string> Trustee::status(const Caller& caller) const {
   if (role != agreement::Role::trustee && role != agreement::Role::overseer) return orders_json(*impl_);
   json::object out;
   if (const auto now_ready = ready(); !now_ready) out["not-ready"] = now_ready.error().text();  // before all else
+  add_recovery_json(out, *impl_, role == agreement::Role::trustee);
   out["agreement"] = plan.agreement;
   out["version"] = plan.version;
   out["hash"] = to_hex(plan.hash.view());
@@ -235,6 +237,7 @@ std::vector<std::pair<std::string, std::uint64_t>> Trustee::statistics() const {
                    std::ranges::count(records.indexes, false, &std::pair<std::string, bool>::second));
   out.emplace_back("record_indexes_failed", records.problem.empty() ? 0 : 1);
   out.emplace_back("uploaded_files_missing", const_cast<Trustee*>(this)->uploads().missing_files());
+  out.emplace_back("recovery_unsettled", is_recovery_unsettled(*impl_) ? 1 : 0);
   out.emplace_back("evidence_waiting", impl_->log().waiting());
   const auto subject_index = impl_->role.leader().subject_index->status();
   out.emplace_back("subject_index_unindexed", subject_index.unindexed_entries);

@@ -9,6 +9,7 @@
 #include "trustee/read/referenced_people.h"
 #include "trustee/read/release.h"
 #include "trustee/read/view.h"
+#include "trustee/upkeep/recovered_rights.h"
 #include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
@@ -127,6 +128,7 @@ Result<Asked> ask(const Trustee::Impl& self, const Caller& caller, const std::st
     allowed = self.state->ledger([&](const ledger::Ledger& ledger) {
       return ledger.may_release(access.index, opened->pseudonym(), 1, access.now, access.ticket);
     });
+    if (allowed) allowed = require_not_withheld(self, opened->pseudonym());
     // This costs a read of the store, so a request that is allowed asks it only if it finds no record.
     const auto known = allowed ? Result<void>() : self.require_known(opened->locker(), opened->pseudonym());
     if (!known) opened = tl::unexpected<Error>(known.error());

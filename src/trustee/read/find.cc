@@ -13,6 +13,7 @@
 #include "disclosure/value.h"
 #include "trustee/read/reads.h"
 #include "trustee/read/release.h"
+#include "trustee/upkeep/recovered_rights.h"
 #include "trustee/write/lookup_index.h"
 #include "vault/index/lookup_index.h"
 
@@ -120,6 +121,7 @@ Result<Hit> look(const Trustee::Impl& self, const Caller& caller, const Lookup& 
   const auto lookups = [&plan] { return lookups_of(plan); };
   // Somebody whom the flow may not use must not turn another person's match into "several".
   const vault::Findable includes = [&](const Pseudonym& subject) {
+    if (is_withheld(self, subject)) return false;
     return self.state->ledger([&](const ledger::Ledger& ledger) {
       return ledger.may_release(lookup.index, subject, 1, lookup.now, lookup.ticket).has_value();
     });
@@ -128,6 +130,7 @@ Result<Hit> look(const Trustee::Impl& self, const Caller& caller, const Lookup& 
                                  ? self.vault->lookups().find(wanted, includes)
                                  : self.vault->lookups().find_read_only(plan.version, lookups, wanted, includes));
   there = true;
+  HF_CHECK(require_not_withheld(self, found.subject.pseudonym()));
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     const auto keep = plan.collections[lookup.wanted[i].finds.collection].keep;
     HF_CHECK(self.clock.may_leave(found.deposited[i], keep));

@@ -12,6 +12,7 @@
 #include "trustee/read/reads.h"
 #include "trustee/read/referenced_people.h"
 #include "trustee/read/view.h"
+#include "trustee/upkeep/recovered_rights.h"
 #include "vault/index/queries.h"
 #include "vault/lifecycle/lifecycle.h"
 
@@ -69,6 +70,7 @@ Result<IndexRead> authorise_index_read(const Trustee::Impl& self, const Caller& 
 vault::Selection selection_of(const Trustee::Impl& self, const IndexRead& read,
                               std::vector<std::vector<Bytes>> values) {
   const auto includes = [&self, &read](const Pseudonym& owner, std::span<const vault::Referenced> referenced) {
+    if (is_withheld(self, owner)) return false;
     return self.state->ledger([&](const ledger::Ledger& ledger) { return ledger.may_use(read.flow(), owner); }) &&
            ReferencedPeople(self, read.flow(), &read.queried()).allows(read.collection(), referenced);
   };

@@ -4,6 +4,7 @@
 
 #include "disclosure/inspect.h"
 #include "disclosure/value.h"
+#include "trustee/upkeep/recovered_rights.h"
 
 namespace holdfast::trustee {
 namespace {
@@ -33,6 +34,7 @@ void keep_links_of(std::string_view collection_prefix, evidence::Released& event
 
 bool ReferencedPeople::may_name(const vault::Referenced& person) const {
   if (person.is_held() && (!flow_.legal_hold || person.held_until <= self_.clock.now())) return false;
+  if (is_withheld(self_, person.pseudonym)) return false;
   return self_.state->ledger(
       [&](const ledger::Ledger& ledger) { return ledger.may_use(flow_, person.pseudonym, true); });
 }

@@ -6,6 +6,7 @@
 
 #include "base/hash.h"
 #include "trustee/impl.h"
+#include "trustee/upkeep/recovered_rights.h"
 #include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
@@ -92,7 +93,8 @@ Result<std::size_t> complete_lost_erasures(Trustee::Impl& self) {
 
 }  // namespace
 
-Result<void> mark_restored(storage::Store& store) {
+Result<void> mark_restored(storage::Store& store, std::optional<std::uint64_t> first_newer_entry) {
+  if (first_newer_entry) HF_CHECK(note_newer_entries(store, *first_newer_entry));
   const storage::Blob mark{kRestoreMark, "1"};
   return store.put_blobs({&mark, 1});
 }

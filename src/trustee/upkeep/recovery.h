@@ -8,8 +8,9 @@
 // restore keeps what they remember from applying to later data.
 namespace holdfast::trustee {
 
-/// Marks a store that no server has open as rolled back.
-Result<void> mark_restored(storage::Store& store);
+/// Marks a store that no server has open as rolled back. If its log is completed from a copy, `first_newer_entry` is
+/// the first entry that the records may lack.
+Result<void> mark_restored(storage::Store& store, std::optional<std::uint64_t> first_newer_entry = {});
 /// True from mark_restored until recover_from_restore has finished.
 Result<bool> is_restored(const storage::Store& store);
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "trustee/loops/task.h"
@@ -21,6 +22,9 @@ class Upkeep {
   /// the time that whoever confirms was shown. Answers the index of its entry. conflict "clock.other" when the clock
   /// shows another by now.
   Task<std::uint64_t> confirm_clock(Caller caller, UnixMillis said);
+  /// Trustee only: flows stop withholding the people who were not in a recovered backup. Returns the index of its
+  /// entry, or nothing if nobody was withheld.
+  Task<std::optional<std::uint64_t>> settle_recovery(Caller caller);
 
  private:
   Trustee::Impl* impl_;

@@ -329,11 +329,11 @@ class ImportStream final : public Import {
     std::vector<LockerId> lockers;
     lockers.reserve(groups.size());
     for (const Group& group : groups) lockers.push_back(group.locker);
-    return refuse_erased_since(self_, lockers, begun_, "import");
+    return refuse_erased_since(self_, lockers, begun_, "import", terms_.sync == Sync::mirror);
   }
 
   Result<void> require_not_erased(const LockerId& locker) const {
-    return std::move(refuse_erased_since(self_, {&locker, 1}, begun_, "import").front());
+    return std::move(refuse_erased_since(self_, {&locker, 1}, begun_, "import", terms_.sync == Sync::mirror).front());
   }
 
   /// Before they are opened, which would make them.

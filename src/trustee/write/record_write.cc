@@ -6,6 +6,7 @@
 #include "trustee/held.h"
 #include "trustee/read/release.h"
 #include "trustee/read/view.h"
+#include "trustee/upkeep/recovered_rights.h"
 #include "trustee/write/findable.h"
 #include "trustee/write/increment.h"
 #include "trustee/write/merge.h"
@@ -101,8 +102,9 @@ bool is_hidden_from_party(const Trustee::Impl& self, const agreement::Plan& plan
   return std::ranges::any_of(plan.flows, [&](const agreement::Flow& flow) {
     const auto is_given = [&](const auto& given) { return &plan.collections[given.collection] == &collection; };
     return plan.parties[flow.to].name == party && std::ranges::any_of(flow.gives, is_given) &&
-           !self.state->ledger(
-               [&](const ledger::Ledger& ledger) { return ledger.may_use(flow, person.pseudonym, true); });
+           (is_withheld(self, person.pseudonym) || !self.state->ledger([&](const ledger::Ledger& ledger) {
+             return ledger.may_use(flow, person.pseudonym, true);
+           }));
   });
 }
 

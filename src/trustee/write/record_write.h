@@ -13,9 +13,11 @@ namespace holdfast::trustee {
 Result<void> refuse_erased_retry(const Trustee::Impl& self, std::string_view subject, std::string_view key);
 
 /// One result for each locker: conflict "subject.erased" if its subject was erased after Lifecycle::erasures() was
-/// `erasures`. `work` names what began then.
+/// `erasures`. `work` names what began then. The erasures that a recovery repeats count as later than any work, except
+/// a mirror's, whose rows name their pseudonyms.
 std::vector<Result<void>> refuse_erased_since(const Trustee::Impl& self, std::span<const LockerId> lockers,
-                                              std::uint64_t erasures, std::string_view work);
+                                              std::uint64_t erasures, std::string_view work,
+                                              bool is_from_mirror = false);
 /// conflict "idempotency.reused".
 tl::unexpected<Error> key_reused();
 

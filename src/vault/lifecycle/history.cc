@@ -27,7 +27,7 @@ Result<bool> holds_records(const storage::Store& store) {
 Result<bool> holds_answers(const storage::Store& store) {
   bool found = false;
   HF_CHECK(store.scan(Shelf::records, kBatchLocker, {}, {}, [&found](ByteView key, ByteView) {
-    found = key != kHistoryItem && key != kErasuresItem && key != kVersionsItem;
+    found = key != kHistoryItem && key != kErasuresItem && key != kVersionsItem && key != kNewcomersItem;
     return !found;
   }));
   return found;

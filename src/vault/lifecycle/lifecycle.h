@@ -98,6 +98,17 @@ class Lifecycle {
   /// or belongs to a later subject with the same id. finish_erasures() removes them.
   Result<std::vector<Erasure>> find_orphans(const std::function<void(const Pseudonym&)>& visit_intact) const;
 
+  // ---- while a recovery is unsettled: newcomers.cc
+  /// From now on, new subjects get pseudonyms that is_newcomer() recognises. This lasts through restarts and backups,
+  /// as does the caller's `note`. A further call only replaces the note.
+  Result<void> mark_newcomers(ByteView note);
+  /// Afterwards nobody is a newcomer.
+  Result<void> accept_newcomers();
+  /// Nothing unless newcomers are being marked.
+  std::optional<Bytes> newcomers_note() const;
+  /// It reads nothing. It also holds for one in 2^32 of the other subjects.
+  bool is_newcomer(const Pseudonym& subject) const;
+
   // ---- legal holds: holds.cc
   /// Copies a subject's records of one collection into a hold. Call it between begin_erasures and finish_erasures,
   /// after wait_for_commits; it may be repeated. `record` is called before the hold is stored. Nothing if nothing is to

@@ -388,6 +388,11 @@ def end_ticket(search, party):
     yield Request({"ticket": search.known.get("spare ticket", 0)})
 
 
+@route("settleRecovery")
+def settle_recovery(search, party):
+    yield Request({})
+
+
 @route("confirmClock")
 def confirm_clock(search, party):
     yield Request({}, json.dumps({"time": search.machine_time()}), JSON)

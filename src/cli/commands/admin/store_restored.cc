@@ -1,4 +1,4 @@
-// holdfast store mark-restored
+// holdfast store mark-restored|settle
 #include "cli/commands/admin/store_restored.h"
 
 #include <fmt/format.h>
@@ -11,6 +11,7 @@
 #include "cli/commands/admin/key_token.h"
 #include "cli/commands/custody/log_copy.h"
 #include "cli/commands/orders/order.h"
+#include "cli/frame/client.h"
 #include "cli/frame/progress.h"
 #include "config/rules_folder.h"
 #include "escrow/transfer_key.h"
@@ -80,6 +81,7 @@ Result<void> complete_log(const RestoredOptions& options, const StoppedStore& ow
     HF_TRY(const Key256 transfer_key, log_copy::is_escrow_copy(options.log) ? transfer_key_of(own, options.log) : Key256());
     HF_TRY(const VerifierKey log_key, load_public_part(own.config.log_key));
     HF_TRY(const Evidence copy, log_copy::open_log_copy(options.log, transfer_key, log_key));
+    HF_CHECK(trustee::mark_restored(*own.store, before));
     HF_CHECK(log_copy::append_missing(*log, copy, show_progress("log", "entries")));
     HF_TRY(result["missing_writes"], log_copy::writes_since(log->log(), before));
   }
@@ -113,6 +115,22 @@ Result<int> mark_configured_store(const RestoredOptions& options, bool as_json) 
   print_line(
       "marked as restored: the next start ends all tickets and emergencies, and old ETags stop applying to later "
       "writes. Continue with 'After a restore' in backup.md");
+  return exit_ok;
+}
+
+Result<int> settle_recovery(const ClientOptions& options, bool as_json) {
+  HF_TRY(Client client, Client::create(options));
+  HF_TRY(const auto response, client.call("POST", "/v1/recovery/settlement"));
+  boost::system::error_code ignored;
+  const boost::json::value result = boost::json::parse(response.body, ignored);
+  if (as_json) {
+    print_body(response.body);
+  } else if (json_member(result, "settled") == true) {
+    print_line(fmt::format("settled: flows now include the people who were not in the backup; entry {} of the evidence",
+                           json_number(result, "receipt")));
+  } else {
+    print_line("nothing to settle: flows withhold nobody because of a recovery");
+  }
   return exit_ok;
 }
 
@@ -155,6 +173,14 @@ void add_store_restored(CLI::App& group, Session& session) {
   command->add_option("--log", options->log, "Auditor's or keyholder's copy of the log that has the missing entries");
   command->add_option("--order", options->order, "Signed order from 'holdfast store declare-gap'");
   add_gap_order(group, session);
+  const auto client = std::make_shared<ClientOptions>();
+  CLI::App* settle =
+      add_command(group, session, "settle",
+                  "Let flows use the people who were not in a recovered backup; repeat their requests first",
+                  "  holdfast store settle --as oracle\n"
+                  "  holdfast store settle --as oracle --dir /srv/holdfast --json",
+                  [&session, client] { return settle_recovery(*client, session.json); });
+  add_client_options(*settle, *client);
 }
 
 }  // namespace holdfast::cli

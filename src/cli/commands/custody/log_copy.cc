@@ -23,6 +23,11 @@ void print_missing_writes(const boost::json::array& writes) {
                            json_number(each, "removed")));
   }
   print_line("Writes that were in progress at the moment of the backup can be missing too.");
+  print_line(
+      "Repeat them within a day of the first start, as batches, as imports or with idempotency keys: those do not "
+      "recreate erased people.\n"
+      "If the log has rights of people who are not in the backup, flows withhold all such people. 'holdfast status' "
+      "then lists the requests to repeat before 'holdfast store settle'.");
 }
 
 void warn_of_gap(const agreement::Gap& gap) {
