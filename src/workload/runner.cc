@@ -50,7 +50,7 @@ class Instance {
     snapshots_.reset();
     sandbox_.finish();
     gateway_.drop_credit(true);
-    log_stop(gateway_.unreported());
+    if (!has_handed_over_) log_stop(gateway_.unreported());
     return end_;
   }
 
@@ -74,6 +74,7 @@ class Instance {
     const auto end_instance = [this](const Result<void>& end) {
       asio::post(sandbox_.loop(), [this, end] {
         end_ = end;
+        has_handed_over_ = end.has_value();
         sandbox_.loop().stop();
       });
     };
@@ -303,6 +304,7 @@ class Instance {
   bool has_containers_to_start_ = false;  ///< They start once a policy has opened their destinations.
   std::atomic<bool> is_stop_logged_ = false;
   bool was_closed_ = false;
+  bool has_handed_over_ = false;  ///< The volumes are deleted, and this trustee's log is closed.
   std::shared_ptr<const sealed::WorkloadSpec> staged_ = std::make_shared<const sealed::WorkloadSpec>(launch_.spec);
   std::unique_ptr<SnapshotAgent> snapshots_;
 };

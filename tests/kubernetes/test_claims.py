@@ -29,6 +29,8 @@ OBJECTS = [service(), manifest("PersistentVolumeClaim", "uploads", spec=CLAIM), 
            with_uploads(server(command=["sh", "-c", WEB], envFrom=[{"secretRef": {"name": "web"}}])),
            server(name="db", kind="StatefulSet", command=["sh", "-c", DATABASE], volumeMounts=MOUNT,
                   spec={"serviceName": "db", "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": CLAIM}]})]
+for owner in OBJECTS[2:]:
+    owner["spec"]["template"]["spec"]["securityContext"] = {"fsGroup": 1000}
 
 
 def empty(cluster):
@@ -39,7 +41,8 @@ def empty(cluster):
     shutil.rmtree(f"/proc/{registry}/root/var/lib/images/docker/registry/v2/repositories/site")
 
 
-def test_a_successor_gets_the_claims_images_and_secrets_and_runs_no_finished_job(tmp_path):
+def test_a_successor_gets_the_claims_images_and_secrets_and_runs_no_finished_job(tmp_path, monkeypatch):
+    monkeypatch.setattr("workload_rig.HANG_SECONDS", 750)  # One wait covers the starts of several pods.
     oci_image.write_layout(tmp_path / "tar", [oci_image.package_layer(["tar", "dash", "coreutils", "findutils", "diffutils"])], {})
     (tmp_path / "objects.yaml").write_text("".join(f"---\n{json.dumps(each)}\n" for each in OBJECTS))
     (tmp_path / "secrets/web").mkdir(parents=True)
@@ -48,6 +51,7 @@ def test_a_successor_gets_the_claims_images_and_secrets_and_runs_no_finished_job
         cluster = Cluster(tmp_path, cleanup)
         cluster.node.run(*WITH_OWN_VAR_LIB, "skopeo", "--insecure-policy", "copy", "--preserve-digests", "--dest-tls-verify=false",
                          f"oci:{tmp_path}/tar:latest", f"docker://{REGISTRY}/tar:1")
+        cleanup.callback(lambda: print(cluster.kubectl("events"), cluster.kubectl("get", "all,pvc,pv")))
         hand_over(cluster, cleanup.enter_context(SnapshotTrustee(tmp_path, KUBERNETES)))
 
 

@@ -45,14 +45,6 @@ Command Kubectl::command(std::vector<std::string> arguments) const {
   return {std::move(arguments), network};
 }
 
-Result<CommandEnd> Kubectl::execute(const std::string& object, const std::string& container,
-                                    const std::vector<std::string>& words, const Streams& streams) const {
-  Command call = command(
-      {"exec", object, "--quiet", "--container=" + container, streams.input ? "--stdin=true" : "--stdin=false", "--"});
-  call.words.insert(call.words.end(), words.begin(), words.end());
-  return stream_command(call, streams);
-}
-
 boost::json::value new_object(const char* kind, const std::string& space, const std::string& name) {
   return boost::json::object{
       {"apiVersion", "v1"}, {"kind", kind}, {"metadata", boost::json::object{{"name", name}, {"namespace", space}}}};

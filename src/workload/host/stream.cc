@@ -70,8 +70,9 @@ class StreamedChild {
       return check_not_stopped(streams_.stop);
     };
     if (streams_.input) HF_CHECK(streams_.input(feed));
-    input_ = Descriptor();
     ByteView nothing;
+    while (streams_.may_close_input && output_ && !streams_.may_close_input()) HF_CHECK(step(nothing));
+    input_ = Descriptor();
     while (output_ || errors_ || process_) HF_CHECK(step(nothing));
     return {};
   }
@@ -82,7 +83,7 @@ class StreamedChild {
       return fail(Code::unavailable, "workload.command.timeout", "",
                   "the command did not end in time; correct it, or raise the volume's 'timeout'");
     }
-    std::array<pollfd, 4> watched{{{input_.get(), POLLOUT, 0},
+    std::array<pollfd, 4> watched{{{unsent.empty() ? -1 : input_.get(), POLLOUT, 0},
                                    {output_.get(), POLLIN, 0},
                                    {errors_.get(), POLLIN, 0},
                                    {process_.get(), POLLIN, 0}}};

@@ -15,6 +15,7 @@ struct Streams {
   ByteSink output{};  ///< Without it, standard output counts among the messages.
   std::stop_token stop{};
   std::chrono::seconds timeout = std::chrono::hours(24);
+  std::function<bool()> may_close_input{};  ///< If it is set, the input stays open until it is true.
 };
 
 struct CommandEnd {

@@ -14,7 +14,7 @@ namespace {
 using SaveMethod = sealed::VolumeSpec::Method;
 
 constexpr std::chrono::milliseconds kAgentStepEvery{500}, kUpCheckEvery{100};
-constexpr std::chrono::milliseconds kAgentRetryMin{5000}, kAgentRetryMax{600'000}, kUrgentRetryMax{30'000};
+constexpr std::chrono::milliseconds kAgentRetryMin{1000}, kAgentRetryMax{600'000}, kUrgentRetryMax{30'000};
 constexpr std::chrono::seconds kUpWithin{60};
 
 std::set<std::string> containers_for_saving(const sealed::WorkloadSpec& spec) {

@@ -90,6 +90,8 @@ def test_another_machine_restores_everything_although_it_is_killed_twice(old):
     os.link(uploads / "index.html", uploads / "same")
     os.chown(uploads / "same", 3_000_000, 77)
     os.mkfifo(uploads / "pipe", 0o600)
+    dump = "mira\n" * 1_000_000
+    put(one.volumes, {"database/rows": dump})
     snapshot = old.snapshot()
     assert snapshot and one.stop() == 0, one.printed() + one.logged()
 
@@ -107,7 +109,7 @@ def test_another_machine_restores_everything_although_it_is_killed_twice(old):
     assert two.page() is None and [each["restored"] for each in old.snapshots()] == [False]
     (two.volumes / "cache/erasing").unlink()
     assert two.says("port 'web' is open again").page() == "Zoë" and old.snapshots()[-1]["restored"]
-    assert tree(two.volumes / "uploads") == tree(uploads) and rows.read_text() == "mira\n"
+    assert tree(two.volumes / "uploads") == tree(uploads) and rows.stat().st_size == len(dump)
     assert [(own / name).read_text() for name in ("secrets/key", "secrets/token", "volumes/mirror/own/state.db")] == ["second", "t0ken", "hello\n"]
 
     newer = old.snapshot()
@@ -123,6 +125,7 @@ def test_another_machine_restores_everything_although_it_is_killed_twice(old):
     Site.assert_good(old)
 
 
+@pytest.mark.full
 def test_commands_are_confined_and_a_failed_snapshot_disturbs_nothing(old):
     one = start_first(old, database=VOLUMES["database"] | {"timeout": 3})
     put(one.volumes, {"cache/script": """facts() { grep -E '^(Cap|Seccomp:|NoNewPrivs|Uid)' /proc/$1/status; cat /proc/$1/cgroup
