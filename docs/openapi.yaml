@@ -2796,7 +2796,7 @@ paths:
             The agreement, expiry dates, log size, remaining limits, unfinished erasures and storage. It also shows when the server
             certificate and the client CA certificate expire, with `warnings` if one expires within 30 days. `indexes` has the `state`
             of each declared index, which is `ready` once it can be queried. `trustee`, `trustee-since`, `rollback-check`, `escrow-threshold`,
-            `keyholders`, `handover`, `successions` and `gaps` describe who holds the data and the shares.
+            `keyholders`, `handover`, `holders`, `successions`, `rehearsal`, `snapshots` and `gaps` describe who holds the data and the shares.
           content: {application/json: {schema: {type: object, additionalProperties: true}}}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}

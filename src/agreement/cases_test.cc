@@ -119,15 +119,29 @@ TEST(AgreementCases, CoverEverySlug) {
   std::string cases;
   for (const auto& path : all_cases()) cases += slurp(path);
   // Given by quorum checks, which need signatures and not only a document; and what no small text can bring about.
-  const std::set<std::string> elsewhere{
-      "agreement.key.replace",        "agreement.document.other", "agreement.name.other",
-      "agreement.version.stale",      "agreement.quorum",         "agreement.module.quorum",
-      "agreement.module.undeclared",  "agreement.text.large",     "agreement.yaml.large",
-      "agreement.findings.many",      "agreement.term.many",      "agreement.text.encoding",
-      "agreement.text.unended",       "agreement.text.control",   "agreement.suspend.quorum",
-      "agreement.suspend.undeclared", "agreement.resume.quorum",  "agreement.review.quorum",
-      "agreement.emergency.quorum",   "agreement.log.origin",     "agreement.succession.none",
-      "agreement.offline.collections"};
+  const std::set<std::string> elsewhere{"agreement.key.replace",
+                                        "agreement.document.other",
+                                        "agreement.name.other",
+                                        "agreement.version.stale",
+                                        "agreement.quorum",
+                                        "agreement.module.quorum",
+                                        "agreement.module.undeclared",
+                                        "agreement.text.large",
+                                        "agreement.yaml.large",
+                                        "agreement.findings.many",
+                                        "agreement.term.many",
+                                        "agreement.text.encoding",
+                                        "agreement.text.unended",
+                                        "agreement.text.control",
+                                        "agreement.suspend.quorum",
+                                        "agreement.suspend.undeclared",
+                                        "agreement.resume.quorum",
+                                        "agreement.review.quorum",
+                                        "agreement.emergency.quorum",
+                                        "agreement.log.origin",
+                                        "agreement.succession.none",
+                                        "agreement.offline.collections",
+                                        "agreement.rehearsal.prohibited"};
   std::set<std::string> missing;
   for (const auto& entry :
        std::filesystem::recursive_directory_iterator(std::filesystem::path(HOLDFAST_SOURCE_DIR) / "src/agreement")) {

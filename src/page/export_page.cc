@@ -147,6 +147,7 @@ json::array standing_rows(const json::object& held) {
   if (!channels) return out;
   for (const json::value& each : channels->as_array()) {
     const json::object& said = each.as_object();
+    if (said.contains("rehearsal")) continue;  // The holders have it, with its times.
     out.push_back(json::object{{"to", member_text(said, "to")},
                                {"countries", member_text(said, "countries")},
                                {"does", said.at("does")},

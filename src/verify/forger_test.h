@@ -165,7 +165,7 @@ class Forger {
                                (reason.empty() ? "" : "reason: " + reason + "\n");
       says["document"] = put_note(entry, ledger::DocumentKind::order, text, document.at("signed_by"));
       if (!says.contains("party")) says["party"] = text_of(says.at("signed_by").at(0));
-    } else if (kind == "emergency.ended") {
+    } else if (kind == "emergency.ended" || kind == "escrow.rehearsed") {
       says["document"] = to_base64url(*from_hex(hash_of(text_of(says.at("document")))));
     } else if (kind == "module.submitted" || kind == "module.released") {
       json::value signers = json::array{document.at("party")};

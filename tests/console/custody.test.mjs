@@ -31,15 +31,18 @@ test("the overseer sees the trustees, the gap, the handover and each copy", () =
       await page.getByText(GAP).waitFor();
       await page.getByRole("row", { name: /^treasury.*✓.* old/ }).waitFor();
       assert.doesNotMatch(await page.getByRole("row", { name: /^agent.*No backup yet/ }).textContent(), /Overdue/);
+      await page.locator(".card", { hasText: /^agent.*rehearse a recovery.*no result/ }).waitFor();
 
       // The shortest max-age is an hour, so the test ages the copy in the response.
       await page.route("**/v1/status", async (route) => {
         const json = await (await route.fetch()).json();
         Object.assign(json.keyholders[0], { backup: 5, copied: new Date(Date.now() - 3 * 86_400_000).toISOString(), overdue: true });
+        json.snapshots = [{ workload: "web", saved: json.keyholders[0].copied, failed: new Date().toISOString(), failing: true, overdue: true }];
         await route.fulfill({ json });
       });
       await page.reload();
       await page.getByRole("row", { name: /^agent.*Overdue: 3 days old/ }).waitFor();
+      await page.getByRole("row", { name: /^web.*Overdue:.*⚠/ }).waitFor();
       await looksGood(page);
       assert.deepEqual(said, []);
       await shoot(holdersOn(page), "custody");
@@ -85,6 +88,8 @@ test("My data lists the keyholders", () =>
       assert.match(await page.getByText("The key is split between").textContent(), /agent .*harbour .*treasury .*Any 2 of them/);
       assert.ok((await page.getByText("Holds one share of the key").count()) >= 3);
       await page.locator("summary", { hasText: "keystone" }).waitFor();
+      const others = page.getByRole("list", { name: "Who else has had access" }).locator("b");
+      assert.deepEqual(await others.allTextContents(), ["oracle", "newco", "agent", "keystone"]);
       await shoot(page.locator("main"), "my-data");
     },
     { as: "subject:ana", path: "#/my-data" },

@@ -46,6 +46,7 @@ def test_pages_follow_the_trustees(tmp_path):
         second.kill()
         third = recover_with_gap(second, copy)
         third.fetch()
+        third.allow_rehearsal()
         fourth = third.successor("keystone")
         fourth.sign()
         fourth.take_over("--copy-only")

@@ -32,7 +32,8 @@ const SLUGS_OF_FINDING = {
   "job-running": ["job.running"], "job-unknown": ["job.unknown", "job.ended"], "job-agreement": ["job.agreement"], "job-product": ["job.product"],
   workload: ["workload.undeclared"], "workload-destination": ["workload.destination"], "workload-release": ["workload.release"],
   "workload-instance": ["workload.instance.unknown"], "workload-stopped": ["workload.instance.stopped"], "workload-machine": ["workload.machine"],
-  "workload-check": ["workload.check"],
+  "workload-check": ["workload.check"], "workload-snapshot": ["workload.snapshot.undeclared", "workload.snapshot.result", "workload.snapshot.unlogged"],
+  rehearsal: ["escrow.rehearsal.order", "escrow.rehearsal.result"], "rehearsal-quorum": ["agreement.rehearsal.quorum"], "rehearsal-prohibited": ["agreement.rehearsal.prohibited"],
   moved: ["handover.moved"], successor: ["handover.successor", "agreement.succession.none"], "handover-address": ["handover.address"],
   "handover-collections": ["agreement.offline.collections"], "escrow-stale": ["escrow.backup.stale"], "gap-quorum": ["agreement.gap.quorum"], "gap-place": ["evidence.gap.wrong"],
 };

@@ -40,11 +40,20 @@ export function canOpenEscrow(plan: Plan, targets: string[]): boolean {
   return plan.escrow.keyholders.filter((holder) => upstream.has(holder)).length >= plan.escrow.threshold;
 }
 
-/** The categories of everything that a backup has. */
-export const escrowedCategories = ({ collections, idCategory }: Plan): string[] =>
-  [idCategory, ACTIVITY, ...collections.flatMap(({ keyCategory, fields }) => [keyCategory, ...fields.map(({ category }) => category)])].filter(
-    Boolean,
+/** The categories that only the workloads' snapshots add to a backup. */
+function collectedInSnapshots(plan: Plan): string[] {
+  const upstream = upstreamOf(
+    plan,
+    plan.workloads.filter(({ snapshots }) => snapshots).map(({ party }) => party),
   );
+  return plan.workloads.filter(({ party }) => upstream.has(party)).flatMap(({ collects }) => collects);
+}
+
+/** The categories of everything that a backup has. */
+export function escrowedCategories(plan: Plan): string[] {
+  const stored = plan.collections.flatMap(({ keyCategory, fields }) => [keyCategory, ...fields.map(({ category }) => category)]);
+  return [plan.idCategory, ACTIVITY, ...stored, ...collectedInSnapshots(plan)].filter(Boolean);
+}
 
 /** What the vault's channels carry to `party`, and what a workload that runs as it deposits or collects. */
 function knownTo(plan: Plan, party: string): Holding[] {
@@ -62,6 +71,7 @@ function knownTo(plan: Plan, party: string): Holding[] {
   const seesAll = role === "trustee" || opensEscrow || plan.servedBy.some((one) => one.party === party);
   const id = clear("id", plan.idCategory);
   const out = (workload?.collects ?? []).map((category) => clear("collected", category));
+  if (opensEscrow) out.push(...collectedInSnapshots(plan).map((category) => clear("collected", category)));
   if (seesAll) out.push(id, clear("time", ACTIVITY));
   if (plan.auditors.includes(party)) out.push({ kind: "time", category: ACTIVITY, form: "token" });
   for (const { from, fields, keyCategory, unique, indexes } of plan.collections) {

@@ -87,12 +87,13 @@ function outletsOf(plan: Plan): Outlet[] {
 /**
  * The first prohibition that a field breaks by leaving through a flow, a query, a count, an export, a module's log, a link, a workload or the escrow
  * (src/agreement/checks/static_check.cc). The program also checks the other channels of record keys and subject ids, deposit times, custody
- * and the audit; log/not-checked.ts lists that gap.
+ * and the audit; log/not-checked.ts lists that gap. A `rehearser` gets all that a backup has.
  */
-export function findBrokenProhibition(plan: Plan): Prohibition | undefined {
+export function findBrokenProhibition(plan: Plan, rehearser?: string): Prohibition | undefined {
   if (plan.prohibitions.length === 0) return undefined;
   const outlets = outletsOf(plan),
     spread = findSpread(plan.parties);
+  if (rehearser) outlets.push(...escrowedCategories(plan).map((category) => ({ to: rehearser, category, level: CLEAR, isCounted: false })));
   const linked = plan.flows.flatMap((flow) => linkedFiles(plan, flow)).map((file) => categoryOf(plan, file));
   return plan.prohibitions.find(({ category, to, isAboutParty, controlPpm, unless, atMost }) => {
     const targets = [...findConcerned(plan.parties, { ...(isAboutParty ? { party: to[0] ?? "" } : { countries: to }), controlPpm })];

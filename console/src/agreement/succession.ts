@@ -9,9 +9,11 @@ export interface Version {
 }
 
 const REPLACEABLE_SECTIONS = ["version", "log", "gap", "witnesses", "escrow"];
-const PARTY_TERMS = ["to", "from", "party", "signed-by", "seen-by", "auditors", "approved-by", "operated-by", "served-by", "shares-with"];
+const PARTY_TERMS = ["to", "from", "party", "signed-by", "seen-by", "auditors", "approved-by", "operated-by", "served-by", "shares-with", "for"];
 /** The authors choose the keys below these terms, so none of them names a party. */
 const DATA_TERMS = ["gives", "reads", "fields", "withhold", "aggregate"];
+/** The keys directly below these terms are names, so a flow may be called "reads". */
+const NAMING_TERMS = ["parties", "collections", "flows", "workloads", "destinations", "ports"];
 
 export const trusteeOf = ({ parties }: Plan): Party => parties.find(({ role }) => role === "trustee")!;
 
@@ -35,7 +37,9 @@ export function gapsOfVersions(adoptions: { plan: Plan; at: string }[]): { from:
 function normalise(node: Node, term: string, trustee: string | undefined): unknown {
   const name = DATA_TERMS.includes(term) ? undefined : trustee;
   if (node.items) return node.items.map((item) => normalise(item, term, name));
-  if (node.members) return { members: membersAt(node).map((member) => [member.name, normalise(member.value, member.name, name)]) };
+  if (node.members)
+    return { members: membersAt(node).map((member) => [member.name, normalise(member.value, NAMING_TERMS.includes(term) ? "" : member.name, name)]) };
+  if (name !== undefined && term === "to" && node.text === `subject via ${name}`) return "subject via trustee";
   return node.text === name && PARTY_TERMS.includes(term) ? "trustee" : node.text;
 }
 

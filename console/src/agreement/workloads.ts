@@ -38,6 +38,7 @@ export interface Workload {
   /** True if the agreement states `collects`, which then rests on the operator's word. */
   isCollectionDeclared: boolean;
   isKubernetes: boolean;
+  snapshots?: { everyHours: number; keepHours: number };
   /** Set if parties may read its output under a ticket. */
   request?: TicketTerms;
   /** Destinations first, then ports, then log readers. */
@@ -102,6 +103,9 @@ export function readWorkloads(root: Node, partyOf: (roleOrName: Node | undefined
       isKubernetes: textAt(value, "runs-on") === "kubernetes",
       ...(at(value, "logs") && {
         request: { approver: partyOf(at(value, "logs", "approved-by")), minutes: hoursOf(textAt(value, "logs", "for-at-most")) * 60, subjects: 0 },
+      }),
+      ...(at(value, "snapshots") && {
+        snapshots: { everyHours: hoursOf(textAt(value, "snapshots", "every") || "1d"), keepHours: hoursOf(textAt(value, "snapshots", "keep")) },
       }),
       endpoints: readEndpoints(name, value, at(root, "parties", "subjects") !== undefined),
     };

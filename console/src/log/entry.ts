@@ -32,7 +32,7 @@ export interface Entry {
   link?: number;
   /** The fields whose files got links together with the records. Such an entry has no `file`. */
   linked?: string[];
-  /** Of `query.answered`: "count", or "none" for a query without results. Of `workload.checked`: "passed" or "failed". */
+  /** Of `query.answered`: "count", or "none" for a query without results. Of a check or a rehearsal: "passed" or "failed". Of a snapshot: "saved", "final" or "failed". */
   result?: string;
   until?: string;
   document?: string;
@@ -72,7 +72,9 @@ export interface Entry {
   sent?: number;
   listener?: string;
   findings?: string[];
-  /** Of `escrow.stored`: the index of the `escrow.fetched`. */
+  /** Of `workload.restored`: the index of the `workload.saved`. */
+  snapshot?: number;
+  /** Of `escrow.stored` and `escrow.rehearsed`: the index of the `escrow.fetched`. */
   backup?: number;
   /** Of a handover: the successor's address. */
   url?: string;

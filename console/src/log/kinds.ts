@@ -55,6 +55,10 @@ export const KINDS = [
   "handover.started",
   "handover.stopped",
   "notices.reported",
+  "workload.saved",
+  "workload.restored",
+  "escrow.rehearsed",
+  "recovery.settled",
 ] as const;
 export type Kind = (typeof KINDS)[number];
 
@@ -114,6 +118,10 @@ export const MEMBERS: Record<Kind, string> = {
   "handover.started": "document to url",
   "handover.stopped": "document to url",
   "notices.reported": "erasures outcome private? salt?",
+  "workload.saved": "instance result size workload private? salt?",
+  "workload.restored": "instance snapshot workload",
+  "escrow.rehearsed": "backup document result",
+  "recovery.settled": "",
 };
 
 /** The members that a split entry of each kind has in its private part. */
@@ -143,6 +151,7 @@ export const PRIVATE_MEMBERS: ReadonlyMap<string, readonly string[]> = new Map([
   ["hold.placed", ["records", "subject", "salt"]],
   ["workload.checked", ["findings", "listener", "salt"]],
   ["notices.reported", ["erasures", "salt"]],
+  ["workload.saved", ["size", "salt"]],
 ]);
 
 /** The kinds that have private members although they name no subject. */
@@ -156,4 +165,5 @@ export const ALWAYS_PRIVATE: readonly string[] = [
   "workload.log-read",
   "workload.checked",
   "notices.reported",
+  "workload.saved",
 ];

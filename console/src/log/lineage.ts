@@ -45,8 +45,8 @@ export const isGapAt = async ({ tree }: LogReader, index: number, { from, root }
 
 export const lineOfOrder = (order: Note | undefined, name: string): string => new RegExp(`^${name}: (.*)$`, "m").exec(order?.text ?? "")?.[1] ?? "";
 
-/** True if the entry's order says what the entry says, and has the signatures that a gap needs. */
-export async function isSignedGapOrder(log: LogReader, entry: Entry, plan: Plan): Promise<boolean> {
+/** True if the entry's order says what the entry says, and has the signatures that a gap or a rehearsal needs. */
+export async function isSignedCustodyOrder(log: LogReader, entry: Entry, plan: Plan): Promise<boolean> {
   const hash = hexOfHash(entry.document);
   const order = await log.order(hash);
   if (!order || lineOfOrder(order, "order") !== entry.order || lineOfOrder(order, "agreement") !== plan.name) return false;
@@ -73,7 +73,7 @@ async function findGap(log: LogReader, { size, at, documents = [] }: Seen): Prom
     const entry = await log.entry(gap.from);
     const plan = adoptions.findLast(({ index }) => index < gap.from)?.plan;
     if (!plan || entry?.kind !== "order.given" || hexOfHash(entry.document) !== hash) continue;
-    if ((await isSignedGapOrder(log, entry, plan)) && (await isGapAt(log, gap.from, gap))) return gap;
+    if ((await isSignedCustodyOrder(log, entry, plan)) && (await isGapAt(log, gap.from, gap))) return gap;
   }
   return undefined;
 }

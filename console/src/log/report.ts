@@ -272,7 +272,7 @@ function categoriesOf(flows: FlowRow[], disclosures: DisclosureRow[]): Recipient
 }
 
 const UPKEEP = ["server.started", "root-key.rotated", "backup.taken", "job.started", "job.finished", "job.failed", "job.cancelled", "module.log-read",
-  "certificate.used", "workload.started", "workload.stopped", "workload.log-read", "escrow.fetched", "handover.started", "handover.stopped"];
+  "certificate.used", "workload.started", "workload.stopped", "workload.log-read", "escrow.fetched", "handover.started", "handover.stopped", "recovery.settled"];
 
 export class Reporter {
   private entries = 0;
@@ -383,6 +383,10 @@ export class Reporter {
                             ...(entry.version && { version: entry.version }), ...(entry.signed_by && { signed_by: entry.signed_by }) });
         return;
       case "workload.checked":
+      case "workload.saved":
+      case "workload.restored":
+      case "escrow.rehearsed":
+        if (entry.result === "saved") return; // Scheduled snapshots are routine.
         this.changes.push({ entry: index, kind, at, by: party, workload: entry.workload ?? "", result: entry.result ?? "" });
         return;
       case "notices.reported":

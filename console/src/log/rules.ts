@@ -20,6 +20,8 @@ const MAY_CARRY_OLDER_VERSION: ReadonlySet<string> = new Set<Kind>([
   "root-key.rotated",
   "backup.taken",
   "escrow.stored",
+  "escrow.rehearsed",
+  "recovery.settled",
   "handover.started",
   "handover.stopped",
   "certificate.used",
@@ -158,6 +160,7 @@ export class Rules {
       case "job.cancelled":
       case "handover.started":
       case "handover.stopped":
+      case "recovery.settled":
         return isTrustee;
       case "escrow.fetched":
       case "escrow.stored":
@@ -177,6 +180,7 @@ export class Rules {
       case "module.submitted":
         return Boolean(party?.key);
       case "certificate.used":
+      case "escrow.rehearsed":
       case "module.shown":
       case "module.released":
         return party !== undefined;
@@ -214,6 +218,8 @@ export class Rules {
       case "workload.traffic":
       case "workload.blocked":
       case "workload.checked":
+      case "workload.saved":
+      case "workload.restored":
         return true;
       // A stranger can be refused, and a party that has left the agreement can still acknowledge its notices.
       case "refused":

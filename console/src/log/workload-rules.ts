@@ -30,6 +30,8 @@ export class WorkloadRules {
   private readonly releases = new Map<string | undefined, Release>();
   /** The last instance on each machine, by the index of the entry that started it. */
   private readonly instances = new Map<number | undefined, Instance>();
+  /** The index of each workload's last good snapshot. */
+  private readonly snapshots = new Map<string | undefined, number>();
   /** False once an entry was not read. Rules about releases and instances could then accuse an honest entry. */
   private knowsHistory = true;
 
@@ -63,6 +65,9 @@ export class WorkloadRules {
           this.judgeRelease(entry, this.instances.get(entry.instance)) ??
           (endpoint?.kind === "destination" && endpoint.party === entry.to ? judgeTerm(plan, entry) : "workload-destination")
         );
+      case "workload.saved":
+      case "workload.restored":
+        return this.judgeRunning(entry) ?? (workload.snapshots && this.isValidSnapshot(entry) ? undefined : "workload-snapshot");
       // Totals describe the time before their entry, so they may follow a stop.
       case "workload.traffic":
         return this.judgeKnown(entry) ?? (endpoint ? undefined : "workload-destination");
@@ -72,9 +77,10 @@ export class WorkloadRules {
   }
 
   /** Records the effects of a valid entry of any kind. */
-  apply(index: number, { kind, module, hash, version, workload, machine, instance }: Entry): void {
+  apply(index: number, { kind, module, hash, version, workload, machine, instance, result }: Entry): void {
     if (kind === "module.released") this.releases.set(module, { hash, version });
     else if (kind === "module.withdrawn" && this.releases.get(module)?.hash === hash) this.releases.delete(module);
+    else if (kind === "workload.saved" && result !== "failed") this.snapshots.set(workload, index);
     else if (kind === "workload.started") {
       for (const [earlier, other] of this.instances) if (other.workload === workload && other.machine === machine) this.instances.delete(earlier);
       this.instances.set(index, { workload, machine, hash, version, isStopped: false });
@@ -82,6 +88,11 @@ export class WorkloadRules {
       const stopped = this.instances.get(instance);
       if (stopped) stopped.isStopped = true;
     }
+  }
+
+  private isValidSnapshot({ workload, result = "", snapshot }: Entry): boolean {
+    if (snapshot === undefined) return ["saved", "final", "failed"].includes(result);
+    return !this.knowsHistory || (snapshot > 0 && snapshot <= (this.snapshots.get(workload) ?? 0));
   }
 
   private judgeRelease({ workload }: Entry, running: Partial<Release> | undefined): Code {

@@ -22,6 +22,8 @@ function ordered({ order = "", party, signed_by: keys = [] }: Entry, { t, list, 
       return t.says.emergency.closed(count, by);
     case "review":
       return t.says.emergency.reviewed(count, by);
+    case "rehearse":
+      return t.custody.says.allowed(plain(name), by);
     case "resume":
       return t.says.resumed(count, by);
     case "approve":
@@ -59,6 +61,10 @@ function ofWorkload(entry: Entry, { t }: Words): string | undefined {
       return says.blocked(workload);
     case "workload.log-read":
       return says.logRead(workload, plain(entry.party), plain(String(entry.ticket ?? "")));
+    case "workload.saved":
+      return t.custody.says[entry.result === "failed" ? "unsaved" : entry.result === "final" ? "final" : "saved"](workload);
+    case "workload.restored":
+      return t.custody.says.restored(workload);
     case "workload.checked":
       return says[entry.result === "passed" ? "passed" : "failed"](workload, plain(entry.party));
     default:
@@ -134,6 +140,10 @@ function ofKind(entry: Entry, words: Words, plans: Plan[]): string {
       return t.custody.says.fetched(party);
     case "escrow.stored":
       return t.custody.says.stored(party);
+    case "escrow.rehearsed":
+      return t.custody.says[entry.result === "passed" ? "passed" : "failed"](party);
+    case "recovery.settled":
+      return t.custody.says.settled(party);
     case "handover.started":
       return t.custody.says.started(party, plain(entry.to ?? ""));
     case "handover.stopped":

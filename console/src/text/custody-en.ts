@@ -29,7 +29,7 @@ export const custody = {
   maxAge: (span: string) =>
     `A backup is overdue after ${span}. An old one lacks recent data and still contains people who were erased since, so ask its keyholder to fetch a new one. The ages rest on the keyholders’ word.`,
   signIn:
-    "When signed in, the overseer and the trustee also see the age of each backup, any handover in progress, and all declared losses of log entries.",
+    "When signed in, the overseer and the trustee also see the age of each backup and snapshot, all handovers and rehearsals, and all declared losses of log entries.",
   matrix: (threshold: string, holders: string) =>
     `The table leaves out backups: any ${threshold} of ${holders} can open one together, and read all its data.`,
   signers: "Who can replace the trustee",
@@ -42,7 +42,35 @@ export const custody = {
     effect: "Figures for the time before may be too low, and erasures or restrictions of that time may have been undone.",
     seen: "Some entries that this browser saw earlier are lost. The required parties have signed a declaration of the loss.",
   },
+  history: {
+    title: "Who else has had access to all the data",
+    abandoned: "Could copy all data and keys for a handover that was abandoned",
+    rehearser: "Allowed to open a backup of all data, to rehearse a recovery",
+    passed: (time: string) => `Reported on ${time} that the rehearsal passed.`,
+    failed: (time: string) => `Reported on ${time} that the rehearsal failed.`,
+    noResult: "It has reported no result.",
+    claim: "The log cannot show whether any of them kept a copy. A deletion is only that party’s claim.",
+  },
+  snapshots: {
+    title: "Snapshots",
+    heads: ["Workload", "Last good snapshot", "Last failure", "Last restore"],
+    expired: "Expired:",
+    terms: (every: string, keep: string) => `Taken at intervals of ${every}. Erased people stay in them for ${keep}.`,
+    readers: "Whoever can open a backup can read all that the workload holds.",
+    off: "None. The workload’s own data is in no backup, and does not move to a new trustee.",
+    volumes: "How volumes are saved and restored",
+    mine: (workload: string, keep: string) =>
+      `After an erasure, your data stays in the trustee’s snapshots of “${workload}” for up to ${keep}, and in a backup of them until it is replaced.`,
+  },
   says: {
+    allowed: (party: string, signers: string) => `${party} may open a backup to rehearse a recovery, by order of ${signers}`,
+    passed: (party: string) => `${party} claimed that its rehearsal passed, and that it deleted the data`,
+    failed: (party: string) => `${party} claimed that its rehearsal failed, and that it deleted the data`,
+    settled: (party: string) => `${party} decided on the requests that a recovery could not match to people`,
+    saved: (workload: string) => `A snapshot of “${workload}” was saved`,
+    final: (workload: string) => `The last snapshot of “${workload}” was saved for a handover`,
+    unsaved: (workload: string) => `A snapshot of “${workload}” failed`,
+    restored: (workload: string) => `“${workload}” was restored from a snapshot`,
     fetched: (party: string) => `${party} fetched an encrypted backup`,
     stored: (party: string) => `${party} confirmed that it keeps only its newest backup`,
     started: (party: string, to: string) => `${party} allowed its successor, ${to}, to copy all data and keys`,

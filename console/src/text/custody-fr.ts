@@ -30,7 +30,7 @@ export const custody: typeof english.custody = {
   maxAge: (span) =>
     `Une sauvegarde est en retard après ${span}. Elle n’a pas les données récentes et contient encore les personnes effacées depuis : demandez à son dépositaire de la renouveler. Les dates reposent sur la parole des dépositaires.`,
   signIn:
-    "Une fois connectés, l’autorité et le tiers de confiance voient aussi l’âge de chaque sauvegarde, tout transfert en cours et toutes les pertes d’entrées déclarées.",
+    "Une fois connectés, l’autorité et le tiers de confiance voient aussi l’âge de chaque sauvegarde et instantané, les transferts, les exercices de reprise et toutes les pertes d’entrées déclarées.",
   matrix: (threshold, holders) =>
     `Le tableau omet les sauvegardes : parmi ${holders}, il suffit d’être ${threshold} pour en ouvrir une et lire toutes ses données.`,
   signers: "Qui peut remplacer le tiers de confiance",
@@ -44,7 +44,35 @@ export const custody: typeof english.custody = {
       "Les chiffres de la période précédente peuvent être trop bas, et des effacements ou des limitations de cette période peuvent avoir été annulés.",
     seen: "Des entrées que ce navigateur avait vues sont perdues. Les parties requises ont signé une déclaration de cette perte.",
   },
+  history: {
+    title: "Qui d’autre a eu accès à toutes les données",
+    abandoned: "A pu copier toutes les données et les clés pour un transfert abandonné",
+    rehearser: "Autorisé à ouvrir une sauvegarde de toutes les données, pour un exercice de reprise",
+    passed: (time) => `A déclaré le ${time} que l’exercice a réussi.`,
+    failed: (time) => `A déclaré le ${time} que l’exercice a échoué.`,
+    noResult: "Aucun résultat n’a été déclaré.",
+    claim: "Le journal ne peut pas montrer si l’un d’eux a gardé une copie. Une suppression ne repose que sur sa parole.",
+  },
+  snapshots: {
+    title: "Instantanés",
+    heads: ["Service", "Dernier instantané réussi", "Dernier échec", "Dernière restauration"],
+    expired: "Expiré :",
+    terms: (every, keep) => `Pris à intervalles de ${every}. Les personnes effacées y restent pendant ${keep}.`,
+    readers: "Qui peut ouvrir une sauvegarde peut lire tout ce que le service détient.",
+    off: "Aucun. Les données propres au service ne sont ni sauvegardées, ni transmises à un successeur.",
+    volumes: "Sauvegarde et restauration des volumes",
+    mine: (workload, keep) =>
+      `Après un effacement, vos données restent jusqu’à ${keep} dans les instantanés de « ${workload} », et dans leurs sauvegardes jusqu’à leur remplacement.`,
+  },
   says: {
+    allowed: (party, signers) => `${party} peut ouvrir une sauvegarde pour un exercice de reprise, sur ordre de ${signers}`,
+    passed: (party) => `${party} déclare que son exercice de reprise a réussi, et que les données sont supprimées`,
+    failed: (party) => `${party} déclare que son exercice de reprise a échoué, et que les données sont supprimées`,
+    settled: (party) => `${party} a statué sur les demandes qu’une reprise n’a pu attribuer à personne`,
+    saved: (workload) => `Un instantané de « ${workload} » a été enregistré`,
+    final: (workload) => `Le dernier instantané de « ${workload} » a été enregistré pour un transfert`,
+    unsaved: (workload) => `Un instantané de « ${workload} » a échoué`,
+    restored: (workload) => `« ${workload} » a été restauré depuis un instantané`,
     fetched: (party) => `${party} a récupéré une sauvegarde chiffrée`,
     stored: (party) => `${party} a confirmé ne garder que sa dernière sauvegarde`,
     started: (party, to) => `${party} a autorisé son successeur, ${to}, à copier toutes les données et les clés`,

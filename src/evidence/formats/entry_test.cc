@@ -236,6 +236,8 @@ TEST(Entry, WhatAWorkloadControlsIsPrivate) {
       {"workload.traffic", "connections received returned salt sent "},
       {"workload.blocked", "attempts counts salt "},
       {"workload.checked", "findings listener salt "},
+      {"workload.saved", "salt size "},
+      {"workload.restored", ""},
       {"workload.log-read", "salt size "}};
   for (const Event& event : one_of_each()) {
     Entry entry = entry_of(event);

@@ -7,6 +7,7 @@
 #include "agreement/agreement.h"
 #include "agreement/signing/succession.h"
 #include "ledger/governance/lineage.h"
+#include "ledger/governance/rehearsal.h"
 #include "ledger/log_test.h"
 
 namespace holdfast::ledger::testing {
@@ -57,6 +58,9 @@ class CustodyTest : public LogTest {
     order.signed_at = now;
     order.reason = "the disk failed";
     return order.text();
+  }
+  std::string rehearsal_order(const std::string& what) const {
+    return "Holdfast order\nagreement: test\norder: rehearse " + what + "\nsigned: " + to_rfc3339(now) + "\n";
   }
   /// Continues with the ledger that its snapshot gives.
   void reload() {
@@ -171,6 +175,105 @@ TEST_F(CustodyTest, OnlyAnAdoptionFollowsTheStop) {
   EXPECT_EQ(change.trustee, "newco");
   EXPECT_EQ(change.log_key, new_log);
   EXPECT_TRUE(change.is_handover);
+}
+
+TEST_F(CustodyTest, ANewTrusteeMayKeepTheName) {
+  ASSERT_EQ(adopt_text(rekeyed, everybody), "");
+  EXPECT_EQ(ledger.custody().holders.size(), 1U);
+  EXPECT_EQ(ledger.custody().key_epoch, 0U);
+  now += 1000;
+  const std::string third =
+      edit(edit(first, "version: 1", "version: 3"), public_key("oak", 'o'), public_key("oak", 'x'));
+  ASSERT_EQ(adopt_text(third, others), "");
+  reload();
+  EXPECT_EQ(ledger.custody().holders.at(0).until, now);
+  EXPECT_EQ(ledger.custody().trustee().since, now);
+  EXPECT_EQ(ledger.custody().key_epoch, 2U);
+}
+
+TEST_F(CustodyTest, EachAbandonedSuccessorStaysInTheHistory) {
+  const Successor one{publish(succeeded, others), "newco", "https://new.example"};
+  Successor other = one;
+  other.document = publish(edit(succeeded, public_key("newco", 'n'), public_key("newco", 'x')), others);
+  for (const Successor& each : {one, one}) ASSERT_EQ(put("oak", HandoverStarted{each}), "");
+  EXPECT_EQ(ledger.custody().key_epoch, 0U);
+  for (const Successor& each : {other, one}) ASSERT_EQ(put("oak", HandoverStarted{each}), "");
+  EXPECT_EQ(ledger.custody().key_epoch, 4U);
+  ASSERT_EQ(adopt_text(edit(first, "version: 1", "version: 2"), everybody), "");
+  reload();
+  EXPECT_EQ(ledger.custody().key_epoch, 5U);
+  ASSERT_EQ(ledger.custody().holders.size(), 3U);
+  for (const Custody::Holder& each : ledger.custody().holders) {
+    EXPECT_EQ(each.is_current(now), each.party == "oak");
+    EXPECT_FALSE(each.took_over);
+  }
+}
+
+TEST_F(CustodyTest, ASnapshotWithoutAHistoryGivesTheRightOneOrIsRefused) {
+  const auto as_of_earlier_release = [&] {
+    Bytes custody, snapshot = ledger.snapshot();
+    ledger.custody().encode(custody);
+    snapshot.resize(snapshot.size() - custody.size());
+    return Ledger::restore(snapshot, reader());
+  };
+  now += 1000;
+  ASSERT_EQ(adopt_text(edit(first, "version: 1", "version: 2"), everybody), "");
+  const auto restored = as_of_earlier_release();
+  ASSERT_TRUE(restored);
+  EXPECT_EQ(restored->custody().trustee().since, now - 1000);
+  EXPECT_EQ(restored->custody().trustee().version, ledger.plan()->hash);
+  ASSERT_EQ(adopt_text(edit(succeeded, "version: 2", "version: 3"), others), "");
+  EXPECT_EQ(outcome(as_of_earlier_release()), "ledger.snapshot.outdated");
+
+  // No change, gap or keyholder, and then one unfinished handover.
+  const Bytes unfinished = Bytes(3, '\0') + '\1' + Bytes(Hash::kSize + 3, '\0');
+  ByteReader in(unfinished);
+  EXPECT_EQ(outcome(Custody().decode(in)), "ledger.snapshot.outdated");
+}
+
+TEST_F(CustodyTest, TheTransferKeyIsNewAfterARehearsalAndAfterItsOrder) {
+  const std::string until = " until " + to_rfc3339(now + 1000);
+  for (const std::string& wrong :
+       {std::string("party treasury"), "flow support" + until, "party treasury acme" + until})
+    EXPECT_EQ(outcome(Order::parse(rehearsal_order(wrong))), "order.malformed") << wrong;
+  EXPECT_EQ(outcome(check_rehearsal_order(*ledger.plan(), sign_as(gap_order(), others), now)), "order.rehearsal.other");
+  const Note order = sign_as(rehearsal_order("party treasury" + until), others);
+  const auto given = ledger.judge_order(order, now);
+  ASSERT_TRUE(given);
+  documents[document_path(DocumentKind::order, given->document)] = order.encode();
+  const auto epoch_after = [&](const std::string& party, const Event& event) {
+    EXPECT_EQ(put(party, event), "");
+    reload();
+    return ledger.custody().key_epoch;
+  };
+  EXPECT_EQ(epoch_after("acme", *given), 0U);
+  EXPECT_EQ(epoch_after("treasury", EscrowFetched{}), 0U);
+  EXPECT_EQ(epoch_after("treasury", EscrowRehearsed{given->document, 2, "failed"}), 3U);
+  EXPECT_FALSE(ledger.custody().holders.back().has_passed);
+  now += 1000;
+  EXPECT_EQ(outcome(check_rehearsal_order(*ledger.plan(), order, now)), "order.ended");
+  EXPECT_EQ(epoch_after("treasury", EscrowFetched{}), 4U);
+  EXPECT_EQ(epoch_after("treasury", EscrowRehearsed{given->document, 2, "passed"}), 4U);
+  EXPECT_EQ(epoch_after("treasury", EscrowFetched{}), 4U);
+  EXPECT_TRUE(ledger.custody().holders.back().has_passed);
+}
+
+TEST_F(CustodyTest, AFailedSnapshotKeepsTheLastGoodOne) {
+  Custody written = ledger.custody(), read;
+  written.take_snapshot(WorkloadSaved{"web", 1, "final"}, {5, now});
+  written.take_snapshot(WorkloadSaved{"web", 1, "failed"}, {6, now + 1000});
+  written.take_snapshot(WorkloadRestored{"web", 7, 5}, {8, now + 2000});
+  Bytes bytes;
+  written.encode(bytes);
+  ByteReader in(bytes);
+  ASSERT_TRUE(read.decode(in) && in.done());
+  const Custody::Snapshots& last = read.snapshots.at("web");
+  EXPECT_TRUE(last.is_final);
+  EXPECT_EQ(std::vector({last.saved.entry, last.failed.entry, last.restored.entry, last.restored_snapshot}),
+            (std::vector<std::uint64_t>{5, 6, 8, 5}));
+  const UnixMillis limit = now + std::chrono::milliseconds(std::chrono::hours(36)).count();
+  EXPECT_FALSE(last.is_overdue({}, limit));
+  EXPECT_TRUE(last.is_overdue({}, limit + 1));
 }
 
 TEST_F(CustodyTest, AGapThatALaterVersionRepeatsCountsOnce) {

@@ -17,9 +17,11 @@ collections:
       email: {type: text, category: user.contact.email}
 flows:
   account: {to: app, use: essential.service, gives: {profile: {email: clear}}}
+  reads: {to: subject via elm, use: essential.service, gives: {profile: {email: clear}}}
 escrow: {keyholders: [trustee, overseer, agent], threshold: 2}
 prohibitions:
   - {never: user.contact, to: {country: CN}}
 changes:
+  suspend: {signed-by: overseer}
   agreement: {signed-by: [operator, trustee, overseer]}
   trustee: {signed-by: [operator, overseer]}

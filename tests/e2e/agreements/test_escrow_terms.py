@@ -26,6 +26,15 @@ changes:
 """
 SHARING = DRAFT.replace("country: CH", "country: CH, shares-with: [maker]")
 SUCCESSION = DRAFT.replace("version: 1", "version: 2").replace("keeper", "newco")
+UNSAVED = SHARING + """\
+  module: {signed-by: [operator, trustee]}
+auditors: [keeper]
+workloads:
+  site:
+    runs-as: desk
+    collects: [user.financial]
+"""
+SAVED = UNSAVED + "    snapshots: {keep: 7d}\n"
 
 
 @pytest.fixture
@@ -120,6 +129,34 @@ def test_every_format_shows_the_escrow(draft):
     shown = json.loads(run("agreement", "show", draft(DRAFT), "--json").stdout)
     assert shown["escrow"] == {"keyholders": ["maker", "watcher", "agent"], "threshold": 2, "max_age_s": 172800}
     assert shown["changes"]["trustee"] == {"signed_by": ["maker", "watcher"]}
+
+
+def test_keyholders_at_the_threshold_learn_what_snapshots_hold(draft):
+    prohibition = "prohibitions: [{never: user.financial, to: {country: CN}}]\n"
+    for text, learns in ((SAVED, True), (UNSAVED, False), (SAVED.replace("threshold: 2", "threshold: 3"), False)):
+        assert ask("can CN learn user.financial?", draft(text))["answer"] == learns
+        done = run("agreement", "check", draft(text + prohibition), check=False)
+        assert (done.returncode != 0) == ("agreement.prohibition.broken" in done.stdout + done.stderr) == learns
+
+
+def test_show_and_diff_state_how_long_snapshots_keep_erased_people(draft):
+    for options in ([], ["--md"], ["--html"]):
+        assert "Erased people stay in them for 7 days" in run("agreement", "show", draft(SAVED), *options).stdout
+    assert json.loads(run("agreement", "show", draft(SAVED), "--json").stdout)["workloads"][0]["snapshots"] == {"every_s": 86400, "keep_s": 604800}
+    for old, new, expected in ((UNSAVED, SAVED, "get all that it holds"), (SAVED, UNSAVED, "does not move"),
+                               (SAVED, SAVED.replace("7d", "9d"), "for 9 days")):
+        done = run("agreement", "diff", draft(old, "old.yaml"), draft(new), check=False)
+        assert done.returncode == 1 and expected in done.stdout
+
+
+def test_check_names_what_does_not_move(draft):
+    database = "    destinations: {db: {host: db.example, port: 5432, protocol: tcp, party: keeper, use: essential.service, limit: 1GiB per day}}\n"
+    mirrored = DRAFT.replace("{country: US}", "{country: US, served-by: [desk], mirrored-by: {party: desk, erase-within: 7d}}")
+    for text, expected in ((SAVED, []), (UNSAVED, ["volumes"]), (SAVED + database, ["db.example:5432"]), (mirrored, ["that 'desk' mirrors"])):
+        done = run("agreement", "check", draft(text))
+        notes = [line for line in (done.stdout + done.stderr).splitlines() if "not move to a successor" in line]
+        assert len(notes) == len(expected) and all(word in note for word, note in zip(expected, notes))
+        run("agreement", "check", "--strict", draft(text))
 
 
 def test_the_version_in_force_decides_who_signs(keyed):

@@ -1,4 +1,4 @@
-"""`verify`, `log`, `report` and `ask` on workloads.history and kubernetes.history of tests/cases/evidence. No container runs."""
+"""`verify`, `log`, `report` and `ask` on the histories with workloads in tests/cases/evidence. No container runs."""
 import json
 import pathlib
 import shutil
@@ -22,6 +22,8 @@ def logs(tmp_path_factory):
     (cases / "public.case").write_text("history: workloads\nwithout private parts\npasses\n")
     (cases / "cluster.case").write_text("history: kubernetes\npasses\n")
     (cases / "public-cluster.case").write_text("history: kubernetes\nwithout private parts\npasses\n")
+    (cases / "snapshots.case").write_text("history: snapshots\npasses\n")
+    (cases / "public-late.case").write_text('history: snapshots\nwithout private parts\nadd: late {"like":"unsaved","at":"+7d"}\npasses\n')
     images = [f"image-{number}" for number in range(256)]
     release = {"hash": "manifests of web " + " ".join(images)}
     changes = {"submitted": release, "shown": release, "released": release, "east": {**release, "images": [f"hash of {each}" for each in images]}}
@@ -106,3 +108,12 @@ def test_a_failed_check_of_a_cluster_is_shown(logs):
 def test_the_report_lists_all_images_of_the_largest_release(logs):
     [start] = json.loads(check(logs, ["report"], "large/log", "--json"))["workloads"]["starts"]
     assert start["right"] and len(set(start["images"])) == 256
+
+
+def test_verify_and_the_report_show_failed_and_overdue_snapshots(logs):
+    for log, is_late in (("snapshots/log", False), ("public-late/log", True)):
+        (last,) = json.loads(check(logs, ["verify"], log, "--json"))["custody"]["snapshots"]
+        assert [last[name] for name in ("snapshot", "restored-snapshot", "failing", "overdue", "expired")] == [6, 6, True, is_late, is_late]
+        for command in ("verify", "report"):
+            text = check(logs, [command], log)
+            assert "the last attempt FAILED" in text and "snapshot 6 was restored" in text and ("the next is OVERDUE" in text) == is_late

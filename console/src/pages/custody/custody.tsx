@@ -9,6 +9,8 @@ import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import { useSession } from "../../session/session";
 import { linkTo, type Open, useWords } from "../../state";
+import { History, type Holder } from "./history";
+import { type LastSnapshots, Snapshots } from "./snapshots";
 import { type Handover, Timeline, useEntry } from "./timeline";
 
 interface Copy {
@@ -21,12 +23,22 @@ interface Copy {
 
 /** Members of `GET /v1/status`. The browser would have to read the whole log to find them itself. */
 interface Status {
+  holders?: Holder[];
+  snapshots?: LastSnapshots[];
   keyholders?: Copy[];
   gaps?: DeclaredGap[];
   handover?: Handover;
 }
 
-const CHANGES = ["escrow.stored", "handover.started", "agreement.adopted", "order.given"].map((kind) => ({ kind }));
+const CHANGES = [
+  "escrow.stored",
+  "escrow.rehearsed",
+  "workload.saved",
+  "workload.restored",
+  "handover.started",
+  "agreement.adopted",
+  "order.given",
+].map((kind) => ({ kind }));
 
 function CopyAge({ copy: { backup, copied, overdue }, isTrustee }: { copy: Copy; isTrustee: boolean }): VNode {
   const {
@@ -105,6 +117,8 @@ function Holders({ log: { adoptions, opened }, status }: { log: Open; status?: S
     <>
       <Timeline adoptions={adoptions} handover={kind === "handover.stopped" ? { to, url, stopped: true } : status?.handover} />
       <Gaps gaps={status?.gaps ?? gapsOfVersions(adoptions)} />
+      <History holders={status?.holders?.filter(({ role }) => role !== "trustee") ?? []} heading="h3" />
+      {status?.snapshots && <Snapshots rows={status.snapshots} />}
       {escrow && <Keyholders adoptions={adoptions} escrow={escrow} copies={status?.keyholders} />}
     </>
   );

@@ -5,6 +5,7 @@ import type { Adoption } from "../../log/api";
 import { hexOfHash } from "../../log/bytes";
 import { ask } from "../../log/client";
 import type { Entry } from "../../log/entry";
+import { Identity } from "../../parts/identity";
 import { plain } from "../../parts/plain";
 import { linkTo, useAnswer, useWords } from "../../state";
 
@@ -40,6 +41,7 @@ function Trustee({ tenure: { start, newKeys }, until }: { tenure: Tenure; until:
       <p>
         <b>{plain(trustee.name)}</b> <span class="soft">{countries(trustee.countries)}</span>
       </p>
+      <Identity legalName={trustee.legalName} />
       <p class="small">{until ? t.custody.between(moment(start.at), moment(until)) : t.custody.since(moment(start.at))}</p>
       {previous && (
         <p class="small">

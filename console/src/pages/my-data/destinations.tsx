@@ -12,8 +12,10 @@ export function Destinations({ workloads }: { workloads: HeldWorkload[] }): VNod
       workloads: { mine: t },
       myData,
       agreement,
+      custody,
     },
     countries,
+    duration,
     term,
   } = useWords();
   const all = workloads.flatMap(({ destinations }) => destinations);
@@ -24,6 +26,7 @@ export function Destinations({ workloads }: { workloads: HeldWorkload[] }): VNod
       <p class="soft">
         {t.database} {all.length > 0 ? t.text : t.none}
       </p>
+      {workloads.map(({ name, "snapshots-kept-seconds": kept }) => kept && <p key={name}>{custody.snapshots.mine(plain(name), duration(kept))}</p>)}
       <ul class="cards">
         {all.map((one, i) => (
           <li key={i} class={`card ${one.abroad ? "abroad" : ""}`}>

@@ -2,6 +2,7 @@ import { isLosslessNumber, LosslessNumber, parse, stringify } from "lossless-jso
 
 import type { OnErasure } from "../../agreement/collections";
 import type { Role } from "../../agreement/party";
+import type { Holder } from "../custody/history";
 
 /** What `GET /v1/subjects/{id}/export` answers. A number that JavaScript would write in other digits keeps those that it came in. */
 export type Value = string | number | LosslessNumber | boolean | null | Value[] | { [name: string]: Value };
@@ -69,6 +70,7 @@ export interface Standing {
   to?: string;
   countries?: string[];
   abroad?: boolean;
+  rehearsal?: boolean;
   linkable?: boolean;
   "link-cache-seconds"?: number;
   flow?: string;
@@ -79,6 +81,7 @@ export interface Standing {
 /** A workload of any version of the agreement, with the parties that it could send data to. */
 export interface HeldWorkload {
   name: string;
+  "snapshots-kept-seconds"?: number;
   destinations: { channel: string; to: string; "legal-name"?: string; address?: string; countries: string[]; abroad: boolean; use: string; "in-force": boolean }[];
 }
 
@@ -108,6 +111,7 @@ export interface Held {
   "referenced-in"?: Record<string, Collection>;
   recipients: Received[];
   channels?: Standing[];
+  holders?: Holder[];
   workloads?: HeldWorkload[];
   parties?: HeldParty[];
   /** The private parts of this person's split entries. */

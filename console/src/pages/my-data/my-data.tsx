@@ -8,6 +8,7 @@ import { Busy, WithLog } from "../../parts/states";
 import { WithWho } from "../../parts/with-who";
 import { call, useCall, useSession, type Who } from "../../session/session";
 import { type Open, useRoute, useWords } from "../../state";
+import { History } from "../custody/history";
 import { Channels } from "./channels";
 import { CollectionCard } from "./collection";
 import { Contacts } from "./contacts";
@@ -102,7 +103,8 @@ function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => 
       <OwnVerdict own={own} />
       <Destinations workloads={held.workloads ?? []} />
       <Keyholders plan={plan} />
-      <Channels all={held.channels ?? []} plan={plan} />
+      <History holders={held.holders ?? []} heading="h2" />
+      <Channels all={held.channels?.filter(({ rehearsal }) => !rehearsal) ?? []} plan={plan} />
       <Contacts parties={held.parties ?? []} />
       <Take copy={copy} saveAll={saveAll} typesOf={typesOf} />
       <Says held={held} plan={plan} again={again} />

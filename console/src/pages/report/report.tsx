@@ -151,7 +151,7 @@ function Changes({ changes, log }: { changes: ChangeTold[]; log: Open }): VNode 
   const { t: common, moment, list, number, party } = words;
   const t = common.report;
   const nameOf = (key: string): string => log.adoptions.flatMap(({ plan }) => plan.parties).find((one) => one.key === key)?.name ?? key.split("+")[0]!;
-  const says = (change: ChangeTold): string => (["agreement.adopted", "order.given", "emergency.ended", "workload.checked", "notices.reported"].includes(change.kind) || change.notices !== undefined
+  const says = (change: ChangeTold): string => (["agreement.adopted", "order.given", "emergency.ended", "notices.reported"].includes(change.kind) || change.result !== undefined || change.notices !== undefined
     ? sentence({ ...change, party: change.by, agreement: change.version ?? 0 } as Entry, words)
     : `${kindOf({ kind: change.kind, ...(change.name && { module: change.name }) }, words, log.adoptions.map(({ plan }) => plan))}${change.name ? common.colon + plain(change.name) : ""}${change.version ? `, ${t.version(change.version)}` : ""}`);
   return (

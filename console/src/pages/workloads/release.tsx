@@ -9,6 +9,7 @@ import { type Envelope, payloadText } from "../modules/envelope";
 import { ClusterRelease } from "./cluster-release";
 import type { Cluster } from "./cluster-statement";
 import { Assurances, Terms } from "./terms";
+import { Volumes } from "./volumes";
 
 /** One container of a statement with the predicate urn:holdfast:workload:1. */
 interface Container {
@@ -143,6 +144,7 @@ export function Release({ plan, cluster, ...reviewed }: Reviewed & { plan: Plan;
   return (
     <>
       {cluster ? <ClusterRelease cluster={cluster} /> : <Containers {...reviewed} />}
+      <Volumes envelope={reviewed.envelope} />
       <h2>{modules.does}</h2>
       <p class="soft">{workload ? t.termsText : t.undeclared}</p>
       {workload && (

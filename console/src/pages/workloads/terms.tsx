@@ -13,9 +13,11 @@ import { Endpoints } from "./endpoints";
 /** What the agreement lets one workload hold and reach. */
 export function Terms({ plan, workload, standing }: { plan: Plan; workload: Workload; standing?: Standing[] | undefined }): VNode {
   const {
-    t: { workloads: t, marks, none },
+    t: { workloads: t, marks, none, custody },
+    duration,
     terms,
   } = useWords();
+  const { snapshots } = workload;
   const holdings = holdingsOf(plan, workload);
   const rankOf = (category: string): number =>
     Math.max(...holdings.filter((one) => one.category === category).map(({ form }) => MARKS.indexOf(markOf(form) ?? "clear")));
@@ -50,6 +52,13 @@ export function Terms({ plan, workload, standing }: { plan: Plan; workload: Work
               </p>
             ))}
             {groups.length === 0 ? none : <small>{t.holdsText}</small>}
+          </dd>
+        </div>
+        <div>
+          <dt>{custody.snapshots.title}</dt>
+          <dd>
+            {snapshots ? custody.snapshots.terms(duration(snapshots.everyHours * 3600), duration(snapshots.keepHours * 3600)) : custody.snapshots.off}
+            {snapshots && <small>{custody.snapshots.readers}</small>}
           </dd>
         </div>
       </dl>

@@ -321,6 +321,19 @@ Result<void> finish(Note note, const OrderOptions& options, Order::Does does, st
   return {};
 }
 
+Result<Note> read_order_file(const OrderOptions& options, Order::Does does) {
+  HF_TRY(const std::string bytes, read_file(options.written));
+  HF_TRY(Note note, of_file(Note::parse(bytes), options.written));
+  HF_TRY(const Order written, of_file(Order::parse(note.text), options.written));
+  // A rehearsal discloses all data, so nobody may sign one in the belief that it is a suspension.
+  if ((written.does == Order::Does::rehearse) != (does == Order::Does::rehearse)) {
+    return fail(Code::invalid, "cli.order.other", options.written,
+                fmt::format("this order says '{}'; if you mean that, use 'holdfast {}'", written.says(),
+                            command_of(written.does)));
+  }
+  return note;
+}
+
 Result<int> order(OrderOptions options, Order::Does does, bool as_json) {
   const bool refers = does == Order::Does::resume || does == Order::Does::close || does == Order::Does::review;
   const bool answers = does == Order::Does::approve || does == Order::Does::refuse;
@@ -355,15 +368,7 @@ Result<int> order(OrderOptions options, Order::Does does, bool as_json) {
     HF_TRY(counter, Counter::find(options.counter));
   }
   if (!options.written.empty()) {
-    HF_TRY(const std::string bytes, read_file(options.written));
-    HF_TRY(Note note, of_file(Note::parse(bytes), options.written));
-    HF_TRY(const Order written, of_file(Order::parse(note.text), options.written));
-    // A rehearsal discloses all data, so nobody may sign one in the belief that it is a suspension.
-    if ((written.does == Order::Does::rehearse) != (does == Order::Does::rehearse)) {
-      return fail(Code::invalid, "cli.order.other", options.written,
-                  fmt::format("this order says '{}'; if you mean that, use 'holdfast {}'", written.says(),
-                              command_of(written.does)));
-    }
+    HF_TRY(Note note, read_order_file(options, does));
     HF_CHECK(finish(std::move(note), options, does, counter, as_json));
     return exit_ok;
   }

@@ -1,1 +1,0 @@
-import{u as t,a}from"./main-CNS6O8Ft.js";import{a as n,K as r}from"./key-form-kYTSauMo.js";function m({only:o}){const s=t().t.signIn;return a(r,{label:s.party.go,act:n,instead:"holdfast console",...o&&{only:o}})}export{m as S};
