@@ -154,7 +154,7 @@ verify newco
 
 say '3. agent rehearses a recovery while newco serves'
 show holdfast escrow allow-rehearsal agent --until 2d --key bytedance.key -o test.order --dir treasury
-show holdfast escrow allow-rehearsal --order test.order --dir treasury
+show holdfast escrow allow-rehearsal --order test.order --key treasury.key --dir treasury
 show holdfast escrow fetch trial --dir agent
 show holdfast escrow release trial --order test.order --key agent.key -o agent.share
 show env HOLDFAST_DIR=treasury holdfast escrow release trial/manifest --order test.order -o treasury.share

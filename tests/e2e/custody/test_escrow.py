@@ -169,8 +169,8 @@ def test_a_lost_file_stays_in_the_copy(old):
 @pytest.mark.parametrize("piece", ["first", *(pytest.param(each, marks=pytest.mark.full) for each in ("last", "small", "keys"))])
 def test_a_damaged_file_does_not_block_the_recovery_of_the_rest(old, piece):
     small = VIDEO[:60_000]
-    Media(old).put("posts", "ben", "first", created="2026-01-01T00:00:00Z")
-    Media(old).upload("posts.video", "ben", small, key="first")
+    Media(old).put("posts", "ben", "second", created="2026-01-01T00:00:00Z")
+    Media(old).upload("posts.video", "ben", small, key="second")
     copy, new = old.fetch(), old.successor()
     old.kill()
     last, first = sorted(copy.glob("large/*/*"), key=lambda path: path.stat().st_size)
@@ -182,11 +182,11 @@ def test_a_damaged_file_does_not_block_the_recovery_of_the_rest(old, piece):
     assert ("--skip-damaged-files" in new.recover(copy, check=False).stderr) == (piece != "keys")
     done = new.recover(copy, "--skip-damaged-files", "--json", check=False)
     if piece == "keys":
-        assert error_code(done) == "escrow.damaged"
+        assert done.returncode != 0 and "escrow.damaged" in done.stderr
         return
     assert len(json.loads(done.stdout)["lost_files"]) == 1
-    owner, video = ("ana", VIDEO) if piece == "small" else ("ben", small)
-    assert Media(new.start()).download("posts.video", owner, "first", flow="social").body == video
+    owner, key, video = ("ana", "first", VIDEO) if piece == "small" else ("ben", "second", small)
+    assert Media(new.start()).download("posts.video", owner, key, flow="social").body == video
     assert check(new.fetch()).returncode == 0
 
 

@@ -44,6 +44,7 @@ def test_a_handover_takes_twelve_commands_and_no_edit(tmp_path, monkeypatch):
                 command = command.replace(written, real)
             monkeypatch.setenv("HOLDFAST_DIR", str(old.dir if who == "oracle" else tmp_path / who))
             assert "warning" not in run(*shlex.split(command)[1:]).stderr, command
-        assert "ana@example.org" in run("get", "support", "ana", "--dir", "bytedance").stdout + run("get", "account", "ana", "--dir", "app-us").stdout
+        run("get", "support", "ana", "--dir", "bytedance")  # This flow waits for the witness.
+        assert "ana@example.org" in run("get", "account", "ana", "--dir", "app-us").stdout
         run("escrow", "fetch", "copy", "--dir", "treasury")
         assert outcome(old, "ana") == "handover.moved" and not (old.dir / "keys/root.keys").exists()

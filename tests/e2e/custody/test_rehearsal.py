@@ -79,16 +79,16 @@ def test_a_rehearsal_finds_a_file_that_was_damaged_at_the_trustee(old, scratch):
 
 
 @pytest.mark.full
-def test_a_rehearsal_finds_people_whom_the_backup_lacks(old, tmp_path, scratch):
-    old.stop()
-    shutil.copytree(old.dir / "data", tmp_path / "earlier")
-    assert old.start().deposit(old.client("app-us"), "newcomer").status == 201
-    old.stop()
-    for part in ("records", "keys"):
-        shutil.rmtree(old.dir / "data" / part)
-        shutil.move(tmp_path / "earlier" / part, old.dir / "data")
+def test_a_rehearsal_counts_the_people_whom_a_restore_has_lost(old, tmp_path, scratch):
+    old.cli("backup", tmp_path / "records", "--keys", tmp_path / "keys", profile="oracle")
+    assert old.deposit(old.client("app-us"), "newcomer").status == 201
+    copy = old.fetch()
+    old.kill()
+    shutil.rmtree(old.dir / "data")
+    run("restore", tmp_path / "records", "--keys", tmp_path / "keys", "--to", old.dir / "data")
+    run("store", "mark-restored", "--log", copy, "--dir", old.dir)
     order = old.start().allow_rehearsal()
-    assert "People missing: 1." in run(*old.rehearsal_words(old.fetch(), order, scratch), check=False).stderr
+    assert "1 person has a logged deposit, but no record" in run(*old.rehearsal_words(old.fetch(), order, scratch)).stderr
 
 
 @pytest.mark.full
