@@ -199,6 +199,6 @@ def test_postgresql_is_refused_as_files_and_saved_on_schedule_by_its_dump(tmp_pa
             "container": "db", "save": tool("pg_dump --clean --if-exists"), "restore-when": tool("pg_isready"),
             "restore": tool("psql -q -v ON_ERROR_STOP=1 --single-transaction -f -")}})
         with pytest.raises(subprocess.TimeoutExpired):
-            one.process.wait(30)  # The first snapshot is due a minute after the start.
+            one.process.wait(55)  # The first snapshot is due a minute after the start.
         assert one.says("saved snapshot").stop() == 0
         Machine(old, "two", ()).says("app: 2\n")
