@@ -74,6 +74,7 @@ workloads:
   gitea:
     runs-as: gitea-us
     collects: [user]
+    snapshots: {every: 1d, keep: 7d}                              # for backups, keyholders and a successor
     ports:
       web: {port: 3000, to: subjects, limit: 1GiB per address and hour}
 

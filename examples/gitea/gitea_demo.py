@@ -33,6 +33,7 @@ class Demo:
 
     def set_up(self, cleans_up: bool) -> None:
         heading("2. The parties release Gitea, PostgreSQL and MinIO, and the trustee runs them without a network")
+        self.site.deployment.serve(0, self.site.cleanup)
         self.site.start()
         self.mira, self.noah, self.priya = people = [Person(self.site.administrator, name) for name in ("mira", "noah", "priya")]
         for person in people:

@@ -1,10 +1,12 @@
 """What people do in Gitea, through its own API. Every text and file contains a random marker, by which a search can find it later."""
 import base64
+import functools
 import hashlib
 import http.client
 import json
 import secrets
 import struct
+import subprocess
 import zlib
 from typing import Any
 
@@ -20,6 +22,13 @@ def png(comment: str) -> bytes:
     chunks = (b"IHDR" + struct.pack(">IIBBBBB", AVATAR_PIXELS, AVATAR_PIXELS, 8, 2, 0, 0, 0), b"tEXtComment\0" + comment.encode(),
               b"IDAT" + zlib.compress(rows), b"IEND")
     return b"\x89PNG\r\n\x1a\n" + b"".join(struct.pack(">I", len(chunk) - 4) + chunk + struct.pack(">I", zlib.crc32(chunk)) for chunk in chunks)
+
+
+@functools.cache
+def clip() -> bytes:
+    """Half a second of FFmpeg's test picture."""
+    command = "ffmpeg -v error -f lavfi -i testsrc=duration=0.5:size=160x90 -pix_fmt yuv420p -movflags empty_moov -brand mp42 -f mp4 -"
+    return subprocess.run(command.split(), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, check=True).stdout
 
 
 def fetch(port: int, path: str, method: str = "GET", body: bytes | None = None, headers: dict[str, str] | None = None) -> tuple[int, bytes]:
@@ -68,8 +77,8 @@ class Person(Account):
         self.files["/avatars/" + self.call("GET", "/user")["avatar_url"].rpartition("/")[2]] = picture
 
     def attach_video(self, post: str, what: str) -> Any:
-        """The file is an MP4 header and random bytes, so it does not play."""
-        video = b"\0\0\0\x18ftypmp42\0\0\0\0mp42isom" + self.plant(what).encode() + secrets.token_bytes(VIDEO_BYTES)
+        padding = self.plant(what).encode() + secrets.token_bytes(VIDEO_BYTES)
+        video = clip() + struct.pack(">I", 8 + len(padding)) + b"free" + padding  # Players skip this box.
         boundary = secrets.token_hex(16)
         head = f'--{boundary}\r\nContent-Disposition: form-data; name="attachment"; filename="{self.plant(f"name of {what}")}.mp4"\r\n\r\n'
         attachment = self.call("POST", f"/repos{post}/assets", head.encode() + video + f"\r\n--{boundary}--\r\n".encode(),

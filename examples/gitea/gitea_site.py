@@ -56,11 +56,11 @@ class Site:
         text = (HERE / "workload.yaml").read_text().replace("../../build/gitea", "images")
         workload = yaml.safe_load(text.replace("mirror.yaml", mapping or ""))
         if not mapping:
-            del workload["containers"]["mirror"]
+            del workload["containers"]["mirror"], workload["volumes"]["mirror"]
             workload["containers"]["database"]["secrets"].remove("mirror.pgpass")
         self.version += 1
         file = self.folder / f"{WORKLOAD}-{self.version}.yaml"
-        file.write_text(yaml.safe_dump(workload | {"version": self.version}))
+        file.write_text(yaml.safe_dump(workload | {"version": self.version}, sort_keys=False))
         self.deployment.release(WORKLOAD, file.name)
 
     def wait(self, condition: Callable[[], Any], what: str) -> Any:
@@ -70,12 +70,14 @@ class Site:
         log = self.folder / f"{WORKLOAD}.log"
         self.wait(lambda: f"starting {WORKLOAD} version {self.version}" in log.read_text() and responds(self.port, "/api/healthz"), "Gitea")
 
+    def run(self, *options: str) -> None:
+        self.process = self.deployment.start(WORKLOAD, PARTY, *options, "--publish", f"web=127.0.0.1:{self.port}")
+        self.cleanup.callback(stop_process, self.process)
+
     def start(self) -> None:
-        self.deployment.serve(0, self.cleanup)
         self.release(None)
         images = [word for name in ("app", "storage", "database", "mirror") for word in ("--image", f"images/{name}")]
-        self.process = self.deployment.start(WORKLOAD, PARTY, *images, "--secrets", "secrets", "--publish", f"web=127.0.0.1:{self.port}")
-        self.cleanup.callback(stop_process, self.process)
+        self.run(*images, "--secrets", "secrets")
         self.wait_for_release()
         token = self.administrator.call("POST", f"/users/{self.administrator.name}/tokens", {"name": "mirror", "scopes": ["write:admin"]})
         (self.folder / "secrets/gitea-token").write_text(token["sha1"])

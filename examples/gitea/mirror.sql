@@ -9,4 +9,6 @@ DO $$ BEGIN
   -- For the statements under `clean-up` in mirror.yaml.
   GRANT DELETE ON action, attachment, notification, issue_content_history TO mirror;
   GRANT UPDATE ON issue, comment TO mirror;
+  -- After a restore, a new person must not get the id of somebody who joined after the snapshot.
+  GRANT UPDATE ON SEQUENCE user_id_seq TO mirror;
 END $$;

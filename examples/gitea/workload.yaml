@@ -20,3 +20,19 @@ containers:
     environment: {PGPASSFILE: /run/secrets/mirror.pgpass}
     volumes: {/var/lib/holdfast-mirror: mirror, /data: uploads}
     secrets: [mirror.pgpass, storage-credentials, gitea-token]
+# Snapshots save these in order. The files come last, so that every saved row finds its file.
+volumes:
+  database:
+    container: database
+    save: [sh, /srv/database/snapshot.sh, save]
+    restore-when: [sh, /srv/database/snapshot.sh, accepts]
+    restore: [sh, /srv/database/snapshot.sh, restore]
+  mirror:
+    container: mirror
+    save: [holdfast, mirror, save, --state, /var/lib/holdfast-mirror]
+    needs: [storage]
+    restore-to: state.db
+    ready: [holdfast, mirror, ready, --state, /var/lib/holdfast-mirror]
+  gitea: files
+  uploads: files
+  storage: files

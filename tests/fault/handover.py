@@ -2,6 +2,7 @@
 """Interrupts planned handovers under write load, and judges each: handover.py --runs 44 --seed 7
 
 The seed and a run's number choose the fault, so --first N --runs 1 repeats one. The folder of a failed run is kept.
+As root, a confined workload takes writes too, and moves with the vault.
 """
 import argparse
 import contextlib
@@ -23,7 +24,9 @@ from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 from campaign import KILL_AFTER, KILL_BEFORE, LIBRARY, LOADED, SYNC, Control, e2e
+from confined_app import ConfinedApp
 from custody.rig import Incumbent
+from custody.snapshot_routes import with_snapshots
 from judge import CUT
 from power import PowerCut
 
@@ -121,6 +124,8 @@ class Relay(http.server.BaseHTTPRequestHandler):
             run.timer.start()
         with contextlib.suppress(*CUT), contextlib.closing(run.old.client(run.new.name)) as client:
             response = client.call(self.command, self.path, body or None, {**self.headers, "Accept-Encoding": "identity"}, retry=False)
+            if self.path.endswith("/stop") and b"saving" not in response.body:
+                run.stops_to_pass = 0
             whole = (f"HTTP/1.1 {response.status} -\r\nContent-Type: {response.headers.get_content_type()}\r\n"
                      f"Content-Length: {len(response.body)}\r\nConnection: close\r\n\r\n").encode() + response.body
             if moment == "within the response":
@@ -183,6 +188,11 @@ class Run:
         self.timer = threading.Timer(choose.uniform(0, 0.03), self.strike)
         self.app = App(random.Random(choose.random()))
         self.seen, self.has_struck, self.takeover = set(), False, None
+        # The stop is requested repeatedly while the workload takes its final snapshot.
+        self.stops_to_pass, self.confined = choose.choice((0, 2, 1000)), None
+
+    def is_saving(self):
+        return ", the last" not in self.confined.machines[0].printed()
 
     def moment_for(self, path):
         """The moment of the fault, if this is the first request of the chosen step."""
@@ -191,6 +201,9 @@ class Run:
             step = "final copy"
         if self.step == "adoption" and "final copy" in self.seen:
             self.new_disk.control.arm(SYNC, *self.sync)  # Each request starts the count again, so it runs from the last one.
+        if step == "stop" and self.confined and self.stops_to_pass > 0 and self.is_saving():
+            self.stops_to_pass -= 1
+            return None
         is_due = step == self.step and step not in self.seen
         self.seen.add(step)
         return self.moment if is_due else None
@@ -251,8 +264,13 @@ class Run:
             self.interrupt()
             serving = self.who_serves()
             new.stop()
+            if self.confined and serving == old.name:
+                old.wait_for(lambda: "gateway connected" in old.cli("workload", "list", profile="bytedance", check=False).stdout
+                             or not serves(old))
             new.take_over()
             assert starts(new), new.events()
+        if self.confined:
+            self.confined.move_to(new)
         new.take_over("--confirm")
         self.await_writes(new)
         return serving
@@ -264,11 +282,15 @@ class Run:
             old.start(adopt=False)
         old.adopt()
         e2e.bring_in(old.client("app-us"), "profile", [{"subject": each, "name": "imported"} for each in ("probe", *self.app.possible)])
-        old.verify("--state", state, check=True)
+        old.verify("--state", state, "--dir", old.dir, "--as", "treasury", check=True)
         new.sign()
-        with ThreadPoolExecutor(1) as pool:
+        self.confined = ConfinedApp(old) if os.geteuid() == 0 else None
+        with ThreadPoolExecutor(2) as pool:
             self.load = pool.submit(self.app.run, old, new)
             try:
+                if self.confined:
+                    pool.submit(self.confined.run, self.app.done)
+                    self.confined.await_write()
                 serving = self.hand_over()
             finally:
                 self.app.done.set()
@@ -276,7 +298,9 @@ class Run:
         assert not serves(old), "the old trustee serves after the confirmation"
         assert not any((old.dir / "keys" / name).exists() for name in ("root.keys", "log.key")), "the old trustee still has a key"
         self.app.check(old, new)
-        assert "GOOD" in new.verify("--state", state, check=True).stdout
+        if self.confined:
+            self.confined.check()
+        assert "GOOD" in new.verify("--state", state, "--dir", new.dir, "--as", "treasury", check=True).stdout
         return serving
 
 
@@ -290,7 +314,9 @@ def main():
     for number, (step, fault) in itertools.islice(enumerate(cases(given.seed)), given.first, given.first + given.runs):
         folder = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-handover-"))
         try:
-            with Incumbent(folder, witnesses=["notary"]) as old:
+            with Incumbent(folder, witnesses=["notary"], edit=with_snapshots) as old:
+                config = old.dir / "holdfast.yaml"  # The gateway must find the server again after a restart.
+                config.write_text(config.read_text().replace("127.0.0.1:0", f"127.0.0.1:{e2e.free_port()}", 1))
                 run = Run(old, step, fault, random.Random(f"{given.seed}/{number}"))
                 print(f"{number}: {step}, {fault}, {run.moment}: ", end="", flush=True)
                 print(f"{run.play()} served; {len(run.app.servers)} writes acknowledged", flush=True)

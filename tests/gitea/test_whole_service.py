@@ -1,0 +1,98 @@
+"""Gitea changes trustee twice: by a recovery from escrow after a rehearsal, and by a planned handover."""
+import contextlib
+import pathlib
+import tempfile
+
+import pytest
+
+from deployment import responds, stop_process
+from gitea_people import Person, fetch
+from gitea_rig import GiteaTrustee, Service
+from gitea_search import search
+from holdfast import disclose, run
+
+
+@pytest.fixture
+def service():
+    with tempfile.TemporaryDirectory(prefix="holdfast-gitea-") as folder, contextlib.ExitStack() as cleanup:
+        cleanup.callback(print_logs, pathlib.Path(folder))
+        yield Service(cleanup.enter_context(GiteaTrustee(pathlib.Path(folder))).start(), cleanup)
+
+
+def print_logs(folder):
+    """pytest shows them after a failure."""
+    for log in (*folder.glob("**/gitea.log"), *folder.glob("**/output.log")):
+        print(log, *log.read_text(errors="replace").splitlines()[-30:], sep="\n  ")
+
+
+def support(service, person):
+    with contextlib.closing(service.trustee.client("bytedance")) as client:
+        response = disclose(client, "support", person.id)
+    return response.status if response.status == 200 else response.code
+
+
+def rehearse(service):
+    old, order = service.trustee, service.trustee.folder / "test.order"
+    run("escrow", "allow-rehearsal", "agent", "--until", "2d", "--key", old.folder / "bytedance.key", "-o", order, "--dir", old.dir)
+    run("escrow", "allow-rehearsal", "--order", order, "--key", old.folder / "treasury.key", "--dir", old.dir)
+    copy, shares = old.fetch(holder="agent"), {holder: old.folder / f"{holder}.share" for holder in ("agent", "treasury")}
+    for holder, share in shares.items():
+        run("escrow", "release", copy, "--order", order, "--key", old.folder / f"{holder}.key", "-o", share)
+    done = old.cli("escrow", "rehearse", copy, "--order", order, *(f"--share={each}" for each in shares.values()),
+                   "--signing-key", old.folder / "agent.key", profile="agent")
+    assert "snapshot" in done.stdout
+    assert "passed" in old.cli("status", profile="treasury").stdout
+    service.people[0].check_pages_and_files()
+    assert support(service, service.people[0]) == 200  # This flow waits for the witness, which still follows the running server.
+
+
+def recover_from_escrow(service):
+    old, (mira, noah, priya) = service.trustee, service.people
+    old.fetch()
+    late = Person(service.site.administrator, "late")
+    old.cli("erase", mira.id, "--yes", profile="oracle")
+    old.cli("restrict", noah.id, profile="oracle")
+    service.site.wait(lambda: service.site.outcomes().get("checked"), "the acknowledgement of mira's erasure")
+    service.site.wait_for_mirror()
+    stop_process(service.site.process)  # The witness must see no entry that the copy lacks, or the parties would have to declare a gap.
+    copy = old.fetch("--log-only")
+    old.kill()
+    new = old.successor()
+    new.sign()
+    print(new.recover(copy).stdout)
+    service.move_to(new)
+    assert [fetch(service.site.port, f"/{each.name}")[0] for each in (mira, late, noah)] == [404, 404, 200]
+    assert search(service.site, mira) == [{}]
+    assert [support(service, each) for each in service.people] == ["vault.subject.unknown", "subject.restricted", 200]
+    for person in (noah, priya):
+        service.sign_in_and_play(person)
+
+
+def hand_over(service):
+    former, (mira, noah, priya), new = service.site, service.people, service.trustee.successor("thirdco")
+    new.sign()
+    omar = Person(former.administrator, "omar")
+    service.people.append(omar)
+    omar.move_in()
+    service.trustee.cli("erase", priya.id, "--yes", profile="newco")
+    omar.comment(noah.issue, "last comment")
+    print(new.take_over().stdout)
+    assert not responds(former.port, "/api/healthz")
+    service.move_to(new)
+    assert fetch(service.site.port, f"/{priya.name}")[0] == 404
+    assert search(service.site, mira, priya) == [{}, {}]
+    assert [support(service, each) for each in (noah, omar)] == ["subject.restricted", 200]
+    for person in (noah, omar):
+        service.sign_in_and_play(person)
+    assert "database, gitea, mirror, storage, uploads" in new.take_over("--confirm").stdout
+    assert (former.volumes / "database").exists()
+    new.take_over("--confirm", "--delete-volumes")
+    assert not list(former.volumes.glob("[a-z]*"))
+
+
+def test_a_successor_gets_the_whole_service(service):
+    state = service.trustee.folder / "verify.state"
+    service.trustee.cli("workload", "snapshot", "gitea", profile="oracle")
+    for step in (rehearse, recover_from_escrow, hand_over):
+        step(service)
+        assert "GOOD" in service.trustee.verify("--state", state, "--dir", service.trustee.dir, "--as", "treasury", check=True).stdout
