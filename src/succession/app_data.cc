@@ -44,6 +44,9 @@ Result<void> note_unsaved(const SuccessorDir& own, const std::string& workload, 
                            workload, fmt::join(names, ", ")));
   }
   if (!is_planned) {
+    if (ledger.mirror() != ledger.plan()->parties[ledger.plan()->find_workload(workload)->party].name)
+      out.insert(fmt::format(
+          "Workload '{}' has no mirror, so its operator must repeat the erasures since its snapshot.", workload));
     out.insert(
         fmt::format("Workload '{0}' loses what it wrote after the backup's last snapshot. Once your server "
                     "runs, 'holdfast workload snapshot {0} --list' shows whether there is one, and its time.",

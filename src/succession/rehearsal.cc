@@ -131,6 +131,22 @@ Result<void> compare_with_log(const trustee::OfflineLog& log, const People& peop
 }
 
 /// Decrypts everything in a restored store, and compares it with the log.
+/// Each workload's last logged snapshot must be in the backup, unless it is newer or may have expired.
+Result<void> check_snapshots(const vault::SnapshotShelf& shelf, const ledger::Ledger& ledger, Rehearsal& out) {
+  HF_TRY(out.snapshots, shelf.check_all());
+  HF_TRY(const std::vector<vault::SnapshotHeader> stored, shelf.list());
+  for (const agreement::Workload& workload : ledger.plan()->workloads) {
+    if (!workload.snapshots) continue;
+    const ledger::Custody::Backup last = ledger.custody().snapshots.at(workload.name).saved;
+    const bool is_expected = last.entry < out.backup &&
+                             ledger.time(0) - last.at < std::chrono::milliseconds(workload.snapshots->keep).count();
+    if (!is_expected || std::ranges::count(stored, last.entry, &vault::SnapshotHeader::id) > 0) continue;
+    return fail(Code::corrupt, "escrow.rehearsal.differs", workload.name,
+                fmt::format("the log has snapshot {} of this workload, but the backup lacks it", last.entry));
+  }
+  return {};
+}
+
 Result<void> check_contents(storage::Store& store, const trustee::OfflineLog& log, const escrow::Secrets& secrets,
                             const Reporter& reporter, Rehearsal& out) {
   HF_CHECK(trustee::check_whole(store));
@@ -145,7 +161,7 @@ Result<void> check_contents(storage::Store& store, const trustee::OfflineLog& lo
     return true;
   }));
   HF_TRY(const auto keyless, decrypt_records(store, *vault, reporter.progress("decrypt", "people"), people, out));
-  HF_TRY(out.snapshots, vault::SnapshotShelf(store, *vault).check_all());
+  HF_CHECK(check_snapshots(vault::SnapshotShelf(store, *vault), log.ledger(), out));
   return compare_with_log(log, people, keyless, vault->lifecycle().restored_at().value_or(0), out);
 }
 

@@ -180,6 +180,11 @@ Result<json::object> take_from_escrow(const TakeoverOptions& options, const Succ
   HF_CHECK(own.add_root_keys(copy.secrets));
   HF_CHECK(trustee::mark_restored(*own.store, manifest.entry));
   HF_TRY(json::array lost, settle_lost_files(options, *own.store));
+  if (!lost.empty() && !own.log->ledger().custody().snapshots.empty()) {
+    options.reporter.warn(
+        "a lost file can be a piece of a workload's snapshot, whose restore then fails. If it does, "
+        "recover from another keyholder's copy");
+  }
   HF_TRY(json::array missing, log_copy::writes_since(own.log->log(), manifest.entry));
   HF_TRY(json::array left_behind, warn_of_data_left_behind(options, own));
   return json::object{{"bytes", bytes},

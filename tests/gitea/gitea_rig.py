@@ -56,9 +56,8 @@ class Service:
         browser.open(f"{site}/api/healthz")
         browser.call("DELETE", "/cookie")
         browser.open(f"{site}/user/login?redirect_to=/user/settings/account")
-        browser.type("Username or Email Address", person.name)
-        browser.type("Password", person.password)
-        browser.click("form[action$=login] button")
+        for field, text in (("#user_name", person.name), ("#password", person.password + "\n")):
+            browser.call("POST", f"/element/{browser.find(field)}/value", {"text": text})
         browser.shows(person.email)
         for path in (each for each in person.files if each.startswith("/attachments/")):
             browser.run("window.clip = Object.assign(document.createElement('video'), {src: arguments[0], muted: true});"

@@ -47,7 +47,13 @@ Result<std::vector<std::string>> Snapshots::freeze() {
     for (const auto& [index, machine] : machines) instances[index] = fmt::format("{} on {}", workload.name, machine);
   }
   const std::lock_guard lock(mutex_);
-  schedule_.freeze(std::chrono::steady_clock::now());
+  if (schedule_.freeze(std::chrono::steady_clock::now())) frozen_machines_.clear();
+  for (const auto& [index, name] : instances) frozen_machines_.insert(name);
+  if (frozen_machines_.size() > instances.size()) {
+    schedule_.thaw();
+    return fail(Code::conflict, "workload.snapshot.unreachable", "",
+                "a gateway stopped during the final snapshots, so the old server continues. Try again when it runs");
+  }
   std::vector<std::string> waiting;
   for (const auto& [index, name] : instances) {
     if (!schedule_.has_final(index)) waiting.push_back(name);

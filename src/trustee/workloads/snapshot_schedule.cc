@@ -25,8 +25,8 @@ std::string_view SnapshotSchedule::demand(std::uint64_t index, const ledger::Wor
   const UnixMillis every = std::chrono::milliseconds(terms.every).count();
   // A successor needs the images of the release in force.
   const bool is_outdated = !newest || newest->at + every <= now || newest->version != instance.version;
-  const UnixMillis earliest = std::max(instance.started_at + std::min(every, kFirstSnapshotAfterMs),
-                                       state.failed_at + std::min(every, kSnapshotRetryAfterMs));
+  const UnixMillis earliest =
+      std::max(instance.started_at + kFirstSnapshotAfterMs, state.failed_at + kSnapshotRetryAfterMs);
   return state.is_asked || (is_outdated && now >= earliest) ? "due" : "none";
 }
 
@@ -51,12 +51,14 @@ std::string_view SnapshotSchedule::outcome(std::uint64_t instance) const {
   return state.failed_at == 0 ? "saved" : "failed";
 }
 
-void SnapshotSchedule::freeze(Moment moment) {
+bool SnapshotSchedule::freeze(Moment moment) {
+  const bool starts = moment >= frozen_until_;
   // The workloads may have written since an earlier freeze.
-  if (moment >= frozen_until_) {
+  if (starts) {
     for (auto& [instance, state] : states_) state.began_frozen = state.has_final = false;
   }
   frozen_until_ = moment + kFreezeLasts;
+  return starts;
 }
 
 bool SnapshotSchedule::hold(Moment moment) {

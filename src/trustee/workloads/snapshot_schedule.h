@@ -28,7 +28,8 @@ class SnapshotSchedule {
   std::string_view outcome(std::uint64_t instance) const;
 
   /// Starts or extends the freeze for a handover. It ends by itself if the successor stops asking.
-  void freeze(Moment moment);
+  /// Returns true if it starts.
+  bool freeze(Moment moment);
   /// Keeps the freeze from ending by itself. Returns false if it has ended.
   bool hold(Moment moment);
   void thaw() { frozen_until_ = {}; }

@@ -71,14 +71,18 @@ Result<void> Snapshots::reload() {
   return {};
 }
 
+Result<void> Snapshots::load() {
+  if (const std::lock_guard lock(mutex_); is_loaded_) return {};
+  const std::lock_guard lock(store_mutex_);
+  HF_TRY(has_garbage_, shelf_.has_pieces());
+  return reload();
+}
+
 Result<void> Snapshots::expire() {
+  if (!impl_->state->active() || impl_->is_frozen) return {};
+  HF_CHECK(load());
   const std::lock_guard lock(store_mutex_);
   const auto active = impl_->state->active();
-  if (!active || impl_->is_frozen) return {};
-  if (!is_loaded_) {
-    HF_TRY(has_garbage_, shelf_.has_pieces());
-    HF_CHECK(reload());
-  }
   const auto is_abandoned = [&](const auto& draft) {
     return impl_->state->ledger([&](const ledger::Ledger& ledger) {
       const ledger::Workloads::Instance* instance = ledger.workloads().find(draft.first);
@@ -169,7 +173,7 @@ Result<Snapshots::Draft*> Snapshots::draft_at(std::uint64_t instance, std::uint6
 Task<std::string> Snapshots::add(Caller caller, Workloads::InstanceId id, Batch batch) {
   const auto work = [&]() -> Result<std::string> {
     HF_TRY(const Running running, authorise(caller, id));
-    if (batch.number == 0) HF_CHECK(expire());
+    if (batch.number == 0) HF_CHECK(load());
     const std::lock_guard lock(store_mutex_);
     if (batch.number == 0) {
       begin_draft(id.index, running);
@@ -245,7 +249,7 @@ Task<std::uint64_t> Snapshots::report(Caller caller, Workloads::InstanceId id, s
     const std::string result = members.text("result");
     const std::uint64_t number = members.number(result == "restored" ? "snapshot" : "batches");
     if (!members.done()) return malformed_workload_request("{result, batches}, or {result: \"restored\", snapshot}");
-    HF_CHECK(expire());
+    HF_CHECK(load());
     const std::lock_guard lock(store_mutex_);
     if (result == "restored") return log_restored(caller, {id.workload, id.index, number});
     return commit(caller, running, {id.workload, id.index, result}, number);
@@ -259,7 +263,7 @@ Task<Snapshots::Page> Snapshots::read(Caller caller, std::string workload, std::
     HF_TRY(const auto active, impl_->active());
     HF_CHECK(own_workload(*active->plan, caller, workload));
     HF_CHECK(impl_->require_unsuspended(caller, "workload"));
-    HF_CHECK(expire());
+    HF_CHECK(load());
     const std::lock_guard lock(store_mutex_);
     HF_TRY(const vault::SnapshotHeader header, find(workload, snapshot));
     if (being_read_.first != header.locker) {
@@ -281,7 +285,7 @@ Task<std::string> Snapshots::list(Caller caller, std::string workload) {
   const auto work = [&]() -> Result<std::string> {
     HF_TRY(const auto active, impl_->active());
     if (!own_workload(*active->plan, caller, workload)) HF_CHECK(impl_->require_trustee(caller, "workload"));
-    HF_CHECK(expire());
+    HF_CHECK(load());
     boost::json::array snapshots, machines;
     const auto running = reachable_machines(workload).value_or(std::map<std::uint64_t, std::string>());
     const EntryRange handover = impl_->state->ledger(predecessors_entries);

@@ -67,6 +67,7 @@ class Snapshots {
   Result<Running> authorise(const Caller& caller, const Workloads::InstanceId& id) const;
   /// The instances of the workload that run for the present trustee. conflict "workload.snapshot.unreachable".
   Result<std::map<std::uint64_t, std::string>> reachable_machines(const std::string& workload) const;
+  Result<void> load();
   void expire_until_stopped(const std::stop_token& stop);
   // The caller holds store_mutex_ for these.
   Result<void> reload();
@@ -92,6 +93,7 @@ class Snapshots {
   std::vector<vault::SnapshotHeader> headers_;
   bool is_loaded_ = false;
   SnapshotSchedule schedule_;
+  std::set<std::string> frozen_machines_;
   std::string successor_;
   std::map<std::uint64_t, bool> deletions_;  ///< by snapshot; true once its volumes are deleted
 

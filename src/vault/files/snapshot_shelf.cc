@@ -91,8 +91,9 @@ Result<std::vector<SnapshotHeader>> SnapshotShelf::list() const {
     for (const storage::Item& item : items) {
       const LockerId locker = LockerId::from(ByteView(item.key).substr(1)).value_or(LockerId());
       HF_TRY(const std::optional<Key256> key, key_of(locker));
-      if (!key) continue;
-      HF_TRY(const Bytes encoded, index_items::opened(*key, item.key, item.value));
+      // Nothing can read a snapshot whose header is damaged, and it must not block the others.
+      const Bytes encoded = key ? index_items::opened(*key, item.key, item.value).value_or(Bytes()) : Bytes();
+      if (encoded.empty()) continue;
       HF_TRY(out.emplace_back(), decode_snapshot_header(encoded));
       out.back().locker = locker;
     }

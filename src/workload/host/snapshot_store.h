@@ -37,7 +37,8 @@ struct SnapshotInfo {
   UnixMillis at = 0;
   std::string machine;
   std::uint32_t version = 0;  ///< of the release
-  bool is_final = false;
+  bool is_final = false, is_restored = false;
+  bool is_machine_running = false;
   std::vector<std::string> parts;
 };
 

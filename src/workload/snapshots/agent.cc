@@ -69,7 +69,7 @@ void SnapshotAgent::set_demand(SnapshotDemand demand, Moment asked) {
   has_moved_ = false;
   if (asked < saved_at_ || demand_ == demand) return;
   // The ports are closed meanwhile, so neither a handover nor its cancellation waits for a snapshot.
-  if (demand_ && is_handover(demand_) != is_handover(demand) && !state_.is_restoring()) interrupt();
+  if (demand_ && is_handover(demand_) != is_handover(demand) && state_.phase != Phase::loading) interrupt();
   demand_ = demand;
   has_news_ = true;
   changed_.notify_all();
@@ -108,7 +108,8 @@ void SnapshotAgent::run(const std::stop_token& stop) {
 
 Result<void> SnapshotAgent::step(const Work& work) {
   if (state_.phase == Phase::loading) HF_CHECK(load(work));
-  if (state_.phase == Phase::checking) return finish_restore(work);
+  if (state_.phase == Phase::checking)
+    return work.demand == SnapshotDemand::final ? save(work, true) : finish_restore(work);
   if (work.has_moved) {
     HF_TRY(has_ended_, delete_volumes_if_asked(setup_, state_));
     return {};
@@ -180,13 +181,17 @@ Result<void> SnapshotAgent::finish_restore(const Work& work) {
   HF_CHECK(run_all(work.stop));
   VolumeCopier copier(setup_, runtime_, events_, work.stop);
   for (const sealed::VolumeSpec& volume : work.spec.volumes) HF_CHECK(copier.await_ready(volume));
-  HF_CHECK(setup_.store.log_restored(state_.restored));
+  const Result<void> logged = setup_.store.log_restored(state_.restored);
+  // A version that ends the snapshots meanwhile must not keep the ports closed.
+  if (!logged && logged.error().slug != "workload.snapshot.undeclared") HF_CHECK(logged);
   HF_CHECK(enter(Phase::serving));
   setup_.notify(fmt::format("restored snapshot {}", state_.restored));
   return {};
 }
 
 Result<void> SnapshotAgent::prepare_save(const Work& work, bool is_final) {
+  if (state_.phase == Phase::checking)
+    return fail(Code::unavailable, "workload.snapshot.unstarted", "", "the restore of these volumes has not finished");
   // One container that keeps failing must not prevent the snapshots of volumes that have served.
   const auto await_up = [&]() -> Result<bool> {
     for (const Moment until = steady_now() + kUpWithin; !runtime_.is_up();) {

@@ -39,16 +39,19 @@ bool has_volumes(const Snapshots& all) {
 Result<SnapshotInfo> choose_snapshot(const Snapshots& all, std::uint64_t wanted) {
   std::set<std::string> machines;
   std::string newest;
+  bool is_ambiguous = false;
   for (const SnapshotInfo& each : all) {
     if (each.id == wanted) return each;
-    if (machines.insert(each.machine).second)
-      newest += fmt::format("--restore {} for {}, or ", each.id, describe(each));
+    if (!machines.insert(each.machine).second) continue;
+    newest += fmt::format("--restore {} for {}, or ", each.id, describe(each));
+    // A machine whose last snapshot was restored has been replaced.
+    is_ambiguous = is_ambiguous || (machines.size() > 1 && !each.is_restored);
   }
   if (wanted != 0 || all.empty()) {
     return fail(Code::not_found, "workload.restore.unknown", "",
                 fmt::format("there is no snapshot {}. Pass {}--restore none to start empty", wanted, newest));
   }
-  if (machines.size() == 1 || !has_volumes(all)) return all.front();
+  if (!is_ambiguous || !has_volumes(all)) return all.front();
   return fail(Code::conflict, "workload.restore.ambiguous", "",
               fmt::format("several machines have snapshots. Pass {}--restore none to start empty", newest));
 }
@@ -67,10 +70,14 @@ Result<void> check_kept_volumes(const SnapshotSetup& setup, const VolumeState& s
   if (state.phase == VolumeState::Phase::unknown)
     return refuse("the volumes here do not stem from " + describe(all.front()));
   // The service may have returned to its former trustee.
-  if (awaits_deletion(state) && all.front().id > state.last)
+  const auto is_later = [&](const SnapshotInfo& each) { return each.id > state.last && !each.is_final; };
+  if (awaits_deletion(state) && std::ranges::any_of(all, is_later))
     return refuse("the volumes here were handed over before " + describe(all.front()));
   const auto own = std::ranges::find_if(
       all, [&](const SnapshotInfo& each) { return each.machine == setup.machine || each.id == state.restored; });
+  // These volumes may have people whom the other machine has erased since.
+  if (own != all.end() && own->is_restored && own->id != state.restored)
+    return refuse("another machine has continued from " + describe(*own));
   if (own != all.begin()) setup.notify("keeping the volumes here; the newest is " + describe(all.front()));
   const SnapshotInfo& compared = own == all.end() ? all.front() : *own;
   for (const std::string& name : volumes_in(compared)) {
@@ -146,6 +153,8 @@ Result<VolumeState> begin_restore(const SnapshotSetup& setup, const sealed::Work
   }
   VolumeState out{VolumeState::Phase::loading, snapshot.id};
   if (volumes_in(snapshot).empty()) return out;
+  if (!snapshot.is_final && std::ranges::all_of(spec.volumes, [](const auto& each) { return each.ready.empty(); }))
+    setup.notify("no volume has a 'ready' command, so the app may serve people who were erased after this snapshot");
   for (const auto& each : json_items(contents, "finished_jobs")) out.finished_jobs.insert(json_string(each));
   return out;
 }
@@ -160,12 +169,17 @@ Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::Wo
   // It matters only to a machine without volumes that all snapshots have expired.
   if (!listed && listed.error().slug != "workload.snapshot.expired") HF_CHECK(listed);
   const Snapshots all = listed.value_or(Snapshots());
+  if (state.is_restoring() && request.is_declined) {
+    setup.notify("abandoning the restore. Its volumes stay as they are, and may be incomplete or have erased people");
+    state.phase = Phase::starting;
+    HF_CHECK(setup.data.write_state(state));
+    return state;
+  }
   if (state.phase == Phase::loading) {
-    setup.notify("discarding what an interrupted restore wrote");
-    HF_CHECK(remove_existing(setup.data, state.volumes, WorkloadData::Removal::for_reuse));
-    if (request.is_declined) return VolumeState{Phase::starting};
     HF_TRY(const SnapshotInfo snapshot,
            choose_snapshot(all, request.snapshot != 0 ? request.snapshot : state.restored));
+    setup.notify("discarding what an interrupted restore wrote");
+    HF_CHECK(remove_existing(setup.data, state.volumes, WorkloadData::Removal::for_reuse));
     return begin_restore(setup, spec, snapshot, request);
   }
   VolumeNames wanted;
@@ -184,6 +198,13 @@ Result<VolumeState> prepare_volumes(const SnapshotSetup& setup, const sealed::Wo
   if (all.empty() && request.snapshot == 0)
     return VolumeState{request.is_declined || state.phase != Phase::unknown ? Phase::starting : Phase::unknown};
   HF_TRY(const SnapshotInfo snapshot, choose_snapshot(all, request.snapshot));
+  if (request.snapshot == 0 && snapshot.is_machine_running && snapshot.machine != setup.machine && has_volumes(all)) {
+    return fail(
+        Code::conflict, "workload.restore.ambiguous", snapshot.machine,
+        fmt::format("this machine still runs the workload. Stop it first, or pass --restore {} for a second copy "
+                    "of its data, or --restore none to start empty",
+                    snapshot.id));
+  }
   return begin_restore(setup, spec, snapshot, request);
 }
 

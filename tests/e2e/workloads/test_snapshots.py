@@ -162,10 +162,19 @@ def test_a_handover_loses_no_write_and_deletes_only_what_moved(old, restarts):
         one = Machine(old, "one", ()).says("has been handed over")
     two = Machine(new.start(), "two", ()).says("port 'web' is open again")
     assert two.page() == "Zoë" and (two.volumes / "database/rows").read_text() == "mira\nlast\nlast\n"
-    new.take_over("--confirm")
+    assert "on one: database, mirror, uploads. They remain" in new.take_over("--confirm").stdout
     assert (one.volumes / "database/rows").exists()
-    wait_until(lambda: old.ask_for_deletion(last), one.printed)
+    assert "has deleted them" in new.take_over("--confirm", "--delete-volumes").stdout and old.ask_for_deletion(last)
     assert one.says("remain: cache").process.wait(60) == 0 and [each.name for each in one.volumes.glob("[a-z]*")] == ["cache"]
+
+
+@pytest.mark.full
+def test_two_machines_do_not_continue_the_same_data_by_accident(old):
+    one = start_first(old)
+    assert old.snapshot() and "still runs" in Machine(old, "two", ()).fails("workload.restore.ambiguous")
+    one.stop()
+    Machine(old, "two", ()).says("restored snapshot")
+    assert "another machine has continued" in Machine(old, "one", ()).fails("workload.restore.exists")
 
 
 @pytest.mark.full
@@ -175,7 +184,7 @@ def test_a_failed_restore_starts_no_app_and_can_be_declined(old):
     two = Machine(old, "two", ())
     assert two.fails("workload.command.failed") and "web: up" not in two.logged()
     two = Machine(old, "two", ("--restore", "none")).says("web: up")
-    assert two.page() == "hello\n" and not (two.volumes / "database/rows").exists()
+    assert "abandoning the restore" in two.printed() and (two.volumes / "database/rows").read_text() == "mira\n"
 
 
 @pytest.mark.full

@@ -53,7 +53,8 @@ int print_confirmation(const TakeoverArguments& options, const std::vector<succe
   std::string text = options.predecessor.server +
                      " reports that it has destroyed its keys. Run 'holdfast key rotate-root' if you have not yet.";
   json::array volumes;
-  bool is_complete = true;
+  bool is_complete =
+      !options.deletes_volumes || all.empty() || std::ranges::any_of(all, &succession::OldVolumes::is_deleted);
   for (const succession::OldVolumes& each : all) {
     text += fmt::format("\nOld volumes of '{}'{}: {}{}. {}.", each.workload,
                         each.machine.empty() ? "" : " on " + each.machine, fmt::join(each.names, ", "),

@@ -57,6 +57,10 @@ Result<std::vector<workload::SnapshotInfo>> ServerSnapshots::list() {
     info.machine = json_text(each, "machine");
     info.version = static_cast<std::uint32_t>(json_number(each, "version"));
     info.is_final = json_member(each, "final") == true;
+    info.is_restored = json_member(each, "restored") == true;
+    info.is_machine_running = std::ranges::any_of(json_items(*listed, "machines"), [&](const auto& running) {
+      return json_text(running, "machine") == info.machine;
+    });
     for (const boost::json::value& part : json_items(each, "parts")) {
       if (part.is_string()) info.parts.emplace_back(part.get_string());
     }
