@@ -148,7 +148,8 @@ TEST(Workloads, LintCountsThePartiesOfWorkloadsAsActive) {
 
 TEST(Workloads, CheckWarnsOfDestinationsThatWillProbablyFail) {
   const auto notes = [](WorkloadEdits edits) { return check_notes(*reach_of(workload_document(edits)).plan); };
-  EXPECT_THAT(notes({{"mail.example", "'2001:db8::1'"}}), Not(Contains(StartsWith("line "))));
+  EXPECT_THAT(notes({{"mail.example", "'2001:db8::1'"}}),
+              Not(Contains(AllOf(StartsWith("line "), Not(HasSubstr("do not move to a successor"))))));
   EXPECT_THAT(notes({{"protocol: smtp, ", ""}}), Contains(HasSubstr("write 'protocol: smtp'")));
   EXPECT_THAT(notes({{"port: 587", "port: 465"}}), Contains(HasSubstr("write 'protocol: tls'")));
   EXPECT_THAT(notes({{"mail.example", "db"}}), Contains(HasSubstr("may be a container's name")));

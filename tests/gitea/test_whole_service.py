@@ -75,7 +75,7 @@ def hand_over(service):
     service.people.append(omar)
     omar.move_in()
     service.trustee.cli("erase", priya.id, "--yes", profile="newco")
-    omar.comment(noah.issue, "last comment")
+    omar.comment(omar.issue, "last comment")
     print(new.take_over().stdout)
     assert not responds(former.port, "/api/healthz")
     service.move_to(new)

@@ -2,11 +2,13 @@
 import pytest
 from custody.people import LIMIT, add_people, audit, observe, outcome, use_rights_and_limits, with_everything
 from custody.rig import Incumbent
-from holdfast import HANG_SECONDS, run
+from custody.snapshot_routes import with_snapshots
+from holdfast import HANG_SECONDS, Client, run
 from social import App
 from test_handover import assert_moved, hand_over_under_load, has_keys
 from test_rados import TAKEOVER, Servers, ceph, configure, copy_of, read_after_kill, use  # noqa: F401
 from test_rados import pytestmark as needs_rados
+from workload_api import SNAPSHOTS, Gateway, approve
 
 pytestmark = [needs_rados, pytest.mark.full]
 
@@ -80,3 +82,20 @@ def test_a_handover_from_ceph(pair):
         server.wait_for(lambda: not any(has_keys(server)))
         server.stop()
         assert_moved(server.start(), new)
+
+
+def test_a_workloads_snapshot_outlasts_a_failover_and_ends_with_its_term(on_ceph, tmp_path):
+    with Incumbent(tmp_path, edit=with_snapshots) as first:
+        servers = Servers(on_ceph(first).start(), 2)
+        first.others.append(servers)
+        gateway = Gateway(first)
+        gateway.start(approve(first))
+        leader, follower = servers.settle()
+        leader.deposit(leader.client("app-us"), "ana")
+        snapshot, signed = gateway.save(b"rows"), first.signed(2, edit=lambda text: text.replace(SNAPSHOTS, ""))
+        gateway.client = Client(follower.url, first.context(gateway.profile))
+        assert gateway.read_snapshot(gateway.save(b"rows", b" and more")).body == b"rows and more"
+        read_after_kill(leader, follower, "/v1/flows/account/subjects/ana")
+        assert gateway.read_snapshot(snapshot).body == b"rows"
+        follower.cli("agreement", "adopt", signed, profile="oracle")
+        follower.wait_for(lambda: gateway.read_snapshot(snapshot).status == 404)
