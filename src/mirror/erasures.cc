@@ -136,6 +136,10 @@ Result<void> Erasures::adopt_records(const RowSource& source, const std::functio
     const Person::Stage stage = state_.person(id).stage;
     if (stage == Person::Stage::erased && !is_vault_newer) requested.insert(id);
     if (stage == Person::Stage::erased) return {};
+    // The state of an earlier release has no fingerprints, so the vault's record supplies them.
+    if (source.mapping().is_people && state_.person(id).doubt != Person::Doubt::none &&
+        state_.value("SELECT 1 FROM fingerprints WHERE person = ?", {state_.hash(id)}).is_null)
+      Identities(state_).doubt(source, record);
     if (stage == Person::Stage::unknown && source.mapping().is_people) {
       // In a shared collection, another depositor may have created them.
       const bool was_erased = !state_.value("SELECT 1 FROM tombstones WHERE hash = ?", {state_.hash(id)}).is_null;

@@ -199,6 +199,7 @@ Result<void> Session::check_continuity(Connection& replication) {
   // A physical backup has the same identifier, but no slot. A slot that is ahead shows that the state is an old one.
   bool is_broken = restoration.is_saved_state() || is_other_database() ||
                    (is_slot_lost() && (slot_.is_usable || slot_.started != state_.setting("started").text));
+  std::set<std::string> upgraded;
   for (const CollectionMapping& people : mirror_.mapping.people()) {
     const std::int64_t tag = agreement::tag_of(people.name), oid = catalogue_.at(people.table).oid;
     if (oid == 0) continue;
@@ -206,11 +207,22 @@ Result<void> Session::check_continuity(Connection& replication) {
     const State::Value known = state_.setting(setting);
     // The state of an earlier release has no fingerprints.
     if (known.is_null) state_.run("UPDATE copies SET basis = NULL WHERE collection = ?", {tag});
+    if (known.is_null) upgraded.insert(people.name);
     // A dump that is loaded into the same database creates the table again.
     is_broken = is_broken || (!known.is_null && known.number != oid && !catalogue_.at(people.table).is_view);
     state_.set(setting, oid);
   }
-  if (is_broken && !state_.setting("position").is_null) restoration.begin();
+  if (!is_broken || state_.setting("position").is_null) return state_.commit();
+  restoration.begin();
+  for (const CollectionMapping& people : mirror_.mapping.people()) {
+    // An earlier release trusted every id. Its state keeps that trust for ids that no sequence hands out.
+    if (!upgraded.contains(people.name)) continue;
+    state_.run(
+        "DELETE FROM doubts WHERE subject IN (SELECT subject FROM people WHERE collection = ?) "
+        "AND substr(subject, length(?) + 1) GLOB '*[^0-9]*'",
+        {std::int64_t{agreement::tag_of(people.name)}, people.id_prefix});
+  }
+  state_.people_changed();
   return state_.commit();
 }
 

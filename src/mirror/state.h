@@ -36,7 +36,7 @@ struct Person {
   };
   Doubt doubt = Doubt::none;
 
-  /// The stage of whoever the database's rows with this id belong to.
+  /// The stage of the person who owns the database's rows with this id.
   Stage stage_of_rows() const { return doubt == Doubt::none ? stage : Stage::unknown; }
   bool has_records() const { return stage_of_rows() == Stage::live || stage_of_rows() == Stage::deleted; }
 };

@@ -107,7 +107,7 @@ Result<void> Snapshots::expire() {
   for (const auto& [instance, draft] : drafts_) draft.pieces->add_pieces_in_use(in_use);
   impl_->role.leader().files.note_upload(std::numeric_limits<UnixMillis>::max());
   // The pieces of a damaged snapshot are unknown, so none is freed until that snapshot has expired.
-  const Result<void> freed = shelf_.free_pieces_except(kept, std::move(in_use));
+  Result<void> freed = shelf_.free_pieces_except(kept, std::move(in_use));
   if (!freed && freed.error().code != Code::corrupt) return freed;
   has_garbage_ = false;
   return {};

@@ -3,6 +3,7 @@
 #include <boost/asio/thread_pool.hpp>
 #include <thread>
 
+#include "ledger/ledger.h"
 #include "trustee/workloads/snapshot_schedule.h"
 #include "trustee/workloads/workloads.h"
 #include "vault/files/snapshot_draft.h"

@@ -50,7 +50,7 @@ std::string who_can_open(const escrow::Manifest& manifest, const succession::Che
                                   : fmt::format("With the keys in force, it needs {} of: {}", manifest.threshold,
                                                 fmt::join(copy.current_keys, ", "));
   return fmt::format(
-      "{}. Whoever has the former key of {} still holds a share. Run 'holdfast escrow fetch' to replace the shares.",
+      "{}. Anyone with the former key of {} still holds a share. Run 'holdfast escrow fetch' to replace the shares.",
       current, fmt::join(copy.former_keys, " or "));
 }
 
