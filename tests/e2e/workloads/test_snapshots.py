@@ -94,6 +94,8 @@ def test_another_machine_restores_everything_although_it_is_killed_twice(old):
     put(one.volumes, {"database/rows": dump})
     snapshot = old.snapshot()
     assert snapshot and one.stop() == 0, one.printed() + one.logged()
+    shutil.rmtree(one.volumes / "database")
+    assert "volume 'database'" in Machine(old, "one", ()).fails("workload.restore.exists")
 
     own = old.folder / "state-two/workloads/site"
     put(own, {"secrets/key": "second", "volumes/cache/slow": "", "volumes/cache/erasing": ""})
@@ -116,8 +118,7 @@ def test_another_machine_restores_everything_although_it_is_killed_twice(old):
     assert f"--restore {newer} for" in Machine(old, "three", ()).fails("workload.restore.ambiguous")
     Machine(old, "three", ("--restore", 9999)).fails("workload.restore.unknown")
     Machine(old, "one", ("--restore", newer)).fails("workload.restore.exists")
-    shutil.rmtree(one.volumes / "database")
-    assert "volume 'database'" in Machine(old, "one", ()).fails("workload.restore.exists")
+    assert "another machine has continued" in Machine(old, "one", ()).fails("workload.restore.exists")
     (old.folder / "state-four/workloads/site/volumes/uploads").mkdir(parents=True)
     Machine(old, "four", ()).fails("workload.restore.exists")
     old.release(containers=CONTAINERS, volumes=VOLUMES | {"database": "files"})
