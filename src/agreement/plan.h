@@ -80,6 +80,9 @@ struct Owner {
   std::uint32_t line = 0;
 };
 
+/// What a party can delegate to a member of its staff. Signing agreements and releases is deliberately not among them.
+enum class Power : std::uint8_t { read, decide_tickets, review_emergencies, suspend };
+
 struct Party {
   std::string name;
   Role role = Role::recipient;
@@ -97,6 +100,8 @@ struct Party {
   std::string safeguard{};                 ///< for transfers to it (GDPR 46): declared, not proven; empty: none
   std::string legal_name{};                ///< the registered name that people see; empty if the agreement gives none
   std::string contact{};                   ///< where people can reach it; empty if the agreement gives none
+  std::vector<Power> delegable{};          ///< sorted; empty: it cannot delegate
+  std::uint32_t delegable_line = 0;
 };
 
 /// How people are found by a field of theirs: its value as people type it (docs/agreement.md).
@@ -123,6 +128,9 @@ struct Conversion {
 /// What stored records have instead of the name of a field or collection: the first 32 bits of its SHA-256.
 std::uint32_t tag_of(std::string_view name);
 
+/// The name that people see, as pairs of a language and a text. An empty language stands for all languages.
+using DisplayName = std::vector<std::pair<std::string, std::string>>;
+
 struct Field {
   std::string name;
   FieldType type = FieldType::text;
@@ -133,6 +141,7 @@ struct Field {
   std::shared_ptr<const Conversion> convert{};  ///< null: the types say it all
   OnErasure on_erasure = OnErasure::remove;     ///< of a reference
   bool is_set = false;                          ///< of a file: a ZIP archive, whose members a link serves
+  DisplayName display_name{};
   bool is_reference() const { return type == FieldType::subject; }
   bool is_file() const { return type == FieldType::file; }
 };
@@ -193,6 +202,7 @@ struct Collection {
   std::vector<Withholding> withholdings{};
   std::optional<LegalHold> legal_hold{};
   std::optional<Parent> parent{};
+  DisplayName display_name{};
   bool append_only() const { return key.has_value(); }
   bool has_references() const;
   bool has_files() const;
@@ -547,6 +557,8 @@ struct Channel {
     escrow,           ///< a keyholder has an encrypted backup, which enough keyholders can open together
     missing_parent,   ///< the result of a child's write shows whether a record of `collection` exists
     parent_status,    ///< a flow's child records show that their parents in `collection` still exist
+    sign_in_mail,     ///< the mail relay learns a person's address, and that a sign-in code was requested for it
+    mailed_code,      ///< a party that writes the address or carries the mail can sign in to the person's My data
   };
   Kind kind = Kind::fields;
   std::optional<PartyIndex> to;  ///< nothing: anybody
@@ -604,6 +616,17 @@ struct Escrow {
   std::uint32_t line = 0;
 };
 
+/// People sign in to My data with a code that is mailed to an address in their record.
+struct MailSignIn {
+  CollectionIndex collection = 0;
+  FieldIndex address = 0;   ///< has a unique `find-by`
+  FieldIndex verified = 0;  ///< the app's mark that the address is verified
+  PartyIndex relay = 0;     ///< runs the mail server
+  std::string host;
+  std::uint16_t port = 0;
+  std::uint32_t line = 0;
+};
+
 struct Plan {
   std::string agreement;  ///< name
   std::uint32_t version = 0;
@@ -619,6 +642,7 @@ struct Plan {
   std::vector<PartyIndex> served_by;  ///< who may pass on a subject's requests (export, erase, restrict)
   std::optional<VerifierKey> log;     ///< the evidence log's key, if the document pins one
   std::optional<MirroredBy> mirrored_by;
+  std::optional<MailSignIn> mail_sign_in;
   std::optional<Escrow> escrow;
   std::optional<Gap> gap;
   std::optional<Quorum> change_trustee;  ///< none: the trustee is replaced like anything else

@@ -49,6 +49,8 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::change_feed:
     case Channel::Kind::deposit_results:
     case Channel::Kind::missing_parent:
+    case Channel::Kind::sign_in_mail:
+    case Channel::Kind::mailed_code:
     case Channel::Kind::link:
     case Channel::Kind::shared_exports:
     case Channel::Kind::file_link:

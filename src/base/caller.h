@@ -13,6 +13,7 @@ struct Caller {
   std::string name;         ///< the party's name, or the subject's id
   bool is_gateway = false;  ///< of a party: the certificate is that of its workload's gateway
   std::string opened_by{};  ///< of a subject in a console session: the party whose link opened it, if one did
+  std::string staff_key{};  ///< of a party in a console session: the verifier key of its member of staff, if any
 
   /// From the URI in a certificate's SAN: spiffe://<trust_domain>/party/<name>, …/gateway/<party>, …/subject/<id>, or
   /// …/subject/base64url/ and the id in that code. Escapes (%20) are read too: certificates had them before.

@@ -56,6 +56,15 @@ struct OpenIdConfig {
   std::string client_key, key_id, team_id;  ///< Apple's: the key's file, and two ids; all or none
 };
 
+/// How the server submits sign-in codes to the mail relay that the agreement names.
+struct MailConfig {
+  std::string from;
+  std::string user;           ///< empty: no authentication
+  std::string password_file;  ///< set together with `user`
+  std::string ca_file;        ///< empty: the system's authorities
+  std::uint32_t mails_per_hour = 1000;
+};
+
 /// Where people sign in to the web console.
 struct ConsoleConfig {
   Endpoint listen;
@@ -65,6 +74,7 @@ struct ConsoleConfig {
   };
   std::optional<Tls> tls;  ///< none: plain HTTP, on this machine's own addresses only
   std::optional<OpenIdConfig> sign_in;
+  std::optional<MailConfig> mail;
 };
 
 /// A store in a Ceph cluster; Config::data then has this server's own key.

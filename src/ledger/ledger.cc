@@ -173,7 +173,7 @@ class Effects {
   /// These kinds change nothing.
   void operator()(
       const KindAmong<Deposited, Refused, SubjectExported, RetentionSwept, RootKeyRotated, BackupTaken, ModuleLogRead,
-                      RecordCorrected, RecordRemoved, SubjectsListed, RecoverySettled> auto&) const {}
+                      RecordCorrected, RecordRemoved, SubjectsListed, RecoverySettled, SignInMailed> auto&) const {}
 
  private:
   Ledger::State& state_;
@@ -209,7 +209,7 @@ class WithheldEffects {
                       SubjectConsented, ChoiceWithdrawn, SessionOpened, OrderGiven, EmergencyEnded,
                       TicketEnded, NoticesAcknowledged, QueryAnswered, HoldPlaced, CertificateUsed, EscrowFetched,
                       EscrowStored, HandoverStarted, HandoverStopped, NoticesReported, EscrowRehearsed,
-                      RecoverySettled> auto&) const {}
+                      RecoverySettled, SignInMailed> auto&) const {}
 
  private:
   Ledger::State& state_;

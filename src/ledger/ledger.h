@@ -44,6 +44,8 @@ enum class Choice : std::uint8_t { none, objected, consented };
 std::string_view to_string(Choice);  ///< "objected", "consented"; empty for none
 
 struct Custody;
+class Delegations;
+class Incidents;
 class Interruptions;
 class Workloads;
 
@@ -103,6 +105,8 @@ class Ledger {
   std::string mirror() const;                          ///< the party in `mirrored-by`; empty without one
   const Interruptions& interruptions() const;          ///< ledger/governance/interruptions.h
   const Custody& custody() const;                      ///< ledger/governance/custody.h
+  const Delegations& delegations() const;              ///< ledger/governance/delegations.h
+  const Incidents& incidents() const;                  ///< ledger/governance/incidents.h
 
   /// Something that an order stopped: a suspension, or certificates that are revoked.
   struct Suspension {

@@ -293,6 +293,7 @@ class Rules {
   Result<void> operator()(const WorkloadChecked&) const { return of_workload(); }
   Result<void> operator()(const WorkloadSaved&) const { return of_workload(); }
   Result<void> operator()(const WorkloadRestored&) const { return of_workload(); }
+  Result<void> operator()(const SignInMailed&) const { return by_trustee(); }
   Result<void> operator()(const RecoverySettled&) const { return by_trustee(); }
 
   Result<void> operator()(const EscrowFetched&) const {

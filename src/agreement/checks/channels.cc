@@ -404,6 +404,8 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
     case ChannelKind::notices:
       return {datum(Datum::Kind::status)};
     case ChannelKind::exports:
+    case ChannelKind::sign_in_mail:
+    case ChannelKind::mailed_code:
     case ChannelKind::link:
       return everything_held(plan, channel);
     case ChannelKind::custody:
@@ -497,6 +499,8 @@ std::string_view to_string(Channel::Kind kind) {
       return "deposit-results";
     case ChannelKind::exports:
       return "exports";
+    case ChannelKind::sign_in_mail:
+    case ChannelKind::mailed_code:
     case ChannelKind::link:
       return "link";
     case ChannelKind::choices:
@@ -600,6 +604,8 @@ std::string describe(const Plan& plan, const Channel& channel) {
                          collection);
     case ChannelKind::exports:
       return "passes on subjects' exports, with everything in the clear";
+    case ChannelKind::sign_in_mail:
+    case ChannelKind::mailed_code:
     case ChannelKind::link:
       return "gets links to subjects' My data pages, which show everything in the clear";
     case ChannelKind::choices:
@@ -649,6 +655,8 @@ bool closes_on_suspension(Channel::Kind kind) {
     case ChannelKind::listing:
     case ChannelKind::change_feed:
     case ChannelKind::exports:
+    case ChannelKind::sign_in_mail:
+    case ChannelKind::mailed_code:
     case ChannelKind::link:
     case ChannelKind::choices:
     case ChannelKind::receipts:
@@ -700,6 +708,8 @@ bool is_logged_per_subject(Channel::Kind kind) {
     case ChannelKind::deposit_times:
     case ChannelKind::subject_ids:
     case ChannelKind::exports:
+    case ChannelKind::sign_in_mail:
+    case ChannelKind::mailed_code:
     case ChannelKind::link:
     case ChannelKind::query:
     case ChannelKind::record_ids:

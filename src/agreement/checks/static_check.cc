@@ -113,6 +113,8 @@ Judged judge(const Plan& plan, const Channel& channel, const Datum& datum) {
     case Channel::Kind::module_output:
     case Channel::Kind::aggregate:
     case Channel::Kind::module_log:
+    case Channel::Kind::sign_in_mail:
+    case Channel::Kind::mailed_code:
     case Channel::Kind::link:  // The same party passes on exports.
     case Channel::Kind::mirror:
     case Channel::Kind::request_results:

@@ -98,6 +98,8 @@ Treatment treatment_of(Channel::Kind kind) {
     case Kind::workload_logs:
     case Kind::workload_status:
       return Treatment::uncounted;
+    case Kind::sign_in_mail:
+    case Kind::mailed_code:
     case Kind::link:
     case Kind::mirror:
     case Kind::request_results:

@@ -69,7 +69,8 @@ constexpr std::array<std::string_view, std::variant_size_v<EventKinds>> kKinds =
                                                                              "workload.saved",
                                                                              "workload.restored",
                                                                              "escrow.rehearsed",
-                                                                             "recovery.settled"};
+                                                                             "recovery.settled",
+                                                                             "sign-in.mailed"};
 
 template <class T, class Kind>
 concept Is = std::same_as<std::remove_const_t<T>, Kind>;
@@ -496,6 +497,17 @@ void members(Json& json, E& entry, T& event) {
   json.salt();
   json.secret("subject", event.subject);
   json.time("until", event.until);
+}
+
+template <class Json, class E, Is<SignInMailed> T>
+void members(Json& json, E& entry, T& event) {
+  head(json, entry);
+  middle(json, entry);
+  json("party", entry.party);
+  json.commitment();
+  json.salt();
+  json.secret("subject", event.subject);
+  json("to", event.to);
 }
 
 template <class Json, class E, Is<CertificateUsed> T>

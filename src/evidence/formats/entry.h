@@ -237,9 +237,16 @@ struct ChoiceWithdrawn {  // "choice.withdrawn": the consent or the objection to
 };
 
 struct SessionOpened {               // "session.opened": somebody signed in to the web console
-  std::string how;                   ///< "key", "certificate", "link", "openid"
+  std::string how;                   ///< "key", "certificate", "link", "openid", "mail"
   std::optional<Pseudonym> subject;  ///< none: the party itself
   UnixMillis until = 0;
+  std::optional<std::string> key = {};    ///< the verifier key, if a member of the party's staff signed in
+  std::optional<std::string> staff = {};  ///< private: that person's name
+};
+/// "sign-in.mailed": the person's address and a sign-in code go to the mail relay.
+struct SignInMailed {
+  Pseudonym subject;
+  std::string to;  ///< the party that runs the relay
 };
 
 /// "certificate.used": a party called with this certificate for the first time. A subject's is never logged.
@@ -254,6 +261,9 @@ struct OrderGiven {
   Hash document;                       ///< SHA-256 of the text; the signed note is the blob order/<hex>
   std::string order;                   ///< what it says: "suspend party bytedance"
   std::vector<std::string> signed_by;  ///< verifier keys in full, in the order of the agreement's parties
+  /// Private: the name of the person to whom the order delegates, or of each member of staff who signed it.
+  std::optional<std::vector<std::string>> staff = {};
+  std::optional<Hash> name_salt = {};  ///< private, of a delegation: the salt of the order's digest of the name
 };
 
 /// "emergency.ended": the flow that an order had opened gives nothing any more.
@@ -389,7 +399,7 @@ using EventKinds =
                  WorkloadStopped, WorkloadConnected, WorkloadReserved, WorkloadTraffic, WorkloadBlocked,
                  WorkloadLogRead, QueryAnswered, HoldPlaced, CertificateUsed, WorkloadChecked, EscrowFetched,
                  EscrowStored, HandoverStarted, HandoverStopped, NoticesReported, WorkloadSaved, WorkloadRestored,
-                 EscrowRehearsed, RecoverySettled>;
+                 EscrowRehearsed, RecoverySettled, SignInMailed>;
 
 /// One event of any kind. The special members are out of line, because each file that copied or moved the variant would
 /// compile thousands of functions for it.

@@ -36,6 +36,7 @@ void Emergencies::take(const Ledger::Suspension& given) {
     case Order::Does::approve:
     case Order::Does::refuse:
     case Order::Does::declare:
+    case Order::Does::delegate:
     case Order::Does::rehearse:
       return;
     case Order::Does::open: {

@@ -150,6 +150,7 @@ Result<void> read_order(std::vector<std::string_view> words, Order& out) {
     return malformed("expected 'rehearse party NAME until TIME'");
   }
   switch (out.what) {
+    case Order::What::staff:
     case Order::What::gap:
       return read_gap(words, out);
     case Order::What::party:

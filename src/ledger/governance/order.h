@@ -5,8 +5,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include "agreement/gap.h"
+#include "agreement/plan.h"
 #include "base/clock.h"
 #include "base/result.h"
 
@@ -33,7 +34,19 @@ inline constexpr std::chrono::milliseconds kOrderAheadMax = std::chrono::minutes
 /// gives by request, and say again what is granted: "approve ticket 1041 of flow support with 5 subjects for 2h".
 /// "rehearse party NAME until TIME" lets a party open an escrow copy for a test.
 struct Order {
-  enum class Does : std::uint8_t { suspend, revoke, resume, open, close, review, approve, refuse, declare, rehearse };
+  enum class Does : std::uint8_t {
+    suspend,
+    revoke,
+    resume,
+    open,
+    close,
+    review,
+    approve,
+    refuse,
+    declare,
+    rehearse,
+    delegate,
+  };
   enum class What : std::uint8_t {
     party,         ///< nothing leaves for it, nor for whom it operates
     flow,          ///< nothing leaves by it
@@ -43,6 +56,7 @@ struct Order {
     ticket,        ///< a request, by its number
     order,         ///< the one that is lifted, or that declared the emergency
     gap,           ///< "declare gap 1200 to 1350 after ROOT"
+    staff,         ///< a member of `party`'s staff, whose verifier key is `name`
   };
   std::string agreement;  ///< name
   Does does = Does::suspend;
@@ -50,7 +64,7 @@ struct Order {
   std::string name;                  ///< of what; a certificate's number and an order's hash in hex, a ticket's number
   std::string party;                 ///< of `certificate`: whose it is, if that is said
   std::optional<UnixMillis> before;  ///< of `certificates`
-  std::optional<UnixMillis> until;   ///< the end of a suspension or a rehearsal
+  std::optional<UnixMillis> until;   ///< the end of a suspension, a rehearsal or a delegation
   std::optional<std::chrono::minutes> lasts;  ///< of `open` and `approve`, from when it is given
   std::string flow;                           ///< of `ticket`
   std::uint64_t subjects = 0;                 ///< of `approve`: at most
@@ -59,6 +73,8 @@ struct Order {
   std::string reason;
   bool is_for_workload = false;  ///< of `ticket`: `flow` names a workload, and there are no `subjects`
   agreement::Gap gap{};
+  std::vector<agreement::Power> powers{};  ///< of `delegate`; sorted
+  Hash name_digest{};                      ///< of `delegate`: a salted digest of the person's name, since orders are public
 
   /// invalid "order.malformed" for anything that text() would not write.
   static Result<Order> parse(std::string_view text);

@@ -117,6 +117,7 @@ void Orders::take(Suspension given) {
     case Order::Does::refuse:
       return;  // tickets.cc
     case Order::Does::declare:
+    case Order::Does::delegate:
     case Order::Does::rehearse:
       return;
     case Order::Does::resume:
@@ -278,6 +279,7 @@ Result<evidence::OrderGiven> Ledger::State::judge_order(const Note& note, UnixMi
     case Order::Does::refuse:
       HF_CHECK(may_answer(order, signed_by, at));
       break;
+    case Order::Does::delegate:
     case Order::Does::rehearse:
       HF_CHECK(may_rehearse(note, at));
       break;

@@ -188,6 +188,7 @@ std::string_view command_of(Order::Does does) {
       return "ticket refuse";
     case Order::Does::declare:
       return "store mark-restored";
+    case Order::Does::delegate:
     case Order::Does::rehearse:
       return "escrow allow-rehearsal";
     case Order::Does::suspend:

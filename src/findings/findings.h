@@ -1,0 +1,40 @@
+// What needs a party's attention, according to the ledger and a clock.
+#pragma once
+
+#include <boost/json/fwd.hpp>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/clock.h"
+#include "ledger/ledger.h"
+
+namespace holdfast::findings {
+
+enum class Severity : std::uint8_t { info, warning, critical };
+std::string_view to_string(Severity severity);
+
+/// A finding contains no pseudonym, and no text that a workload chose.
+struct Finding {
+  std::string kind;  ///< stable, such as "emergency.open"
+  std::string id;    ///< the same while one occurrence lasts, and different for the next
+  Severity severity = Severity::info;
+  std::string text;                             ///< one plain sentence
+  std::vector<std::string> parties{};           ///< who should act
+  std::vector<std::uint64_t> entries{};         ///< ascending; of many, the first and the last
+  UnixMillis since = 0;                         ///< when it happened, or when the deadline passed
+  std::string reported_by{};                    ///< "gateway" or "mirror", if it rests on that program's own report
+  std::map<std::string, std::string> values{};  ///< the facts in `text`, for translations and scripts
+};
+
+/// The conditions that hold at `now` and the recent events, with the most severe first. Events are recent for a week,
+/// or from `events_since` on if it is set.
+std::vector<Finding> list(const ledger::Ledger& ledger, UnixMillis now, std::optional<UnixMillis> events_since = {});
+
+boost::json::array to_json(std::span<const Finding> findings);
+
+}  // namespace holdfast::findings
