@@ -55,7 +55,7 @@ holdfast_room(sealed PLAIN USES sealed_ring base)
 holdfast_room(trustee_modules DIR trustee/modules USES sealed sealed_ring sealed_formats agreement disclosure vault storage base LIBS Boost::json fmt::fmt)
 # The server's configuration file, which the command line reads too.
 holdfast_room(config USES sealed sealed_ring agreement base LIBS Boost::url fmt::fmt)
-holdfast_room(fetch USES base LIBS CURL::libcurl OpenSSL::SSL OpenSSL::Crypto Boost::json)
+holdfast_room(fetch USES base LIBS CURL::libcurl OpenSSL::SSL OpenSSL::Crypto Boost::json fmt::fmt)
 # Signing people in at somebody else's; what is done with who they are is not its concern.
 holdfast_room(openid USES fetch base LIBS Boost::json Boost::url OpenSSL::Crypto)
 holdfast_room(verify USES ledger agreement evidence_formats fetch base LIBS Threads::Threads Boost::json fmt::fmt)

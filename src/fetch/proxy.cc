@@ -97,6 +97,8 @@ std::string Proxy::advice() const {
          "; to connect directly, add the host to NO_PROXY";
 }
 
+bool is_loopback_host(std::string_view host) { return is_listed(plain_host(host), kLoopback); }
+
 std::optional<Proxy> proxy_for(const std::string& url) {
   const char* const for_https = first_set({"https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"});
   const char* const for_http = first_set({"http_proxy", "all_proxy", "ALL_PROXY"});
@@ -108,7 +110,7 @@ std::optional<Proxy> proxy_for(const std::string& url) {
   const char* const variable = url_part(parsed.get(), CURLUPART_SCHEME) == "https" ? for_https : for_http;
   const std::string host = plain_host(url_part(parsed.get(), CURLUPART_HOST));
   const char* const exceptions = first_set({"no_proxy", "NO_PROXY"});
-  if (!variable || is_listed(host, kLoopback) || (exceptions && is_listed(host, std::getenv(exceptions)))) {
+  if (!variable || is_loopback_host(host) || (exceptions && is_listed(host, std::getenv(exceptions)))) {
     return std::nullopt;
   }
   return Proxy{std::getenv(variable), variable};
