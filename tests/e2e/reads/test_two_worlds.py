@@ -14,7 +14,9 @@ from worlds.observations import Normaliser, find_difference
 from worlds.pair import Pair
 
 FIRST, IS_FULL = int(os.environ.get("HOLDFAST_SEED", "0")), bool(os.environ.get("HOLDFAST_FULL"))
-SEEDS = range(FIRST, FIRST + (200 if IS_FULL else 12))
+#: Few agreements keep a person's status, existence or id secret, or a record's parent. These seeds do.
+RARE_SEEDS = (18, 23, 94)
+SEEDS = sorted({*range(FIRST, FIRST + (200 if IS_FULL else 12)), *RARE_SEEDS})
 KINDS_OF_SECRET = {"value", "reference", "key", "time", "record", "status", "id", "existence", "parent"}
 
 
@@ -43,9 +45,8 @@ def test_the_seeds_covered_every_channel_and_every_kind_of_secret(finished):
     operations = {operation for operation, (channel, _) in ROUTES.items() if channel} - requests.NOT_CALLED
     secrets = collections.Counter(kind for pair in finished for kind, _ in pair.secrets.found)
     print(f"{sum(pair.requests for pair in finished)} requests in each world; secrets: {dict(secrets)}")
-    assert secrets.keys() >= {"value", "reference", "key", "time"}
-    if IS_FULL:  # The rarer requests and secrets need more seeds.
-        assert secrets.keys() == KINDS_OF_SECRET
+    assert secrets.keys() == KINDS_OF_SECRET
+    if IS_FULL:  # The rarer requests need more seeds.
         assert operations - set().union(*(pair.succeeded for pair in finished)) <= {"listUnfit"}  # It needs a refused agreement.
 
 
