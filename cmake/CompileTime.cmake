@@ -39,7 +39,7 @@ holdfast_precompile(storage OPTIONS ${for_speed} HEADERS ${common_headers} stora
   FOR base storage storage_local storage_journal storage_rocksdb storage_rados_library vault evidence evidence_formats escrow sealed fetch
       trustee_loops workload_filter)
 holdfast_precompile(ledger OPTIONS ${for_speed} HEADERS ${ledger_headers}
-  FOR agreement ledger disclosure written sealed_formats trustee_modules verify report importer_table importer_postgres ingest mirror)
+  FOR agreement ledger findings disclosure written sealed_formats trustee_modules verify report importer_table importer_postgres ingest mirror)
 holdfast_precompile(server OPTIONS ${for_speed}
   HEADERS ${ledger_headers} boost/asio/co_spawn.hpp boost/asio/steady_timer.hpp trustee/loops/await.h trustee/state.h trustee/trustee.h
   FOR trustee server workload)

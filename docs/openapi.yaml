@@ -2789,7 +2789,7 @@ paths:
     get:
       tags: [governing]
       operationId: status
-      summary: Get the server status (trustee and overseer; other parties get what `/v1/orders` returns)
+      summary: Get the server status (trustee and overseer; other parties get their findings and what `/v1/orders` returns)
       responses:
         '200':
           description: |
@@ -2797,7 +2797,29 @@ paths:
             certificate and the client CA certificate expire, with `warnings` if one expires within 30 days. `indexes` has the `state`
             of each declared index, which is `ready` once it can be queried. `trustee`, `trustee-since`, `rollback-check`, `escrow-threshold`,
             `keyholders`, `handover`, `holders`, `successions`, `rehearsal`, `snapshots` and `gaps` describe who holds the data and the shares.
-          content: {application/json: {schema: {type: object, additionalProperties: true}}}
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: true
+                properties:
+                  attention-partial: {type: boolean, description: Present if the caller does not get every finding}
+                  attention:
+                    description: The findings, with the most severe first. The manual's page "Findings" lists the kinds.
+                    type: array
+                    items:
+                      type: object
+                      required: [kind, id, severity, text, parties, entries, since, reported_by, values]
+                      properties:
+                        kind: {type: string}
+                        id: {type: string}
+                        severity: {type: string, enum: [critical, warning, info]}
+                        text: {type: string}
+                        parties: {type: array, items: {type: string}}
+                        entries: {type: array, items: {type: integer}}
+                        since: {type: string, format: date-time}
+                        reported_by: {type: string}
+                        values: {type: object, additionalProperties: {type: string}}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Refused'}
         '503': {$ref: '#/components/responses/Unavailable'}

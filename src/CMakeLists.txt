@@ -34,6 +34,8 @@ holdfast_room(evidence_formats DIR evidence/formats USES base LIBS Boost::json)
 # What is said of a module and its source, and who signed it.
 holdfast_room(provenance DIR sealed/provenance USES evidence_formats base LIBS Boost::json fmt::fmt)
 holdfast_room(ledger FOLDERS limits subjects governance modules USES agreement provenance evidence_formats base)
+# What needs a party's attention.
+holdfast_room(findings USES ledger agreement base LIBS Boost::json fmt::fmt TESTS_USE provenance evidence_formats)
 holdfast_room(vault FOLDERS keys records index files lifecycle USES storage base LIBS OpenSSL::Crypto Boost::json TESTS_USE storage_rocksdb)
 holdfast_room(pkcs11 USES base LIBS PkgConfig::p11kit fmt::fmt Threads::Threads)
 # The server's root keys and log key, in files or in a token.
@@ -59,8 +61,8 @@ holdfast_room(fetch USES base LIBS CURL::libcurl OpenSSL::SSL OpenSSL::Crypto Bo
 # Signing people in at somebody else's; what is done with who they are is not its concern.
 holdfast_room(openid USES fetch base LIBS Boost::json Boost::url OpenSSL::Crypto)
 holdfast_room(verify USES ledger agreement evidence_formats fetch base LIBS Threads::Threads Boost::json fmt::fmt)
-holdfast_room(report USES analysis verify ledger agreement provenance evidence_formats base LIBS Boost::json fmt::fmt)
-holdfast_room(page USES analysis report verify ledger agreement evidence_formats base LIBS Boost::json fmt::fmt)
+holdfast_room(report USES findings analysis verify ledger agreement provenance evidence_formats base LIBS Boost::json fmt::fmt)
+holdfast_room(page USES findings analysis report verify ledger agreement evidence_formats base LIBS Boost::json fmt::fmt)
 include(${CMAKE_CURRENT_SOURCE_DIR}/page/files.cmake)
 # A table's rows on their way to an import.
 holdfast_room(importer_table DIR importer/table USES written disclosure agreement base LIBS Boost::json csv PkgConfig::zip PkgConfig::expat ZLIB::ZLIB fmt::fmt)
@@ -87,7 +89,7 @@ else()
   add_compile_options(-O0 -fno-sanitize-coverage=${HOLDFAST_COVERAGE})
 endif()
 holdfast_room(trustee_loops DIR trustee/loops USES sealed sealed_ring evidence evidence_formats vault storage base LIBS Boost::headers Threads::Threads)
-holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads custody USES escrow ingest workload_manifests trustee_loops trustee_modules sealed sealed_ring sealed_formats provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base LIBS Boost::headers Boost::json PkgConfig::zip fmt::fmt Threads::Threads)
+holdfast_room(trustee FOLDERS read write files rights governance jobs upkeep workloads custody USES findings escrow ingest workload_manifests trustee_loops trustee_modules sealed sealed_ring sealed_formats provenance analysis agreement ledger written disclosure vault evidence evidence_formats storage base LIBS Boost::headers Boost::json PkgConfig::zip fmt::fmt Threads::Threads)
 # An app's uploads, in folders and S3 buckets.
 holdfast_room(mirror_stores DIR mirror/stores USES fetch base LIBS PkgConfig::expat OpenSSL::Crypto Boost::url fmt::fmt)
 # Follows an app's PostgreSQL. It uses the server's row parser to compare values.
@@ -121,7 +123,7 @@ holdfast_room(log_copy_restore DIR log_copy/restore USES log_copy workdir truste
 holdfast_room(succession USES provenance log_copy_restore log_copy workdir_store workdir trustee escrow verify keys pkcs11 pki config fetch ledger vault evidence evidence_formats agreement storage_rocksdb storage base LIBS Boost::headers Boost::json fmt::fmt)
 holdfast_room(cli_frame DIR cli/frame USES pki workdir config fetch base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 holdfast_room(cli_evidence DIR cli/evidence USES cli_frame workdir log_copy verify ledger agreement evidence_formats base LIBS CLI11::CLI11 fmt::fmt)
-holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody USES succession doctor log_copy_restore log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_draft importer_postgres importer_table workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
+holdfast_room(cli_commands DIR cli/commands FOLDERS agreement dev modules workloads data orders audit admin custody USES findings succession doctor log_copy_restore log_copy workdir_store escrow ingest mirror pki keys pkcs11 typegen workload workload_cluster workload_manifests workload_sandbox workload_image workload_host workload_filter config witness witness_rounds cli_frame cli_evidence importer_draft importer_postgres importer_table workdir page report sealed_formats provenance sealed sealed_ring server trustee trustee_modules verify fetch ledger vault evidence evidence_formats analysis disclosure agreement storage_rados_library storage_rocksdb storage_local storage base LIBS CLI11::CLI11 PkgConfig::systemd OpenSSL::SSL OpenSSL::Crypto Boost::headers Boost::json Boost::url spdlog::spdlog fmt::fmt Threads::Threads)
 holdfast_room(cli USES cli_commands cli_frame importer_postgres base LIBS CLI11::CLI11 Boost::json fmt::fmt)
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cc)
   add_executable(holdfast cli/main.cc)

@@ -27,13 +27,23 @@ struct Finding {
   std::vector<std::string> parties{};           ///< who should act
   std::vector<std::uint64_t> entries{};         ///< ascending; of many, the first and the last
   UnixMillis since = 0;                         ///< when it happened, or when the deadline passed
-  std::string reported_by{};                    ///< "gateway" or "mirror", if it rests on that program's own report
+  std::string reported_by{};                    ///< "gateway", "mirror" or "trustee", if it is only their report
   std::map<std::string, std::string> values{};  ///< the facts in `text`, for translations and scripts
 };
+
+inline constexpr UnixMillis kRecentMs = std::chrono::milliseconds(std::chrono::weeks(1)).count();
 
 /// The conditions that hold at `now` and the recent events, with the most severe first. Events are recent for a week,
 /// or from `events_since` on if it is set.
 std::vector<Finding> list(const ledger::Ledger& ledger, UnixMillis now, std::optional<UnixMillis> events_since = {});
+
+/// The same, without anything from the log's private parts that `party` may not get.
+std::vector<Finding> list_for(std::string_view party, const ledger::Ledger& ledger, UnixMillis now);
+/// True if list_for leaves out some kinds. It depends only on the agreement.
+bool is_partial_for(std::string_view party, const agreement::Plan& plan);
+
+/// Adds the proposals in `json`, the response to GET /v1/proposals. Anything else adds "unknown.proposals".
+void add_proposals(std::vector<Finding>& findings, const agreement::Plan& plan, std::string_view json, UnixMillis now);
 
 boost::json::array to_json(std::span<const Finding> findings);
 

@@ -51,13 +51,20 @@ class Effects {
     if (auto next = state_.judge(adopted); next && entry_.agreement == adopted.version) {
       state_.adoptions.push_back({adopted.name, adopted.version, adopted.document, entry_.at, adopted.signed_by});
       state_.custody.adopt(state_.plan.get(), **next, state_.revision, index_, at_);
+      if (state_.plan) state_.incidents.take_adoption(*state_.plan, **next, adopted.signed_by, position());
       state_.put_in_force(*std::move(next), entry_.at);
       // What it was declared for was a flow of the one before, which may give more now.
       state_.emergencies.end_all(at_);
       state_.tickets.end_all(at_);
     }
   }
-  void operator()(const ServerStarted& started) const { state_.take_revision(started.rules); }
+  void operator()(const ServerStarted& started) const {
+    state_.take_revision(started.rules);
+    if (started.is_restored()) state_.incidents.add(Incident::Kind::restore, {position(), position()});
+  }
+  void operator()(const Refused& refused) const {
+    if (state_.plan) state_.incidents.take_refusal(*state_.plan, entry_.party, refused, position());
+  }
 
   void operator()(const Released& released) const {
     const auto flow = state_.find_flow(released.flow);
@@ -80,7 +87,17 @@ class Effects {
   void operator()(const LookupMissed& missed) const { state_.take_miss(missed.flow, at_); }
   void operator()(const QueryAnswered& answered) const { state_.take_miss(answered.flow, at_); }
 
-  void operator()(const KindAmong<ModuleSubmitted, ModuleShown, ModuleReleased, ModuleWithdrawn> auto& event) const {
+  void operator()(const ModuleSubmitted& event) const {
+    if (!state_.judge(entry_)) return;
+    state_.take_module(entry_, event);
+    state_.incidents.add(Incident::Kind::submission, {position(), position(), to_hex(event.hash.view())});
+  }
+  void operator()(const ModuleReleased& event) const {
+    if (!state_.judge(entry_)) return;
+    state_.take_module(entry_, event);
+    state_.incidents.add(Incident::Kind::release, {position(), position(), event.module, "", event.version});
+  }
+  void operator()(const KindAmong<ModuleShown, ModuleWithdrawn> auto& event) const {
     if (state_.judge(entry_)) state_.take_module(entry_, event);
   }
   void operator()(const RunFailed& failed) const { state_.take_failed_run(entry_, failed); }
@@ -108,7 +125,9 @@ class Effects {
   void operator()(const HoldPlaced& event) const { state_.restricted.insert(event.subject); }
   void operator()(const SubjectUnrestricted& event) const { state_.restricted.erase(event.subject); }
   void operator()(const ErasureAsked& event) const {
-    if (!state_.erased.contains(event.subject)) state_.erasing.insert(event.subject);
+    if (state_.erased.contains(event.subject)) return;
+    state_.erasing.insert(event.subject);
+    state_.incidents.take_request(event.subject, position());
   }
   void operator()(const ErasureDone& event) const {
     if (!state_.erased.contains(event.subject)) {
@@ -120,6 +139,7 @@ class Effects {
       state_.notices.on_erasure(index_, event.subject, at_);
     }
     state_.erasing.erase(event.subject);
+    state_.incidents.take_erasure(event.subject);
     state_.restricted.erase(event.subject);
     state_.choices.forget(event.subject);
     state_.erased.add(event.subject);
@@ -146,17 +166,28 @@ class Effects {
     if (state_.judge(entry_)) state_.tickets.end(ended.ticket, entry_.party, at_);
   }
   void operator()(const NoticesAcknowledged& acknowledged) const {
-    if (state_.judge(entry_)) state_.notices.acknowledge(entry_.party, acknowledged.through);
+    if (!state_.judge(entry_)) return;
+    const auto before = state_.notices.backlogs(at_);
+    state_.notices.acknowledge(entry_.party, acknowledged.through);
+    state_.incidents.take_notices(entry_.party, before, state_.notices, position());
   }
   void operator()(const NoticesReported& reported) const {
-    if (!state_.partial && state_.judge(entry_)) state_.notices.report(entry_.party, reported);
+    // Without the private parts, the rules accept any name as the party.
+    if (!state_.judge(entry_) || (state_.partial && !state_.knows(entry_.party))) return;
+    state_.incidents.take_outcome(entry_.party, reported, state_.partial, position());
+    if (state_.partial) return;
+    const auto before = state_.notices.backlogs(at_);
+    state_.notices.report(entry_.party, reported);
+    state_.incidents.take_notices(entry_.party, before, state_.notices, position());
   }
 
   void operator()(const EscrowFetched&) const {
     if (state_.judge(entry_)) state_.custody.take_fetch(entry_.party, {index_, at_});
   }
   void operator()(const EscrowRehearsed& rehearsed) const {
-    if (state_.judge(entry_)) state_.custody.take_rehearsal(rehearsed, {index_, at_});
+    if (!state_.judge(entry_)) return;
+    state_.custody.take_rehearsal(rehearsed, {index_, at_});
+    state_.incidents.take_rehearsal(entry_.party, rehearsed.backup, rehearsed.result == "passed", position());
   }
   void operator()(const EscrowStored&) const {
     if (!state_.judge(entry_)) return;
@@ -172,10 +203,12 @@ class Effects {
   }
   /// These kinds change nothing.
   void operator()(
-      const KindAmong<Deposited, Refused, SubjectExported, RetentionSwept, RootKeyRotated, BackupTaken, ModuleLogRead,
+      const KindAmong<Deposited, SubjectExported, RetentionSwept, RootKeyRotated, BackupTaken, ModuleLogRead,
                       RecordCorrected, RecordRemoved, SubjectsListed, RecoverySettled, SignInMailed> auto&) const {}
 
  private:
+  LogPosition position() const { return {index_, at_}; }
+
   Ledger::State& state_;
   std::uint64_t index_;
   const Entry& entry_;
@@ -196,6 +229,7 @@ class WithheldEffects {
     if (flow) state_.emergencies.count(released.flow, std::max(entry_.at, state_.newest_at));
     state_.count(state_.tally_of(entry_, released.flow, released.to, released.gives, flow), 0, 0);
   }
+  void operator()(const NoticesReported& reported) const { Effects(state_, index_, entry_)(reported); }
   void operator()(const RunFailed& failed) const { state_.take_failed_run(entry_, failed); }
   void operator()(const WorkloadKind auto&) const { state_.take_workload(index_, entry_); }
   void operator()(const TicketAsked& asked) const { Effects(state_, index_, entry_)(asked); }
@@ -208,7 +242,7 @@ class WithheldEffects {
                       AggregateReleased, RecordCorrected, RecordRemoved, SubjectsListed, LookupMissed, SubjectObjected,
                       SubjectConsented, ChoiceWithdrawn, SessionOpened, OrderGiven, EmergencyEnded,
                       TicketEnded, NoticesAcknowledged, QueryAnswered, HoldPlaced, CertificateUsed, EscrowFetched,
-                      EscrowStored, HandoverStarted, HandoverStopped, NoticesReported, EscrowRehearsed,
+                      EscrowStored, HandoverStarted, HandoverStopped, EscrowRehearsed,
                       RecoverySettled, SignInMailed> auto&) const {}
 
  private:

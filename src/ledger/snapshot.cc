@@ -9,12 +9,15 @@
 //   emergencies | tickets | notices | workloads | interruptions | revision and whether it is partial |
 //   certificates, from revision 3 on | spending of every limit | custody, unless it is empty
 // The eight from choices to the revision are there only if they hold something. `parts` has a bit for each.
+// kIncidentsMark and the incidents precede the newest time. Snapshots of earlier releases lack both.
 // The last adoption is the agreement in force; its limits say how each spending is read.
 
 namespace holdfast::ledger {
 namespace {
 
 constexpr unsigned kVersion = 6, kRevisionPart = 32;
+/// No entry can have this time.
+constexpr UnixMillis kIncidentsMark = std::numeric_limits<UnixMillis>::max();
 
 /// Calls `visit` with each part that a snapshot may lack, and its bit.
 template <class State, class Visit>
@@ -240,6 +243,8 @@ evidence::FrozenState Ledger::freeze() const {
   SnapshotWriter writer;
   Bytes& out = writer.bytes();
   out.push_back(static_cast<char>(kVersion + parts));
+  put_u64(out, kIncidentsMark);
+  state_->incidents.encode(out);
   put_u64(out, static_cast<std::uint64_t>(state_->newest_at));
   put_varint(out, state_->adoptions.size());
   for (const Adoption& adoption : state_->adoptions) put_adoption(out, adoption);
@@ -278,6 +283,11 @@ Result<Ledger> Ledger::decode(SnapshotReader& in, DocumentReader documents, std:
   Ledger out(std::move(documents), std::move(first_keys));
   State& state = *out.state_;
   state.newest_at = static_cast<UnixMillis>(in.u64());
+  const bool has_incidents = state.newest_at == kIncidentsMark;
+  if (has_incidents) {
+    state.incidents.decode(in);
+    state.newest_at = static_cast<UnixMillis>(in.u64());
+  }
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) state.adoptions.push_back(take_adoption(in));
   state.restricted.decode(in);
   state.erasing = take_erasing(in);
@@ -314,6 +324,7 @@ Result<Ledger> Ledger::decode(SnapshotReader& in, DocumentReader documents, std:
   if (!in.is_finished()) return corrupt();
   if (state.custody.holders.empty()) HF_CHECK(state.restore_first_trustee());
   state.notices.recount(state.erased);
+  if (!has_incidents) state.incidents.start_late(state.erasing, state.notices, state.custody, state.newest_at);
   return out;
 }
 

@@ -10,6 +10,7 @@
 #include "ledger/governance/custody.h"
 #include "ledger/governance/document.h"
 #include "ledger/governance/emergencies.h"
+#include "ledger/governance/incidents.h"
 #include "ledger/governance/interruptions.h"
 #include "ledger/governance/orders.h"
 #include "ledger/governance/tickets.h"
@@ -59,6 +60,7 @@ struct Ledger::State {
   Workloads workloads;
   Interruptions interruptions;
   Custody custody;
+  Incidents incidents;
 
   std::map<Hash, SubmittedModule> submitted;
   std::map<std::string, ReleasedModule, std::less<>> module_releases;  // by name

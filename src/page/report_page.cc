@@ -9,6 +9,7 @@
 
 #include "base/json_access.h"
 #include "base/plain.h"
+#include "findings/text.h"
 #include "page/channel_rows.h"
 #include "page/chart.h"
 #include "page/refusal_words.h"
@@ -218,11 +219,18 @@ class Page {
     for (const ledger::PrivateCheck& each : verify::skipped_checks(report_.evidence))
       not_checked.emplace_back(each.text);
     out["restores"] = std::move(restores);
+    put_attention(out);
     out["partial"] = report_.evidence.partial;
     out["not_checked"] = std::move(not_checked);
     out["warnings"] = json::value_from(report_.evidence.warnings);
     out["custody_abroad"] = custody_abroad(report_.channels);
     out["channels"] = channel_rows(report_.channels);
+  }
+
+  void put_attention(json::object& out) const {
+    out["attention_summary"] = findings::summary(report_.attention);
+    out["has_attention"] = !report_.attention.empty();
+    out["attention"] = report_.attention;
   }
 
   void put_custodians(json::object& out) const {

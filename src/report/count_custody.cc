@@ -1,9 +1,10 @@
-// Who held the data and the shares.
+// Who held the data and the shares, and what needed attention, at the end of the period.
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
 
 #include "base/json_access.h"
+#include "findings/findings.h"
 #include "ledger/governance/custody_json.h"
 #include "report/counter.h"
 
@@ -42,6 +43,10 @@ void Counter::count(const Heard& heard, const evidence::RecoverySettled&) {
 
 void Counter::add_custody(const ledger::Ledger& ledger, UnixMillis at) {
   if (!ledger.plan()) return;
+  // The end of a period is exclusive, and limits often renew at exactly that time.
+  const UnixMillis last = std::min(at, options_.period.until - 1);
+  if (last >= options_.period.from)
+    report_.attention = findings::to_json(findings::list(ledger, last, options_.period.from));
   report_.custody = ledger::custody_json(ledger, at);
   if (boost::json::value* const holders = report_.custody.if_contains("keyholders")) {
     for (boost::json::value& each : holders->as_array()) {

@@ -472,6 +472,7 @@ json::object report_json(const Report& report) {
 std::string to_json(const Report& report) {
   json::object out = report_json(report);
   out["custody"] = report.custody;
+  out["attention"] = report.attention;
   if (report.has_workloads()) out["workloads"] = workloads_json(report);
   return json::serialize(out);
 }

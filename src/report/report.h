@@ -1,5 +1,6 @@
 #pragma once
 
+#include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <cstdint>
 #include <functional>
@@ -362,6 +363,8 @@ struct Report {
   std::string trustee;
   /// ledger::custody_json at the end of the period, with the gaps of the whole log and each keyholder's "fetched".
   boost::json::object custody;
+  /// findings::to_json of the period's events, and of the conditions at its end or at the log's, whichever is earlier.
+  boost::json::array attention;
   std::uint64_t entries = 0;  ///< in the period
   std::optional<std::uint64_t> first_entry, last_entry;
   std::vector<Recipient> recipients;      ///< abroad first, then by name

@@ -4,6 +4,7 @@
 
 #include "agreement/errors.h"
 #include "ledger/governance/custody.h"
+#include "ledger/governance/incidents.h"
 
 namespace holdfast::verify {
 
@@ -46,6 +47,8 @@ Result<void> Auditor::resume(const Memory& memory) {
   auto read = ledger::Ledger::restore(memory.ledger, documents_of(source_), options_.parties);
   if (!read && ledger::is_outdated_snapshot(read.error())) return {};
   HF_TRY(auto restored, std::move(read));
+  // An earlier release kept no incidents, so this run starts over to find them.
+  if (restored.incidents().unknown_until() != 0) return {};
   // The earlier run had no private parts, so this one starts over to check what that could not.
   if (restored.is_partial() && source_.has_private_parts()) return {};
   ledger_ = std::move(restored);
@@ -213,12 +216,8 @@ Result<void> Auditor::judge(std::uint64_t index, const evidence::Entry& entry) {
   ledger_.apply(index, entry);
   if (gaps.size() > gaps_before) HF_CHECK(check_gap(index, gaps.back().gap));
   if (before) {
-    for (const agreement::Party& party : ledger_.plan()->parties) {
-      const auto was = before->find_party(party.name);
-      const auto old = was ? before->parties[*was].key : std::nullopt;
-      if (!old || !party.key || old == party.key || std::ranges::count(adopted->signed_by, old->text()) > 0) continue;
-      report_.replaced_keys.push_back({index, party.name, party.key->text()});
-    }
+    for (const auto& [party, key] : ledger::unsigned_key_changes(*before, *ledger_.plan(), adopted->signed_by))
+      report_.replaced_keys.push_back({index, party, key});
   }
   if (adopted && ledger_.plan() && ledger_.plan()->log && std::ranges::count(log_keys_, *ledger_.plan()->log) == 0) {
     find("agreement.log.other", index, "the log key that the agreement names is not the key that signs this log");

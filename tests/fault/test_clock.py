@@ -170,7 +170,7 @@ def test_a_recipient_that_lets_a_notice_lie_is_named(clocked):
     clocked.restart(2 * HOUR)
     assert [(each["party"], each["overdue"]) for each in clocked.status()["notices"]] == [("bytedance", 1)]
     assert b'{name="notices_overdue"} 1' in clocked.client().call("GET", "/metrics").body
-    assert "OVERDUE  bytedance has not acknowledged 1 erasure notice" in clocked.verify().stdout
+    assert "bytedance has not acknowledged 1 erasure notice" in clocked.verify().stdout.partition("OVERDUE")[2]
 
 
 def test_retention_erases_nobody_in_a_mirrored_app_and_a_late_erasure_is_overdue(tmp_path):

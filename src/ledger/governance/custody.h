@@ -62,11 +62,6 @@ struct Custody {
     Backup saved{}, failed{}, restored{};
     std::uint64_t restored_snapshot = 0;
     bool is_final = false;  ///< of `saved`
-
-    /// A snapshot that is due has half an interval to finish.
-    bool is_overdue(const agreement::SnapshotTerms& terms, UnixMillis now) const {
-      return now - std::max(since, saved.at) > std::chrono::milliseconds(terms.every).count() * 3 / 2;
-    }
   };
 
   std::vector<Holder> holders;  ///< oldest first

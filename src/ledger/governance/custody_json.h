@@ -4,13 +4,12 @@
 #include <boost/json.hpp>
 
 #include "ledger/governance/custody.h"
+#include "ledger/governance/deadlines.h"
 #include "ledger/ledger.h"
-#include "ledger/modules/workloads.h"
 
 namespace holdfast::ledger {
 
-inline boost::json::array keyholders_json(const Custody& custody, const agreement::Plan& plan,
-                                          std::chrono::milliseconds max_age, UnixMillis now) {
+inline boost::json::array keyholders_json(const Custody& custody, const agreement::Plan& plan, UnixMillis now) {
   boost::json::array out;
   for (const auto& [name, holder] : custody.keyholders) {
     boost::json::object row{{"party", name}, {"since", to_rfc3339(holder.since)}};
@@ -21,8 +20,7 @@ inline boost::json::array keyholders_json(const Custody& custody, const agreemen
       row["copied"] = to_rfc3339(holder.stored.at);
       row["age-seconds"] = age / 1000;
     }
-    // The trustee needs no copy, because each backup contains its share. A copy that it has must still be replaced.
-    row["overdue"] = age > max_age.count() && (has_copy || name != plan.parties[plan.trustee()].name);
+    row["overdue"] = now > escrow_due(plan, name, holder);
     out.push_back(std::move(row));
   }
   return out;
@@ -92,10 +90,8 @@ inline boost::json::array snapshots_json(const Ledger& ledger, UnixMillis now) {
     const agreement::Workload* const workload = ledger.plan()->find_workload(name);
     const auto terms = workload ? workload->snapshots : std::nullopt;
     if (!terms) continue;
-    const bool has_run = std::ranges::any_of(ledger.workloads().instances(),
-                                             [&](const auto& each) { return each.second.workload == workload->name; });
     boost::json::object row = last_snapshots_json(name, last);
-    row["overdue"] = has_run && last.is_overdue(*terms, now);
+    row["overdue"] = now > snapshot_due(ledger, name, last);
     row["expired"] = last.saved.entry != 0 && now - last.saved.at >= std::chrono::milliseconds(terms->keep).count();
     out.push_back(std::move(row));
   }
@@ -125,7 +121,7 @@ inline boost::json::object custody_json(const Ledger& ledger, UnixMillis now) {
     out["rehearsal"] = holder_json(last, now);
   if (plan.escrow) {
     out["escrow-threshold"] = plan.escrow->threshold;
-    out["keyholders"] = keyholders_json(custody, plan, plan.escrow->max_age, now);
+    out["keyholders"] = keyholders_json(custody, plan, now);
   }
   if (const auto& successor = custody.successor)
     out["handover"] = json::object{{"to", successor->to}, {"url", successor->address}, {"stopped", custody.is_stopped}};

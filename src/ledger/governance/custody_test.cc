@@ -271,9 +271,6 @@ TEST_F(CustodyTest, AFailedSnapshotKeepsTheLastGoodOne) {
   EXPECT_TRUE(last.is_final);
   EXPECT_EQ(std::vector({last.saved.entry, last.failed.entry, last.restored.entry, last.restored_snapshot}),
             (std::vector<std::uint64_t>{5, 6, 8, 5}));
-  const UnixMillis limit = now + std::chrono::milliseconds(std::chrono::hours(36)).count();
-  EXPECT_FALSE(last.is_overdue({}, limit));
-  EXPECT_TRUE(last.is_overdue({}, limit + 1));
 }
 
 TEST_F(CustodyTest, AGapThatALaterVersionRepeatsCountsOnce) {

@@ -327,6 +327,7 @@ void Ledger::State::take_order(std::uint64_t index, const evidence::Entry& entry
     rehearser.order = given.document;
     custody.holders.push_back(std::move(rehearser));
   }
+  incidents.take_order(taken, orders, emergencies);
   emergencies.take(taken);
   tickets.take(taken);
   interruptions.take_order(*plan, taken.says, index, taken.since);

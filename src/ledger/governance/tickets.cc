@@ -79,7 +79,6 @@ std::vector<Ledger::Ticket> Tickets::all() const {
 }
 
 std::uint64_t Tickets::lowest_free_number() const {
-  constexpr std::uint64_t kAboveAnyIndex = std::uint64_t{1} << 40;
   return std::max(kAboveAnyIndex, all_.empty() ? 0 : all_.rbegin()->first) + 1;
 }
 

@@ -221,6 +221,7 @@ void Ledger::State::take_workload(std::uint64_t index, const evidence::Entry& en
   if (judge(entry)) {
     workloads.apply(index, entry, *plan, at);
     custody.take_snapshot(entry.event, {index, at});
+    incidents.take_workload(entry, {index, at});
   }
   const evidence::Reservation* reservation = reservation_of(entry.event);
   if (reservation && !entry.is_withheld()) workloads.reserve(*reservation, *plan, at);

@@ -40,8 +40,10 @@ Task<void> status(Service& service, Exchange& exchange) {
   HF_CO_TRY(std::string body, service.trustee.status(exchange.caller()));
   const std::time_t server = service.metrics.certificate_end, authority = service.metrics.authority_end;
   const auto until = [](std::time_t end) { return to_rfc3339(UnixMillis{end} * 1000); };
+  HF_CO_TRY(const std::string attention, co_await service.trustee.governance().attention(exchange.caller()));
   HF_ASSERT(body.ends_with('}'));
   body.pop_back();
+  body.append(",").append(attention, 1, attention.size() - 2);
   body +=
       fmt::format(R"(,"certificates":{{"server-until":"{}","authority-until":"{}"}})", until(server), until(authority));
   std::string warnings;

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/json_access.h"
 #include "base/priority.h"
+#include "findings/findings.h"
 #include "ledger/governance/custody_json.h"
 #include "sealed/own_jail.h"
 #include "sealed/ring/layout.h"
@@ -129,6 +130,20 @@ Task<Adoption> Governance::adopt(Caller caller, std::string text, bool confirmed
     }
     return Adoption{appended.index, consequences_json(consequences)};
   });
+}
+
+Task<std::string> Governance::attention(Caller caller) {
+  const Result<std::string> proposed = co_await proposals(caller);
+  HF_CO_TRY(const auto active, impl_->active());
+  HF_CO_CHECK(impl_->party(*active, caller));
+  const UnixMillis now = impl_->clock.now();
+  auto found =
+      impl_->state->ledger([&](const ledger::Ledger& ledger) { return findings::list_for(caller.name, ledger, now); });
+  findings::add_proposals(found, *active->plan, proposed.value_or(""), now);
+  json::object out;
+  out["attention"] = findings::to_json(found);
+  if (findings::is_partial_for(caller.name, *active->plan)) out["attention-partial"] = true;
+  co_return json::serialize(out);
 }
 
 Result<std::string> Trustee::status(const Caller& caller) const {

@@ -45,6 +45,8 @@ class Governance {
   /// {"proposals":[{"id","name","version","at","by","signed-by","to-sign","declined","blocked","missing",
   /// "complete"}]}, the newest first.
   Task<std::string> proposals(Caller caller);
+  /// The findings that the caller may see: {"attention":[…]}, with "attention-partial" if it lacks some kinds.
+  Task<std::string> attention(Caller caller);
   /// As it is signed so far. not_found proposal.unknown.
   Task<std::string> proposal_note(Caller caller, std::string id);
   /// Adds the signatures of parties that stand on `text`, which signs the same document. invalid

@@ -9,6 +9,7 @@
 #include "cli/frame/client.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
+#include "findings/text.h"
 #include "ledger/subjects/outcome.h"
 #include "report/custody_text.h"
 
@@ -43,9 +44,20 @@ void print_outcomes(const json::array& rows) {
   print_line(fmt::format("   {}", ledger::outcome_caveat()));
 }
 
+void print_attention(const json::object& status) {
+  if (!status.contains("attention")) return;  // The server is of an earlier release.
+  for (const std::string& line : findings::to_lines(json_items(status, "attention"))) print_line(line);
+  if (status.contains("attention-partial"))
+    print_line("This party does not get all findings about limits and erasures; an auditor does.");
+  print_line("");
+}
+
 void print_status(const json::object& status) {
+  if (status.contains("not-ready")) print_line(fmt::format("{:20} {}", "not-ready", json_text(status, "not-ready")));
+  print_attention(status);
   for (const auto& [name, value] : status) {
     const std::string_view label = name;
+    if (label == "not-ready" || label.starts_with("attention")) continue;
     if (label == "holders" || label == "snapshots") {
       print_line(label);
       for (const json::value& row : json_items(status, label))

@@ -12,6 +12,7 @@
 #include "cli/commands/groups.h"
 #include "cli/evidence/evidence_source.h"
 #include "cli/frame/command.h"
+#include "findings/text.h"
 #include "page/report_page.h"
 #include "report/custody_text.h"
 #include "verify/skipped_checks.h"
@@ -133,6 +134,7 @@ void print_outcome(const report::Report& report, const std::string& out) {
   if (evidence.examined) print_counted(report, out);
   print_custodians(report.custody);
   print_caveats(report);
+  if (!report.attention.empty()) fmt::print(stderr, "{}\n", fmt::join(findings::to_lines(report.attention), "\n"));
   if (evidence.verdict == verify::Verdict::good) return;
   for (std::size_t i = 0; i < std::min<std::size_t>(10, evidence.findings.size()); ++i) {
     const auto& finding = evidence.findings[i];

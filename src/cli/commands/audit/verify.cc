@@ -17,6 +17,7 @@
 #include "cli/evidence/evidence_source.h"
 #include "cli/frame/command.h"
 #include "cli/frame/progress.h"
+#include "findings/text.h"
 #include "ledger/governance/custody_json.h"
 #include "ledger/subjects/notices_json.h"
 #include "report/custody_text.h"
@@ -41,6 +42,7 @@ struct VerifyOptions {
 /// What is counted in the entries of this run, besides the ledger's own tallies.
 struct RunSummary final : verify::Listener {
   void on_entry(std::uint64_t index, const evidence::Entry& entry, const ledger::Ledger& before) override {
+    events_since = std::min(events_since, entry.at);
     others.on_entry(index, entry, before);
     workloads.on_entry(index, entry, before);
     const auto* const started = std::get_if<evidence::ServerStarted>(&entry.event);
@@ -49,12 +51,16 @@ struct RunSummary final : verify::Listener {
   void on_end(const ledger::Ledger& ledger) override {
     workloads.on_end(ledger);
     if (ledger.plan()) custody = ledger::custody_json(ledger, ledger.time(0));
+    attention = findings::to_json(findings::list(ledger, SystemClock().now(), events_since));
   }
 
   OtherDisclosures others;
   WorkloadSummary workloads;
   std::map<std::uint64_t, UnixMillis> restores;  ///< by entry
   json::object custody;
+  json::array attention;
+  /// The last week, or the entries of this run if they go further back.
+  UnixMillis events_since = SystemClock().now() - findings::kRecentMs;
 };
 
 std::string_view text_of(verify::Verdict verdict) {
@@ -73,6 +79,11 @@ std::string_view text_of(verify::Verdict verdict) {
 
 bool is_partly_checked(const verify::Report& report) {
   return report.partial && report.verdict == verify::Verdict::good;
+}
+
+/// Nothing follows from a log that is not one log.
+bool has_attention(const verify::Report& report) {
+  return report.examined && report.verdict != verify::Verdict::inconsistent;
 }
 
 json::array unchecked_json(const verify::Report& report) {
@@ -152,6 +163,7 @@ json::object to_json(const verify::Report& report, const RunSummary& summary) {
                    {"releases_against_choices", if_known(report.against_choices)},
                    {"findings_total", report.findings_total},
                    {"findings", std::move(findings)}};
+  if (has_attention(report)) out["attention"] = summary.attention;
   if (!summary.custody.empty()) out["custody"] = summary.custody;
   if (!summary.workloads.empty()) out["workloads"] = summary.workloads.to_json();
   return out;
@@ -227,6 +239,22 @@ void print_examined(const verify::Report& report, const RunSummary& summary) {
   print_line("");
 }
 
+void print_verdict(const verify::Report& report, const std::string& attention) {
+  if (report.verdict != verify::Verdict::good) {
+    return print_line(fmt::format("NOT GOOD ({}): {}.", text_of(report.verdict),
+                                  counted(report.findings_total, "finding", "findings") + " marked WRONG"));
+  }
+  if (report.partial) {
+    return print_line(
+        "PARTLY CHECKED: the tree and signatures are valid, and every release had an agreed recipient and form. The "
+        "other checks need the entries' private parts: as an auditor, add --as NAME, or --cert and --key." +
+        (attention.empty() ? "" : " Above, " + attention + "."));
+  }
+  print_line(fmt::format(
+      "GOOD: the tree and signatures are valid, and every release was agreed, in the agreed form and within its limits.{}",
+      attention.empty() ? "" : " BUT " + attention + ": see above."));
+}
+
 void print_report(const verify::Report& report, const RunSummary& summary) {
   if (report.examined) print_examined(report, summary);
   for (std::size_t i = 0; i < std::min(kShownFindings, report.findings.size()); ++i) {
@@ -241,29 +269,11 @@ void print_report(const verify::Report& report, const RunSummary& summary) {
     print_line(counted(report.erasures_unfinished, "requested erasure is not complete yet",
                        "requested erasures are not complete yet"));
   }
-  for (const auto& each : report.unreviewed) {
-    print_line(fmt::format("UNREVIEWED  entry {}: {} opened flow {} in an emergency, from {} until {}, with {}: {}",
-                           each.opened.entry, to_plain(fmt::format("{}", fmt::join(each.opened.signed_by, ", "))),
-                           to_plain(each.flow()), to_rfc3339(each.opened.since).substr(0, 19),
-                           to_rfc3339(each.until).substr(0, 19), counted(each.releases, "release", "releases"),
-                           to_plain(each.opened.says.reason)));
-  }
-  for (const auto& each : report.replaced_keys) {
-    print_line(to_plain(fmt::format("KEY REPLACED  entry {}: {} was given the key {} without its own signature", each.entry,
-                                    each.party, each.key)));
-  }
-  for (const auto& [entry, at] : summary.restores) print_line(restore_caveat(entry, at));
   for (const json::value& each : json_items(summary.custody, "successions")) print_line(report::succession_text(each));
   for (const json::value& each : json_items(summary.custody, "holders"))
     print_line("CUSTODY  " + report::holder_text(each));
   for (const json::value& each : json_items(summary.custody, "snapshots")) print_line(report::snapshots_text(each));
   for (const json::value& each : json_items(summary.custody, "gaps")) print_line("GAP  " + report::gap_text(each));
-  for (const auto& each : report.notices) {
-    if (each.overdue == 0) continue;
-    print_line(fmt::format("OVERDUE  {} has not acknowledged {} in time, the first due at {}", to_plain(each.party),
-                           counted(each.overdue, "erasure notice", "erasure notices"),
-                           to_rfc3339(each.due).substr(0, 19)));
-  }
   for (const auto& each : report.outcomes) {
     print_line(fmt::format("ERASURES  {} claims: {}", to_plain(each.party), each.text()));
   }
@@ -274,16 +284,10 @@ void print_report(const verify::Report& report, const RunSummary& summary) {
   for (const ledger::PrivateCheck& each : verify::skipped_checks(report)) {
     print_line(fmt::format("NOT CHECKED  {}", each.text));
   }
-  if (is_partly_checked(report)) {
-    return print_line(
-        "PARTLY CHECKED: the tree and signatures are valid, and every release had an agreed recipient and form. The "
-        "other checks need the entries' private parts: as an auditor, add --as NAME, or --cert and --key.");
+  if (has_attention(report) && !summary.attention.empty()) {
+    for (const std::string& line : findings::to_lines(summary.attention)) print_line(line);
   }
-  print_line(report.verdict == verify::Verdict::good
-                 ? "GOOD: the tree and signatures are valid, and every release was agreed, in the agreed form and "
-                   "within its limits."
-                 : fmt::format("NOT GOOD ({}): {}.", text_of(report.verdict),
-                               counted(report.findings_total, "finding", "findings")));
+  print_verdict(report, findings::summary(summary.attention));
 }
 
 Result<verify::Report> check(const EvidenceSource& log, const VerifyOptions& options, verify::Listener& listener) {

@@ -1,0 +1,307 @@
+#include "ledger/governance/incidents.h"
+
+#include <algorithm>
+
+#include "evidence/formats/canonical.h"
+#include "ledger/state.h"
+
+namespace holdfast::ledger {
+namespace {
+
+constexpr UnixMillis kRunPauseMs = 86'400'000;
+
+void add_to(Incident& incident, std::uint64_t more) {
+  incident.number = std::min(incident.number + more, evidence::kJsonIntegerMax);
+}
+
+/// An app meets these in normal use, whenever it asks for a person who has used a right.
+bool is_routine_refusal(std::string_view code) {
+  return code == "subject.objected" || code == "subject.unconsented" || code == "subject.restricted";
+}
+
+bool is_limit_refusal(std::string_view code) {
+  return code == "limit.exceeded" || code == "rule.threshold" || code == "workload.limit";
+}
+
+/// The ledger also applies invalid entries, whose text must not reach a mail.
+std::string refusal_code(const std::string& text) {
+  const bool is_code = text.size() <= 64 && text.find_first_not_of("abcdefghijklmnopqrstuvwxyz.-") == std::string::npos;
+  return is_code ? text : "unknown";
+}
+
+NoticeBacklog backlog_in(const std::vector<NoticeBacklog>& backlogs, const std::string& party) {
+  const auto found = std::ranges::find(backlogs, party, &NoticeBacklog::party);
+  return found == backlogs.end() ? NoticeBacklog{} : *found;
+}
+
+template <class List>
+auto* newest_named(List& list, std::string_view name) {
+  const auto found = std::find_if(list.rbegin(), list.rend(), [&](const Incident& each) { return each.name == name; });
+  return found == list.rend() ? nullptr : &*found;
+}
+
+UnixMillis take_entry_time(ByteReader& in) {
+  const auto at = static_cast<UnixMillis>(in.u64());
+  if (!is_entry_time(at)) in.fail();
+  return at;
+}
+
+void put_position(Bytes& out, LogPosition position) {
+  put_varint(out, position.entry);
+  put_u64(out, static_cast<std::uint64_t>(position.at));
+}
+LogPosition take_position(ByteReader& in) { return {in.varint(), take_entry_time(in)}; }
+
+void put_incident(Bytes& out, const Incident& incident) {
+  put_position(out, incident.first);
+  put_position(out, incident.last);
+  put_sized(out, incident.name);
+  put_sized(out, incident.detail);
+  put_varint(out, incident.number);
+  put_texts(out, incident.signed_by);
+  put_varint(out, incident.is_open ? 1 : 0);
+  put_u64(out, static_cast<std::uint64_t>(incident.resolved_at));
+}
+Incident take_incident(ByteReader& in) {
+  return {take_position(in), take_position(in), std::string(in.sized()), std::string(in.sized()),
+          in.varint(),       take_texts(in),    in.varint() != 0,        take_entry_time(in)};
+}
+
+}  // namespace
+
+const Incidents& Ledger::incidents() const { return state_->incidents; }
+
+std::vector<std::pair<std::string, std::string>> unsigned_key_changes(const agreement::Plan& before,
+                                                                      const agreement::Plan& next,
+                                                                      const std::vector<std::string>& signed_by) {
+  std::vector<std::pair<std::string, std::string>> out;
+  for (const agreement::Party& party : next.parties) {
+    const auto was = before.find_party(party.name);
+    const auto old = was ? before.parties[*was].key : std::nullopt;
+    if (!old || !party.key || old == party.key || std::ranges::count(signed_by, old->text()) > 0) continue;
+    out.emplace_back(party.name, party.key->text());
+  }
+  return out;
+}
+
+std::string order_target(Order order) {
+  order.until.reset();
+  const std::string says = order.says();
+  return says.substr(says.find(' ') + 1);
+}
+
+const Incident* Incidents::newest(Kind kind, std::string_view name) const { return newest_named(of(kind), name); }
+
+void Incidents::add(Kind kind, Incident incident) {
+  std::vector<Incident>& kept = list(kind);
+  if (kept.size() >= kKeptPerKind) {
+    const auto end_of = [](const Incident& each) { return std::max(each.last.at, each.resolved_at); };
+    const auto oldest =
+        std::ranges::min_element(kept, {}, [&](const Incident& each) { return std::pair(each.is_open, end_of(each)); });
+    if (!oldest->is_open) {
+      dropped_until_ = std::max(dropped_until_, end_of(*oldest));
+      kept.erase(oldest);
+    }
+  }
+  kept.push_back(std::move(incident));
+}
+
+Incident& Incidents::extend(Kind kind, const std::string& name, const std::string& detail, LogPosition now) {
+  for (Incident& each : list(kind)) {
+    if (now.at - each.last.at > kRunPauseMs || each.resolved_at != 0 || each.name != name || each.detail != detail)
+      continue;
+    each.last = now;
+    return each;
+  }
+  add(kind, {now, now, name, detail});
+  return list(kind).back();
+}
+
+Incident& Incidents::open(Kind kind, const std::string& name, LogPosition now) {
+  if (Incident* const last = newest_named(list(kind), name); last && last->is_open) {
+    last->last = now;
+    return *last;
+  }
+  add(kind, {.first = now, .last = now, .name = name, .is_open = true});
+  return list(kind).back();
+}
+
+void Incidents::resolve(Kind kind, std::string_view name, UnixMillis at) {
+  Incident* const last = newest_named(list(kind), name);
+  if (last && std::exchange(last->is_open, false)) last->resolved_at = at;
+}
+
+void Incidents::take_adoption(const agreement::Plan& before, const agreement::Plan& next,
+                              const std::vector<std::string>& signed_by, LogPosition now) {
+  add(Kind::adoption, {now, now, "", "", next.version});
+  for (const auto& [party, key] : unsigned_key_changes(before, next, signed_by))
+    add(Kind::replaced_key, {now, now, party, key});
+  // No later entry could resolve these.
+  for (const agreement::Workload& was : before.workloads) {
+    const agreement::Workload* const workload = next.find_workload(was.name);
+    if (!workload || !workload->snapshots) resolve(Kind::snapshot_failed, was.name, now.at);
+    if (workload && workload->is_kubernetes) continue;
+    resolve(Kind::border_failed, was.name, now.at);
+    resolve(Kind::border_passed, was.name, now.at);
+  }
+  std::erase_if(recent_refusals_,
+                [&](const auto& each) { return before.find_party(each.first) && !next.find_party(each.first); });
+}
+
+void Incidents::take_order(const Ledger::Suspension& given, const Orders& orders, const Emergencies& emergencies) {
+  const LogPosition now{given.entry, given.since};
+  const Order& says = given.says;
+  if (says.does == Order::Does::suspend) {
+    add(Kind::suspension, {now, now, order_target(says), to_hex(given.order.view()), 0, given.signed_by});
+  } else if (says.does == Order::Does::revoke && says.what != Order::What::staff) {
+    add(Kind::revocation, {now, now, order_target(says), "", 0, given.signed_by});
+  }
+  const Hash earlier = Hash::from(from_hex(says.name).value_or(Bytes())).value_or(Hash{});
+  if (const auto* const lifted = orders.find(earlier); lifted && says.does == Order::Does::resume)
+    add(Kind::resumption, {now, now, order_target(lifted->says), "", 0, given.signed_by});
+  if (const auto* const reviewed = emergencies.find(earlier); reviewed && says.does == Order::Does::review) {
+    std::string declared_by;
+    for (const std::string& party : reviewed->opened.signed_by)
+      declared_by.append(declared_by.empty() ? "" : ", ").append(party);
+    const LogPosition opened{reviewed->opened.entry, reviewed->opened.since};
+    add(Kind::review, {opened, now, reviewed->flow(), declared_by, reviewed->releases, given.signed_by});
+  }
+}
+
+void Incidents::take_refusal(const agreement::Plan& plan, const std::string& caller, const evidence::Refused& refused,
+                             LogPosition now) {
+  if (is_routine_refusal(refused.reason)) return;
+  // Callers outside the agreement are counted together, which bounds the state.
+  const std::string party = plan.find_party(caller) || caller == "subject" ? caller : "";
+  if (!is_limit_refusal(refused.reason)) return count_burst(party, refused, now);
+  add_to(extend(Kind::limit_refusals, party, plan.find_flow(refused.flow) ? refused.flow : "", now), refused.count);
+}
+
+void Incidents::count_burst(const std::string& party, const evidence::Refused& refused, LogPosition now) {
+  std::deque<Refusal>& recent = recent_refusals_[party];
+  recent.push_back({now, refused.count});
+  while (recent.size() > kBurstRequests || now.at - recent.front().position.at > kBurstMs) recent.pop_front();
+  std::uint64_t total = 0;
+  for (const Refusal& each : recent) total += each.count;
+  if (total < kBurstRequests) return;
+  Incident* burst = newest_named(list(Kind::refusals), party);
+  if (!burst || now.at - burst->last.at > kBurstMs) {
+    add(Kind::refusals, {recent.front().position, {}, party});
+    burst = &list(Kind::refusals).back();
+  }
+  for (const Refusal& each : recent) {
+    if (each.position.entry > burst->last.entry) add_to(*burst, each.count);
+  }
+  burst->last = now;
+  burst->detail = refusal_code(refused.reason);
+}
+
+void Incidents::take_workload(const evidence::Entry& entry, LogPosition now) {
+  if (const auto* blocked = std::get_if<evidence::WorkloadBlocked>(&entry.event)) {
+    Incident& run = extend(Kind::blocked, blocked->workload, "", now);
+    if (entry.is_withheld()) return;
+    for (const std::uint64_t count : blocked->counts) add_to(run, count);
+  } else if (const auto* checked = std::get_if<evidence::WorkloadChecked>(&entry.event)) {
+    const bool has_passed = checked->result == "passed";
+    open(has_passed ? Kind::border_passed : Kind::border_failed, checked->workload, now);
+    if (has_passed) resolve(Kind::border_failed, checked->workload, now.at);
+  } else if (const auto* saved = std::get_if<evidence::WorkloadSaved>(&entry.event)) {
+    if (saved->result != evidence::WorkloadSaved::kFailed)
+      return resolve(Kind::snapshot_failed, saved->workload, now.at);
+    open(Kind::snapshot_failed, saved->workload, now);
+  } else if (const auto* restored = std::get_if<evidence::WorkloadRestored>(&entry.event)) {
+    add(Kind::snapshot_restored, {now, now, restored->workload, "", restored->snapshot});
+  }
+}
+
+void Incidents::take_rehearsal(const std::string& party, std::uint64_t backup, bool has_passed, LogPosition now) {
+  if (has_passed) return resolve(Kind::rehearsal_failed, "", now.at);
+  Incident& failed = open(Kind::rehearsal_failed, "", now);
+  failed.detail = party;
+  failed.number = backup;
+}
+
+void Incidents::take_outcome(const std::string& party, const evidence::NoticesReported& said, bool is_partial,
+                             LogPosition now) {
+  const auto outcome = parse_outcome(said.outcome);
+  if (outcome == Outcome::residue_found) add_to(extend(Kind::residue, party, "", now), said.erasures.size());
+  if (outcome != Outcome::incomplete) return;
+  // Only the private parts show when these erasures are completed.
+  add_to(is_partial ? extend(Kind::incomplete, party, "", now) : open(Kind::incomplete, party, now),
+         said.erasures.size());
+}
+
+void Incidents::take_notices(const std::string& party, const std::vector<NoticeBacklog>& before, const Notices& after,
+                             LogPosition now) {
+  if (const NoticeBacklog was = backlog_in(before, party); was.overdue > 0) {
+    Incident& late = open(Kind::late_notices, party, {0, was.due});
+    late.last = now;
+    late.number = std::max(late.number, was.overdue);
+    if (backlog_in(after.backlogs(now.at), party).overdue == 0) resolve(Kind::late_notices, party, now.at);
+  }
+  for (const OutcomeCounts& each : after.outcomes("")) {
+    if (each.counts[index_of(Outcome::incomplete)] == 0) resolve(Kind::incomplete, each.party, now.at);
+  }
+}
+
+void Incidents::start_late(const std::set<Pseudonym>& erasing, const Notices& notices, const Custody& custody,
+                           UnixMillis at) {
+  unknown_until_ = at;
+  for (const Pseudonym& subject : erasing) take_request(subject, {0, at});
+  for (const OutcomeCounts& each : notices.outcomes("")) {
+    const std::uint64_t count = each.counts[index_of(Outcome::incomplete)];
+    if (count > 0) open(Kind::incomplete, each.party, {0, at}).number = count;
+  }
+  const auto tested =
+      std::ranges::max_element(custody.holders, {}, [](const auto& each) { return each.reported.entry; });
+  if (tested != custody.holders.end() && tested->reported.entry != 0 && is_entry_time(tested->reported.at))
+    take_rehearsal(tested->party, tested->backup, tested->has_passed, {tested->reported.entry, tested->reported.at});
+  for (const auto& [workload, last] : custody.snapshots) {
+    if (last.failed.entry > last.saved.entry && is_entry_time(last.failed.at))
+      open(Kind::snapshot_failed, workload, {last.failed.entry, last.failed.at});
+  }
+}
+
+void Incidents::encode(Bytes& out) const {
+  for (const UnixMillis at : {dropped_until_, unknown_until_}) put_u64(out, static_cast<std::uint64_t>(at));
+  put_varint(out, kept_.size());
+  for (const std::vector<Incident>& kept : kept_) {
+    put_varint(out, kept.size());
+    for (const Incident& each : kept) put_incident(out, each);
+  }
+  put_varint(out, recent_refusals_.size());
+  for (const auto& [party, recent] : recent_refusals_) {
+    put_sized(out, party);
+    put_varint(out, recent.size());
+    for (const Refusal& each : recent) {
+      put_position(out, each.position);
+      put_varint(out, each.count);
+    }
+  }
+  put_varint(out, erasures_.size());
+  for (const auto& [subject, asked] : erasures_) {
+    out += subject.view();
+    put_position(out, asked);
+  }
+}
+
+void Incidents::decode(ByteReader& in) {
+  dropped_until_ = take_entry_time(in);
+  unknown_until_ = take_entry_time(in);
+  const std::uint64_t kinds = in.varint();
+  if (kinds > kept_.size()) return in.fail();
+  for (std::size_t kind = 0; kind < kinds; ++kind) {
+    for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) kept_[kind].push_back(take_incident(in));
+  }
+  for (std::uint64_t parties = in.varint(); parties > 0 && in.ok(); --parties) {
+    std::deque<Refusal>& recent = recent_refusals_[std::string(in.sized())];
+    for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left)
+      recent.push_back({take_position(in), in.varint()});
+  }
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    const Pseudonym subject = Pseudonym::from(in.take(Pseudonym::kSize)).value_or(Pseudonym{});
+    take_request(subject, take_position(in));
+  }
+}
+
+}  // namespace holdfast::ledger

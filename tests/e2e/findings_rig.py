@@ -1,0 +1,166 @@
+"""Stages each kind of finding on real servers: `for stage in stages(folder): …`.
+
+The first stage is quiet, and runs three days in the past, so that deadlines can pass. The others use the real clock.
+A server completes erasures when it starts, so only the unit tests have `erasure.unfinished`.
+"""
+import dataclasses
+import datetime
+import glob
+import hashlib
+import json
+import os
+from unittest import mock
+
+import pytest
+
+from custody.rig import Incumbent, Trustee
+from holdfast import disclose, run
+from workload_api import JSON, KUBERNETES, SECTION, SERVICE, SNAPSHOTS, Gateway, Release, approve, with_workload
+
+#: Text that parties and the workload choose. No finding may contain it.
+FREE_TEXT = "free-text.example"
+LATE = {"agreement.adopted", "agreement.ended", "flow.ended", "release.new", "erasure.overdue", "escrow.overdue", "snapshot.overdue"}
+BUSY = {"agreement.ending", "flow.ending", "key.replaced", "emergency.open", "emergency.unreviewed", "emergency.reviewed", "ticket.waiting",
+        "proposal.waiting", "release.waiting", "suspension.ordered", "suspension.lifted", "certificate.revoked", "erasure.incomplete",
+        "erasure.residue", "refusals.burst", "limit.near", "limit.reached", "limit.refused", "workload.blocked", "border.failed",
+        "snapshot.failed", "snapshot.restored", "rehearsal.allowed", "rehearsal.failed", "handover.started"}
+RECOVERED = {"trustee.changed", "log.rekeyed", "log.restored", "log.gap"}
+KINDS = LATE | BUSY | RECOVERED
+
+FLOWS = """flows:
+  rescue: {to: bytedance, use: essential.service, gives: {profile: {language: clear}}, limit: 9 subjects per day, by: emergency}
+  desk: {to: bytedance, use: essential.service, gives: {profile: {language: clear}},
+         by: request, approved-by: overseer, for-at-most: 4h, subjects-at-most: 20}
+"""
+RULES = "  emergency: {signed-by: any 2, for-at-most: 4h}\n  suspend: {signed-by: overseer}\n  lost-key: {signed-by: [operator, trustee, overseer]}\n"
+
+
+@dataclasses.dataclass
+class Stage:
+    server: Trustee
+    kinds: set  # the kinds that are new in this stage
+    env: dict  # the whole environment for a program that needs the server's clock
+
+
+def terms(days_left=None):
+    def edit(text):
+        text = with_workload(text.replace("flows:\n", FLOWS, 1) + RULES, SECTION.replace("1MiB per day", "1MiB per month") + KUBERNETES + SNAPSHOTS)
+        text = text.replace("served-by: [app-us, oracle]", "served-by: [app-us, oracle], mirrored-by: {party: app-us, erase-within: 1d}")
+        if days_left is None:
+            return text
+        day = today + datetime.timedelta(days_left)
+        return text.replace("\nparties:\n", f"\nuntil: {day}\nparties:\n").replace("  history:\n", f"  history:\n    until: {day}\n")
+    today = datetime.datetime.now(datetime.timezone.utc).date()
+    return edit
+
+
+def past_clock():
+    libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1") or pytest.skip("needs the package faketime")
+    return dict(os.environ, LD_PRELOAD=f"{os.environ.get('LD_PRELOAD', '')} {libraries[0]}", FAKETIME="-3d", DONT_FAKE_MONOTONIC="1", NO_FAKE_STAT="1")
+
+
+def must(answer):
+    assert answer.status < 300, answer.body
+    return answer.json()
+
+
+def post(server, party, path, **body):
+    return must(server.client(party).call("POST", path, json.dumps(body), JSON))
+
+
+def order(server, signer, *words):
+    run(*words, "--key", server.folder / f"{signer}.key", "--server", server.evidence_url)
+
+
+def give_orders(server):
+    for state in ("reviewed", "unreviewed", "open"):
+        file = server.folder / f"{state}.order"
+        order(server, "bytedance", "emergency", "open", "rescue", "--for", "4h", "--purpose", f"{state} {FREE_TEXT}", "-o", file)
+        order(server, "oracle", "emergency", "open", "--order", file)
+        must(disclose(server.client("bytedance"), "rescue", "ana"))
+        if state != "open":
+            order(server, "oracle", "emergency", "close", "rescue")
+        if state == "reviewed":
+            order(server, "treasury", "emergency", "review", "rescue", "--statement", FREE_TEXT)
+    for words in (("suspend", "app-us"), ("resume", "app-us"), ("suspend", "mailer"), ("revoke", "mailer")):
+        order(server, "treasury", *words)
+    server.cli("ticket", "ask", "desk", "--purpose", FREE_TEXT, profile="bytedance")
+
+
+def be_refused(server):
+    operator = server.client("bytedance")
+    assert [disclose(operator, "support", subject).status for subject in ("ana", "ben")] == [200, 429]
+    assert {disclose(operator, "account", "ana").status for _ in range(50)} == {403}
+    # The server logs repeated refusals once a second.
+    server.wait_for(lambda: any(each["values"].get("count") == "50" for each in server.status()["attention"]))
+
+
+def trouble_workload(server, gateway):
+    gateway.reconnect()
+    gateway.policy()
+    must(gateway.connect(1_000_000))
+    assert gateway.report({f"dns {FREE_TEXT}": 7}).status < 300
+    must(gateway.call("POST", f"{gateway.path}/snapshots", {"result": "restored", "snapshot": gateway.save(b"rows")}))
+    gateway.save(b"rows", result="failed")
+    post(server, "oracle", "/v1/workloads/site/checks", listener="192.0.2.7:4444", findings=[FREE_TEXT])
+    must(Release(server, 2, objects=[SERVICE]).submit())
+
+
+def start_handover(old):
+    old.fetch()
+    allowed = hashlib.sha256(old.allow_rehearsal().read_bytes().rpartition(b"\n\n")[0] + b"\n").hexdigest()
+    post(old, "agent", "/v1/escrow/rehearsals", order=allowed, backup=old.fetched["backup"], result="failed")
+    new = old.successor()
+    post(old, "newco", "/v1/handover", agreement=new.sign().read_text(), url=new.address)
+    return new
+
+
+def recover_with_gap(old, new):
+    copy = old.fetch()
+    old.stop()
+    size, root = (copy / "log/checkpoint").read_text().splitlines()[1:3]
+    new.sign(edit=lambda text: text + f'gap: {{from: {size}, to: {int(size) + 5}, root: "{root}"}}\n')
+    new.recover(copy)
+
+
+def stages(folder, prepare=lambda server: None):
+    """`prepare` can change each server's configuration before its first start."""
+    past = past_clock()
+    with mock.patch.dict(os.environ, past):
+        old = Incumbent(folder, edit=terms(), limit="1 subjects per year")
+    with old:
+        with mock.patch.dict(os.environ, past):
+            prepare(old)
+            app = old.start().client("app-us")
+        for subject in ("ana", "ben", "eve", "joe"):
+            must(old.deposit(app, subject))
+            must(disclose(app, "account", subject))
+        yield Stage(old, set(), past)
+
+        with mock.patch.dict(os.environ, past):
+            old.edit = terms(-1)
+            old.adopt(2)
+            gateway = Gateway(old)
+            must(gateway.start(approve(old, objects=[SERVICE])))
+        erasures = [must(app.call("DELETE", f"/v1/subjects/{subject}"))["done"] for subject in ("eve", "joe")]
+        old.stop()
+        old.start().cli("clock", "confirm", "--yes", profile="oracle")
+        yield Stage(old, LATE, dict(os.environ))
+
+        for ending in ("key", "vkey"):
+            (old.folder / f"agent.{ending}").unlink()
+        old.new_signing_key("agent")
+        old.edit = terms(10)
+        old.adopt(3)
+        trouble_workload(old, gateway)
+        be_refused(old)
+        give_orders(old)
+        for outcome, erasure in zip(("incomplete", "residue-found"), erasures):
+            post(old, "app-us", "/v1/notices/outcomes", outcome=outcome, notices=[erasure])
+        must(old.client("bytedance").call("POST", "/v1/proposals", old.agreement(4), {"Content-Type": "text/plain"}))
+        new = start_handover(old)
+        yield Stage(old, BUSY, dict(os.environ))
+
+        recover_with_gap(old, new)
+        prepare(new)
+        yield Stage(new.start(), RECOVERED, dict(os.environ))

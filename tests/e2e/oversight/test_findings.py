@@ -1,0 +1,61 @@
+"""Every output has the same list of findings."""
+import contextlib
+import html
+import json
+import os
+import re
+from unittest import mock
+
+import findings_rig
+from holdfast import ROOT
+
+
+def attention(server, party):
+    return server.client(party).call("GET", "/v1/status").json()["attention"]
+
+
+def check_outputs(stage):
+    server, listed = stage.server, attention(stage.server, "treasury")
+    kinds = {each["kind"] for each in listed}
+    assert stage.kinds <= kinds and bool(kinds) == bool(stage.kinds)
+    assert len({each["id"] for each in listed}) == len(listed) and findings_rig.FREE_TEXT not in str(listed)
+    logged = [each for each in listed if each["kind"] != "proposal.waiting"]
+    as_auditor = ("--dir", server.dir, "--as", "treasury")
+    resumed = (*as_auditor, "--state", server.folder / "verify.state")
+    with mock.patch.dict(os.environ, stage.env):
+        assert json.loads(server.verify(*resumed, "--json", check=True).stdout)["attention"] == logged
+        assert json.loads(server.report(*as_auditor, "--json"))["attention"] == logged
+        verified, page = server.verify(*resumed, check=True).stdout, server.report(*as_auditor)
+        status = server.cli("status", profile="treasury").stdout
+    for text in (verified, status, html.unescape(page)):
+        assert [each["text"] for each in logged if each["text"] not in text] == []
+    verdict = verified.splitlines()[-1]
+    assert verdict.startswith("GOOD") and ("need attention" in verdict) == bool(listed)
+    assert status.startswith("No finding needs attention") == (not listed)
+
+
+def check_operator(server):
+    """It gets what the public log shows, and the counts of notices, which are public too."""
+    def without(findings, *prefixes):
+        return [each for each in findings if not each["kind"].startswith(prefixes)]
+
+    status, public = server.client("bytedance").call("GET", "/v1/status").json(), json.loads(server.verify("--json").stdout)["attention"]
+    assert status["attention-partial"] and "unknown.private" in [each["kind"] for each in public]
+    assert without(status["attention"], "erasure.overdue", "proposal.") == without(public, "unknown.private")
+    assert [each["entries"] for each in status["attention"] if each["kind"] == "erasure.overdue"] == [[]]
+    assert {"proposal.waiting", "agreement.ending"} <= {each["kind"] for each in status["attention"] if "bytedance" in each["parties"]}
+
+
+def test_each_kind_reaches_every_output(tmp_path):
+    with contextlib.closing(findings_rig.stages(tmp_path)) as stages:
+        for stage in stages:
+            check_outputs(stage)
+            if stage.kinds == findings_rig.BUSY:
+                check_operator(stage.server)
+
+
+def test_the_manual_lists_every_kind():
+    sources = "".join(file.read_text() for file in (ROOT / "src/findings").glob("*.cc") if not file.stem.endswith("_test"))
+    manual = set(re.findall(r"^\| `([a-z.]+\.[a-z]+)`", (ROOT / "docs/findings.md").read_text(), re.M))
+    assert set(re.findall(r'"([a-z]+\.[a-z]+)"', sources)) == manual
+    assert {kind for kind in manual - findings_rig.KINDS if not kind.startswith("unknown.")} == {"erasure.unfinished"}
