@@ -41,6 +41,8 @@ SAYS = {
     "agreement.convert.timezone": "expected the time zone of old values that have none (UTC or an offset such as +02:00), on a time field",
     "agreement.findings.many": "there are more findings than are shown; fix these first and check again",
     "agreement.party.contact": "the contact is empty, too long, not a single plain line, or not an acceptable URL",
+    "agreement.display.name": "a display name is empty, too long, or not a single plain line",
+    "agreement.display.language": "a display name has no language, too many, or a key that is not a two-letter language code",
     "agreement.party.name": "the legal name is empty, too long, or not a single plain line",
     "agreement.request.approver": "the approver must be exactly one party that has a key and is independent of the flow's recipient",
     "agreement.witness.flow": "expected true or false",

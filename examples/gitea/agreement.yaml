@@ -17,6 +17,7 @@ auditors: [treasury]
 
 collections:
   account:
+    display-name: {en: Account, fr: Compte}
     from: [gitea-us]
     keep: 5y
     fields:
@@ -25,12 +26,14 @@ collections:
       email:     {type: text, category: user.contact.email}
       picture:   {type: file, category: user}                     # uploads keep their metadata, so the category is the broadest
   addresses:
+    display-name: {en: E-mail addresses, fr: Adresses e-mail}
     from: [gitea-us]
     key: id
     keep: 5y
     fields:
       email: {type: text, category: user.contact.email}
   repositories:
+    display-name: {en: Repositories, fr: Dépôts}
     from: [gitea-us]
     key: id
     keep: 5y
@@ -38,37 +41,45 @@ collections:
       name:        {type: text, category: user.content}
       description: {type: text, category: user.content}
   issues:
+    display-name: {en: Issues and pull requests, fr: Tickets et demandes d’ajout}
     from: [gitea-us]
     key: id
     keep: 5y
     fields:
-      name:    {type: text, category: user.content}
+      name:    {type: text, category: user.content,
+                display-name: {en: Title, fr: Titre}}
       content: {type: text, category: user.content}
   comments:
+    display-name: {en: Comments, fr: Commentaires}
     from: [gitea-us]
     key: id
     keep: 5y
     fields:
       content: {type: text, category: user.content}
   edits:
+    display-name: {en: Edit history, fr: Historique des modifications}
     from: [gitea-us]
     key: id
     keep: 5y
     fields:
-      content_text: {type: text, category: user.content}
+      content_text: {type: text, category: user.content,
+                     display-name: {en: Text, fr: Texte}}
   activity:
+    display-name: {en: Activity feed, fr: Fil d’activité}
     from: [gitea-us]
     key: id
     keep: 5y
     fields:
       content: {type: text, category: user.content}
   attachments:
+    display-name: {en: Attachments, fr: Pièces jointes}
     from: [gitea-us]
     key: id
     keep: 5y
     fields:
       name:    {type: text, category: user.content}
-      content: {type: file, category: user}
+      content: {type: file, category: user,
+                display-name: {en: File, fr: Fichier}}
 
 workloads:
   gitea:

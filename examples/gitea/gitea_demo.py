@@ -61,7 +61,10 @@ class Demo:
         heading("5. The operator gets only a token of mira's address. She downloads her data in My data")
         expect(self.mira.email not in self.holdfast("get", "support", self.mira.id, "--as", OPERATOR), "only a token")
         self.browser.open(self.holdfast("console", "--subject", self.mira.id, "--as", TRUSTEE).strip())
+        self.browser.follow("Show all details")
         self.browser.shows(self.mira.email)
+        self.browser.follow("Download")
+        self.browser.find("dialog[open]")
         self.browser.follow("Download all (ZIP)")
         download = self.site.wait(lambda: next(filter(zipfile.is_zipfile, self.site.folder.glob("*.zip")), None), "the download")
         with zipfile.ZipFile(download) as archive:

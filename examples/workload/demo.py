@@ -156,6 +156,7 @@ class Demo(SiteDemo):
         heading("13. A person who erases themselves in My data disappears from Django's tables")
         expect(self.list_users(browser) == ["admin", "mira"] and is_in_admin_log(), "mira in Django's users and in its admin log")
         browser.open(self.deployment.holdfast("console", "--subject", USER_IDS["mira"], "--as", TRUSTEE).strip())
+        browser.follow("Show all details")
         browser.shows(MIRRORED_ADDRESS)
         erase_in_my_data(browser)
         print(f"Chromium opened mira's page, which showed {MIRRORED_ADDRESS}, and deleted her data.")

@@ -35,7 +35,7 @@ def expect(condition: object, what: str) -> None:
 
 
 def erase_in_my_data(browser: Any) -> None:
-    browser.follow("Delete my data …")
+    browser.follow("Delete")
     browser.click("dialog input[type=checkbox]")
     browser.follow("Delete permanently")
     browser.shows("The trustee has deleted your records")

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "agreement/sections/display_names.h"
 #include "agreement/sections/files.h"
 #include "agreement/sections/indexes.h"
 #include "agreement/sections/legal_holds.h"
@@ -13,7 +14,11 @@ namespace holdfast::agreement {
 
 std::vector<std::string> describe_data_model(const Collection& collection) {
   std::vector<std::string> out;
+  if (!collection.display_name.empty())
+    out.push_back("shown to people as " + describe_display_name(collection.display_name));
   for (const Field& field : collection.fields) {
+    if (!field.display_name.empty())
+      out.push_back(field.name + " is shown to people as " + describe_display_name(field.display_name));
     if (field.is_reference())
       out.push_back(fmt::format("erasing the person in {} {}", field.name, describe(field.on_erasure)));
     if (field.is_set) out.push_back(field.name + " is a set of files, which one link covers");

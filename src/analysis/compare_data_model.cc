@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 
+#include "agreement/sections/display_names.h"
 #include "agreement/sections/files.h"
 #include "agreement/sections/indexes.h"
 #include "agreement/sections/legal_holds.h"
@@ -75,6 +76,24 @@ void compare_holds(const agreement::Collection& old, const agreement::Collection
                      now->line, was ? was->line : 0));
 }
 
+/// A display name can mislead people about what is stored, so no change of it counts as one that only closes.
+void compare_display_names(const agreement::Collection& old, const agreement::Collection& collection,
+                           std::vector<Change>& out) {
+  const auto compare = [&](const std::string& name, const auto& was, const auto& now) {
+    if (was.display_name == now.display_name) return;
+    out.push_back(term(Change::Kind::alters,
+                       fmt::format("the display name of {} is {}; before: {}", name,
+                                   agreement::describe_display_name(now.display_name),
+                                   agreement::describe_display_name(was.display_name)),
+                       now.line, was.line));
+  };
+  compare("'" + collection.name + "'", old, collection);
+  for (const agreement::Field& field : collection.fields) {
+    const auto was = std::ranges::find(old.fields, field.name, &agreement::Field::name);
+    compare(collection.name + "." + field.name, was == old.fields.end() ? agreement::Field() : *was, field);
+  }
+}
+
 Statements access_statements(const agreement::Plan& plan, const agreement::Flow& flow) {
   Statements out;
   for (const auto& [verb, grants] : {std::pair("queries", &flow.queries), {"receives exact counts of", &flow.counts}}) {
@@ -128,6 +147,7 @@ void compare_data_model(const agreement::Collection& old, const agreement::Colle
   compare_statements(file_set_statements(old), file_set_statements(collection), Change::Kind::alters,
                      Change::Kind::alters, out);
   compare_holds(old, collection, out);
+  compare_display_names(old, collection, out);
   for (const agreement::Field& was : old.fields) {
     const auto now = std::ranges::find(collection.fields, was.name, &agreement::Field::name);
     if (!was.is_reference() || was.on_erasure == agreement::OnErasure::blank ||

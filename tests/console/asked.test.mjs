@@ -69,3 +69,45 @@ test("a flow is not among a person's uses after its last day", async () => {
   assert.deepEqual(usesOn("2020-01-31"), [["analytics", ["lab"]], ["marketing", ["shop", "app"]]]);
   assert.deepEqual(usesOn("2020-02-01"), [["marketing", ["app"]]]);
 });
+
+test("statistics, jobs and a flow to the person that needs consent each offer a choice", async () => {
+  const { usesOf } = await load("/src/pages/my-data/uses.ts");
+  const flows = [
+    { use: "analytics", kind: "aggregate" }, { use: "finance", kind: "aggregate", basis: "legal obligation" },
+    { use: "train_ai_system", kind: "run", makes: "model" }, { use: "functional", kind: "gives", toSubject: true, basis: "consent" },
+  ];
+  assert.deepEqual(usesOf({ servedBy: [], flows }, []).map((one) => [one.use, one.mayEnd, one.asks, one.hasStatistics, one.hasJobs]), [
+    ["analytics", true, false, true, false], ["finance", false, false, true, false],
+    ["train_ai_system", true, false, false, true], ["functional", true, true, false, false],
+  ]);
+});
+
+test("whether data went abroad covers control, onward sharing and the channels without an entry for each person", async () => {
+  const [{ judgeAbroad }, { readPlan }] = await Promise.all([load("/src/pages/my-data/abroad.ts"), load("/src/agreement/plan.ts")]);
+  const plan = ({ trustee = "", app = "" } = {}) => readPlan(`{subjects: {country: DE, region: EU}, parties: {
+    keeper: {role: trustee, country: FR, ${trustee}}, app: {role: recipient, country: DE, ${app}}, maker: {role: operator, country: CN}}}`);
+  const app = { to: "app", countries: ["DE"], abroad: false }, maker = { to: "maker", countries: ["CN"], abroad: true };
+  const by = (channel) => ({ channels: [{ ...maker, channel }] });
+  for (const [expected, held, plans = [plan()]] of [
+    ["unrecorded", { recipients: [app], channels: [{ channel: "log" }, { channel: "file-link" }] }],
+    ["yes, released CN", { recipients: [app, maker], ...by("flow-errors") }],
+    ["yes, released US", { recipients: [{ ...app, countries: ["DE", "US"], abroad: true }] }],
+    ["yes, released IE", { recipients: [{ ...app, countries: ["IE"], abroad: true }] }],
+    ["yes, held US", {}, [plan({ trustee: "controlled-by: [US]" })]],
+    ["possible, reachable CN", { recipients: [app] }, [plan(), plan({ app: "shares-with: [maker]" })]],
+    ["possible, reachable CN", { holders: [maker] }],
+    ["possible", { recipients: [{ ...app, linked: ["posts.video"] }] }],
+    ...["destination", "workload-logs", "mirror", "escrow", "module-log", "a-new-kind"].map((channel) => ["possible, reachable CN", by(channel)]),
+    ["unrecorded, statistics CN", by("aggregate")],
+    ["unrecorded, facts CN", by("audit")],
+  ]) {
+    const { verdict, ways } = judgeAbroad({ recipients: [], ...held }, plans);
+    assert.equal([verdict, ...ways.map(({ way, countries }) => `${way} ${countries}`)].join(", "), expected, JSON.stringify(held));
+  }
+});
+
+test("a name without a display name is spelt out", async () => {
+  const { spellOut } = await load("/src/pages/my-data/names.ts");
+  assert.deepEqual(["p_2_p_enabled", "p2p", "s_3_key", "column_2_fa", "address_2", "last-login-ip", "video_id"].map(spellOut),
+    ["P2P enabled", "P2P", "S3 key", "Column 2FA", "Address 2", "Last login IP", "Video ID"]);
+});

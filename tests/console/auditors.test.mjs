@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 
+import { showAll } from "./my-data-page.mjs";
 import { given, server, visit } from "./visitor.mjs";
 
 const go = (page, hash) => page.evaluate((to) => { location.hash = to; }, hash);
@@ -39,13 +40,14 @@ test("an auditor sees every figure, and none after signing out", () => visit(asy
 
 test("a person's export is checked against the commitments", () => visit(async (page, _, said) => {
   await page.getByText("about you against the signed audit log").waitFor();
+  await showAll(page);
   for (const text of ["only the year", "It downloaded a copy of all your data", "It received a link to this page"]) {
-    const card = page.locator(".card", { hasText: text });
+    const card = page.locator(".release", { hasText: text });
     await card.getByRole("button", { name: "Show each release" }).click();
     await card.getByText("verified each of these in the signed audit log").waitFor();
     assert.equal(await card.locator(".times li").count(), 1);
   }
-  await page.getByText("The public", { exact: true }).click();
+  await page.getByText("The public", { exact: true }).waitFor();
   await page.getByText("but not your pseudonym").waitFor();
   assert.deepEqual(said, []);
 }, { as: "subject:u-1" }));

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 
+import { showAll } from "./my-data-page.mjs";
 import { given } from "./visitor.mjs";
 import { check, chooseKey, figure, go, row } from "./workload-pages.mjs";
 
@@ -72,5 +73,6 @@ check("the auditor sees engineers and findings, withdraws version 1, and verifie
 });
 
 check("a person sees who can read the logs", { as: "subject:u-1" }, async (page) => {
+  await showAll(page);
   await page.locator(".card", { hasText: "mailer" }).getByText("Its engineers can read the logs").waitFor();
 });

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 
+import { showAll } from "./my-data-page.mjs";
 import { given, looksGood, server, visit } from "./visitor.mjs";
 
 const GAP = "Up to 150 log entries were lost";
@@ -85,6 +86,7 @@ test("a returning browser accepts the new key and the declared gap, and no other
 test("My data lists the keyholders", () =>
   visit(
     async (page) => {
+      await showAll(page);
       assert.match(await page.getByText("The key is split between").textContent(), /agent .*harbour .*treasury .*Any 2 of them/);
       assert.ok((await page.getByText("Holds one share of the key").count()) >= 3);
       await page.locator("summary", { hasText: "keystone" }).waitFor();

@@ -3,10 +3,12 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 
+import { fold, openDownloads, showAll, showsWholeExport } from "./my-data-page.mjs";
 import { given, looksGood, server, visit } from "./visitor.mjs";
 
 const region = (page, name) => page.getByRole("region", { name, exact: true });
-const othersIn = (page, name) => region(page, `${name} (Other people’s records that refer to you)`);
+const othersIn = (page, name) => fold(page, name).locator(".others");
+const valuesOf = (within, text) => within.locator(".record", { hasText: text }).locator("dd").allTextContents();
 const cellsOf = (table, text) => table.getByRole("row").filter({ hasText: text }).getByRole("cell").allTextContents();
 async function saved(page, name) {
   const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("button", { name }).click()]);
@@ -82,20 +84,24 @@ test("the report lists queries, counts, references and held records", () =>
 test("a person sees the records that refer to them, what is withheld, and who received them", () =>
   visit(
     async (page, _, said) => {
-      await othersIn(page, "Messages").waitFor();
-      assert.deepEqual((await cellsOf(othersIn(page, "Messages"), "ana")).slice(0, 3), ["ana", "Sender", given.markup]);
+      await showAll(page);
+      await showsWholeExport(page);
+      assert.deepEqual((await valuesOf(othersIn(page, "Messages"), "ana")).slice(0, 3), ["ana", "Sender", given.markup]);
       assert.equal(await page.locator("main img").count(), 0);
-      assert.deepEqual(await cellsOf(othersIn(page, "Reports"), "Accused"), ["not shown", "Accused", "not shown"]);
+      assert.deepEqual(await valuesOf(othersIn(page, "Reports"), "Accused"), ["not shown", "Accused"]);
+      await othersIn(page, "Reports").getByText("Stored since: not shown").waitFor();
       assert.match(await othersIn(page, "Blocks").textContent(), /Reason: Blocks are private\./);
-      assert.match(await region(page, "Login").textContent(), /Withheld from you: “Hash”\. Reason: A copy of it would endanger your account\./);
+      assert.match(await fold(page, "Login").textContent(), /Withheld from you: “Hash”\. Reason: A copy of it would endanger your account\./);
       const text = await page.locator("main").textContent();
       assert.doesNotMatch(text, /secret-/);
       assert.ok(text.includes("[1,[2]]") && text.includes("During a pause, these records can still go to app-us for legal reasons: Reports."));
+      await openDownloads(page);
       assert.match(await saved(page, "Messages that refer to you (CSV)"), /^\ufeffsubject,as,key,deposited,sender,text\r\nana,sender,m-1,/);
+      await page.keyboard.press("Escape");
 
       // Each card finds exactly its own entries in the log.
       const cards = await page
-        .locator(".card")
+        .locator(".release")
         .filter({ hasText: /in a search of|that name you as/ })
         .all();
       assert.ok(cards.length >= 10);

@@ -4,6 +4,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 
+import { fold, openDownloads, showAll, showsWholeExport } from "./my-data-page.mjs";
 import { given, looksGood, server, visit } from "./visitor.mjs";
 import { createServer } from "./vite.mjs";
 
@@ -23,7 +24,9 @@ test("a person sees, plays and saves their files, and each is fetched only on a 
       const links = [];
       page.on("request", (request) => request.url().endsWith("/link") && links.push(request.url()));
       await page.reload();
-      assert.match(await region(page, "Members").locator(".file").textContent(), /^me\.png[\d.]+ (kB|bytes) · image\/pngShowSave$/);
+      await showAll(page);
+      await showsWholeExport(page);
+      assert.match(await fold(page, "Members").locator(".file").textContent(), /^me\.png[\d.]+ (kB|bytes) · image\/pngShowSave$/);
       assert.doesNotMatch(await page.locator("main").textContent(), /sha256/);
       assert.equal(await page.locator("main :is(img, video)").count(), 0);
       await shoot(page, "my-data");
@@ -59,14 +62,16 @@ test("a person sees, plays and saves their files, and each is fetched only on a 
       assert.match(await readFile(await (await download(page, button(page, `Save: ${given.markup}`))).path(), "utf8"), /^<script>/);
       assert.equal(links.length, 5);
 
+      await openDownloads(page);
       assert.match(
         await readFile(await (await download(page, button(page, "Clips (CSV)"))).path(), "utf8"),
         /,files\/clips\/\d+-holiday\.webm,1\r\n/,
       );
       await (await download(page, button(page, "Download all (ZIP)"))).saveAs(local("saved.zip"));
+      await page.keyboard.press("Escape");
 
       // Each card finds exactly its own entries in the log.
-      const cards = page.locator(".card");
+      const cards = page.locator(".release");
       assert.equal(await cards.filter({ hasText: /It received a link to a file: .*Anybody who held the link/ }).count(), 2);
       assert.equal(await cards.filter({ hasText: "It downloaded a file:" }).count(), 2);
       assert.equal(await cards.filter({ hasText: "It received links to files:" }).count(), 3);
@@ -77,16 +82,16 @@ test("a person sees, plays and saves their files, and each is fetched only on a 
         assert.equal(await card.locator(".times li").count(), Number(times), await card.textContent());
       }
       assert.match(
-        await page.locator("details", { hasText: "Anybody who holds a link" }).textContent(),
+        await fold(page, "What else others can learn").locator("details", { hasText: "Anybody who holds a link" }).textContent(),
         /Can download the file.*\(watch\)\. A browser may show its cached copy for up to 5 mins/,
       );
-      assert.doesNotMatch(await page.locator("details", { hasText: "The public" }).textContent(), /download/);
+      assert.doesNotMatch(await fold(page, "What else others can learn").locator("details", { hasText: "The public" }).textContent(), /download/);
       assert.equal(await page.locator("details li", { hasText: /whether one of your records (still )?exists/ }).count(), 2);
       await looksGood(page);
       assert.deepEqual(said, []);
 
       await page.setViewportSize({ width: 390, height: 800 });
-      await region(page, "Members").scrollIntoViewIfNeeded();
+      await fold(page, "Members").scrollIntoViewIfNeeded();
       await shoot(page, "my-data-phone", false);
       await button(page, "Delete my data …").click();
       await page.getByRole("dialog").getByText("Copies that people have already downloaded are not deleted").waitFor();

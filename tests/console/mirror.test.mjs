@@ -1,6 +1,7 @@
 // Run by test_mirror_pages.py.
 import { test } from "node:test";
 
+import { showAll } from "./my-data-page.mjs";
 import { callAs, looksGood, visit } from "./visitor.mjs";
 
 for (const path of ["#/border", "#/agreement", "#/report"]) {
@@ -13,6 +14,8 @@ let receipt;
 test("a person learns that the app has the data too, and follows an erasure", () =>
   visit(
     async (page) => {
+      await page.getByText("The app keeps its own copy.").waitFor();
+      await showAll(page);
       await page.getByText("The app can read that database without a log entry").waitFor();
       await page.getByRole("button", { name: "Delete my data …" }).click();
       await page.getByText(/must delete or anonymise your account in its database within 7.days/).waitFor();

@@ -4,6 +4,7 @@ import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 
 import { fullTest } from "./level.mjs";
+import { fold, openDownloads, showAll } from "./my-data-page.mjs";
 import { callAs, given, isGood, server, visit } from "./visitor.mjs";
 
 const saved = async (page, act) => {
@@ -16,9 +17,10 @@ test("the page is good", isGood("#/my-data", ".use", "subject:u-2"));
 test("a person begins at their own data, and sees who got what, each time with its proof", () => visit(async (page, _, said) => {
   await page.getByRole("heading", { name: "Your data", exact: true }).waitFor();
   assert.equal(await page.getByRole("navigation").getByRole("link").count(), 2); // their own page, and a way to the open ones
-  assert.ok((await page.getByRole("region", { name: "Profile" }).textContent()).includes(given.markup));
+  assert.ok((await fold(page, "Profile").textContent()).includes(given.markup));
   assert.equal(await page.locator("main img").count(), 0);
-  const card = page.locator(".card", { has: page.getByRole("heading", { name: "bytedance" }) }).first();
+  await showAll(page);
+  const card = page.locator(".card", { has: page.getByRole("heading", { name: "bytedance" }) }).locator(".release").first();
   await card.getByText("only the year").waitFor();
   await card.getByText(/^Once, on /).waitFor();
   await card.getByRole("button", { name: "Show each release" }).click();
@@ -41,6 +43,7 @@ test("a rate limit says what happened and when to try again", () => visit(async 
 }, { as: "subject:u-2" }));
 
 test("they take it along, as JSON and as tables", () => visit(async (page) => {
+  await openDownloads(page);
   const whole = await saved(page, () => page.getByRole("button", { name: "Download all (JSON)" }).click());
   assert.equal(JSON.parse(whole.text).collections.views.records.length, 60);
   const table = await saved(page, () => page.getByRole("button", { name: "Views (CSV)" }).click());
@@ -57,19 +60,23 @@ test("no value becomes a formula, whichever separator a spreadsheet splits at", 
   const rows = cells.map(([video], number) => `${JSON.stringify({ subject: "formulas", event: String(10 + number), video })}\n`);
   await callAs("app-us", "/v1/collections/views/import", "POST", { "Content-Type": "application/x-ndjson" }, rows.join(""));
   await visit(async (page) => {
+    await openDownloads(page);
     const { text } = await saved(page, () => page.getByRole("button", { name: "Views (CSV)" }).click());
     assert.deepEqual(text.split("\r\n").slice(1, -1).map((row) => row.replace(/^\d+,[^,]+,/, "")), cells.map(([, cell]) => cell));
   }, { as: "subject:formulas" });
 });
 
 test("a number has the digits that were put in, however many, on the page and in what is taken along", () => visit(async (page) => {
-  await page.getByRole("region", { name: "Profile" }).getByText(given.digits, { exact: true }).waitFor();
+  await showAll(page);
+  await fold(page, "Profile").getByText(given.digits, { exact: true }).waitFor();
+  await openDownloads(page);
   for (const name of ["Profile (CSV)", "Download all (JSON)"]) {
     assert.match((await saved(page, () => page.getByRole("button", { name }).click())).text, new RegExp(`\\b${given.digits}\\b`));
   }
 }, { as: "subject:u-1" }));
 
 test("they object and take that back, pause and go on", () => visit(async (page) => {
+  await showAll(page);
   const use = page.locator(".use", { has: page.getByRole("heading", { name: "Customer support" }) });
   await use.getByRole("button", { name: "I object" }).click();
   await use.getByText("You objected on").waitFor();
@@ -82,6 +89,7 @@ test("they object and take that back, pause and go on", () => visit(async (page)
 }, { as: "subject:u-2" }));
 
 test("before a no shuts out the app it is asked for; what nobody holds of them was given to nobody", () => visit(async (page) => {
+  await showAll(page);
   const use = page.locator(".use", { has: page.getByRole("heading", { name: "Providing the service" }) });
   const ask = () => use.getByRole("button", { name: "I object …" }).click();
   await ask();

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 
 import { IS_FULL } from "./level.mjs";
+import { fold, showAll, showsWholeExport } from "./my-data-page.mjs";
 import { callAs, given, hurry, looksGood, visit } from "./visitor.mjs";
 
 const NAMES = { CN: "China", IE: "Ireland", US: "United States" };
@@ -83,7 +84,9 @@ test("a person sees legal names and contacts, and only an e-mail address or an h
     async (page, _, said) => {
       const links = (within) => within.locator(".identity a").evaluateAll((all) => all.map(({ href }) => href));
       const current = ["mailto:privacy@operator.example", "https://trustee.example/privacy?lang=en"];
-      const contacts = page.getByRole("region", { name: "Whom to contact" });
+      await showAll(page);
+      await showsWholeExport(page);
+      const contacts = fold(page, "Whom to contact");
       await contacts.getByText(given.script).waitFor();
       assert.deepEqual(await links(contacts), [...current, "mailto:old@operator.example"]);
       const first = page.locator(".card", { hasText: given.firstName }).first();

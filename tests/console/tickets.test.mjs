@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 
+import { showAll } from "./my-data-page.mjs";
 import { callAs, given, looksGood, server, visit } from "./visitor.mjs";
 
 const MARKUP = "<img src=x onerror=alert(1)>";
@@ -86,6 +87,7 @@ test("everybody sees what became of them, also in the report, and has no button"
   await page.goto(`${server.url}#/report?from=2000-01-01&to=2099-12-31`);
   await panel(page).getByRole("row", { name: MARKUP }).getByText("1 of 1").waitFor();
   await page.goto(await server.linkFor("u-2"));
+  await showAll(page);
   await page.getByText("Another party had to approve the request first.").waitFor();
 }, { path: "#/border" }));
 

@@ -1,6 +1,7 @@
 // Confined workloads, for the public, the parties and a person. Run by test_workloads.py; later tests change what earlier ones read.
 import assert from "node:assert/strict";
 
+import { showAll, showsWholeExport } from "./my-data-page.mjs";
 import { given, looksGood } from "./visitor.mjs";
 import { check, chooseKey, figure, go, row } from "./workload-pages.mjs";
 
@@ -37,6 +38,9 @@ check("a person sees who may have received their data", { as: "subject:u-1" }, a
   const cards = page.getByRole("region", { name: "Who may have received your data" }).locator(".card");
   await cards.getByText("Ireland, abroad").waitFor();
   assert.deepEqual(await cards.getByRole("heading").allTextContents(), ["mailer", "payments"]);
+  assert.match(await page.locator(".transfers").innerText(), /Unrecorded access is or was possible from: .*Ireland/);
+  await showAll(page);
+  await showsWholeExport(page);
   await page.getByRole("button", { name: "Delete my data …" }).click();
   await page.getByText("This does not delete data in the app’s own database").waitFor();
 });

@@ -8,8 +8,12 @@ export type OnErasure = "remove" | "blank" | "keep";
 /** In an index or a withholding, this name stands for the record's own subject. */
 export const OWNER = "subject";
 
+/** The texts by language, in the document's order. A text for all languages has the key "". */
+export type DisplayName = Record<string, string>;
+
 export interface DeclaredField {
   name: string;
+  displayName: DisplayName;
   type: string;
   category: string;
   line: number;
@@ -58,6 +62,7 @@ export interface LegalHold {
 
 export interface Collection {
   name: string;
+  displayName: DisplayName;
   line: number;
   from: string[];
   /** "" if the collection has one record for each person. */
@@ -75,12 +80,19 @@ export interface Collection {
 
 const textsAt = (node: Node, name: string): string[] => listAt(node, name).map((item) => item.text ?? "");
 
+function readDisplayName(owner: Node): DisplayName {
+  const node = at(owner, "display-name");
+  const texts = node?.text ? [{ name: "", value: node }] : membersAt(node);
+  return Object.fromEntries(texts.map(({ name, value }) => [name, textAt(value).trimEnd()]));
+}
+
 function readField(name: string, line: number, value: Node): DeclaredField {
   const type = textAt(value, "type");
   return {
     name,
     line,
     type,
+    displayName: readDisplayName(value),
     category: textAt(value, "category"),
     ...(type === "subject" && { onErasure: textAt(value, "on-erasure") as OnErasure }),
   };
@@ -126,6 +138,7 @@ export const readCollections = (root: Node): Collection[] =>
   membersAt(root, "collections").map(({ name, line, value }) => ({
     name,
     line,
+    displayName: readDisplayName(value),
     from: textsAt(value, "from"),
     keep: textAt(value, "keep"),
     key: textAt(value, "key") || textAt(value, "key", "name"),

@@ -135,7 +135,6 @@ export const dataModel = {
       removed: (what: string) => `This also deletes other people’s records that refer to you: ${what}.`,
       attached: (what: string) => `Anything that other people attached to your records is deleted too, unless a legal hold keeps it: ${what}.`,
       blanked: (what: string) => `These records of other people stay, without the reference to you: ${what}.`,
-      exceptions: "Some records about you are kept for a limited time, for legal reasons. You see which before you confirm.",
       willKeep: "These records will be kept",
       kept: "These records are kept",
       keptText: "They have an encryption key of their own, and are deleted automatically. Save this notice, because you cannot open this page again.",

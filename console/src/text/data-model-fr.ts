@@ -137,8 +137,6 @@ export const dataModel: typeof english.dataModel = {
       removed: (what) => `Ceci supprime aussi les fiches d’autres personnes qui vous mentionnent : ${what}.`,
       attached: (what) => `Ce que d’autres personnes ont rattaché à vos fiches est aussi supprimé, sauf conservation légale : ${what}.`,
       blanked: (what) => `Ces fiches d’autres personnes restent, sans vous mentionner : ${what}.`,
-      exceptions:
-        "Certaines fiches vous concernant sont conservées pour une durée limitée, pour des raisons légales. Vous verrez lesquelles avant de confirmer.",
       willKeep: "Ces fiches seront conservées",
       kept: "Ces fiches sont conservées",
       keptText:

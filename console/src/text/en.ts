@@ -4,6 +4,7 @@ import { custody } from "./custody-en";
 import { dataModel } from "./data-model-en";
 import { erasures } from "./erasures-en";
 import { files } from "./files-en";
+import { mySummary } from "./my-data-en";
 import { parties } from "./parties-en";
 import { workloads } from "./workloads-en";
 
@@ -805,18 +806,19 @@ export const en = {
   },
 
   /** Simple words: somebody of 14 reads this. */
+  mySummary,
   myData: {
     title: "Your data",
-    lead: (trustee: string) => `${trustee} stores this data about you. Below you can see who received some of it, and what else others can learn.`,
     looking: "Loading your data …",
     paused: "You have paused the use of your data. It is still stored, and you and every party that handles people’s requests can still export it.",
 
-    /** What agreements often call collections and fields. Other names are shown as they are. */
+    /** What agreements often call collections and fields. A `display-name` takes precedence. */
     names: {
       "account-number": "Account number", balance: "Balance", member: "Member", video: "Video", watched: "Watch time", at: "Time",
       profile: "Profile", views: "Views", customer: "Customer number", orders: "Orders", messages: "Messages", devices: "Devices", device: "Device",
       "id-number": "Identity number", nickname: "Nickname", note: "Note", title: "Title", amount: "Amount", price: "Price", date: "Date",
-      time: "Time", country: "Country", city: "City", street: "Street", phone: "Phone",
+      time: "Time", country: "Country", city: "City", street: "Street", phone: "Phone", name: "Name", text: "Text", content: "Content", picture: "Picture",
+      post: "Post", recipient: "Recipient", sender: "Sender", status: "Status", reason: "Reason", role: "Role", caption: "Caption", tags: "Tags",
     } as Record<string, string>,
 
     held: {
@@ -885,7 +887,7 @@ export const en = {
 
     take: {
       title: "Download your data",
-      text: "Get the data above in one file, to keep or to give to another service.",
+      text: "Get your data in one file, to keep or to give to another service.",
       json: "Download all (JSON)",
       csvText: "Or download a table for a spreadsheet:",
       csv: (name: string) => `${name} (CSV)`,
@@ -929,7 +931,6 @@ export const en = {
     },
 
     erase: {
-      title: "Delete your data",
       text: "This deletes your records here and destroys their encryption key. You cannot undo it. Audit log entries remain under a pseudonym, as do statistics and models already made. A backup of the key remains until the trustee deletes it.",
       open: "Delete my data …",
       sure: "Delete all your records?",

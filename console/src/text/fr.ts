@@ -4,6 +4,7 @@ import { dataModel } from "./data-model-fr";
 import type { Texts } from "./en";
 import { erasures } from "./erasures-fr";
 import { files } from "./files-fr";
+import { mySummary } from "./my-data-fr";
 import { parties } from "./parties-fr";
 import { workloads } from "./workloads-fr";
 
@@ -792,9 +793,9 @@ const texts: Texts = {
     entry: (index) => `Entrée ${index}`,
   },
 
+  mySummary,
   myData: {
     title: "Vos données",
-    lead: (trustee) => `${trustee} garde ces données sur vous. Vous voyez ci-dessous qui en a reçu, et ce que d’autres peuvent encore apprendre.`,
     looking: "Chargement de vos données …",
     paused: "Vous avez mis vos données en pause. Elles restent gardées, et vous et toute partie qui traite les demandes des personnes pouvez encore les exporter.",
 
@@ -802,7 +803,8 @@ const texts: Texts = {
       "account-number": "Numéro de compte", balance: "Solde", member: "Membre", video: "Vidéo", watched: "Durée regardée", at: "Quand",
       profile: "Profil", views: "Vidéos regardées", customer: "Numéro de client", orders: "Commandes", messages: "Messages", devices: "Appareils",
       device: "Appareil", "id-number": "Numéro d’identité", nickname: "Surnom", note: "Remarque", title: "Titre", amount: "Montant", price: "Prix",
-      date: "Date", time: "Heure", country: "Pays", city: "Ville", street: "Rue", phone: "Téléphone",
+      date: "Date", time: "Heure", country: "Pays", city: "Ville", street: "Rue", phone: "Téléphone", name: "Nom", text: "Texte", content: "Contenu", picture: "Image",
+      post: "Publication", recipient: "Destinataire", sender: "Expéditeur", status: "État", reason: "Motif", role: "Rôle", caption: "Légende", tags: "Mots-clés",
     },
 
     held: {
@@ -854,7 +856,7 @@ const texts: Texts = {
       foundBy: (what) => `Il vous a trouvé par : ${what}`,
       also: "Il a aussi appris :",
       by: { emergency: "C’était une urgence.", request: "Il a d’abord dû demander la permission." },
-      title: "Qui a reçu quelque chose",
+      title: "Qui a reçu vos données",
       nothing: "Aucune remise de vos données n’est enregistrée jusqu’ici.",
       text: "Les plus récents d’abord. Chaque fois est notée.",
       for: "Pour quoi faire :",
@@ -871,7 +873,7 @@ const texts: Texts = {
 
     take: {
       title: "Emporter vos données",
-      text: "Tout ce qui est au-dessus dans un fichier, à garder ou à donner à un autre service.",
+      text: "Vos données dans un fichier, à garder ou à donner à un autre service.",
       json: "Tout enregistrer (JSON)",
       csvText: "Ou comme tableau, pour n’importe quel tableur :",
       csv: (name) => `${name} (CSV)`,
@@ -880,8 +882,8 @@ const texts: Texts = {
     say: {
       unasked: (parties) => `Même sans votre oui, une partie va encore à ${parties} pour cela. Dites non pour l’arrêter aussi.`,
       otherwise: (parties) => `Des données vont encore à ${parties} pour d’autres usages, qui ne dépendent pas de votre oui.`,
-      title: "Dire ce qui vous va, et ce qui ne vous va pas",
-      text: "Cela compte tout de suite.",
+      title: "Choisir l’usage de vos données",
+      text: "Votre choix s’applique immédiatement, mais pas aux données déjà remises.",
       ask: "Vos données ne sont remises pour cela que si vous dites oui.",
       askSome: "Pour une partie, on vous demande d’abord.",
       go: "Vos données servent à cela, sauf si vous dites non.",
@@ -914,7 +916,6 @@ const texts: Texts = {
     },
 
     erase: {
-      title: "Tout supprimer",
       text: "Vos fiches sont supprimées ici et leur clé de chiffrement est détruite. Vous ne pouvez pas l’annuler. Les entrées du journal restent sous un pseudonyme, comme les statistiques et les modèles déjà calculés. Une sauvegarde de la clé subsiste jusqu’à ce que le tiers de confiance la supprime.",
       open: "Supprimer mes données …",
       sure: "Supprimer tout ce qui vous concerne ?",

@@ -56,8 +56,6 @@ export class Words {
     const { reasons } = this.t;
     return reasons[code] ?? (code.endsWith(".quorum") ? reasons["agreement.quorum"] : reasons[code.split(".")[0]!]) ?? reasons["other"]!;
   };
-  /** Of a collection or field: in everyday words, or "id-number" as "Id number". */
-  called = (name: string): string => this.t.myData.names[name] ?? plain(name.charAt(0).toUpperCase() + name.slice(1).replaceAll(/[-_]/g, " "));
   /** Several in one sentence: the first begins it. */
   terms = (keys: string[]): string => this.list(keys.map((key, i) => (i === 0 ? this.term(key) : lower(this.term(key)))));
   /** Entries name no person: "subject" asked. */

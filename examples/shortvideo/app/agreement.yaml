@@ -34,15 +34,19 @@ collections:
       phone:     {type: text, category: user.contact.phone_number}
       birthdate: {type: date, category: user.demographic.date_of_birth}
       language:  {type: text, category: user.demographic.language}
-      joined:    {type: date, category: user.account}
-      password:  {type: text, category: user.authorization.password}      # hashed by the app
+      joined:    {type: date, category: user.account,
+                  display-name: {en: Member since, fr: Membre depuis}}
+      password:  {type: text, category: user.authorization.password,      # hashed by the app
+                  display-name: {en: Password hash, fr: Empreinte du mot de passe}}
       role:      {type: text, category: user.account}                     # "moderator", or absent
-      avatar:    {type: file, category: user.content.self_image}          # the page removes a file's metadata before the upload
+      avatar:    {type: file, category: user.content.self_image,          # the page removes a file's metadata before the upload
+                  display-name: {en: Profile picture, fr: Photo de profil}}
     indexes:
       by-name: {prefixes: [name, handle]}
     withhold:
       - {fields: [password], reason: A copy of your password's hash would endanger your account.}
   views:                                           # many a person, under the time at which each began
+    display-name: {en: Clips you watched, fr: Clips regardés}
     from: [app-us]
     key: event
     keep: 400d
@@ -51,6 +55,7 @@ collections:
       watched: {type: duration, category: user.behavior.media_consumption}
       at:      {type: time,     category: user.behavior.media_consumption}
   likes:                                           # one a person and video
+    display-name: {en: Clips you liked, fr: Clips aimés}
     from: [app-us]
     key: video
     keep: 5y
@@ -59,13 +64,16 @@ collections:
 
   # Each record below belongs to the person who wrote it. A `subject` field names the other person, whose erasure then applies to it too.
   posts:
+    display-name: {en: Posts, fr: Publications}
     from: [app-us]
     key: {name: id, category: user.content.public}
     keep: 5y
     fields:
       video:   {type: text,         category: user.content.public}      # a clip of the catalogue, or
-      upload:  {type: file,         category: user.content.public}      # the author's own video, without its metadata
-      stream:  {type: file, set: true, category: user.content.public}   # the same video as an HLS playlist with its segments
+      upload:  {type: file,         category: user.content.public,      # the author's own video, without its metadata
+                display-name: {en: Uploaded video, fr: Vidéo envoyée}}
+      stream:  {type: file, set: true, category: user.content.public,   # the same video as an HLS playlist with its segments
+                display-name: {en: Streaming copy, fr: Copie pour la diffusion}}
       caption: {type: text,         category: user.content.public}
       tags:    {type: list of text, category: user.content.public}
       at:      {type: time,         category: user.content.public}
@@ -76,6 +84,7 @@ collections:
       by-author: {by: [subject], sort: at}         # one author for a profile, many for a timeline
       by-words:  {words: [caption], sort: at}
   comments:
+    display-name: {en: Comments, fr: Commentaires}
     from: [app-us]
     key: id
     keep: 5y
@@ -87,6 +96,7 @@ collections:
     indexes:
       by-post: {by: [post], sort: at}
   post-likes:                                      # one for each person and post
+    display-name: {en: Posts you liked, fr: Publications aimées}
     from: [app-us]
     key: {name: post, category: user.behavior}
     keep: 5y
@@ -96,11 +106,13 @@ collections:
     indexes:
       by-post: {by: [post]}
   follows:
+    display-name: {en: Following and followers, fr: Abonnements et abonnés}
     from: [app-us]
     key: id                                        # random: the followed person's id as a key would outlive them in backups
     keep: 5y
     fields:
-      followed: {type: subject, category: user.social, on-erasure: remove}
+      followed: {type: subject, category: user.social, on-erasure: remove,
+                 display-name: {en: Person followed, fr: Personne suivie}}
     indexes:
       followers: {by: [followed]}
       following: {by: [subject]}
@@ -117,6 +129,7 @@ collections:
     indexes:
       by-conversation: {by: [conversation], sort: at}
   last-messages:                                   # the sender's newest message in each conversation, for the inbox
+    display-name: {en: Inbox previews, fr: Aperçus des conversations}
     from: [app-us]
     key: conversation
     keep: 5y
@@ -128,11 +141,13 @@ collections:
       sent:     {by: [subject], sort: at}
       received: {by: [recipient], sort: at}
   reports:                                         # stored with the reporter
+    display-name: {en: Reports of abuse, fr: Signalements}
     from: [app-us]
     key: {name: id, category: user.content.private}
     keep: 2y
     fields:
-      accused: {type: subject, category: user.content.private, on-erasure: keep}
+      accused: {type: subject, category: user.content.private, on-erasure: keep,
+                display-name: {en: Person reported, fr: Personne signalée}}
       post:    {type: text,    category: user.content.private}
       handle:  {type: text,    category: user.account.username}           # copies, because profile and post are not under the hold
       caption: {type: text,    category: user.content.public}

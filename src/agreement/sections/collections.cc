@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "agreement/sections/display_names.h"
 #include "agreement/sections/indexes.h"
 #include "agreement/sections/legal_holds.h"
 #include "agreement/sections/parents.h"
@@ -30,7 +31,8 @@ Field read_field(const Node::Member& member, Draft& draft) {
   Field field;
   field.name = member.key;
   field.line = member.at.line;
-  const Terms terms(member.value, "a field", {"type", "category", "convert", "on-erasure", "set"}, findings);
+  const Terms terms(member.value, "a field", {"type", "category", "convert", "on-erasure", "set", "display-name"}, findings);
+  field.display_name = read_display_name(terms, findings);
   const auto types = field_type_names();
   if (const Node* node = terms.required("type", one_of(types))) {
     if (const std::string* text = text_of(*node, "a type", findings)) {
@@ -101,7 +103,9 @@ void read_collection(const Node::Member& member, std::set<std::uint32_t>& tags, 
   collection.line = member.at.line;
   collection.tag = unique_tag(member, tags, findings);
   const Terms terms(member.value, "a collection",
-                    {"from", "key", "keep", "fields", "find-by", "indexes", "withhold", "legal-hold", "parent"}, findings);
+                    {"from", "key", "keep", "fields", "find-by", "indexes", "withhold", "legal-hold", "parent", "display-name"},
+                    findings);
+  collection.display_name = read_display_name(terms, findings);
   if (const Node* node = terms.required("from", "the parties who may deposit, such as [app-us]")) {
     each_text(*node, "parties", false, findings, [&](const Node& item) {
       if (const auto party = resolve_party(item, draft)) collection.depositors.push_back(*party);

@@ -2,32 +2,16 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cstddef>
 #include <string>
 #include <string_view>
 
-#include "base/plain.h"
+#include "agreement/syntax/line.h"
 
 namespace holdfast::agreement {
 namespace {
 
 constexpr std::size_t kLegalNameCharactersMax = 200, kContactCharactersMax = 300;
-
-/// The scalar without the spaces and line feeds at its end, which a block scalar has.
-std::string trimmed_scalar(const std::string& text) { return text.substr(0, text.find_last_not_of(" \n") + 1); }
-
-/// Why `line` cannot be shown as one line of text. Empty if it can.
-std::string line_problem(std::string_view line, std::size_t characters_max) {
-  if (line.empty()) return "is empty; fill it in or remove the term";
-  if (line.find('\n') != std::string_view::npos) return "has several lines; separate them with commas";
-  // The document's bytes are checked already, but an escape in double quotes can produce any character.
-  if (!is_plain_line(line)) return "has a control character, or one that changes the direction of writing; remove it";
-  const auto starts_character = [](char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; };
-  const auto characters = static_cast<std::size_t>(std::ranges::count_if(line, starts_character));
-  if (characters <= characters_max) return {};
-  return fmt::format("has {} characters; at most {} are allowed", characters, characters_max);
-}
 
 /// Why a contact that starts like a URL (RFC 3986, section 3) is refused. Empty for any other text.
 std::string url_problem(std::string_view contact) {

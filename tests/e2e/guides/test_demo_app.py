@@ -238,6 +238,7 @@ def test_somebody_objects_to_personalisation_in_my_data(browser, demo):
     browser.find(".clip")
     browser.follow("You")
     browser.follow("My data, at the trustee")
+    browser.follow("Show all details")
     browser.shows("objecting@example.com")
     choose("I object", "You objected")
     assert clips() == 20 and "Not personalised" in browser.text()
@@ -251,6 +252,7 @@ def test_somebody_objects_to_personalisation_in_my_data(browser, demo):
     assert clips() == 0
     browser.follow("Go on")
     browser.follow("Change that")
+    browser.follow("Show all details")
     choose("Withdraw my choice", "unless you object")
     assert clips() == 20 and "Not personalised" not in browser.text()
 

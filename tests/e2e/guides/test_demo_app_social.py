@@ -9,6 +9,7 @@ from collections.abc import Callable
 import pytest
 
 from holdfast import ROOT
+from my_data_page import assert_brief
 from test_demo_app import MEMBER, Demo, browser, demo, pytestmark  # noqa: F401
 
 PASSWORD = "a few long words"
@@ -143,6 +144,20 @@ def test_an_erased_person_leaves_every_page_and_the_report_stays(browser, demo, 
     assert re.search(r"You are all <b>fools</b> #Rant.*reported by @mira.lind.*account is deleted.*Under legal hold until", browser.text(), re.S)
     for folder in (demo.temporary, ROOT / "build/app"):
         assert subprocess.run(["grep", "-rlF", "-e", "Answer me, Mira", "-e", "<b>fools", folder], capture_output=True).stdout == b""
+
+
+def test_my_data_is_brief_after_two_visits(browser, demo, moderator, tmp_path):  # noqa: F811
+    ticket = demo.ask()
+    demo.answer("approve", ticket)
+    assert "Born in" in demo.find(ticket, "mira.lind").text
+    for path in 2 * ("/", "/me", "/me/data", "/messages", "/post?id=post-0", "/person?handle=mira.lind", "/people?q=mira", *FEEDS):
+        moderator.page(path)
+    browser.open(demo.call("GET", "/me/my-data", Cookie=moderator.cookie).headers["Location"])
+    browser.shows("Your browser verified")
+    print(assert_brief(browser, tmp_path))
+    for text in ("Example Data Custody, Inc. (United States) holds", "Recipients abroad: China", "Clips you watched"):
+        assert text in browser.text()
+    assert browser.text().count("Example App Services LLC") == 1
 
 
 def test_a_report_outlasts_its_reporter_and_is_decided(join, moderator):

@@ -46,13 +46,15 @@ function HolderCard({ holder }: { holder: Holder }): VNode {
 }
 
 /** Everybody but the present trustee. A successor that took over appears as a trustee. */
-export function History({ holders, heading: Heading }: { holders: Holder[]; heading: "h2" | "h3" }): VNode | null {
+export const otherHolders = (holders: Holder[]): Holder[] => holders.filter((one) => !one["took-over"] && !(one.role === "trustee" && one.current));
+
+export function History({ holders, heading: Heading }: { holders: Holder[]; heading?: "h2" | "h3" }): VNode | null {
   const t = useWords().t.custody.history;
-  const others = holders.filter((one) => !one["took-over"] && !(one.role === "trustee" && one.current));
+  const others = otherHolders(holders);
   if (others.length === 0) return null;
   return (
     <>
-      <Heading>{t.title}</Heading>
+      {Heading && <Heading>{t.title}</Heading>}
       <p class="soft">{t.claim}</p>
       <ul class="cards" aria-label={t.title}>
         {others.map((holder) => (

@@ -4,18 +4,19 @@ import { OWNER } from "../../agreement/collections";
 import { plain } from "../../parts/plain";
 import { useWords } from "../../state";
 import { type Collection, rolesIn } from "./held";
+import { useNames } from "./use-names";
 
 /** What is withheld from a collection's records, and what an erasure does to them. */
-export function CollectionNotes({ collection }: { collection: Collection }): VNode | null {
+export function CollectionNotes({ name, collection }: { name: string; collection: Collection }): VNode | null {
   const {
     t: {
       dataModel: { mine: t, quoted },
     },
-    called,
     list,
     holdBasis,
     holdDuration,
   } = useWords();
+  const names = useNames();
   const { withheld = [], "legal-hold": hold, "on-erasure": onErasure = {} } = collection;
   const roles = new Set(rolesIn(collection).flat());
   const effects = Object.entries(onErasure).filter(([role]) => roles.has(role));
@@ -26,11 +27,11 @@ export function CollectionNotes({ collection }: { collection: Collection }): VNo
     <ul class="warnings small">
       {withheld.map(({ fields, reason }, i) => (
         <li key={i}>
-          {t.withheld(list(fields.map((field) => (field === OWNER ? t.withheldOwner : quoted(called(field))))))} {t.reason} {plain(reason)}
+          {t.withheld(list(fields.map((field) => (field === OWNER ? t.withheldOwner : quoted(names.field(name, field))))))} {t.reason} {plain(reason)}
         </li>
       ))}
       {effects.map(([role, effect]) => (
-        <li key={role}>{t.effects[effect](called(role))}</li>
+        <li key={role}>{t.effects[effect](names.field(name, role))}</li>
       ))}
       {isHeld && (
         <li>

@@ -15,6 +15,7 @@ import { ErasureProgress } from "./erasure-receipt";
 import type { Held } from "./held";
 import { Holds } from "./holds";
 import { SaveArchive } from "./save-archive";
+import { useNames } from "./use-names";
 
 /** Says that the app follows an erasure; "" if the agreement names no mirror. */
 function useMirrorErasure(): string {
@@ -69,10 +70,11 @@ interface Properties {
   hasFiles: boolean;
   /** Saves the export as JSON, which has no files. */
   saveAll: () => void;
+  close: () => void;
 }
 
-function Sure({ held, hasFiles, close, saveAll }: Properties & { close: () => void }): VNode {
-  const { t: { myData: all, workloads, files, dataModel: { mine } }, list, called } = useWords();
+export function EraseDialog({ held, hasFiles, close, saveAll }: Properties): VNode {
+  const { t: { myData: all, workloads, files, dataModel: { mine } }, list } = useWords(), called = useNames().collection;
   const t = all.erase, mirrorErasure = useMirrorErasure();
   const [isUnderstood, setUnderstood] = useState(false);
   const [isGoing, setGoing] = useState(false);
@@ -99,6 +101,7 @@ function Sure({ held, hasFiles, close, saveAll }: Properties & { close: () => vo
   };
   return (
     <Dialog title={t.sure} close={close} isBusy={isGoing}>
+      <p>{t.text}</p>
       <ul class="warnings">
         {deleted.length > 0 && <li>{t.gone(list(deleted.map(called)))}</li>}
         {removed.length > 0 && <li>{mine.erase.removed(list(removed.map(called)))}</li>}
@@ -121,19 +124,5 @@ function Sure({ held, hasFiles, close, saveAll }: Properties & { close: () => vo
       {isGoing && <p role="status">{t.going}</p>}
       {refusal && <RefusalPanel refusal={refusal} />}
     </Dialog>
-  );
-}
-
-export function Erase({ held, hasFiles, saveAll }: Properties): VNode {
-  const { myData: { erase: t }, dataModel: { mine } } = useWords().t;
-  const [isOpen, setOpen] = useState(false);
-  return (
-    <section class="panel apart" aria-labelledby="erase">
-      <h2 id="erase">{t.title}</h2>
-      <p>{t.text}</p>
-      {forecastErasure(held, Date.now()).holds.length > 0 && <p>{mine.erase.exceptions}</p>}
-      <button type="button" class="danger" onClick={() => setOpen(true)}>{t.open}</button>
-      {isOpen && <Sure held={held} hasFiles={hasFiles} close={() => setOpen(false)} saveAll={saveAll} />}
-    </section>
   );
 }

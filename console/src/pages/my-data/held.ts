@@ -1,7 +1,10 @@
 import { isLosslessNumber, LosslessNumber, parse, stringify } from "lossless-json";
 
 import type { OnErasure } from "../../agreement/collections";
+import { collectionNamed } from "../../agreement/data-model";
 import type { Role } from "../../agreement/party";
+import type { Plan } from "../../agreement/plan";
+import { markOf } from "../../agreement/sheet";
 import type { Holder } from "../custody/history";
 
 /** What `GET /v1/subjects/{id}/export` answers. A number that JavaScript would write in other digits keeps those that it came in. */
@@ -138,9 +141,12 @@ export function fileOf(value: Value | undefined, type = "file"): HeldFile | unde
   return isFile ? (file as HeldFile) : undefined;
 }
 
-export const hasFiles = (held: Held, typesOf: (collection: string) => FieldTypes): boolean =>
+export const typesOf = (plan: Plan, collection: string): FieldTypes =>
+  Object.fromEntries(collectionNamed(plan, collection)?.fields.map((field) => [field.name, field.type]) ?? []);
+
+export const hasFiles = (held: Held, plan: Plan): boolean =>
   [...Object.entries(held.collections), ...Object.entries(held["referenced-in"] ?? {})].some(([name, { records }]) => {
-    const types = typesOf(name);
+    const types = typesOf(plan, name);
     return records.some(({ fields }) => Object.entries(fields).some(([field, value]) => fileOf(value, types[field])));
   });
 
@@ -150,6 +156,27 @@ export const rolesIn = ({ records, "on-erasure": onErasure = {} }: Collection): 
 
 export const fieldsOf = ({ categories, records }: Collection): string[] =>
   [...new Set([...Object.keys(categories), ...records.flatMap(({ fields }) => Object.keys(fields))])].filter((name) => records.some(({ fields }) => name in fields));
+
+/** The groups are in the order of their first items. */
+export function groupBy<T>(items: T[], keyOf: (item: T) => string): [T, ...T[]][] {
+  const groups = new Map<string, [T, ...T[]]>();
+  for (const item of items) {
+    const group = groups.get(keyOf(item));
+    if (group) group.push(item);
+    else groups.set(keyOf(item), [item]);
+  }
+  return [...groups.values()];
+}
+
+export type Addressed = Pick<Received, "to" | "legal-name" | "countries">;
+
+/** The same short name with another legal name may be another company. */
+export const byParty = <T extends Addressed>(items: T[]): [T, ...T[]][] => groupBy(items, (one) => JSON.stringify([one.to, one["legal-name"]]));
+
+/** The fields that a release disclosed in some form. */
+export const givenBy = ({ gives }: Received): { collection: string; field: string; form: string }[] =>
+  Object.entries(typeof gives === "string" ? {} : gives).flatMap(([collection, fields]) =>
+    Object.entries(typeof fields === "string" ? {} : fields).flatMap(([field, form]) => (markOf(form) ? [{ collection, field, form }] : [])));
 
 const FORMULA_SIGN = /[=+@＝＋－＠-]/;
 const SIGNED_NUMBER = /^[+-][\d ().,/-]*(e[+-]?\d+)?$/i;

@@ -1,26 +1,27 @@
 import type { VNode } from "preact";
 
-import { collectionNamed } from "../../agreement/data-model";
-import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import { save } from "../../parts/save";
 import { Busy, WithLog } from "../../parts/states";
 import { WithWho } from "../../parts/with-who";
 import { call, useCall, useSession, type Who } from "../../session/session";
 import { type Open, useRoute, useWords } from "../../state";
-import { History } from "../custody/history";
+import { History, otherHolders } from "../custody/history";
+import { Actions } from "./actions";
+import { AppCopy } from "./app-copy";
 import { Channels } from "./channels";
-import { CollectionCard } from "./collection";
 import { Contacts } from "./contacts";
 import { Destinations } from "./destinations";
-import { Erase, Erased, useErased } from "./erase";
+import { Erased, useErased } from "./erase";
 import { ErasureReceipt } from "./erasure-receipt";
-import { type Collection, type FieldTypes, hasFiles, type Held, readHeld, toCsv } from "./held";
+import { Fold, ShowAll } from "./fold";
+import { type Held, readHeld } from "./held";
 import { Keyholders } from "./keyholders";
+import { Kinds } from "./kinds";
 import { OwnVerdict, useOwnEntries } from "./own-entries";
-import { ReceivedCard } from "./received";
-import { SaveArchive } from "./save-archive";
+import { Recipients } from "./recipients";
 import { Says } from "./says";
+import { Summary } from "./summary";
 
 /** As the server wrote it: the evidence has the digest of these very bytes. */
 interface Copy {
@@ -37,79 +38,30 @@ async function fetchCopy(who: Who): Promise<Copy> {
   return last.copy;
 }
 
-function Take({ copy, saveAll, typesOf }: { copy: Copy; saveAll: () => void; typesOf: (collection: string) => FieldTypes }): VNode {
-  const { t: { myData: { take: t }, dataModel: { mine }, files }, called } = useWords();
-  const collections = Object.entries(copy.held.collections).filter(([, { records }]) => records.length > 0);
-  return (
-    <>
-      <h2>{t.title}</h2>
-      <p class="soft">{t.text}</p>
-      {hasFiles(copy.held, typesOf) ? (
-        <>
-          <p>{files.mine.zipText}</p>
-          <div class="buttons save-all"><SaveArchive subject={copy.held.subject} look="main" /><button type="button" onClick={saveAll}>{files.mine.json}</button></div>
-        </>
-      ) : <p><button type="button" class="main" onClick={saveAll}>{t.json}</button></p>}
-      <p>{t.csvText}</p>
-      <p class="buttons">
-        {collections.map(([name, collection]) => (
-          <button key={name} type="button" onClick={() => save(`${name}.csv`, "text/csv;charset=utf-8", toCsv(collection, typesOf(name)))}>{t.csv(called(name))}</button>
-        ))}
-        {Object.entries(copy.held["referenced-in"] ?? {}).filter(([, { records }]) => records.length > 0).map(([name, collection]) => (
-          <button key={`referenced ${name}`} type="button" onClick={() => save(`referenced-in-${name}.csv`, "text/csv;charset=utf-8", toCsv(collection, typesOf(name)))}>{mine.csv(called(name))}</button>
-        ))}
-      </p>
-    </>
-  );
-}
-
 function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => void }): VNode {
-  const { t: { myData: t, workloads, dataModel: { mine } }, term, called } = useWords();
+  const { myData: t, mySummary, custody } = useWords().t;
   const { held } = copy, { plan } = log.adoptions[0]!, own = useOwnEntries(held, log.opened.size);
-  const collections = Object.entries(held.collections).filter(([, { records }]) => records.length > 0);
-  const others = Object.entries(held["referenced-in"] ?? {});
-  const typesOf = (name: string): FieldTypes => Object.fromEntries(collectionNamed(plan, name)?.fields.map((field) => [field.name, field.type]) ?? []);
-  const card = ([name, collection]: [string, Collection]): VNode => (
-    <CollectionCard key={name} person={held.subject} name={name} collection={collection} types={typesOf(name)} />
-  );
-  const saveAll = (): void => save("my-data.json", "application/json", copy.text);
-  const trustee = plan.parties.find(({ role }) => role === "trustee")?.name ?? "";
-  const nameOf = (collection: string, field: string): string => {
-    const category = (held.collections[collection] ?? held["referenced-in"]?.[collection])?.categories[field];
-    return category ? term(category) : called(field);
-  };
+  const { holders = [], workloads = [] } = held;
   return (
     <>
       <h1>{t.title}</h1>
-      <p class="lead">{t.lead(plain(trustee))}</p>
-      {plan.mirror.party && <p class="panel">{workloads.mine.mirror}</p>}
+      <Summary held={held} plans={log.adoptions.map((one) => one.plan)} />
+      <Actions held={held} plan={plan} saveAll={() => save("my-data.json", "application/json", copy.text)} />
       {held.restricted && <p class="panel off" role="status">{t.paused}</p>}
-      <h2>{t.held.title}</h2>
-      {collections.length === 0 && <p class="panel">{t.held.nothing}</p>}
-      {collections.map(card)}
-      {others.length > 0 && <><h2>{mine.title}</h2><p class="soft">{mine.text}</p>{others.map(card)}</>}
-      <h2>{t.got.title}</h2>
-      {held.recipients.length === 0 ? <p class="panel">{t.got.nothing}</p> : (
-        <>
-          <p class="soft">{t.got.text}</p>
-          <ul class="cards wide">
-            {held.recipients.toSorted((a, b) => b.last.localeCompare(a.last)).map((received, i) => (
-              <ReceivedCard key={`${i} ${received.first}`} held={held} own={own.value} received={received} nameOf={nameOf}
-                isAbroad={received.abroad ?? (received.countries ?? []).some((country) => !plan.home.includes(country))} />
-            ))}
-          </ul>
-        </>
-      )}
+      <ShowAll />
+      <Recipients held={held} plan={plan} own={own.value} />
       <OwnVerdict own={own} />
-      <Destinations workloads={held.workloads ?? []} />
-      <Keyholders plan={plan} />
-      <History holders={held.holders ?? []} heading="h2" />
-      <Channels all={held.channels?.filter(({ rehearsal }) => !rehearsal) ?? []} plan={plan} />
-      <Contacts parties={held.parties ?? []} />
-      <Take copy={copy} saveAll={saveAll} typesOf={typesOf} />
+      <Destinations workloads={workloads} />
+      <Kinds held={held} plan={plan} />
       <Says held={held} plan={plan} again={again} />
-      {(held.workloads || plan.mirror.party) && <p class="soft">{workloads.mine.choices}</p>}
-      <Erase held={held} hasFiles={hasFiles(held, typesOf)} saveAll={saveAll} />
+      <h2>{mySummary.more}</h2>
+      <div class="fold-lines">
+        <AppCopy workloads={workloads} isMirrored={plan.mirror.party !== ""} />
+        <Keyholders plan={plan} />
+        {otherHolders(holders).length > 0 && <Fold title={custody.history.title}><History holders={holders} /></Fold>}
+        <Channels all={held.channels?.filter(({ rehearsal }) => !rehearsal) ?? []} plan={plan} />
+        <Contacts parties={held.parties ?? []} />
+      </div>
       <p class="soft small">{t.seen}</p>
     </>
   );

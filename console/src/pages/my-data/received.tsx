@@ -1,20 +1,19 @@
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
-import { markOf } from "../../agreement/sheet";
 import type { Adoption, OwnEntries, Trouble } from "../../log/api";
 import { ask } from "../../log/client";
 import { disclosedBy, handoverOf, placeOf } from "../../log/disclosed";
 import type { Entry } from "../../log/entry";
-import { Identity } from "../../parts/identity";
-import { MarkSign } from "../../parts/marks";
 import { plain } from "../../parts/plain";
 import { save } from "../../parts/save";
 import { Busy, TroublePanel } from "../../parts/states";
 import { linkTo, refresh, troubleOf, useLog, useWords } from "../../state";
-import type { Held, Received } from "./held";
+import { givenBy, type Held, type Received } from "./held";
+import { useNames } from "./use-names";
 
 const SHOWN = 20;
+const DEPOSIT_TIMES = "the deposit times of ";
 
 const spell = (gives: Received["gives"]): string =>
   Object.entries(gives).flatMap(([collection, fields]) => Object.entries(fields).map(([field, form]) => `${collection}.${field}=${form}`)).sort().join();
@@ -100,48 +99,60 @@ function Times(properties: Properties): VNode {
   );
 }
 
-export function ReceivedCard({ held, received, own, isAbroad, nameOf }: Properties & { isAbroad: boolean; nameOf: (collection: string, field: string) => string }): VNode {
-  const { t: common, language, countries, term, called, list, day, number, form: inWords } = useWords();
+/** What a recipient learned besides fields. The export names these facts in the terms of the agreement's analysis. */
+function Also({ facts }: { facts: string[] }): VNode {
+  const { t: { myData, mySummary: { recipient: t } }, list } = useWords(), names = useNames();
+  const timed = facts.filter((fact) => fact.startsWith(DEPOSIT_TIMES)).map((fact) => names.collection(fact.slice(DEPOSIT_TIMES.length)));
+  const others = facts.filter((fact) => !fact.startsWith(DEPOSIT_TIMES)).map((fact) => t.facts[fact] ?? plain(fact));
+  return <p class="small">{myData.got.also} {list([...others, ...(timed.length > 0 ? [t.storedWhen(timed.join(", "))] : [])])}</p>;
+}
+
+/** One item of the export's `recipients`. `showsPlace` is set if the party's countries differ between its items. */
+export function Release({ held, received, own, isAbroad, showsPlace }: Properties & { isAbroad: boolean; showsPlace: boolean }): VNode {
+  const { t: common, countries, term, list, day, number, form: inWords } = useWords(), names = useNames();
+  const nameOf = (collection: string, field: string): string => {
+    const category = (held.collections[collection] ?? held["referenced-in"]?.[collection])?.categories[field];
+    return category ? term(category) : names.field(collection, field);
+  };
   const t = common.myData;
   const [isOpen, setOpen] = useState(false);
-  const { to, gives, use, times, last } = received;
+  const { gives, use, times, last } = received;
   const log = useLog(), then = log.phase === "open" ? log.adoptions.find(({ at }) => Date.parse(at) <= Date.parse(last)) : undefined;
   const by = then?.plan.flows.find(({ name }) => name === received.flow)?.by;
   const keyOf = (collection: string): string | undefined => then?.plan.collections.find(({ name }) => name === collection)?.key;
   const foundBy = (received["found-by"] ?? []).map((name) => nameOf(...(name.split(".") as [string, string])));
   const [searched] = received.query?.split(".") ?? [], [referring, role = ""] = received["referenced-by"]?.split(".") ?? [];
   const stored = referring ? held["referenced-in"] : held.collections;
-  const all = typeof gives === "string" ? [] : Object.entries(gives).flatMap(([collection, fields]) =>
-    typeof fields === "string" ? [] : Object.entries(fields).map(([field, form]) =>
-      ({ name: nameOf(collection, field), form, mark: markOf(form), isHeld: stored?.[collection]?.records.some((record) => field in record.fields || field === keyOf(collection)) })));
+  const all = givenBy(received).map(({ collection, field, form }) =>
+    ({ name: nameOf(collection, field), form, isHeld: stored?.[collection]?.records.some((record) => field in record.fields || field === keyOf(collection)) }));
   // Several fields can be of one kind: what is said of one is not said again.
   const items = all.filter(({ name, form, isHeld }, i) => isHeld && all.findIndex((other) => other.isHeld && other.name === name && other.form === form) === i);
   // What is not kept now may have been then: entries tell what a flow may give, not what there was to give.
   const gone = [...new Set(all.map(({ name }) => name))].filter((name) => !items.some((item) => item.name === name));
-  const fileLabel = (name: string): string => name.split(".").map(called).join(" › ");
+  const fileLabel = (name: string): string => {
+    const [collection = "", field = ""] = name.split(".");
+    return `${names.collection(collection)} › ${names.field(collection, field)}`;
+  };
   return (
-    <li class={`card ${isAbroad ? "abroad" : ""}`}>
-      <h3>{plain(to)}</h3>
-      <Identity legalName={received["legal-name"]} />
-      {received.countries && <p class="place">{countries(received.countries)}{isAbroad && `, ${common.agreement.abroad}`}</p>}
+    <li class="release">
+      {showsPlace && received.countries && <p class="place">{countries(received.countries)}{isAbroad && `, ${common.agreement.abroad}`}</p>}
       {!received.flow && <p>{received.channel === "link" ? t.got.link : t.got.exported}</p>}
       {received.file && <p>{common.files.mine[received.channel === "file-link" ? "linked" : "downloaded"](fileLabel(received.file))}</p>}
       {received.linked && <p>{common.files.mine.alsoLinked(list(received.linked.map(fileLabel)))}</p>}
       {foundBy.length > 0 && <p>{t.got.foundBy(list(foundBy))}</p>}
-      {referring ? <p>{common.dataModel.mine.referenced(called(referring), called(role))}</p> : searched && <p>{common.dataModel.mine.queried(called(searched))}</p>}
+      {referring ? <p>{common.dataModel.mine.referenced(names.collection(referring), names.field(referring, role))}</p> : searched && <p>{common.dataModel.mine.queried(names.collection(searched))}</p>}
       {use && <p><span class="soft">{t.got.for}</span> {term(use)}</p>}
       {by && <p>{t.got.by[by]}</p>}
-      <p class="soft">{t.got.what}</p>
+      {received.channel === "module-output" && <p>{common.mySummary.recipient.computed}</p>}
+      {(items.length > 0 || typeof gives === "string") && <p class="soft">{t.got.what}</p>}
       <ul class="gave">
-        {items.map(({ name, form, mark }) => mark && (
-          <li key={`${name} ${form}`}><MarkSign mark={mark} /> {name} <span class="soft">{mark === "generalised" ? inWords(form) : common.marks[mark]![0].toLocaleLowerCase(language)}</span></li>
-        ))}
+        {items.map(({ name, form }) => <li key={`${name} ${form}`}>{name} <span class="soft">({common.mySummary.recipient.forms[form] ?? inWords(form)})</span></li>)}
         {typeof gives === "string" && <li>{plain(gives)}</li>}
       </ul>
-      {received.also && <p class="small">{t.got.also} <span lang="en">{received.also.map(plain).join(", ")}</span></p>}
+      {received.also && <Also facts={received.also} />}
       {gone.length > 0 && <p class="soft small">{t.got.maybe(list(gone))}</p>}
       <p class="soft small">{t.got.times(times, number(times), day(last))}</p>
-      {held.pseudonym && <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>{isOpen ? t.got.fewer : t.got.each}</button>}
+      {held.pseudonym && <button type="button" class="quiet" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>{isOpen ? t.got.fewer : t.got.each}</button>}
       {isOpen && <Times held={held} received={received} own={own} />}
     </li>
   );

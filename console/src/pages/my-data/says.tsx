@@ -4,12 +4,14 @@ import { useState } from "preact/hooks";
 import { hasEnded, lastDayOf } from "../../agreement/ends";
 import type { Plan } from "../../agreement/plan";
 import { closeDialog, Dialog } from "../../parts/dialog";
-import { plain } from "../../parts/plain";
+import { capital, plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import type { Refusal } from "../../session/api";
 import { call, refusalOf } from "../../session/session";
 import { useWords } from "../../state";
+import { Fold } from "./fold";
 import type { Choice, Held } from "./held";
+import { useNames } from "./use-names";
 import { type Use, usesOf } from "./uses";
 
 /** Runs one change at a time, and has the page fetched anew after it. */
@@ -39,18 +41,17 @@ function Sure({ of, object, close }: { of: Use; object: () => void; close: () =>
 }
 
 function UseRow({ of, held: { subject, restricted }, again }: { of: Use; held: Held; again: () => void }): VNode {
-  const { t: { myData: { say: t } }, term, day, list } = useWords();
+  const { t: { myData: { say: t }, mySummary: { choices } }, term, day, list } = useWords();
   const { isBusy, refusal, change } = useChange(again);
   const [isAsked, setAsked] = useState(false);
   const path = `v1/subjects/${encodeURIComponent(subject)}/choices/${encodeURIComponent(of.use)}`;
   const choose = (choice: Choice["choice"]): void => change(() => call(path, { method: "PUT", body: { choice } }));
   const held = of.own ?? of.inherited, isNo = held?.choice === "objected";
-  const name = term(of.use);
+  const state = held?.choice ?? (of.asksAlways ? "off" : of.asks ? "partly" : of.mayEnd ? "on" : "required");
   // What was said yes to goes by that; and a pause stops all.
   const stays = restricted || (held && !isNo) || !of.mayEnd || of.asksAlways ? [] : of.stays;
   return (
-    <li class="card use">
-      <h3>{name.charAt(0).toUpperCase() + name.slice(1)}</h3>
+    <Fold title={capital(term(of.use))} note={choices.states[state]}>
       {of.parties.length > 0 && <p class="place">{t.who(list(of.parties.map(plain)))}</p>}
       <p>
         {held ? (isNo ? t.saidNo : t.saidYes)(day(held.since)) : of.asksAlways ? t.ask : of.mayEnd ? t.go : t.need}
@@ -60,6 +61,8 @@ function UseRow({ of, held: { subject, restricted }, again }: { of: Use; held: H
       </p>
       {!held && !restricted && of.asks && of.unasked.length > 0 && <p>{t.unasked(list(of.unasked.map(plain)))}</p>}
       {!held && !restricted && of.otherwise.length > 0 && <p>{t.otherwise(list(of.otherwise.map(plain)))}</p>}
+      {of.hasStatistics && <p>{choices.statistics}</p>}
+      {of.hasJobs && <p>{choices.models}</p>}
       {stays.map(({ why, parties }) => <p key={why}>{t.stays[why](list(parties.map(plain)))}</p>)}
       <p class="buttons">
         {of.own && <button type="button" disabled={isBusy} onClick={() => (of.isCoveredTwice ? choose("objected") : change(() => call(path, { method: "DELETE" })))}>{t.back}</button>}
@@ -70,32 +73,35 @@ function UseRow({ of, held: { subject, restricted }, again }: { of: Use; held: H
       </p>
       {isAsked && <Sure of={of} object={() => choose("objected")} close={() => setAsked(false)} />}
       {refusal && <RefusalPanel refusal={refusal} />}
-    </li>
+    </Fold>
   );
 }
 
 export function Says({ held, plan, again }: { held: Held; plan: Plan; again: () => void }): VNode {
-  const { t: { myData: t, dataModel: { mine } }, list, called } = useWords();
+  const { t: { myData: t, mySummary, workloads, dataModel: { mine } }, list } = useWords(), called = useNames().collection;
   const unpaused = plan.flows.filter((flow) => flow.readsHolds && !hasEnded(lastDayOf(plan, flow), Date.now()));
   const parties = new Set(unpaused.map(({ to }) => plain(to))), collections = new Set(unpaused.flatMap(({ fields }) => fields.map(({ collection }) => called(collection))));
   const pause = useChange(again);
   const path = `v1/subjects/${encodeURIComponent(held.subject)}/restriction`;
   return (
     <>
-      <h2>{t.say.title}</h2>
-      <p class="soft">{t.say.text}</p>
-      <ul class="cards wide">
-        {usesOf(plan, held.choices ?? []).map((use) => <UseRow key={use.use} of={use} held={held} again={again} />)}
+      <h2 id="choices" tabIndex={-1}>{t.say.title}</h2>
+      <p class="soft">{t.say.text} {(held.workloads || plan.mirror.party) && workloads.mine.choices}</p>
+      <ul class="fold-lines">
+        {usesOf(plan, held.choices ?? []).map((use) => <li key={use.use} class="use"><UseRow of={use} held={held} again={again} /></li>)}
+        <li>
+          <Fold title={t.pause.title} note={held.restricted ? mySummary.choices.paused : ""}>
+            <p>{held.restricted ? <b>{t.pause.isOn}</b> : t.pause.text}</p>
+            {unpaused.length > 0 && <p>{mine.pause(list([...parties]), list([...collections]))}</p>}
+            <p>
+              <button type="button" disabled={pause.isBusy} onClick={() => pause.change(() => call(path, { method: held.restricted ? "DELETE" : "PUT" }))}>
+                {held.restricted ? t.pause.end : t.pause.start}
+              </button>
+            </p>
+            {pause.refusal && <RefusalPanel refusal={pause.refusal} />}
+          </Fold>
+        </li>
       </ul>
-      <section class="panel apart" aria-labelledby="pause">
-        <h2 id="pause">{t.pause.title}</h2>
-        <p>{held.restricted ? <b>{t.pause.isOn}</b> : t.pause.text}</p>
-        {unpaused.length > 0 && <p>{mine.pause(list([...parties]), list([...collections]))}</p>}
-        <button type="button" disabled={pause.isBusy} onClick={() => pause.change(() => call(path, { method: held.restricted ? "DELETE" : "PUT" }))}>
-          {held.restricted ? t.pause.end : t.pause.start}
-        </button>
-        {pause.refusal && <RefusalPanel refusal={pause.refusal} />}
-      </section>
     </>
   );
 }

@@ -15,6 +15,9 @@ export interface Use {
   asksAlways: boolean;
   /** Some flow ends for who objects. */
   mayEnd: boolean;
+  /** Some flow makes statistics, or a job makes a product, from many people. */
+  hasStatistics: boolean;
+  hasJobs: boolean;
   own?: Choice;
   /** Of a use above it, which holds here too. */
   inherited?: Choice;
@@ -47,8 +50,8 @@ function whyStays(flow: Flow, use: string, choices: Choice[]): Stay | undefined 
 /** As docs/agreement.md says what an objection and a consent do. A flow that has expired by `at` uses no data. */
 export function usesOf(plan: Plan, choices: Choice[], at = Date.now()): Use[] {
   const { servedBy } = plan, flows = plan.flows.filter((flow) => !hasEnded(lastDayOf(plan, flow), at));
-  // What goes to people themselves goes on for those who objected, but for marketing.
-  const meant = flows.filter(({ kind, toSubject, use }) => kind !== "aggregate" && use && (!(toSubject && kind === "gives") || isBeneath(use, "marketing")));
+  // What goes to people themselves goes on for those who objected, unless it needs their consent or is marketing.
+  const meant = flows.filter(({ kind, toSubject, use, basis }) => use && (!(toSubject && kind === "gives") || basis === "consent" || isBeneath(use, "marketing")));
   const names = [...new Set([...meant.map(({ use }) => use), ...choices.map(({ use }) => use)])];
   const partiesOf = (some: Flow[]): string[] => [...new Set(some.map(({ to }) => to))];
   return names.map((use): Use => {
@@ -64,6 +67,7 @@ export function usesOf(plan: Plan, choices: Choice[], at = Date.now()): Use[] {
       asks: here.some(({ basis }) => basis === "consent"),
       asksAlways: here.length > 0 && here.every(({ basis }) => basis === "consent"),
       mayEnd: here.some(endsByObjection),
+      hasStatistics: here.some(({ kind }) => kind === "aggregate"), hasJobs: here.some(({ makes }) => makes),
       isCoveredTwice: own?.choice === "consented" && above?.choice === "consented",
       ...(own && { own }), ...(!own && above && { inherited: above }),
       stays: STAYS.map((why) => ({ why, parties: partiesOf(here.filter((flow) => whyStays(flow, use, choices) === why)) })).filter(({ parties }) => parties.length > 0),

@@ -1,0 +1,43 @@
+import type { VNode } from "preact";
+
+import type { Plan } from "../../agreement/plan";
+import { trusteeOf } from "../../agreement/succession";
+import { plain } from "../../parts/plain";
+import { useWords } from "../../state";
+import { judgeAbroad } from "./abroad";
+import type { Held } from "./held";
+
+/** Who holds the data, and whether any went abroad. `plans` has the newest version first. */
+export function Summary({ held, plans }: { held: Held; plans: Plan[] }): VNode {
+  const { t: all, countries, home } = useWords();
+  const t = all.mySummary;
+  const plan = plans[0]!;
+  const trustee = trusteeOf(plan);
+  const { verdict, ways, hasLinks } = judgeAbroad(held, plans);
+  const mayHaveCopy = Boolean(held.workloads?.length) || plans.some(({ mirror }) => mirror.party);
+  return (
+    <>
+      <p class="lead">
+        {t.holder(plain(trustee.legalName || trustee.name), countries(trustee.countries))}{" "}
+        {plan.mirror.party ? t.appCopy : mayHaveCopy && t.possibleAppCopy}
+      </p>
+      <section class={`panel transfers ${verdict}`} aria-labelledby="transfers">
+        <h2 id="transfers">{t.abroad.verdicts[verdict]}</h2>
+        <ul>
+          {hasLinks && verdict !== "yes" && <li>{t.abroad.links}</li>}
+          {ways.map((one) => (
+            <li key={one.way}>{t.abroad.ways[one.way](countries(one.countries))}</li>
+          ))}
+          {hasLinks && verdict === "yes" && <li>{t.abroad.links}</li>}
+          {mayHaveCopy && verdict === "unrecorded" && <li>{t.abroad.app}</li>}
+        </ul>
+        <details>
+          <summary>{t.abroad.explain}</summary>
+          <p>{t.abroad.meaning(home(plan))}</p>
+          <p>{t.abroad.limits}</p>
+          <p>{t.abroad.publicLog}</p>
+        </details>
+      </section>
+    </>
+  );
+}
