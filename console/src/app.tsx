@@ -1,8 +1,8 @@
 import type { ComponentChildren, ComponentType, VNode } from "preact";
 import { useEffect, useErrorBoundary, useMemo, useRef } from "preact/hooks";
 
-import { Badge } from "./pages/awaiting/badge";
-import { useAwaitingTotal } from "./pages/awaiting/store";
+import { Badge } from "./pages/findings/badge";
+import { useAwaiting } from "./pages/findings/store";
 import { TroublePanel } from "./parts/states";
 import { goHome, pagesOf } from "./roles";
 import { useSession } from "./session/session";
@@ -70,7 +70,7 @@ export function App({ pages, corner, notice, foot, isClosed }: Properties): VNod
   const session = useSession();
   const who = "who" in session ? session.who.party || session.who.subject : "";
   const main = useRef<HTMLElement>(null);
-  const shown = useRef(page), toSign = useAwaitingTotal();
+  const shown = useRef(page), toSign = useAwaiting().length;
   useEffect(() => {
     document.documentElement.lang = words.language;
     document.documentElement.dataset["theme"] = theme;

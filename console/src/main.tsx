@@ -1,8 +1,9 @@
 import { render, type VNode } from "preact";
 
 import { App } from "./app";
-import { AwaitingWatcher } from "./pages/awaiting/watcher";
+import { FindingsWatch } from "./pages/findings/watch";
 import { Front } from "./pages/front";
+import { HowTo } from "./parts/command";
 import { lazily } from "./parts/lazily";
 import { plain } from "./parts/plain";
 import { Account, EndedSession } from "./session/account";
@@ -18,6 +19,7 @@ const next = {
 /** The rest comes when it is opened. */
 const pages = {
   front: Front, ...next,
+  findings: lazily(() => import("./pages/findings/findings")),
   report: lazily(() => import("./pages/report/report")),
   proposals: lazily(() => import("./pages/proposals/proposals")),
   modules: lazily(() => import("./pages/modules/modules")),
@@ -32,11 +34,11 @@ function Foot(): VNode {
   const { t } = useWords();
   const log = useLog();
   const trustee = log.phase === "open" ? log.adoptions[0]?.plan.parties.find(({ role }) => role === "trustee")?.name : undefined;
-  return <>{t.footer(plain(trustee ?? ""))} <code>holdfast verify {new URL("./log", document.baseURI).href} --party KEY …</code></>;
+  return <>{t.footer(plain(trustee ?? ""))} <HowTo page="verify" line={`holdfast verify ${new URL("./log", document.baseURI).href} --party KEY …`} /></>;
 }
 
 void refresh();
-render(<App pages={pages} corner={<><Account /><AwaitingWatcher /></>} notice={<EndedSession />} foot={<Foot />} />, document.getElementById("app")!);
+render(<App pages={pages} corner={<><Account /><FindingsWatch /></>} notice={<EndedSession />} foot={<Foot />} />, document.getElementById("app")!);
 followLog();
 followSession();
 setTimeout(prepareWords);

@@ -1,9 +1,9 @@
 import { getSession, type Session } from "./session/session";
-import { linkTo, type Page } from "./state";
+import { linkTo, type Page, previousRoute } from "./state";
 
 const open: Page[] = ["front", "border", "agreement", "evidence", "report"];
 
-/** Each role's pages; the first is where it begins. */
+/** Each role's pages, after Findings. */
 const pages: Record<string, Page[]> = {
   trustee: ["border", "health", "evidence", "agreement", "proposals", "modules", "workloads", "report", "front"],
   overseer: ["border", "health", "evidence", "agreement", "proposals", "modules", "workloads", "report", "front"],
@@ -15,10 +15,12 @@ export function pagesOf(session: Session, shown?: Page): Page[] {
   if (shown === "my-data") return ["my-data"];
   if (session.phase !== "in" && session.phase !== "ended") return open;
   if (session.who.subject) return ["my-data", ...open];
-  return session.who.roles.map((role) => pages[role]).find(Boolean) ?? open;
+  return ["findings", ...(session.who.roles.map((role) => pages[role]).find(Boolean) ?? open)];
 }
 
-/** To the page that this caller sees first. */
+/** Goes to the caller's first page. A party that came by a link to a particular view, or to a page that needs a session, returns there. */
 export function goHome(): void {
-  location.replace(linkTo(pagesOf(getSession())[0]!));
+  const own = pagesOf(getSession()), from = previousRoute();
+  const returns = from && own[0] === "findings" && own.includes(from.page) && (from.hash.includes("?") || !open.includes(from.page));
+  location.replace(returns ? from.hash : linkTo(own[0]!));
 }

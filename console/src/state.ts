@@ -142,6 +142,10 @@ export function tellForged(index: number): void {
   if (open.phase === "open" && !open.opened.trouble) log.set({ ...open, opened: { ...open.opened, trouble: { code: "forged", where: String(index) } } });
 }
 
+/** The browser remembers a failed check of every entry until a later check of that log passes. */
+export const rememberCheck = ({ origin }: Opened, hasFailed: boolean): void => storage.set("failed-check", hasFailed ? origin : undefined);
+export const hasFailedCheck = ({ origin }: Opened): boolean => storage.get("failed-check") === origin;
+
 /** Shows a log that somebody chose. */
 export function openLog(next: Source): Promise<void> {
   source = next;
@@ -220,7 +224,7 @@ export function followSize(): () => void {
 
 // ---- which page
 
-export const PAGES = ["front", "border", "agreement", "evidence", "report", "proposals", "modules", "workloads", "health", "my-data", "sign-in"] as const;
+export const PAGES = ["front", "findings", "border", "agreement", "evidence", "report", "proposals", "modules", "workloads", "health", "my-data", "sign-in"] as const;
 export type Page = (typeof PAGES)[number];
 export interface Route {
   page: Page;
@@ -245,7 +249,11 @@ function readRoute(): Route {
 
 takeLink();
 const route = new Shared(readRoute());
-addEventListener("hashchange", () => {
+let previous: { page: Page; hash: string } | undefined;
+/** Where the reader was before this page. */
+export const previousRoute = (): typeof previous => previous;
+window.addEventListener("hashchange", ({ oldURL }) => {
+  previous = { page: route.get().page, hash: new URL(oldURL).hash };
   takeLink();
   route.set(readRoute());
 });

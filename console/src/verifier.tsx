@@ -11,7 +11,7 @@ import { Evidence } from "./pages/evidence";
 import { Front } from "./pages/front";
 import { ReceiptPanel } from "./pages/receipt-panel";
 import Report from "./pages/report/report";
-import { Command } from "./parts/command";
+import { Manual } from "./parts/command";
 import { filesOf, type LogFolder, logIn } from "./parts/folder";
 import { plain } from "./parts/plain";
 import { fetchCheckpoint, followLog, linkTo, openLog, type Page, useWords } from "./state";
@@ -57,8 +57,7 @@ function AtAddress({ open }: { open: Open }): VNode {
       {state === "none" && (
         <div class="verdict bad" role="alert">
           <p><b>{t.none}</b></p>
-          <p>{t.noneText}</p>
-          <Command line={`holdfast log export log-copy --log ${typed.trim()}`} />
+          <p>{t.noneText} <Manual page="console" /></p>
         </div>
       )}
     </section>
@@ -107,14 +106,14 @@ function Start({ open }: { open: Open }): VNode {
 
 function Kept(): VNode {
   const { t } = useWords();
-  const [chosen, setChosen] = useState<{ name: string; address: string }>();
+  const [chosen, setChosen] = useState<{ name: string }>();
   const open: Open = (name, source) => {
     if (!chosen) followLog();
-    setChosen({ name, address: "base" in source ? source.base.replace(/\/$/, "") : name });
+    setChosen({ name });
     location.hash = linkTo("evidence", { check: 1 });
     void openLog(source);
   };
-  const foot = <>{t.kept.foot} <code>holdfast verify {plain(chosen?.address ?? "https://trustee.example/log")} --party KEY …</code></>;
+  const foot = <>{t.kept.foot} <Manual page="verify" /></>;
   const start = useMemo(() => ({ front: () => <Start open={open} /> }), []);
   if (!chosen) return <App pages={start} corner={null} foot={foot} isClosed />;
   // Loading the page anew is the one way to forget all that was read of a log.

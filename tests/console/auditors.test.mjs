@@ -36,7 +36,7 @@ test("an auditor sees every figure, and none after signing out", () => visit(asy
   await go(page, "#/border");
   await people(page, "unknown");
   assert.deepEqual(said, []);
-}, { as: "party:treasury" }));
+}, { as: "party:treasury", path: "#/border" }));
 
 test("a person's export is checked against the commitments", () => visit(async (page, _, said) => {
   await page.getByText("about you against the signed audit log").waitFor();

@@ -37,6 +37,7 @@ test("what went shows the form in which it went, whatever is agreed now", () => 
   assert.deepEqual(lane.marks, ["token"]);
   const found = supportAfter([readPlan(document)], { gives: { profile: { birthdate: "year" } }, lookup: ["profile.email"] });
   assert.deepEqual(found.lane.marks, ["clear", "generalised"]);
+  assert.deepEqual([lane.passage.clear, found.lane.passage.clear], [[], ["profile.email"]]);
 });
 
 test("what went by a flow, or to a party, that the agreement has no more still crossed the border", () => {

@@ -191,13 +191,13 @@ test("a receipt is checked, with its entry or without, and so is the data that c
 
 test("a server without an agreement says what comes next", () => visit(async (page) => {
   await page.getByRole("heading", { name: "No agreement yet" }).waitFor();
-  await page.locator(".next code", { hasText: "holdfast agreement adopt" }).waitFor();
+  await page.locator(".next li", { hasText: "The trustee adopts it." }).waitFor();
 }, {}, given.empty));
 
 fullTest("before the first agreement nobody can sign in, and the page says what comes first", () => visit(async (page) => {
   await page.getByRole("heading", { name: "Sign-in is not available yet" }).waitFor();
-  assert.deepEqual(await page.locator(".next code").allTextContents(), [
-    "holdfast agreement check agreement.yaml", "holdfast agreement sign agreement.yaml --key NAME.key -o agreement.signed", "holdfast agreement adopt agreement.signed --as TRUSTEE",
+  assert.deepEqual(await page.locator(".next li").allTextContents(), [
+    "The parties agree on the text.", "The operator, trustee and overseer sign it in turn, each with their own key.", "The trustee adopts it.",
   ]);
 }, {}, given.emptyConsole, "#/sign-in"));
 

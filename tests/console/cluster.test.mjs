@@ -24,7 +24,7 @@ check("a log reader requests a ticket, and sees no manifests or findings", { as:
   await page.getByText("The manifests are not public").waitFor();
 });
 
-check("the trustee approves the ticket, and can sign only the manifests of the statement", { as: "party:oracle" }, async (page) => {
+check("the trustee approves the ticket, and can sign only the manifests of the statement", { as: "party:oracle", path: "#/border" }, async (page) => {
   const dialog = page.getByRole("dialog");
   await page.getByRole("button", { name: /^Approve/ }).click();
   await dialog.getByText(given.markup).waitFor();

@@ -47,10 +47,10 @@ test("the report and the verdict tell of the key", () => visit(async (page) => {
 }, { path: REPORT }));
 
 test("the server's ends are findings where they are near", () => visit(async (page) => {
-  await page.locator(".finding", { hasText: "A flow or the agreement expires soon" }).getByText(until("support")).waitFor();
-  await page.locator(".finding", { hasText: "A flow or the agreement has expired" }).getByText("The flow “history”").waitFor();
-  assert.equal(await page.getByText(until("agreement")).count(), 0);
-}, { as: "party:oracle", path: "#/health" }));
+  await page.locator(".finding", { hasText: "A flow expires soon" }).getByText(day("support")).waitFor();
+  await page.locator(".finding", { hasText: "A flow has expired" }).getByText("The flow “history”").waitFor();
+  assert.equal(await page.getByText(day("agreement")).count(), 0);
+}, { as: "party:oracle" }));
 
 fullTest("in French", () => visit(async (page) => {
   assert.ok((await endsOn(page, "Les échéances"))[0].includes(day("agreement", "fr-FR")));

@@ -25,7 +25,6 @@ test("what needs a hand stands first, and the trustee confirms the clock by a bu
   await page.route("**/v1/status", async (route) => {
     const answer = await route.fetch(), status = await answer.json();
     status.clock["clock.stepped"] = "the clock was set by two hours";
-    status.notices = notices;
     status.storage.bytes_free = 1e8;
     status.certificates["server-until"] = new Date(Date.now() + 3 * 86_400_000).toISOString();
     return route.fulfill({ response: answer, json: status });
@@ -37,11 +36,10 @@ test("what needs a hand stands first, and the trustee confirms the clock by a bu
   await page.goto(page.url().replace(/#.*/, "#/health"));
   await page.reload();
   await page.getByRole("heading", { name: "The disk is nearly full" }).waitFor();
-  assert.deepEqual((await page.locator(".finding h3").allTextContents()).slice(0, 5),
-    ["The disk is nearly full", "The server’s clock needs confirmation", "A recipient’s erasures are overdue", "The server’s certificate expires soon", "The console’s certificate expires soon"]);
+  assert.deepEqual((await page.locator(".finding h3").allTextContents()).slice(0, 4),
+    ["The disk is nearly full", "The server’s clock needs confirmation", "The server’s certificate expires soon", "The console’s certificate expires soon"]);
   const [confirmed] = await Promise.all([page.waitForRequest("**/v1/clock"), page.getByRole("button", { name: /^Confirm that the time is/ }).click()]);
   assert.match(confirmed.postDataJSON().time, /^\d{4}-/);
-  await page.getByText("bytedance is late confirming 2 erasures").waitFor();
   await page.route("**/v1/orders", (route) => route.fulfill({ json: { suspended: [], notices } }));
   await page.getByRole("link", { name: "Overview" }).click();
   await page.locator(".stopped-now").getByText("bytedance is late confirming 2 erasures").waitFor();
@@ -49,26 +47,20 @@ test("what needs a hand stands first, and the trustee confirms the clock by a bu
   await page.unrouteAll({ behavior: "ignoreErrors" });
 }, { as: "party:oracle" }));
 
-test("who is away, what ends and what waits; an erasure is given its time", () => visit(async (page) => {
+test("unreachable witnesses and servers, and the queues", () => visit(async (page) => {
   await page.route("**/v1/status", async (route) => {
     const answer = await route.fetch(), status = await answer.json();
     const ago = (seconds) => new Date(Date.parse(status.clock.time) - seconds * 1000).toISOString();
-    const end = (days) => ({ until: ago(-days * 86_400).slice(0, 10), ...(days < 0 ? { ended: true } : { "days-left": days }) });
     status.witnesses = [{ witness: "gone", problem: "connection refused" }, { witness: "silent", "behind-since": ago(301) }, { witness: "busy", "behind-since": ago(2) }, { witness: "there" }];
     status.servers = [{ id: 1, name: "east", state: "leading" }, { id: 2, name: "west", state: "away" }, { id: 3, name: "north", state: "following" }];
-    status.ends = [{ agreement: "us-users", ...end(-20) }, { flow: "old", ...end(-8) }, { flow: "over", ...end(-1) }, { flow: "near", ...end(29) }, { flow: "far", ...end(30) }];
-    status["erasures-unfinished"] = 1;
     return route.fulfill({ response: answer, json: status });
   });
   await page.route("**/metrics", (route) => route.fulfill({ body: 'holdfast_statistic{name="evidence_waiting"} 12\nholdfast_statistic{name="erasures_waiting"} 7\n' }));
   await page.getByRole("link", { name: "Health" }).click();
   const found = (title) => page.locator(".finding", { hasText: title }), named = (title) => found(title).locator("b").allTextContents();
-  assert.match(await found("An erasure is in progress").textContent(), /If it takes more than an hour/);
-  assert.equal(await page.getByText("systemctl restart").count(), 0);
+  await found("A server is unreachable").waitFor();
   assert.deepEqual(await named("A witness is unreachable"), ["gone", "silent"]);
   assert.deepEqual(await named("A server is unreachable"), ["west (2)"]);
-  assert.deepEqual(await named("A flow or the agreement expires soon"), ["The flow “near”"]);
-  assert.deepEqual(await named("A flow or the agreement has expired"), ["The agreement “us-users”", "The flow “over”"]);
   assert.deepEqual(await page.locator(".tiles div", { hasText: "waiting" }).allTextContents(), ["Entries waiting to be written12", "Erasures waiting7"]);
   await page.unrouteAll({ behavior: "ignoreErrors" });
 }, { as: "party:oracle" }));

@@ -27,6 +27,11 @@ test("it is made for any period, and saved as a file that needs nothing", () => 
   await alone.close();
   await page.getByRole("button", { name: "Last year" }).click();
   await page.getByText("The evidence does not cover this period").waitFor();
+  for (const [now, week] of [["2021-01-03T23:59:00Z", "from=2020-12-21&to=2020-12-27"], ["2021-01-04T00:00:00Z", "from=2020-12-28&to=2021-01-03"]]) {
+    await page.clock.setFixedTime(now);
+    await page.getByRole("button", { name: "Last week" }).click();
+    assert.equal(await page.evaluate("location.hash"), `#/report?${week}`);
+  }
   assert.deepEqual(said, []);
 }, { path: "#/report" }));
 

@@ -11,13 +11,13 @@ const signedIn = (page, name) => page.locator(".account", { hasText: name }).get
 
 test("the page to sign in is good", isGood("#/sign-in", ".sign-in-form"));
 
-test("a party signs in with its key file, and begins where its role does", () => visit(async (page, _, said) => {
+test("a party signs in with its key file, and begins on the findings", () => visit(async (page, _, said) => {
   const sent = [];
   page.on("request", (request) => sent.push(request.postData() ?? ""));
   await page.locator("input[type=file]").setInputFiles(keyOf("treasury"));
   await page.getByRole("button", { name: "Sign in as treasury" }).click();
   await signedIn(page, "treasury");
-  await page.getByRole("heading", { name: "What crossed the border" }).waitFor();
+  await page.getByRole("heading", { name: "Findings" }).waitFor();
   assert.ok(sent.some((body) => body.includes("\u2014 treasury")), "a signature went");
   assert.ok(!sent.some((body) => body.includes("PRIVATE")), "the key did not");
   await page.getByRole("button", { name: "Sign out" }).click();
@@ -37,7 +37,7 @@ test("a sign-in has navigated when the menu appears, and a stale response does n
   });
   await page.goto("about:blank");
   await page.goto(await server.linkForParty("treasury"));
-  assert.equal(await page.evaluate("window.addressAtMenu"), "#/border");
+  assert.equal(await page.evaluate("window.addressAtMenu"), "#/findings");
   await signedIn(page, "treasury");
   assert.equal(await page.getByRole("dialog", { name: "You were signed out" }).count(), 0);
 }));

@@ -65,3 +65,26 @@ test("the English text makes no absolute claim", () => {
   assert.ok(textsIn(catalogues.en).length > 1000);
   assert.deepEqual(matching(catalogues.en, /\b(nobody|no one|nothing|never|no personal data|anonymous)\b/i), []);
 });
+
+test("no text contains a shell command, because only the trustee sees those", () => {
+  for (const catalogue of Object.values(catalogues))
+    assert.deepEqual(matching(catalogue, /\b(holdfast|systemctl|journalctl|openssl|kubectl) [a-z-]/), []);
+});
+
+test("a server's message keeps its facts and loses its commands", async () => {
+  const { withoutCommands } = await server.ssrLoadModule("/src/parts/server-text.ts");
+  for (const [message, shown = message] of [
+    ["no ticket is open (holdfast ticket ask desk)", "no ticket is open"],
+    ["ticket 4 has ended; ask for another: holdfast ticket ask desk", "ticket 4 has ended; ask for another"],
+    ["it was withdrawn; next: holdfast module release", "it was withdrawn"],
+    ["no sandbox; run 'holdfast doctor' for details. Two layers are required", "no sandbox. Two layers are required"],
+    ["restore a backup, or run 'holdfast repair' to see what it would drop", "restore a backup"],
+    ["another holdfast process holds 'a.b'; stop it first"],
+  ])
+    assert.equal(withoutCommands(message), shown);
+});
+
+test("a finding has the same values in each language", () => {
+  const valuesOf = ({ findings }) => Object.entries(findings.kinds).map(([kind, [, text]]) => [kind, text.match(/\{\w+\}/g)?.sort()]);
+  assert.deepEqual(valuesOf(catalogues.fr), valuesOf(catalogues.en));
+});

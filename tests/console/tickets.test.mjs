@@ -70,7 +70,7 @@ test("the trustee approves it for less, sees what leaves by it, ends it, and ref
 test("who answers too late is told so in French, above the server's own words", () => visit(async (page) => {
   const late = await ask("a login that is lost");
   await page.goto(await server.linkForParty("oracle"));
-  await page.getByRole("button", { name: `Approuver … Ticket ${late}` }).click();
+  await page.locator(".finding", { hasText: `ticket ${late}.` }).getByRole("link", { name: "Approuver …" }).click();
   await callAs("bytedance", `/v1/tickets/${late}`, "DELETE");
   await sign(page, "Signer et approuver");
   await dialog(page).getByText("Ce ticket a reçu une réponse ou a pris fin entre-temps.").waitFor();

@@ -119,8 +119,7 @@ test("who opened it ends the emergency, another party reviews it, and each page 
   const health = (page, title) => page.goto(`${server.url}#/health`).then(() => page.getByRole("heading", { name: title }).waitFor());
   await visit(async (page, _, said) => {
     await health(page, "Emergency access is open");
-    await page.getByRole("link", { name: "Go to the Border page" }).click();
-    await stopped(page).getByRole("button", { name: "End emergency access … rescue" }).click();
+    await page.getByRole("link", { name: "End emergency access …" }).click();
     assert.match(await dialog(page).locator("pre").textContent(), /\norder: close [0-9a-f]{64}\n/);
     await sign(page, "oracle", "Sign and end access as oracle");
     await dialog(page).getByText("Emergency access ended").waitFor();

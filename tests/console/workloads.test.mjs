@@ -55,7 +55,7 @@ check("the operator sees what runs, but no activity; the page is also in French"
   await row(page, "pay.example.ie:443").getByText("10 MiB par jour").waitFor();
 });
 
-check("the auditor reads bytes and blocked attempts, then reviews, signs and releases", { as: "party:treasury" }, async (page) => {
+check("the auditor reads bytes and blocked attempts, then reviews, signs and releases", { as: "party:treasury", path: "#/border" }, async (page) => {
   await figure(page, "pay.example.ie:443", "Sent", "6.8 KiB");
   await figure(page, "port 8000", "Connections", "41");
   await go(page, "#/evidence?check=1");
@@ -81,7 +81,7 @@ check("the auditor reads bytes and blocked attempts, then reviews, signs and rel
   await page.getByText("Version 2 has been in force since").waitFor();
 });
 
-check("the trustee closes a destination by suspending its party, and stops an instance", { as: "party:oracle" }, async (page) => {
+check("the trustee closes a destination by suspending its party, and stops an instance", { as: "party:oracle", path: "#/border" }, async (page) => {
   const dialog = page.getByRole("dialog");
   await page.getByRole("button", { name: "Suspend …" }).click();
   await dialog.getByLabel("Target").selectOption("party payments");

@@ -90,6 +90,8 @@ export interface Passage {
   people: number;
   /** In which data went, by the entries: "clear", "first 3". */
   forms: string[];
+  /** The fields that went in the clear, sorted: "profile.email". */
+  clear: string[];
   /** Refusals by their reason. */
   refused: Record<string, number>;
   /** Releases in each of TREND equal parts of the time. */

@@ -9,6 +9,7 @@ import { isWithheld } from "./private";
 interface Open extends Passage {
   met: Set<string>;
   given: Set<string>;
+  unmasked: Set<string>;
 }
 
 /** Counts what went through, flow by flow and party by party. */
@@ -43,6 +44,7 @@ export class Passages {
         // A lookup, a query, a page with its record keys and a handover reveal more than `gives`.
         const besides = entry.collection || entry.query ? Object.keys(disclosedBy(this.planOf(entry), { ...entry, gives: {} })) : [];
         if (handover || entry.lookup || besides.length > 0) passage.given.add("clear");
+        this.addClearFields(passage, entry);
         const part = Math.floor(((Date.parse(entry.at) - this.since) / (this.until - this.since)) * TREND);
         passage.trend[Math.min(Math.max(part, 0), TREND - 1)]!++;
         return;
@@ -69,7 +71,7 @@ export class Passages {
   }
 
   result(): Passage[] {
-    return Array.from(this.all.values(), ({ met, given, ...passage }) => ({ ...passage, people: met.size, forms: [...given] }));
+    return Array.from(this.all.values(), ({ met, given, unmasked, ...passage }) => ({ ...passage, people: met.size, forms: [...given], clear: [...unmasked].sort() }));
   }
 
   /** What went to a party, counted as the report counts it: exports and links are not releases, and workload traffic has no figures. */
@@ -81,6 +83,12 @@ export class Passages {
       return [{ ...to, people: met, isPartial, ...(flow.startsWith(HANDOVER_MARK) ? { handovers: releases } : { releases, records, bytes }) }];
     });
     return [...passed, ...this.counts.values()];
+  }
+
+  private addClearFields({ unmasked }: Open, entry: Entry): void {
+    for (const [collection, fields] of Object.entries(disclosedBy(this.planOf(entry), entry))) {
+      for (const [field, form] of Object.entries(fields)) if (form === "clear") unmasked.add(`${collection}.${field}`);
+    }
   }
 
   private addCount(entry: Entry): void {
@@ -123,7 +131,8 @@ export class Passages {
     const known = this.all.get(key);
     if (known) return known;
     const fresh: Open = {
-      flow, party, ...(place && { place }), releases: 0, records: 0, bytes: 0, people: 0, forms: [], refused: {}, trend: Array<number>(TREND).fill(0), met: new Set(), given: new Set(),
+      flow, party, ...(place && { place }), releases: 0, records: 0, bytes: 0, people: 0, forms: [], clear: [], refused: {}, trend: Array<number>(TREND).fill(0), met: new Set(), given: new Set(),
+      unmasked: new Set(),
     };
     this.all.set(key, fresh);
     return fresh;

@@ -17,6 +17,7 @@ import { useSession } from "../session/session";
 import { followSize, linkTo, type Open, troubleOf, useLive, useRoute, useWords } from "../state";
 import { type Unit, UNITS } from "../text";
 import { BorderPicture } from "./border-picture";
+import { ClearAbroad, ClearFields } from "./clear-fields";
 import { isOfWorkload, type Lane, lanesOf, type Recipient } from "./lanes";
 import { isStopped, useStanding } from "./orders/standing";
 import { Stopped } from "./orders/stopped";
@@ -92,7 +93,8 @@ function PassageTable({ plan, at, recipients, link, isHeld }: { plan: Plan; at: 
                 <th scope="row"><a href={link(lane)}>{channel(flow) || t.border.undeclared}</a></th>
                 <td data-label={columns.to}>{declared?.toSubject ? t.border.subjects(plain(party)) : nameOf(party)}{lane.isEarlier && <small>{countries(lane.place?.countries ?? [])}</small>}
                   {declared?.links && <small>{t.files.links.short(duration(declared.links.seconds))}</small>}</td>
-                <td data-label={columns.form}>{marks.length ? marks.map((mark) => <div key={mark} class="form"><MarkSign mark={mark} /> {t.marks[mark]![0]}</div>) : "–"}</td>
+                <td data-label={columns.form}>{marks.length ? marks.map((mark) => <div key={mark} class="form"><MarkSign mark={mark} /> {t.marks[mark]![0]}
+                  {mark === "clear" && passage.clear.length > 0 && <small class="clear-fields"><ClearFields lane={lane} /></small>}</div>) : "–"}</td>
                 <td data-label={columns.releases} class="n">{number(passage.releases)}</td>
                 <td data-label={columns.people} class="n">{counted(lane, passage.people)}</td>
                 <td data-label={columns.records} class="n">{isHandover ? "–" : counted(lane, passage.records)}</td>
@@ -181,6 +183,7 @@ function Crossing({ log }: { log: Open }): VNode {
       )}
       {recipients && (
         <>
+          {counted.done === counted.all && counted.passages.length > 0 && <ClearAbroad recipients={recipients} link={link} />}
           <CountryTotals totals={counted.countries} plans={plans} link={linkFor} />
           <BorderPicture plan={plan} recipients={recipients} link={link} isHeld={isHeld} />
           <Legend marks={recipients.flatMap(({ lanes }) => lanes.flatMap(({ marks }) => marks))} />

@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 
 import type { Checked, Trouble } from "../log/api";
 import { ask } from "../log/client";
+import { Fault } from "../log/fault";
 import { parseKey } from "../log/note";
 import { Gaps } from "../parts/gaps";
 import { NotChecked } from "../parts/not-checked";
@@ -11,7 +12,7 @@ import { plain } from "../parts/plain";
 import { ReplacedKeys } from "../parts/replaced-keys";
 import { Restores } from "../parts/restores";
 import { TroublePanel } from "../parts/states";
-import { linkTo, type Open, tellForged, troubleOf, useRoute, useWords } from "../state";
+import { linkTo, type Open, rememberCheck, tellForged, troubleOf, useRoute, useWords } from "../state";
 import { storage } from "../storage";
 import { SeenBy, Unwitnessed } from "./witnessed";
 
@@ -74,10 +75,14 @@ export function CheckPanel({ log }: { log: Open }): VNode {
     ask("check", { keys: lines.filter(Boolean) }, ({ done }) => setState({ phase: "running", done }), stop.current.signal).then(
       (checked) => {
         setState({ phase: "done", checked });
+        rememberCheck(log.opened, checked.findings.length > 0 || checked.witnessed?.isMet === false);
         const forged = checked.findings.find(({ code }) => code === "forged");
         if (forged) tellForged(forged.index);
       },
-      (error: unknown) => setState({ phase: "failed", trouble: troubleOf(error) }),
+      (error: unknown) => {
+        if (error instanceof Fault && error.code !== "unreachable") rememberCheck(log.opened, true);
+        setState({ phase: "failed", trouble: troubleOf(error) });
+      },
     );
   };
   const isAsked = route.get("check") !== "";

@@ -35,7 +35,7 @@ export interface Recipient {
 }
 
 const none = (flow: string, party: string): Passage => ({
-  flow, party, releases: 0, records: 0, bytes: 0, people: 0, forms: [], refused: {}, trend: Array<number>(TREND).fill(0),
+  flow, party, releases: 0, records: 0, bytes: 0, people: 0, forms: [], clear: [], refused: {}, trend: Array<number>(TREND).fill(0),
 });
 
 export const isOfWorkload = ({ flow }: { flow: string }): boolean => flow.startsWith(ENDPOINT_MARK);

@@ -3,7 +3,7 @@ import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
 import type { Adoption } from "../log/api";
-import { Command } from "../parts/command";
+import { HowTo } from "../parts/command";
 import { plain } from "../parts/plain";
 import { Busy } from "../parts/states";
 import { send } from "../session/api";
@@ -119,8 +119,7 @@ export default function Versions({ adoptions, before, after }: { adoptions: Adop
       {refusal && (
         <section class="panel off">
           <h2>{t.none}</h2>
-          <p>{t.noneText}</p>
-          <Command line="holdfast agreement diff before.yaml after.yaml" />
+          <p>{t.noneText} <HowTo page="agreement-changes" line="holdfast agreement diff before.yaml after.yaml" /></p>
         </section>
       )}
       <h2>{t.lines}</h2>

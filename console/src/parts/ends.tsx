@@ -11,7 +11,7 @@ export function LastDay({ until, ended = hasEnded(until, Date.now()) }: { until:
   return <span class={ended ? "refused" : ""}>{(ended ? t.ended : t.until)(day(`${until}T12:00`))}</span>;
 }
 
-export function NamedEnd({ end }: { end: End }): VNode {
+function NamedEnd({ end }: { end: End }): VNode {
   const { t } = useWords();
   return <><b>{"flow" in end ? t.ends.flow(plain(end.flow)) : t.agreement.title(plain(end.agreement))}</b> · <LastDay until={end.until} ended={end.ended ?? false} /></>;
 }

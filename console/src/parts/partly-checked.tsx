@@ -2,6 +2,7 @@ import type { VNode } from "preact";
 
 import { PRIVATE_CHECKS } from "../log/private";
 import { useWords } from "../state";
+import { HowTo } from "./command";
 
 /** Says that `count` entries were read without their private parts, and what cannot be checked without them. */
 export function PartlyChecked({ count }: { count: number }): VNode {
@@ -10,7 +11,7 @@ export function PartlyChecked({ count }: { count: number }): VNode {
     <>
       <p><b>{t.title}</b> · {t.text(count, number(count))}</p>
       <ul class="unchecked">{PRIVATE_CHECKS.map((name) => <li key={name}>{t.checks[name]}</li>)}</ul>
-      <p>{t.how} {t.commandOnly} <code>holdfast verify --as</code>.</p>
+      <p>{t.how} {t.commandOnly} <HowTo page="verify" line="holdfast verify --as AUDITOR" /></p>
     </>
   );
 }

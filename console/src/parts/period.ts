@@ -15,3 +15,10 @@ export function startOf(unit: Unit, time: number, steps = 0): number {
       return new Date(year + steps, 0).getTime();
   }
 }
+
+/** The Monday and the Sunday of the last full week before `time`, in UTC. */
+export function lastWeek(time: number): [string, string] {
+  const sinceMonday = (new Date(time).getUTCDay() + 6) % 7;
+  const day = (back: number): string => new Date(time - (sinceMonday + back) * 86_400_000).toISOString().slice(0, 10);
+  return [day(7), day(1)];
+}

@@ -2,7 +2,7 @@ import type { ComponentChildren, VNode } from "preact";
 
 import type { Trouble } from "../log/api";
 import { forgetLog, linkTo, type Open, refresh, useLog, useWords } from "../state";
-import { Command } from "./command";
+import { Manual } from "./command";
 import { plain } from "./plain";
 
 export function Busy({ text }: { text?: string }): VNode {
@@ -40,8 +40,8 @@ export function NoAgreement({ title, text }: { title?: string; text?: string }):
     <section class="panel empty">
       <h1 tabIndex={-1}>{title ?? t.empty.title}</h1>
       <p>{text ?? t.empty.text}</p>
-      <ol class="next">{t.empty.steps.map(([what, line]) => <li key={line}><p>{what}</p><Command line={line} /></li>)}</ol>
-      <p class="soft small">{t.empty.then}</p>
+      <ol class="next">{t.empty.steps.map((step) => <li key={step}>{step}</li>)}</ol>
+      <p class="soft small"><Manual page="getting-started" /> {t.empty.then}</p>
     </section>
   );
 }

@@ -21,18 +21,19 @@ export interface Send {
   /** An object goes as JSON, a text as it is. */
   body?: object | string;
   headers?: Record<string, string>;
+  signal?: AbortSignal;
 }
 
 const base = new URL("./", document.baseURI);
 
 /** Asks the server that this page came from. The header tells it that no other site's page asks. */
-export async function send(path: string, { method = "GET", body, headers }: Send = {}): Promise<Response> {
+export async function send(path: string, { method = "GET", body, headers, signal }: Send = {}): Promise<Response> {
   const type = typeof body === "string" ? "text/plain" : "application/json";
   if (!base.protocol.startsWith("http")) throw new Refusal(UNREACHABLE); // a page that somebody keeps has no server
   let answer: Response;
   try {
     answer = await fetch(new URL(path.replace(/^\//, ""), base), {
-      method, cache: "no-store",
+      method, cache: "no-store", signal: signal ?? null,
       headers: { ...headers, "Holdfast-Console": "1", ...(body !== undefined && { "Content-Type": type }) },
       ...(body !== undefined && { body: typeof body === "string" ? body : JSON.stringify(body) }),
     });

@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
+import { HowTo } from "../parts/command";
 import { plain } from "../parts/plain";
 import { RefusalPanel } from "../parts/refusal";
 import { useLog, useWords } from "../state";
@@ -94,7 +95,7 @@ export function KeyForm({ label, act, only, instead }: Properties): VNode {
   const isBusy = done !== undefined;
   return (
     <form class="sign-in-form" onSubmit={(event) => { event.preventDefault(); if (file && !isBusy) void run(() => openKeyFile(file, passphrase, setDone)); }}>
-      <p class="aside small">{t.trust(plain(parties?.find(({ role }) => role === "trustee")?.name ?? ""))} <code>{instead}</code></p>
+      <p class="aside small">{t.trust(plain(parties?.find(({ role }) => role === "trustee")?.name ?? ""))} <HowTo page="console" line={instead} /></p>
       {own.length > 0 && !file && (
         <ul class="kept" aria-label={t.party.kept}>
           {own.map((key) => (

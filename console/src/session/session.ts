@@ -93,7 +93,7 @@ export function leave(now = session.get()): void {
   if (now.phase === "in" || now.phase === "ended") session.set({ phase: "out", signIn: now.signIn, isMirror: false });
 }
 
-/** Counts what this browser has changed or signed, so that the badges are updated at once. */
+/** Counts what this browser has changed or signed, so that the findings are updated at once. */
 export const ownChanges = new Shared(0);
 export const noteOwnChange = (): void => ownChanges.set(ownChanges.get() + 1);
 

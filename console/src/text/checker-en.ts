@@ -21,7 +21,7 @@ export const notChecked = {
     encoding: "that each value in an entry has the right type and encoding",
     views: "that checkpoints which other people hold belong to this same history",
   } satisfies Record<GapName, string>,
-  how: "holdfast verify checks all of these, and needs no page from the trustee.",
+  how: "The Holdfast program checks all of these, and needs no page from the trustee.",
 };
 
 /** Findings of log/check.ts, log/rules.ts and log/subjects.ts, by their codes. */

@@ -22,7 +22,7 @@ export const notChecked: typeof english.notChecked = {
     encoding: "que chaque valeur d’une entrée a le bon type et le bon encodage",
     views: "que les points de contrôle détenus par d’autres appartiennent à ce même historique",
   },
-  how: "holdfast verify vérifie tout cela, sans page du tiers de confiance.",
+  how: "Le programme Holdfast vérifie tout cela, sans page du tiers de confiance.",
 };
 
 export const ruleFindings: typeof english.ruleFindings = {

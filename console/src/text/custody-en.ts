@@ -56,7 +56,7 @@ export const custody = {
     heads: ["Workload", "Last good snapshot", "Last failure", "Last restore"],
     expired: "Expired:",
     terms: (every: string, keep: string) => `Taken at intervals of ${every}. Erased people stay in them for ${keep}.`,
-    readers: "Whoever can open a backup can read all that the workload holds.",
+    readers: "Anyone who can decrypt a backup can read all of the workload’s data.",
     off: "None. The workload’s own data is in no backup, and does not move to a new trustee.",
     volumes: "How volumes are saved and restored",
     mine: (workload: string, keep: string) =>
@@ -79,9 +79,10 @@ export const custody = {
   },
   proposal: {
     save: "Save the signed version",
-    takeover: "This version names a new trustee, so this server cannot adopt it. Send the file to the new trustee, which runs “holdfast takeover”.",
+    takeover:
+      "This version names a new trustee, so this server cannot adopt it. Send the file to the new trustee, which adopts it when it takes over.",
     offline:
-      "This version changes the log’s key, so a running server cannot adopt it. Send the file to the trustee, which runs “holdfast agreement adopt --offline”.",
+      "This version changes the log’s key, so a running server cannot adopt it. Send the file to the trustee, which adopts it while the server is stopped.",
   },
   mine: {
     title: "Who can open a backup of your data",

@@ -58,7 +58,7 @@ export const custody: typeof english.custody = {
     heads: ["Service", "Dernier instantané réussi", "Dernier échec", "Dernière restauration"],
     expired: "Expiré :",
     terms: (every, keep) => `Pris à intervalles de ${every}. Les personnes effacées y restent pendant ${keep}.`,
-    readers: "Qui peut ouvrir une sauvegarde peut lire tout ce que le service détient.",
+    readers: "Toute personne capable de déchiffrer une sauvegarde peut lire toutes les données du service.",
     off: "Aucun. Les données propres au service ne sont ni sauvegardées, ni transmises à un successeur.",
     volumes: "Sauvegarde et restauration des volumes",
     mine: (workload, keep) =>
@@ -82,9 +82,9 @@ export const custody: typeof english.custody = {
   proposal: {
     save: "Enregistrer la version signée",
     takeover:
-      "Cette version nomme un nouveau tiers de confiance : ce serveur ne peut donc pas l’adopter. Envoyez le fichier au successeur, qui exécute « holdfast takeover ».",
+      "Cette version nomme un nouveau tiers de confiance : ce serveur ne peut donc pas l’adopter. Envoyez le fichier au successeur, qui l’adopte lors de la reprise.",
     offline:
-      "Cette version change la clé du journal : un serveur en marche ne peut donc pas l’adopter. Envoyez le fichier au tiers de confiance, qui exécute « holdfast agreement adopt --offline ».",
+      "Cette version change la clé du journal : un serveur en marche ne peut donc pas l’adopter. Envoyez le fichier au tiers de confiance, qui l’adopte une fois le serveur arrêté.",
   },
   mine: {
     title: "Qui peut ouvrir une sauvegarde de vos données",

@@ -5,6 +5,7 @@ import { dataModel } from "./data-model-en";
 import { erasures } from "./erasures-en";
 import { files } from "./files-en";
 import { mySummary } from "./my-data-en";
+import { clear, findings } from "./findings-en";
 import { parties } from "./parties-en";
 import { workloads } from "./workloads-en";
 
@@ -26,7 +27,7 @@ export const en = {
   place: the,
   skip: "Skip to content",
   nav: "Pages",
-  pages: { front: "Overview", border: "Border", agreement: "Agreement", evidence: "Evidence", report: "Report", proposals: "Proposals", modules: "Modules", workloads: "Workloads", health: "Health", "my-data": "My data", "sign-in": "Sign in" },
+  pages: { findings: "Findings", front: "Overview", border: "Border", agreement: "Agreement", evidence: "Evidence", report: "Report", proposals: "Proposals", modules: "Modules", workloads: "Workloads", health: "Health", "my-data": "My data", "sign-in": "Sign in" },
   language: "Language",
   theme: "Theme",
   openPages: "Public pages",
@@ -34,7 +35,8 @@ export const en = {
   loading: "Loading the evidence …",
   retry: "Try again",
   retryIn: (minutes: number) => (minutes === 1 ? "You can try again in a minute." : `You can try again in ${minutes} minutes.`),
-  footer: (trustee: string) => `This page is served by ${trustee || "the trustee"}, the party it reports on. For an independent check, use`,
+  footer: (trustee: string) => `This page is served by ${trustee || "the trustee"}, the party it reports on. For an independent check, use the Holdfast program.`,
+  manual: (page: string) => `The manual has the steps for technical staff (${page}).`,
   version: (version: number) => `version ${version}`,
   /** Above what the server explains, in its own words. */
   inEnglish: "",
@@ -121,7 +123,7 @@ export const en = {
     "session.challenge": "Sign-in timed out. Try again.",
     "session.full": "Too many people are signed in. Try again in a minute.",
     "session.key": "The current agreement lists a different key for this party. Choose that key.",
-    "session.party": "The current agreement lists no key for this party. Sign in with a link from holdfast console.",
+    "session.party": "The current agreement lists no key for this party. Ask your technical staff for a sign-in link.",
     "session.stale": "The agreement has changed since you signed in. Sign in again.",
     "subject.erased": "The trustee has deleted this data, or is deleting it.",
     "ticket.answered": "This ticket has already been answered or ended.",
@@ -137,10 +139,10 @@ export const en = {
     title: "No agreement yet",
     text: "This server refuses deposits and reads until the operator, trustee and overseer have signed an agreement. This page will then show who receives which data.",
     steps: [
-      ["The parties agree on the text. This command lists its errors and shows which data each party could receive:", "holdfast agreement check agreement.yaml"],
-      ["The operator, trustee and overseer sign it in turn, each with their own key:", "holdfast agreement sign agreement.yaml --key NAME.key -o agreement.signed"],
-      ["The trustee adopts it:", "holdfast agreement adopt agreement.signed --as TRUSTEE"],
-    ] as [string, string][],
+      "The parties agree on the text.",
+      "The operator, trustee and overseer sign it in turn, each with their own key.",
+      "The trustee adopts it.",
+    ],
     then: "This page updates automatically when the agreement is in force.",
   },
 
@@ -185,7 +187,7 @@ export const en = {
     steps: [
       ["In this browser", "Your browser downloads the whole log, verifies its signature, and checks each release against the agreement in force at the time."],
       ["With a receipt", "Recipients get a receipt for each release. Drop the receipt file on the Evidence page to verify it in your browser."],
-      ["Independently", "The holdfast verify command does not rely on this page. It also checks limits, erasures and sealed modules. Get each party’s public key directly from that party."],
+      ["Independently", "The Holdfast program’s verifier does not rely on this page. It also checks limits, erasures and sealed modules. Get each party’s public key directly from that party."],
     ] as [string, string][],
     toEvidence: "Go to the evidence",
   },
@@ -239,7 +241,7 @@ export const en = {
       notices: "that recipients acknowledged erasure notices on time",
     },
     how: "To read the private parts, sign in as an auditor or open a copy of the log that includes its private folder.",
-    commandOnly: "Even then, this browser does not check limits, tickets or notices. For those, an auditor runs",
+    commandOnly: "Even then, this browser does not check limits, tickets or notices. For those, an auditor uses the Holdfast program.",
     good: (entries: string) => `Checked the public parts of ${entriesOf(entries)}: the signatures are valid and the releases match the agreement`,
     unknown: "unknown",
     figures: "Counts of people, records and bytes, and ticket usage, are in the private parts of entries.",
@@ -317,7 +319,7 @@ export const en = {
       same: (count: string) => `Show ${n(count, "unchanged line")}`,
       gone: "Removed:", come: "Added:",
       none: "The effect of the changes is not available here",
-      noneText: "The analysis needs the trustee’s server, which is not available at this address. Run this command on the two documents instead:",
+      noneText: "The analysis needs the trustee’s server, which is not available at this address. The Holdfast program can compare the two documents instead.",
     },
   },
 
@@ -349,7 +351,7 @@ export const en = {
     groups: { party: "All releases to", flow: "One flow", module: "One sealed module", certificate: "One certificate of", certificates: "All earlier certificates of" }, anybody: "any holder",
     ofParty: { certificate: (name: string) => `${name}: one certificate`, certificates: (name: string) => `${name}: all earlier certificates` } as Partial<Record<string, (name: string) => string>>,
     long: "Duration", spans: { ever: "Until resumed", hours: "4 hours", day: "One day", week: "One week", good: "Permanent" },
-    serial: "Serial number", serialText: "This command prints it:", file: "FILE", before: "Issued before", beforeText: "The start of that day, in UTC. Leave it empty to include all certificates issued so far.",
+    serial: "Serial number", serialText: "Ask the trustee or the certificate’s holder for it.", file: "FILE", before: "Issued before", beforeText: "The start of that day, in UTC. Leave it empty to include all certificates issued so far.",
     why: "Reason", needed: "This field is required.", whyText: "This text is public. Do not include personal data.",
     wants: (wish: Wish, lifts = "") => {
       switch (wish.what) {
@@ -367,7 +369,7 @@ export const en = {
       flow: (name: string) => `Requests to “${name}” are refused. Other flows continue.`,
       module: (name: string) => `“${name}” stops running. Flows that need it or its results are refused.`,
       certificate: () => "Requests with this certificate are refused, and its open connections are closed.",
-      revoke: () => "Requests with a revoked certificate are refused, and its open connections are closed. This cannot be undone. Issue new certificates with holdfast key certificate.",
+      revoke: () => "Requests with a revoked certificate are refused, and its open connections are closed. This cannot be undone. The trustee can issue new certificates.",
       open: (name: string) => `“${name}” releases data for the chosen duration, within the agreement’s limits. A review is required afterwards.`,
       close: (name: string) => `“${name}” closes immediately. The emergency access must then be reviewed.`,
       review: (name: string) => `You confirm that you reviewed the releases through “${name}”, and record your findings. The evidence lists each release.`,
@@ -389,7 +391,7 @@ export const en = {
       title: "Order awaiting signatures", done: "This order has already been applied", late: "This order has expired",
       signed: "Signed by", left: "Still to sign", until: "Signing deadline",
       sign: "Review and sign", give: "Submit the signed order", yours: "You have signed.", notYou: "Your signature is not required.",
-      handText: "Send it to the next signer as a link, or as a file for holdfast suspend --order. It contains the order and its signatures, but no private key.",
+      handText: "Send it to the next signer as a link or a file. It contains the order and its signatures, but no private key.",
       copy: "Copy the link", link: "Link", save: "Save as a file", forget: "Dismiss",
       unread: "This link does not contain an order for this agreement, or one of its signatures is invalid.",
     },
@@ -488,7 +490,7 @@ export const en = {
     unseenText: (witnesses: string) =>
       `Missing: ${witnesses}. The other checks passed. A witness may be temporarily unreachable, so reload the page or fetch the receipt again later. If the problem persists, other readers may be seeing a different history. Contact the witnesses and the overseer.`,
     bad: (count: number, written: string) => `${written} ${s(count, "entry", "entries")} failed the check`,
-    badText: "Keep this page open and report the entry numbers below to the overseer. If you are the overseer, contact the trustee. Run holdfast verify for details.",
+    badText: "Keep this page open and report the entry numbers below to the overseer. If you are the overseer, contact the trustee. The Holdfast program’s verifier gives more details.",
     findings: {
       ...ruleFindings,
       kind: "It is of a kind that this version does not know.",
@@ -514,7 +516,7 @@ export const en = {
       quorum: "The signatures required for a change are missing.",
       "first-quorum": "The first agreement is not signed with the keys that you entered.",
     } as Record<string, string>,
-    left: "Checks that need holdfast verify",
+    left: "Checks that need the Holdfast program",
     notChecked,
     keys: "Enter the parties’ public keys",
     keysText: "Without them, the check trusts the keys in the first agreement. Enter one key per line, as you received it from each party. The keys are stored in this browser.",
@@ -528,7 +530,7 @@ export const en = {
     textAlone: "Drop a .tlog-proof file here, with its entry and the log’s key (log.vkey). The check works offline, and the files are not uploaded.",
     more: "Another file is needed",
     noKey: "Add the log’s key: the file log.vkey, from the trustee or an agreement. This is not needed for a log that you have opened here before.",
-    noEntry: "Add the receipt’s entry. Get it from the sender of the receipt, or with holdfast log entry.",
+    noEntry: "Add the receipt’s entry. Get it from the sender of the receipt, or from the trustee.",
     choose: "Choose files",
     good: (index: string) => `The receipt is valid: entry ${index} is in the signed log.`,
     goodText: (size: string) => `It was verified against the log when the log had ${entriesOf(size)}.`,
@@ -556,16 +558,16 @@ export const en = {
     address: {
       title: "From an address", label: "Address of the evidence, as published by the trustee", go: "Open", looking: "Connecting …",
       none: "Could not read a log at that address",
-      noneText: "The address may be wrong, the server may be down, or it may block requests from other sites. This command copies the log to a folder that you can open here:",
+      noneText: "The address may be wrong, the server may be down, or it may block requests from other sites. The Holdfast program can copy the log to a folder that you can open here.",
     },
     folder: {
       title: "From a folder on this computer",
-      text: "Drop or choose the folder created by holdfast log export. This works offline.",
+      text: "Drop or choose a folder with an exported copy of the log. This works offline.",
       choose: "Choose the folder",
       none: "This folder does not contain a log. A log includes a file named checkpoint.",
     },
     other: "Open another log",
-    foot: "This page is your own copy and is not loaded from a server. For a more complete check, use",
+    foot: "This page is your own copy and is not loaded from a server. For a more complete check, use the Holdfast program.",
   },
 
   // In the order in which the evidence page offers them.
@@ -670,6 +672,9 @@ export const en = {
     "sealed.module.import": "the module needs access outside its sandbox, such as the network",
   } as Record<string, string>,
 
+  findings,
+  clear,
+
   health: {
     title: "Health",
     lead: "The current status of the trustee’s server. Problems are listed first.",
@@ -678,34 +683,26 @@ export const en = {
     first: "Needs attention",
     level: { bad: "Urgent", soon: "Warning", note: "Note" },
     mend: "Run on the server:",
+    askTrustee: "Ask the trustee to deal with this.",
     since: "since this page was opened",
     start: "since the server started",
 
-    toBorder: "Go to the Border page",
     find: {
-      emergency: ["Emergency access is open", "This flow is normally closed. You can end the access early on the Border page:"],
-      unreviewed: ["Emergency access is awaiting review", "The access has ended. A party that did not open it must review the releases and sign its findings on the Border page:"],
-      notices: ["A recipient’s erasures are overdue", "The recipient was notified of erasures and has not confirmed on time that it deleted its copies. Contact it. You can suspend it on the Border page."],
       "not-ready": ["The server is not ready", "Load balancers will not send it requests. The server reports this reason:"],
       disk: ["The disk is nearly full", "When it is full, deposits and releases fail. Free up space or use a larger disk. The evidence cannot be truncated."],
       diskDays: ["The disk is filling up", "Free up space or use a larger disk. The evidence cannot be truncated."],
       faults: ["Requests failed with server errors", "The cause is damaged data or a software fault. See the error lines in the server log."],
       lost: ["A storage file is missing or damaged", "Do not restart: the running server still has the file’s contents. The server log names the file."],
       back: ["A missing storage file was restored", "Find out what removed it. The server log names the file."],
-      erasure: ["An erasure is in progress", "It completes automatically. If it takes more than an hour, look for storage.shred.left in the server log and restart the server."],
       witness: ["A witness is unreachable", "It is not cosigning new entries. Flows that need witnesses refuse reads while too few cosign. Contact the party that runs it."],
-      server: ["A server is unreachable", "Its keys could undo erasures made since it went offline. Start it. If it is permanently lost, wipe its disk and remove it with “holdfast store forget”."],
-      ends: ["A flow or the agreement expires soon", "The affected flows will refuse requests. To extend them, adopt a version with a later date."],
-      ended: ["A flow or the agreement has expired", "The affected flows refuse requests. To extend them, adopt a version with a later date."],
+      server: ["A server is unreachable", "Its keys could undo erasures made since it went offline. Start it. If it is permanently lost, wipe its disk and remove it from the cluster."],
       sweep: ["Expired data is not being deleted", "The last retention sweep failed:"],
       clock: ["The server’s clock needs confirmation", "Operations that depend on the time are on hold. Compare the time below with a reliable clock, and confirm it if it is correct:"],
       behind: ["Entry times are ahead of the clock", "The clock was ahead earlier. Limits use that later time until the clock catches up."],
-      certificate: ["The server’s certificate expires soon", "Clients will reject it after it expires. Issue a new certificate and reload:"],
-      console: ["The console’s certificate expires soon", "Browsers will show a security warning after it expires. Renew it with its issuer, replace the files, and reload:"],
-      authority: ["The client certificate authority expires soon", "The server will reject client certificates after it expires. Create a new authority, distribute the new certificates, and reload:"],
-      backup: ["There is no recent backup", "Back up to two new folders on separate disks:"],
-      spent: ["A limit has been reached", "Its flows are refused until it resets. Raising it requires a new version of the agreement."],
-      limit: ["A limit is nearly reached", "Its flows will then be refused until it resets. Raising it requires a new version of the agreement."],
+      certificate: ["The server’s certificate expires soon", "Clients will reject it after it expires. Issue a new certificate and reload."],
+      console: ["The console’s certificate expires soon", "Browsers will show a security warning after it expires. Renew it with its issuer, replace the files, and reload."],
+      authority: ["The client certificate authority expires soon", "The server will reject client certificates after it expires. Create a new authority, distribute the new certificates, and reload."],
+      backup: ["There is no recent backup", "Back up to two new folders on separate disks."],
       handshakes: ["Clients are failing to connect", "Possible causes are an expired or unknown certificate, an old TLS version, or a port scan."],
       crowded: ["There are too many open connections", "Idle connections are being closed to admit new ones. Raise bounds: connections, or find the client that opens them."],
       refused: ["Storage or the evidence log refused requests", "See the 503 responses in the server log for the reason."],
@@ -762,7 +759,7 @@ export const en = {
     title: "Sealed modules",
     lead: "The operator’s programs, which the trustee runs on the data in a sandbox. The operator submits compiled code, not source code. The agreement defines what each module may read and return.",
     none: "No modules", gone: "Module not found", goneText: "It was withdrawn or has not been submitted.",
-    noneText: "The operator builds a module, signs a statement that describes it, and submits both:",
+    noneText: "The operator builds a module, signs a statement that describes it, and submits both.",
     states: { submitted: "Awaiting signatures", "in force": "Active", superseded: "Superseded" } as Record<string, string>,
     version: (version: number) => `version ${version}`,
     submitted: (party: string, time: string) => `Submitted by ${party}, ${time}`,
@@ -1050,7 +1047,7 @@ export const en = {
     heading: (from: string, to: string) => (from === to ? `Report for ${from}` : `Report from ${from} to ${to}`),
     whole: (year: string) => `Report for ${year}`,
     lead: (trustee: string, country: string) => `Who received which data about people in ${the(country)}, which requests were refused, and which rights people exercised. ${trustee} holds the data.`,
-    from: "From", to: "To", thisYear: "This year", lastYear: "Last year", thisMonth: "This month",
+    from: "From", to: "To", thisYear: "This year", lastYear: "Last year", thisMonth: "This month", lastWeek: "Last week",
     utc: "Whole days, in UTC.",
     noDay: "This link contains an invalid date. Choose a period above.",
     order: "The end date is before the start date.",
@@ -1104,7 +1101,7 @@ export const en = {
     sources: "Source of each figure", figure: "Figure", place: "No.", which: "Entry numbers",
     more: (runs: string) => `and ${n(runs, "more range")}`,
     evidence: "Audit log", origin: "Name", root: "Root hash", key: "Signed by", size: (size: string) => `at ${entriesOf(size)}`,
-    left: "This report does not show how much of each limit was used, whether releases stayed within limits, or which erasures recipients have yet to confirm. For those, run:",
+    left: "This report does not show how much of each limit was used, whether releases stayed within limits, or which erasures recipients have yet to confirm. The Holdfast program’s report includes those.",
   },
 
   signIn: {
@@ -1114,7 +1111,7 @@ export const en = {
       title: "As a party to the agreement",
       text: "Use the key that your party signs agreements with.",
       choose: "Choose your key file",
-      file: (name: string) => `the file created by holdfast key new, such as ${name}.key`,
+      file: (name: string) => `your private key file, such as ${name}.key`,
       other: "Use another key",
       passphrase: "Key passphrase",
       opening: (percent: string) => `Unlocking the key: ${percent}`,
@@ -1137,7 +1134,7 @@ export const en = {
     otherAddress: (at: string, here: string) =>
       `Your browser did not sign the request. This page is at ${here}, but the server asked for a sign-in at ${at}. If that is the trustee’s address, open it and sign in there. If you do not recognise it, report this to the overseer.`,
     trust: (trustee: string) =>
-      `This page sends a signature, not your key. However, it is served by ${trustee || "the trustee"}, and a tampered page could read the file you choose. To keep your key out of the browser, use`,
+      `This page sends a signature, not your key. However, it is served by ${trustee || "the trustee"}, and a tampered page could read the file you choose. To keep your key out of the browser, use the Holdfast program.`,
     person: {
       title: "As a person whose data is stored here",
       text: "See your data and who received it, download it, or delete it.",
@@ -1157,7 +1154,7 @@ export const en = {
     entering: "Signing you in …",
     link: {
       title: "This link has expired or was already used",
-      text: "Each link works once and expires after a few minutes. Get a new one from your app or with holdfast console.",
+      text: "Each link works once and expires after a few minutes. Get a new one from your app, or from whoever sent it.",
     },
     ended: {
       title: "You were signed out",

@@ -5,6 +5,7 @@ import type { Texts } from "./en";
 import { erasures } from "./erasures-fr";
 import { files } from "./files-fr";
 import { mySummary } from "./my-data-fr";
+import { clear, findings } from "./findings-fr";
 import { parties } from "./parties-fr";
 import { workloads } from "./workloads-fr";
 
@@ -28,7 +29,7 @@ const texts: Texts = {
   place,
   skip: "Aller au contenu",
   nav: "Pages",
-  pages: { front: "Accueil", border: "Frontière", agreement: "Accord", evidence: "Preuves", report: "Rapport", proposals: "Propositions", modules: "Programmes", workloads: "Services", health: "État", "my-data": "Mes données", "sign-in": "Se connecter" },
+  pages: { findings: "Constats", front: "Accueil", border: "Frontière", agreement: "Accord", evidence: "Preuves", report: "Rapport", proposals: "Propositions", modules: "Programmes", workloads: "Services", health: "État", "my-data": "Mes données", "sign-in": "Se connecter" },
   language: "Langue",
   theme: "Couleurs",
   openPages: "Pages publiques",
@@ -36,7 +37,8 @@ const texts: Texts = {
   loading: "Chargement des preuves …",
   retry: "Réessayer",
   retryIn: (minutes) => (minutes === 1 ? "Vous pourrez réessayer dans une minute." : `Vous pourrez réessayer dans ${minutes} minutes.`),
-  footer: (trustee) => `Cette page vient ${from(trustee)}, dont elle vous parle. Pour une vérification indépendante, utilisez`,
+  footer: (trustee) => `Cette page vient ${from(trustee)}, dont elle vous parle. Pour une vérification indépendante, utilisez le programme Holdfast.`,
+  manual: (page) => `Le manuel décrit la procédure pour l’équipe technique (${page}).`,
   version: (version) => `version ${version}`,
   inEnglish: "Les explications de chaque ligne viennent du serveur, qui ne les donne qu’en anglais.",
   none: "aucun",
@@ -121,7 +123,7 @@ const texts: Texts = {
     "session.challenge": "La connexion a pris trop de temps. Réessayez.",
     "session.full": "Trop de personnes sont connectées. Réessayez dans une minute.",
     "session.key": "L’accord en vigueur désigne une autre clé pour cette partie. Choisissez celle-là.",
-    "session.party": "L’accord en vigueur ne désigne aucune clé pour cette partie. Connectez-vous par un lien de holdfast console.",
+    "session.party": "L’accord en vigueur ne désigne aucune clé pour cette partie. Demandez un lien de connexion à votre équipe technique.",
     "session.stale": "L’accord a changé depuis votre connexion. Reconnectez-vous.",
     "subject.erased": "Le tiers de confiance a supprimé ces données, ou est en train de le faire.",
     "ticket.answered": "Ce ticket a reçu une réponse ou a pris fin entre-temps.",
@@ -137,9 +139,9 @@ const texts: Texts = {
     title: "Pas encore d’accord",
     text: "Ce serveur ne garde encore les données de personne, et ne donne rien à personne. Tout commence quand l’opérateur, le tiers de confiance et l’autorité ont signé un accord ; vous verrez alors ici qui reçoit quoi.",
     steps: [
-      ["Les parties s’entendent sur le texte. Ceci dit ce qui n’y va pas, et ce qui pourrait parvenir à qui :", "holdfast agreement check agreement.yaml"],
-      ["L’opérateur, le tiers de confiance et l’autorité le signent l’un après l’autre, chacun avec sa clé :", "holdfast agreement sign agreement.yaml --key NOM.key -o agreement.signed"],
-      ["Le tiers de confiance le met en vigueur :", "holdfast agreement adopt agreement.signed --as TIERS"],
+      "Les parties s’entendent sur le texte.",
+      "L’opérateur, le tiers de confiance et l’autorité le signent l’un après l’autre, chacun avec sa clé.",
+      "Le tiers de confiance le met en vigueur.",
     ],
     then: "Cette page continue d’elle-même dès qu’il est en vigueur.",
   },
@@ -184,7 +186,7 @@ const texts: Texts = {
     steps: [
       ["Ici", "Votre navigateur charge tout le registre, recalcule sa signature, et compare chaque sortie à l’accord alors en vigueur."],
       ["Avec un reçu", "Qui a reçu des données en a un reçu. Déposez le fichier sur la page des preuves : il est vérifié sans interroger le serveur."],
-      ["Sans cette page", "Le programme holdfast verify ne dépend de personne. Il vérifie aussi les limites, les effacements et les programmes scellés. Demandez les clés publiques aux parties elles-mêmes."],
+      ["Sans cette page", "Le vérificateur du programme Holdfast ne dépend pas de cette page. Il vérifie aussi les limites, les effacements et les programmes scellés. Demandez les clés publiques aux parties elles-mêmes."],
     ],
     toEvidence: "Aller aux preuves",
   },
@@ -237,7 +239,7 @@ const texts: Texts = {
       notices: "que les destinataires ont confirmé à temps leurs avis d’effacement",
     },
     how: "Pour lire les parties privées, un auditeur se connecte ou ouvre une copie avec son dossier private.",
-    commandOnly: "Même alors, ce navigateur ne vérifie ni les limites, ni les tickets, ni les avis. Pour cela, un auditeur lance",
+    commandOnly: "Même alors, ce navigateur ne vérifie ni les limites, ni les tickets, ni les avis. Pour cela, un auditeur utilise le programme Holdfast.",
     good: (entries) => `Parties publiques de ${n(entries, "entrée")} vérifiées : les signatures sont valables et les remises respectent l’accord`,
     unknown: "inconnu",
     figures: "Le nombre de personnes, d’enregistrements et d’octets, ainsi que l’usage des tickets, figurent dans les parties privées des entrées.",
@@ -315,7 +317,7 @@ const texts: Texts = {
       same: (count) => `${n(count, "ligne identique", "lignes identiques")} : montrer`,
       gone: "Retiré :", come: "Nouveau :",
       none: "On ne peut pas dire ici ce que le changement ouvre",
-      noneText: "C’est le serveur du tiers de confiance qui le calcule, et il ne répond pas ici. Le programme fait la même chose avec les deux documents :",
+      noneText: "C’est le serveur du tiers de confiance qui le calcule, et il ne répond pas ici. Le programme Holdfast peut aussi comparer les deux documents.",
     },
   },
 
@@ -346,7 +348,7 @@ const texts: Texts = {
     groups: { party: "Tout ce qui va à", flow: "Un flux", module: "Un programme scellé", certificate: "Un certificat de", certificates: "Tous les certificats antérieurs de" }, anybody: "qui que ce soit",
     ofParty: { certificate: (name) => `${name} : un certificat`, certificates: (name) => `${name} : tous les certificats antérieurs` },
     long: "Pour combien de temps", spans: { ever: "Jusqu’à ce que quelqu’un laisse reprendre", hours: "4 heures", day: "Un jour", week: "Une semaine", good: "Pour de bon" },
-    serial: "Son numéro", serialText: "Comme le dit :", file: "FICHIER", before: "Émis avant", beforeText: "Le début de ce jour, en UTC. Sans date : tous jusqu’à maintenant.",
+    serial: "Son numéro", serialText: "Demandez-le au tiers de confiance ou au titulaire du certificat.", file: "FICHIER", before: "Émis avant", beforeText: "Le début de ce jour, en UTC. Sans date : tous jusqu’à maintenant.",
     why: "Pourquoi", needed: "À indiquer obligatoirement.", whyText: "Tout le monde peut le lire : ne nommez personne.",
     wants: (wish, lifts = "") => {
       switch (wish.what) {
@@ -364,7 +366,7 @@ const texts: Texts = {
       flow: (name) => `Rien ne passe plus par « ${name} ». Les autres flux continuent.`,
       module: (name) => `« ${name} » ne tourne plus, et rien de ce qu’il a fait ne sort. Les flux qui en ont besoin sont refusés.`,
       certificate: () => "Qui vient avec ce certificat n’entre plus, et les connexions ouvertes prennent fin.",
-      revoke: () => "Qui vient avec un tel certificat n’entre plus, et les connexions ouvertes prennent fin. C’est sans retour : de nouveaux certificats se font avec holdfast key certificate.",
+      revoke: () => "Qui vient avec un tel certificat n’entre plus, et les connexions ouvertes prennent fin. C’est sans retour : le tiers de confiance peut émettre de nouveaux certificats.",
       open: (name) => `Des données passent par « ${name} » jusqu’à la fin du délai, dans les limites de l’accord. Ensuite il faut un examen.`,
       close: (name) => `« ${name} » est refermé tout de suite. L’urgence attend alors son examen.`,
       review: (name) => `Vous dites que vous avez regardé ce qui est sorti par « ${name} », et ce que vous avez constaté. Les preuves listent chaque remise.`,
@@ -386,7 +388,7 @@ const texts: Texts = {
       title: "Un ordre attend des signatures", done: "Cet ordre compte déjà", late: "Cet ordre est trop vieux",
       signed: "Signé par", left: "Doivent encore signer", until: "Doit être complet avant le",
       sign: "Le lire et le signer", give: "Tous ont signé : le mettre en effet", yours: "Vous l’avez signé.", notYou: "Votre signature n’est pas nécessaire pour celui-ci.",
-      handText: "Donnez-le à qui doit signer ensuite, comme lien vers cette page ou comme fichier pour holdfast suspend --order. Il contient l’ordre et les signatures, et rien de secret.",
+      handText: "Donnez-le à qui doit signer ensuite, comme lien vers cette page ou comme fichier. Il contient l’ordre et les signatures, et rien de secret.",
       copy: "Copier le lien", link: "Le lien", save: "Enregistrer dans un fichier", forget: "Ne plus le montrer",
       unread: "Ce lien ne contient pas d’ordre de cet accord, ou une de ses signatures ne tient pas.",
     },
@@ -482,7 +484,7 @@ const texts: Texts = {
     unseenText: (witnesses: string) =>
       `Il manque : ${witnesses}. Tout le reste est juste, et un témoin peut être simplement absent : rechargez la page ou redemandez le reçu plus tard. Si cela dure, d’autres voient peut-être un autre historique. Interrogez les témoins et prévenez l’autorité.`,
     bad: (count, written) => `${written} ${s(count, "entrée est fausse", "entrées sont fausses")}`,
-    badText: "Gardez cette page ouverte, et prévenez l’autorité, ou si c’est vous, interrogez le tiers de confiance, avec les numéros ci-dessous. holdfast verify en dit plus.",
+    badText: "Gardez cette page ouverte, et prévenez l’autorité, ou si c’est vous, interrogez le tiers de confiance, avec les numéros ci-dessous. Le vérificateur du programme Holdfast donne plus de détails.",
     findings: {
       ...ruleFindings,
       kind: "Elle est d’un type que cette version ne connaît pas.",
@@ -508,7 +510,7 @@ const texts: Texts = {
       quorum: "Il manque des signatures qu’exige un changement.",
       "first-quorum": "Le premier accord n’est pas signé avec les clés que vous avez entrées.",
     },
-    left: "Ce qui reste à holdfast verify",
+    left: "Vérifications qui exigent le programme Holdfast",
     notChecked,
     keys: "Les clés des parties, reçues des parties",
     keysText: "Sans elles, la vérification croit les clés du premier accord. Une clé par ligne, comme chaque partie vous l’a donnée. Elles restent dans ce navigateur.",
@@ -530,7 +532,7 @@ const texts: Texts = {
     textAlone: "Déposez ici un fichier .tlog-proof, avec son entrée et la clé du journal (log.vkey). Aucun réseau n’est nécessaire, et rien n’est envoyé.",
     more: "Il manque quelque chose",
     noKey: "Déposez aussi la clé du journal : le fichier log.vkey, du tiers de confiance ou d’un accord. La clé d’un journal déjà ouvert ici est connue.",
-    noEntry: "Déposez aussi son entrée. holdfast log entry l’écrit, et qui vous a donné le reçu l’a.",
+    noEntry: "Déposez aussi son entrée. Demandez-la à l’expéditeur du reçu ou au tiers de confiance.",
     choose: "Choisir des fichiers",
     good: (index) => `Le reçu est juste : l’entrée ${index} est dans le journal signé.`,
     goodText: (size) => `Il a été vérifié contre le journal tel qu’il était à ${n(size, "entrée")}.`,
@@ -549,16 +551,16 @@ const texts: Texts = {
     address: {
       title: "À son adresse", label: "Adresse des preuves, telle que la donne le tiers de confiance", go: "L’ouvrir", looking: "Recherche …",
       none: "Aucun journal n’y est lisible",
-      noneText: "L’adresse est peut-être fausse, le serveur arrêté, ou fermé aux pages venues d’ailleurs. Ceci copie le journal dans un dossier, que vous pouvez ouvrir ici :",
+      noneText: "L’adresse est peut-être fausse, le serveur arrêté, ou fermé aux pages venues d’ailleurs. Le programme Holdfast peut copier le journal dans un dossier, que vous pouvez ouvrir ici.",
     },
     folder: {
       title: "Comme copie sur cet ordinateur",
-      text: "Déposez le dossier écrit par holdfast log export, ou choisissez-le. Aucun réseau n’est nécessaire.",
+      text: "Déposez le dossier d’une copie exportée du journal, ou choisissez-le. Aucun réseau n’est nécessaire.",
       choose: "Choisir le dossier",
       none: "Il n’y a pas de journal dedans. Un journal a un fichier nommé checkpoint.",
     },
     other: "Un autre journal",
-    foot: "Cette page est votre propre copie, et ne vient d’aucun serveur. Le programme vérifie davantage :",
+    foot: "Cette page est votre propre copie, et ne vient d’aucun serveur. Le programme Holdfast vérifie davantage.",
   },
 
   kinds: {
@@ -659,42 +661,37 @@ const texts: Texts = {
     "sealed.module.import": "le programme veut quelque chose hors de son enclos, comme le réseau",
   },
 
+  findings,
+  clear,
+
   health: {
     title: "État",
     lead: "Comment va le serveur du tiers de confiance. Ce qui demande qu’on agisse vient d’abord.",
     well: "Rien ne demande qu’on agisse",
     wellText: (time) => `État au ${time}. Cette page regarde à nouveau toutes les quelques secondes.`,
     first: "À faire",
-    level: { bad: "Maintenant", soon: "Bientôt", note: "À savoir" },
+    level: { bad: "Urgent", soon: "Avertissement", note: "À savoir" },
     mend: "Sur le serveur :",
+    askTrustee: "Demandez au tiers de confiance de s’en occuper.",
     since: "depuis l’ouverture de la page",
     start: "depuis le démarrage du serveur",
 
-    toBorder: "Aller à la frontière",
     find: {
-      emergency: ["Un flux est ouvert en urgence", "Il est fermé d’ordinaire. On y met fin avant l’heure à la page de la frontière :"],
-      unreviewed: ["Une urgence n’a pas été examinée", "Elle est finie. Quelqu’un qui ne l’a pas ouverte regarde ce qui est sorti, et signe à la page de la frontière ce qu’il a constaté :"],
-      notices: ["Un destinataire tarde à effacer", "Il a été avisé de l’effacement de personnes, et n’a pas confirmé à temps que ses copies ont disparu. Demandez-le-lui. La page de la frontière permet d’arrêter tout ce qui lui est remis."],
       "not-ready": ["Le serveur n’est pas prêt", "Les répartiteurs ne lui envoient rien. Le serveur dit pourquoi :"],
       disk: ["Le disque est presque plein", "Une fois plein, plus rien n’est pris ni donné. Faites de la place, ou prenez un disque plus grand ; les preuves ne sont jamais coupées."],
       diskDays: ["Le disque se remplit", "Faites de la place, ou prenez un disque plus grand ; les preuves ne sont jamais coupées."],
       faults: ["Des demandes ont échoué par la faute du serveur", "Un dommage, ou une erreur du programme. Les lignes du journal de niveau error disent laquelle."],
       lost: ["Un fichier des données manque ou est abîmé", "Ne redémarrez pas : le serveur a encore ce qu’il contient. Le journal nomme le fichier."],
       back: ["Un fichier des données manquait, et a été remis", "Cherchez qui enlève des fichiers à cet endroit ; le journal le nomme."],
-      erasure: ["Un effacement est en cours", "Il se termine tout seul. Seulement si cela dure une heure, cherchez storage.shred.left dans le journal du serveur et redémarrez celui-ci."],
       witness: ["Un témoin est absent", "Il ne cosigne plus rien. Tant que trop peu le font, les flux qui exigent des témoins ne remettent rien. Interrogez son exploitant."],
-      server: ["Un serveur est absent", "Ses clés peuvent annuler les effacements faits depuis. Démarrez-le. S’il est perdu pour de bon, effacez son disque et retirez-le avec « holdfast store forget »."],
-      ends: ["Une échéance approche", "Ensuite, plus rien ne sort par cette voie. Pour continuer, les parties adoptent un accord qui fixe une date plus tardive."],
-      ended: ["Une échéance est passée", "Les flux concernés refusent les demandes. Pour continuer, les parties adoptent un accord qui fixe une date plus tardive."],
+      server: ["Un serveur est absent", "Ses clés peuvent annuler les effacements faits depuis. Démarrez-le. S’il est perdu pour de bon, effacez son disque et retirez-le de la grappe."],
       sweep: ["Les données anciennes ne sont pas supprimées", "Le dernier passage a échoué :"],
       clock: ["Le serveur doute de son horloge", "Ce qui dépend de l’heure attend. Comparez l’heure ci-dessous avec une autre horloge ; si elle est juste, dites-le :"],
       behind: ["Les entrées gardent une heure plus tardive", "L’horloge avançait. Les limites comptent avec cette heure jusqu’à ce qu’elle arrive."],
-      certificate: ["Le certificat du serveur finit bientôt", "Ensuite personne ne peut plus se connecter. Faites-en un nouveau, et rechargez :"],
-      console: ["Le certificat de l’adresse pour navigateurs finit bientôt", "Ensuite les navigateurs détournent les gens de cette console. Faites-le renouveler là où il a été émis, mettez les fichiers à la même place, et faites-les relire par le serveur :"],
-      authority: ["L’autorité des certificats des appelants finit bientôt", "Ensuite aucun appelant n’est plus reconnu. Faites-en une nouvelle, distribuez ce qu’elle nomme, et rechargez :"],
-      backup: ["Il n’y a pas de sauvegarde récente", "Faites-en une dans deux nouveaux dossiers, sur des disques à part :"],
-      spent: ["Une limite est atteinte", "Ses flux sont refusés jusqu’à ce qu’elle se renouvelle. Seul un autre accord l’élève."],
-      limit: ["Une limite est presque atteinte", "Ensuite ses flux sont refusés jusqu’à ce qu’elle se renouvelle. Seul un autre accord l’élève."],
+      certificate: ["Le certificat du serveur finit bientôt", "Ensuite personne ne peut plus se connecter. Faites-en un nouveau, et rechargez."],
+      console: ["Le certificat de l’adresse pour navigateurs finit bientôt", "Ensuite les navigateurs détournent les gens de cette console. Faites-le renouveler là où il a été émis, mettez les fichiers à la même place, et faites-les relire par le serveur."],
+      authority: ["L’autorité des certificats des appelants finit bientôt", "Ensuite aucun appelant n’est plus reconnu. Faites-en une nouvelle, distribuez ce qu’elle nomme, et rechargez."],
+      backup: ["Il n’y a pas de sauvegarde récente", "Faites-en une dans deux nouveaux dossiers, sur des disques à part."],
       handshakes: ["Des appelants n’arrivent pas à se connecter", "Un certificat expiré ou étranger, un vieux TLS, ou un balayage."],
       crowded: ["Trop de connexions sont ouvertes", "Les inactives cèdent la place aux nouvelles. Élevez bounds: connections, ou cherchez qui en ouvre autant."],
       refused: ["Les données ou les preuves ont refusé des demandes", "Les réponses 503 disent pourquoi, dans le journal du serveur."],
@@ -750,7 +747,7 @@ const texts: Texts = {
     title: "Programmes scellés",
     lead: "Les programmes de l’opérateur que le tiers de confiance exécute sur les données. L’opérateur soumet le code compilé, pas le source ; ce qu’ils peuvent lire et donner est dans l’accord.",
     none: "Il n’y a pas de programme en ce moment", gone: "Ce programme n’est pas ici", goneText: "Il a été retiré, ou jamais déposé.",
-    noneText: "L’opérateur en construit un, dit ce qu’il a construit, et le dépose :",
+    noneText: "L’opérateur en construit un, dit ce qu’il a construit, et le dépose.",
     states: { submitted: "Attend des signatures", "in force": "En marche", superseded: "Remplacé" },
     version: (version) => `version ${version}`,
     submitted: (party, time) => `Déposé par ${party}, ${time}`,
@@ -1035,7 +1032,7 @@ const texts: Texts = {
     heading: (from, to) => (from === to ? `Rapport du ${from}` : `Rapport du ${from} au ${to}`),
     whole: (year) => `Rapport ${year}`,
     lead: (trustee, country) => `Qui a reçu quelles données sur des personnes (${country}), ce qui a été refusé, et ce que les personnes ont demandé. ${trustee} garde les données.`,
-    from: "Du", to: "Au", thisYear: "Cette année", lastYear: "L’année dernière", thisMonth: "Ce mois",
+    from: "Du", to: "Au", thisYear: "Cette année", lastYear: "L’année dernière", thisMonth: "Ce mois", lastWeek: "La semaine dernière",
     utc: "Jours entiers, en UTC.",
     noDay: "Ce lien indique un jour qui n’existe pas. Choisissez la période ci-dessus.",
     order: "La période finit avant de commencer.",
@@ -1090,7 +1087,7 @@ const texts: Texts = {
     sources: "D’où vient chaque chiffre", figure: "Chiffre", place: "N°", which: "Lesquelles",
     more: (runs) => `et ${n(runs, "autre suite", "autres suites")}`,
     evidence: "Le journal", origin: "Nom", root: "Racine", key: "Signé par", size: (size) => `à ${n(size, "entrée")}`,
-    left: "À quel point les limites ont été utilisées, si chaque remise y tenait, et quels effacements restent à confirmer, c’est au programme de le dire :",
+    left: "À quel point les limites ont été utilisées, si chaque remise y tenait, et quels effacements restent à confirmer, c’est au programme Holdfast de le dire.",
   },
 
   signIn: {
@@ -1100,7 +1097,7 @@ const texts: Texts = {
       title: "Comme partie à l’accord",
       text: "Avec la clé par laquelle votre partie signe les accords.",
       choose: "Choisir votre fichier de clé",
-      file: (name) => `le fichier écrit par holdfast key new, par exemple ${name}.key`,
+      file: (name) => `le fichier de votre clé privée, par exemple ${name}.key`,
       other: "Une autre clé",
       passphrase: "Phrase de passe de cette clé",
       opening: (percent) => `Ouverture de la clé : ${percent}`,
@@ -1123,7 +1120,7 @@ const texts: Texts = {
     otherAddress: (at, here) =>
       `Rien n’a été signé. Cette page est à l’adresse ${here}, mais le serveur a demandé une connexion à ${at}. Si c’est l’adresse du tiers de confiance, ouvrez-la et connectez-vous là. Si vous ne la connaissez pas, prévenez l’autorité.`,
     trust: (trustee) =>
-      `La clé reste dans votre navigateur : seule une signature est envoyée. Mais cette page vient ${from(trustee)}, et une page falsifiée pourrait lire le fichier choisi. Pour ne montrer votre clé à aucune page, utilisez`,
+      `La clé reste dans votre navigateur : seule une signature est envoyée. Mais cette page vient ${from(trustee)}, et une page falsifiée pourrait lire le fichier choisi. Pour ne montrer votre clé à aucune page, utilisez le programme Holdfast.`,
     person: {
       title: "Comme personne dont les données sont gardées ici",
       text: "Voyez ce qui est gardé sur vous et qui l’a reçu, emportez-le, ou faites-le effacer.",
@@ -1143,7 +1140,7 @@ const texts: Texts = {
     entering: "Connexion …",
     link: {
       title: "Ce lien ne fonctionne plus",
-      text: "Chaque lien ne sert qu’une fois, et quelques minutes seulement. Prenez-en un nouveau au même endroit : dans l’application, ou avec holdfast console.",
+      text: "Chaque lien ne sert qu’une fois, et quelques minutes seulement. Prenez-en un nouveau au même endroit : dans l’application, ou auprès de son expéditeur.",
     },
     ended: {
       title: "Vous avez été déconnecté",

@@ -119,7 +119,7 @@ export const workloads = {
     done: "The stop is recorded",
   },
   releases: "Releases",
-  noReleases: "No release has been submitted. The operator submits one from the command line:",
+  noReleases: "No release has been submitted. The operator submits one with the Holdfast program.",
 
   activityPrivate:
     "Only auditors and the trustee see byte counts, blocked attempts and the states of containers, because a workload could spell data in them.",

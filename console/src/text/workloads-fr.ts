@@ -122,7 +122,7 @@ export const workloads: typeof english.workloads = {
     done: "L’arrêt est enregistré",
   },
   releases: "Versions",
-  noReleases: "Aucune version n’a été déposée. L’opérateur en dépose une en ligne de commande :",
+  noReleases: "Aucune version n’a été déposée. L’opérateur en dépose une avec le programme Holdfast.",
 
   activityPrivate:
     "Seuls les auditeurs et le tiers de confiance voient les octets, les tentatives bloquées et l’état des conteneurs, car un service pourrait y encoder des données.",

@@ -1,4 +1,5 @@
 import type { VNode } from "preact";
+import { useEffect } from "preact/hooks";
 
 import type { Escrow, Plan } from "../../agreement/plan";
 import { gapsOfVersions } from "../../agreement/succession";
@@ -8,7 +9,7 @@ import { Gaps } from "../../parts/gaps";
 import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import { useSession } from "../../session/session";
-import { linkTo, type Open, useWords } from "../../state";
+import { linkTo, type Open, useRoute, useWords } from "../../state";
 import { History, type Holder } from "./history";
 import { type LastSnapshots, Snapshots } from "./snapshots";
 import { type Handover, Timeline, useEntry } from "./timeline";
@@ -141,6 +142,8 @@ function HoldersWithStatus({ log }: { log: Open }): VNode {
 export default function Custody({ log }: { log: Open }): VNode {
   const t = useWords().t.custody;
   const session = useSession();
+  const isLinked = useRoute().get("show") === "holders";
+  useEffect(() => void (isLinked && document.getElementById("holders")?.scrollIntoView({ block: "center" })), [isLinked]);
   const seesStatus = session.phase === "in" && session.who.roles.some((role) => role === "trustee" || role === "overseer");
   return (
     <section aria-labelledby="holders">

@@ -3,8 +3,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 
 import { ask } from "../../log/client";
 import type { Entry } from "../../log/entry";
-import { Command } from "../../parts/command";
-import { NamedEnd } from "../../parts/ends";
+import { Command, useServerText } from "../../parts/command";
 import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import { Busy } from "../../parts/states";
@@ -12,9 +11,11 @@ import { WithWho } from "../../parts/with-who";
 import type { Refusal } from "../../session/api";
 import { limitedFlow } from "../../session/limits";
 import { call, callJson, refusalOf, useSession, type Who } from "../../session/session";
-import { linkTo, useLog, useWords } from "../../state";
+import { useLog, useWords } from "../../state";
+import { needsAttention } from "../findings/finding";
+import { FindingList, Level } from "../findings/list";
+import { type Problem, problemsOf, type Status } from "./checks";
 import { Curve, type Rate, SAMPLES } from "./curve";
-import { type Finding, findingsOf, type Status } from "./findings";
 import { between, type Figure, parseMetrics, quantile, sumOf } from "./metrics";
 
 const EVERY_MS = 5000;
@@ -109,37 +110,28 @@ function useLimitName(): (limit: string) => string {
   };
 }
 
-const keyOf = ({ code, name, detail, emergency, notices, limit, end }: Finding): string =>
-  `${code} ${name ?? detail ?? emergency?.order ?? notices?.party ?? limit?.name ?? (end && "flow" in end ? end.flow : "")}`;
+const keyOf = ({ code, name, detail }: Problem): string => `${code} ${name ?? detail ?? ""}`;
 
-function FindingRow({ finding, clock, isTrustee, again }: { finding: Finding; clock: Status["clock"]; isTrustee: boolean; again: () => void }): VNode {
-  const { t: { health: t, orders, colon, notices: late }, moment, list, number, limit: limitOf } = useWords();
-  const nameOf = useLimitName();
+function ProblemRow({ problem, clock, isTrustee, again }: { problem: Problem; clock: Status["clock"]; isTrustee: boolean; again: () => void }): VNode {
+  const { t: { health: t }, moment } = useWords();
+  const serverText = useServerText();
   const [refusal, setRefusal] = useState<Refusal>();
-  const { code, level, detail, reason, command, confirm, limit, emergency, notices, end, name } = finding;
+  const { code, level, detail, reason, command, confirm, name } = problem;
   const known = t.details[reason ?? ""]?.(moment(clock["machine"] ?? ""), moment(clock["time"] ?? ""));
   const [title, text] = t.find[code]!;
   return (
     <li class={`panel finding ${level}`}>
-      <p class="kicker">{t.level[level]}</p>
+      <Level level={level} />
       <h3>{title}</h3>
       <p>{text}</p>
       {name && <p class="soft"><b>{plain(name)}</b></p>}
-      {end && <p class="soft"><NamedEnd end={end} /></p>}
-      {known ? <p class="soft">{known}</p> : detail && <p class="soft" lang="en">{plain(detail)}</p>}
-      {limit && <p class="soft"><b>{nameOf(limit.name)}</b> · {limitOf(limit.text)}</p>}
-      {notices && <p class="soft"><b>{late.overdue(plain(notices.party), notices.overdue, number(notices.overdue))}</b><br />{late.due(moment(notices.due))}</p>}
-      {emergency && (
-        <>
-          <p class="soft"><b>{plain(emergency.flow)}</b>{colon}{plain(emergency.purpose)}<br />{orders.since(moment(emergency.since), list(emergency["signed-by"].map(plain)))} {orders.until(moment(emergency.until))}</p>
-          <p><a class="button" href={linkTo("border")}>{t.toBorder}</a></p>
-        </>
-      )}
+      {known ? <p class="soft">{known}</p> : detail && <p class="soft" lang="en">{serverText(detail)}</p>}
       {confirm && isTrustee && (
         <p><button type="button" class="main" onClick={() => void call("v1/clock", { method: "POST", body: { time: confirm } }).then(again, (error: unknown) => setRefusal(refusalOf(error)))}>
           {t.confirm(moment(confirm))}</button></p>
       )}
-      {command && <p><span class="soft small">{t.mend}</span> <Command line={command} /></p>}
+      {!isTrustee && <p class="soft small">{t.askTrustee}</p>}
+      {command && isTrustee && <p><span class="soft small">{t.mend}</span> <Command line={command} /></p>}
       {refusal && <RefusalPanel refusal={refusal} />}
     </li>
   );
@@ -280,7 +272,7 @@ function Tables({ status, figures }: { status: Status; figures: Figure[] }): VNo
 }
 
 function Shown({ who }: { who: Who }): VNode {
-  const { t: { health: t }, moment } = useWords();
+  const { t: { health: t, pages }, moment } = useWords();
   const log = useLog();
   const { first, last, rates, refusal, again } = useSamples();
   const backup = useNewest("backup.taken");
@@ -293,20 +285,22 @@ function Shown({ who }: { who: Who }): VNode {
   const trustee = log.phase === "open" ? log.adoptions[0]?.plan.parties.find(({ role }) => role === "trustee")?.name : undefined;
   const recent = first.figures && last.figures ? between(first.figures, last.figures) : [];
   const lastBackup = backup.entry ? Date.parse(backup.entry.at) : backup.entry === null && !backup.further ? 0 : undefined;
-  const findings = findingsOf({ status, recent, backup: lastBackup, consoleUntil: who.consoleUntil, trustee: trustee ?? "TRUSTEE" }, last.at);
+  const problems = problemsOf({ status, recent, backup: lastBackup, consoleUntil: who.consoleUntil, trustee }, last.at);
+  const findings = status.attention?.filter(needsAttention) ?? [];
   return (
     <>
       <h1>{t.title}</h1>
       <p class="lead">{t.lead}</p>
       {refusal && <RefusalPanel refusal={refusal} again={again} />}
-      {findings.length === 0 ? (
-        <section class="panel well"><h2>✓ {t.well}</h2><p class="soft">{t.wellText(moment(last.at))}</p></section>
+      {problems.length === 0 ? (
+        findings.length === 0 && !refusal && <section class="panel well"><h2>✓ {t.well}</h2><p class="soft">{t.wellText(moment(last.at))}</p></section>
       ) : (
         <>
           <h2 class="hidden">{t.first}</h2>
-          <ul class="findings">{findings.map((finding) => <FindingRow key={keyOf(finding)} finding={finding} clock={status.clock} isTrustee={who.roles.includes("trustee")} again={again} />)}</ul>
+          <ul class="findings">{problems.map((problem) => <ProblemRow key={keyOf(problem)} problem={problem} clock={status.clock} isTrustee={who.roles.includes("trustee")} again={again} />)}</ul>
         </>
       )}
+      <FindingList title={pages.findings} findings={findings} who={who} />
       <h2>{t.now.title}</h2>
       <Now first={first} last={last} rates={rates} />
       <div class="trio">

@@ -49,12 +49,3 @@ export function withKept(hash: string, own: Envelope): Envelope {
 
 export const signersIn = ({ signatures }: Envelope, plan: Plan): string[] =>
   plan.parties.filter(({ key }) => key && signatures.some(({ keyid }) => keyid === keyIdOf(key))).map(({ name }) => name);
-
-/** The parties whose signatures this tab keeps for a module. */
-export function keptSigners(hash: string, plan: Plan): string[] {
-  try {
-    return signersIn(JSON.parse(tab.get(`statement.${hash}`)) as Envelope, plan);
-  } catch {
-    return [];
-  }
-}

@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 
-import { Command } from "../../parts/command";
+import { Manual } from "../../parts/command";
 import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import { Busy, WithLog } from "../../parts/states";
@@ -46,7 +46,7 @@ function List(): VNode {
       {refusal && <RefusalPanel refusal={refusal} again={again} />}
       {!value && !refusal && <Busy text="…" />}
       {value?.length === 0 && (
-        <section class="panel empty"><h2>{t.none}</h2><p>{t.noneText}</p><Command line="holdfast module submit ranker.statement ranker.wasm --as OPERATOR" /></section>
+        <section class="panel empty"><h2>{t.none}</h2><p>{t.noneText} <Manual page="sealed-modules" /></p></section>
       )}
       {value && value.length > 0 && (
         <>

@@ -9,7 +9,7 @@ import { save } from "../../parts/save";
 import { Told } from "../../parts/told";
 import type { Refusal } from "../../session/api";
 import { KeyForm } from "../../session/key-form";
-import { callJson, noteOwnChange, refusalOf, type Who } from "../../session/session";
+import { callJson, refusalOf, type Who } from "../../session/session";
 import { linkTo, useWords } from "../../state";
 import type { Texts } from "../../text/en";
 import { type Manifests, readCluster } from "../workloads/cluster-statement";
@@ -122,7 +122,7 @@ export function Shown({ shown, plan, who, again, withdrawn }: { shown: ShownModu
   const { t: common, moment, list, number, party } = useWords();
   const page = pageOf(shown), t = reviewTexts(common, page);
   const [envelope, setEnvelope] = useState(() => withKept(shown.hash, shown.envelope));
-  const add = (next: Envelope): void => { setEnvelope(next); keepSigned(shown.hash, next); noteOwnChange(); };
+  const add = (next: Envelope): void => { setEnvelope(next); keepSigned(shown.hash, next); };
   const [hasJust, setJust] = useState(false);
   const [isOther, setOther] = useState(false);
   const [isSure, setSure] = useState(false);

@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 
 import type { Plan } from "../../agreement/plan";
+import { useIsTrustee } from "../../parts/command";
 import { plain } from "../../parts/plain";
 import { useWords } from "../../state";
 import { maySign, toSerial, type What, WHATS, type Wish } from "./order";
@@ -37,7 +38,7 @@ export function wishOf({ chosen, span, serial, before }: Choice, now: number): W
 
 /** What a party may stop by its signature, or with others. */
 export function Choose({ plan, party, choice, change }: { plan: Plan; party: string; choice: Choice; change: (next: Choice) => void }): VNode {
-  const { t: { orders: t } } = useWords();
+  const { t: { orders: t } } = useWords(), isTrustee = useIsTrustee();
   const { chosen, span, serial, before } = choice, [what] = chosen.split(" ");
   const parties = plan.parties.map(({ name }) => name);
   const names: Record<What, string[]> = {
@@ -74,7 +75,7 @@ export function Choose({ plan, party, choice, change }: { plan: Plan; party: str
       {what === "certificate" && (
         <label class="field">{t.serial}
           <input type="text" maxLength={80} autocomplete="off" spellcheck={false} value={serial} aria-invalid={serial !== "" && !toSerial(serial)} onInput={(event) => set({ serial: event.currentTarget.value })} />
-          <small>{t.serialText} <code>openssl x509 -noout -serial -in {t.file}</code></small>
+          <small>{isTrustee ? <code>openssl x509 -noout -serial -in {t.file}</code> : t.serialText}</small>
         </label>
       )}
     </div>

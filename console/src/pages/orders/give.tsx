@@ -68,7 +68,7 @@ function Load({ plan, close }: Pick<Properties, "plan" | "close">): VNode {
 /** Has a party stop or open something, or take that back, by its signature. The page shows the text that is signed, and no other is. */
 export default function Give({ plan, who, task, standing, begun, close, done }: Properties): VNode {
   const words = useWords(), { t: { orders: t, workloads } } = words;
-  const [choice, setChoice] = useState(NOTHING);
+  const [choice, setChoice] = useState(task.does === "stop" && task.party ? { ...NOTHING, chosen: `party ${task.party}` } : NOTHING);
   const [opening, setOpening] = useState(() => firstOpening(plan, task.does === "open" ? task.flows : []));
   const [reason, setReason] = useState("");
   const [given, setGiven] = useState<{ at: string; receipt: number; still: Standing[] }>();

@@ -37,7 +37,7 @@ export interface Notices {
 /** What an order can be about: it goes on, is ended or is reviewed. */
 export type About = Standing | Emergency;
 /** What somebody wants to do; `flows`: those that can be opened. */
-export type Task = { does: "stop" } | { does: "open"; flows: string[] } | { does: "resume"; about: Standing } | { does: "close" | "review"; about: Emergency };
+export type Task = { does: "stop"; party?: string } | { does: "open"; flows: string[] } | { does: "resume"; about: Standing } | { does: "close" | "review"; about: Emergency };
 export const nameOf = (about: About): string => ("flow" in about ? about.flow : about.name);
 
 /** Each thing that parties do by signature alone. Times are in ms. */

@@ -3,6 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 
 import type { Plan } from "../../agreement/plan";
 import { lazily } from "../../parts/lazily";
+import { useLinkedTask } from "../../parts/linked-task";
 import { plain } from "../../parts/plain";
 import { useSession } from "../../session/session";
 import { type Open, useRoute, useWords } from "../../state";
@@ -39,6 +40,13 @@ export function Stopped({ log, ...stands }: { log: Open } & Stands): VNode | nul
   // Everybody may stop their own certificates.
   const may = who && (maySign(plan, who.party, { does: "suspend", what: "party", name: "" }) ? t.tasks.stop : t.stopCertificate);
   const flows = who ? toOpen(plan, who.party, stands.emergencies) : [];
+  useLinkedTask(["stop", "close", "review"], who !== undefined && stands.isKnown, (does, route) => {
+    const party = plan.parties.find(({ name }) => name === route.get("party"))?.name;
+    const emergency = stands.emergencies.find(({ order }) => order === route.get("emergency"));
+    const next = who && emergency && taskAbout(plan, who.party, emergency);
+    if (does === "stop" && party && may === t.tasks.stop) setTask({ does, party });
+    else if (next?.does === does) setTask(next);
+  });
   return (
     <>
       {waiting && <Waiting plan={plan} stands={stands} />}

@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 
-import { plain } from "../../parts/plain";
+import { useServerText } from "../../parts/command";
 import { useWords } from "../../state";
 import { type Checked, isOpening } from "./draft";
 
@@ -27,7 +27,7 @@ interface Properties {
 
 /** A text with what is said of its lines beside them; on a phone beneath. */
 export function Editor({ text, checked, change, goal }: Properties): VNode {
-  const { t: { proposals: t }, language } = useWords();
+  const { t: { proposals: t }, language } = useWords(), serverText = useServerText();
   const area = useRef<HTMLTextAreaElement>(null), margin = useRef<HTMLOListElement>(null);
   const lines = text.split("\n");
   const remarks: Remark[] = [
@@ -66,7 +66,7 @@ export function Editor({ text, checked, change, goal }: Properties): VNode {
       <ol class="margin" ref={margin}>
         {remarks.map((remark, i) => (
           <li key={i} class={remark.kind}>
-            {remark.line > 0 && <button type="button" class="quiet" onClick={() => goTo(remark.line)}>{t.line(remark.line)}</button>} <b>{remark.title}</b> <span lang={remark.isOwn ? undefined : "en"}>{plain(remark.text)}</span>
+            {remark.line > 0 && <button type="button" class="quiet" onClick={() => goTo(remark.line)}>{t.line(remark.line)}</button>} <b>{remark.title}</b> <span lang={remark.isOwn ? undefined : "en"}>{serverText(remark.text)}</span>
           </li>
         ))}
       </ol>

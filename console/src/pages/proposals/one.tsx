@@ -15,12 +15,11 @@ import { KeyForm } from "../../session/key-form";
 import { call, refusalOf, useCall, type Who } from "../../session/session";
 import { linkTo, type Open, refresh, useWords } from "../../state";
 import { Document } from "../agreement";
-import { awaiting } from "../awaiting/store";
 import { Adopt, type Adopted } from "./adopt";
 import { Changes } from "./changes";
 import { Decline, Declines } from "./decline";
 import { checkDraft } from "./draft";
-import { fetchProposals, hasDeclined, undecidedOf } from "./proposal";
+import { fetchProposals, hasDeclined, undecidedOf, usePolledProposals } from "./proposal";
 import { Shifts } from "./shifts";
 
 /** The text of a note, or of a document that nobody signed yet: the signatures stand after the last blank line. */
@@ -37,7 +36,7 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
   const [refusal, setRefusal] = useState<Refusal>();
   const [hasJust, setJust] = useState(false);
   // The text stays the same, but other parties sign, decline and withdraw while it is read.
-  const status = useCall(fetchProposals, [JSON.stringify(awaiting.use().proposals)]);
+  const status = useCall(fetchProposals, [JSON.stringify(usePolledProposals())]);
   const { value, refusal: unread, again: readAgain } = useCall(async () => {
     const text = textOf(await (await call(`v1/proposals/${id}`)).text());
     return { text, print: toHex(sha256(utf8.encode(text))), plan: readPlan(text), checked: await checkDraft(text) };

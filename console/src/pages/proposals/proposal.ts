@@ -1,4 +1,7 @@
-import { callJson } from "../../session/session";
+import { useEffect, useState } from "preact/hooks";
+
+import { poll } from "../../session/poll";
+import { callJson, ownChanges, useSession } from "../../session/session";
 
 /** An item of `GET /v1/proposals`. */
 export interface Proposal {
@@ -21,6 +24,15 @@ export interface Proposal {
 }
 
 export const fetchProposals = async (): Promise<Proposal[]> => (await callJson<{ proposals: Proposal[] }>("v1/proposals")).proposals;
+
+/** Polls the proposals. They are not logged, so the log does not announce a change. */
+export function usePolledProposals(): Proposal[] | undefined {
+  const [value, setValue] = useState<{ proposals: Proposal[] }>();
+  const { phase } = useSession();
+  const changes = ownChanges.use();
+  useEffect(() => (phase === "in" ? poll<{ proposals: Proposal[] }>("v1/proposals", setValue) : undefined), [phase, changes]);
+  return value?.proposals;
+}
 
 export const hasDeclined = ({ declined }: Proposal, party: string): boolean => declined.some((one) => one.party === party);
 

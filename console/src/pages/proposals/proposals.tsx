@@ -6,16 +6,15 @@ import { Busy, WithLog } from "../../parts/states";
 import { WithWho } from "../../parts/with-who";
 import { useCall } from "../../session/session";
 import { linkTo, useRoute, useWords } from "../../state";
-import { awaiting } from "../awaiting/store";
 import { Declines } from "./decline";
 import { keptDraft } from "./draft";
 import { One } from "./one";
-import { fetchProposals, undecidedOf } from "./proposal";
+import { fetchProposals, undecidedOf, usePolledProposals } from "./proposal";
 import { Write } from "./write";
 
 function List({ own }: { own: string }): VNode {
   const { t: { proposals: t, parties, colon }, moment, party, list } = useWords();
-  const { value, refusal, again } = useCall(fetchProposals, [JSON.stringify(awaiting.use().proposals)]);
+  const { value, refusal, again } = useCall(fetchProposals, [JSON.stringify(usePolledProposals())]);
   const write = <p class="after"><a class="button main" href={linkTo("proposals", { write: 1 })}>{keptDraft.get() ? t.goOn : t.write}</a></p>;
   return (
     <>

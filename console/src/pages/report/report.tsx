@@ -7,12 +7,14 @@ import { ask } from "../../log/client";
 import type { Entry } from "../../log/entry";
 import type { ChangeTold, DisclosureTold, EmergencyTold, Figure, HandledTold, Made as Counted, RecipientTold, Right, Told, Trace } from "../../log/report";
 import type { TicketTold } from "../../log/tickets";
+import { HowTo } from "../../parts/command";
 import { CountryFilter, CountryNotice, useCountry } from "../../parts/country-filter";
 import { CountryTotals } from "../../parts/country-totals";
 import { Ends } from "../../parts/ends";
 import { Identity } from "../../parts/identity";
 import { MarkSign } from "../../parts/marks";
 import { PartlyChecked } from "../../parts/partly-checked";
+import { lastWeek } from "../../parts/period";
 import { plain } from "../../parts/plain";
 import { ReplacedKeys } from "../../parts/replaced-keys";
 import { Gaps } from "../../parts/gaps";
@@ -301,7 +303,7 @@ function Whole({ told, forged, unrevealed, restores, gaps, traffic, log, since, 
         <div><dt>{t.root}</dt><dd><code>{log.opened.root}</code> {t.size(number(log.opened.size))}</dd></div>
         <div><dt>{t.key}</dt><dd><code>{plain(log.opened.key)}</code></dd></div>
       </dl>
-      <p class="soft">{t.left} <code>holdfast report {new URL("./log", document.baseURI).href} --from {isoDay(since)} --to {isoDay(until - 1)} --party KEY …</code></p>
+      <p class="soft">{t.left} <HowTo page="report" line={`holdfast report ${new URL("./log", document.baseURI).href} --from ${isoDay(since)} --to ${isoDay(until - 1)} --party KEY …`} /></p>
     </>
   );
 }
@@ -341,6 +343,7 @@ function Made({ log }: { log: Open }): VNode {
           <button type="button" class="quiet" onClick={() => show(`${year}-01-01`, `${year}-12-31`)}>{t.thisYear}</button>
           <button type="button" class="quiet" onClick={() => show(`${year - 1}-01-01`, `${year - 1}-12-31`)}>{t.lastYear}</button>
           <button type="button" class="quiet" onClick={() => show(`${month}-01`, monthEnd)}>{t.thisMonth}</button>
+          <button type="button" class="quiet" onClick={() => show(...lastWeek(Date.now()))}>{t.lastWeek}</button>
         </span>
         <CountryFilter plans={log.adoptions.map(({ plan }) => plan)} choose={(code) => { location.hash = linkTo("report", { from, to, country: code }); }} />
         <span class="buttons">

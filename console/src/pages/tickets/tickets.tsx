@@ -6,6 +6,7 @@ import { logReadersOf } from "../../agreement/workloads";
 import { minutesOf } from "../../log/lasts";
 import { useCurrent } from "../../parts/current";
 import { lazily } from "../../parts/lazily";
+import { useLinkedTask } from "../../parts/linked-task";
 import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import { Told } from "../../parts/told";
@@ -69,6 +70,10 @@ export default function Tickets({ log, who }: { log: Open; who: Who | undefined 
   const [task, setTask] = useState<Task>();
   const [last, setLast] = useState<{ does: Task["does"]; ticket: number }>();
   const [refusal, setRefusal] = useState<Refusal>();
+  useLinkedTask(["approve", "refuse"], who !== undefined && value !== undefined, (does, route) => {
+    const ticket = value?.tickets.find((one) => String(one.ticket) === route.get("ticket"));
+    if (ticket?.state === "waiting" && ticket.approver === who?.party) setTask({ does, ticket });
+  });
   if (!value) return unread ? <RefusalPanel refusal={unread} again={again} /> : null;
 
   const begin = (next: Task): void => {

@@ -1,7 +1,7 @@
 import type { VNode } from "preact";
 import { useEffect } from "preact/hooks";
 
-import { Command } from "../../parts/command";
+import { Manual } from "../../parts/command";
 import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import { Busy, WithLog } from "../../parts/states";
@@ -84,10 +84,9 @@ function List({ log, who }: { log: Open; who: Who }): VNode {
           {releases.length > 0 ? (
             <Cards modules={releases} Heading="h4" />
           ) : (
-            <>
-              <p>{t.noReleases}</p>
-              <Command line="holdfast workload submit --help" />
-            </>
+            <p>
+              {t.noReleases} <Manual page="workloads" />
+            </p>
           )}
           {releases.length > 0 && <p class="soft small">{t.review.openText}</p>}
           <h3>{t.endpoints}</h3>

@@ -1,12 +1,12 @@
 import type { VNode } from "preact";
 
 import { type Page, useWords } from "../../state";
-import { awaiting } from "./store";
+import { useAwaiting } from "./store";
 
 /** In the navigation: how many items on `page` await this party's signature. */
 export function Badge({ page }: { page: Page }): VNode | null {
   const { t, number } = useWords();
-  const count = awaiting.use().counts[page];
+  const count = useAwaiting().filter((one) => one === page).length;
   if (!count) return null;
   const text = t.parties.awaiting.count(number(count));
   return (

@@ -1,0 +1,194 @@
+import type { clear as clearInEnglish, findings as english } from "./findings-en";
+
+export const findings: typeof english = {
+  summary: {
+    well: "Tout va bien : aucun constat ne demande d’attention.",
+    loading: "Recherche des points à traiter …",
+    failed: "Les constats n’ont pas pu être chargés : la situation actuelle est inconnue.",
+    stale: "Cette liste n’est plus à jour : la situation actuelle est inconnue.",
+    distrusted: "Votre navigateur a trouvé un problème dans le journal : ne vous fiez pas à cette liste.",
+    unchecked: "Le serveur ne signale aucun constat à traiter, mais votre navigateur n’a pas pu vérifier le journal.",
+    server: "Aucun constat n’est à traiter, mais le serveur du tiers de confiance demande une intervention.",
+    partial: "Aucun des constats visibles par votre partie ne demande d’attention.",
+  },
+  attention: (count, urgent) => {
+    if (count === 1) return urgent ? "1 constat urgent est à traiter." : "1 constat est à traiter.";
+    return `${count} constats sont à traiter${urgent ? `, dont ${urgent} en urgence` : ""}.`;
+  },
+  source: (time) => `Communiqué par le serveur du tiers de confiance le ${time}.`,
+  partial: "Votre partie n’a pas accès à tous les constats sur les limites et les effacements.",
+  open: "À traiter",
+  notes: "Pour information",
+  resolved: "Résolu",
+  actors: (parties) => `Qui doit agir : ${parties}`,
+  you: (party) => `${party} (vous)`,
+  stranger: "des appelants étrangers à l’accord",
+  people: "des personnes concernées",
+  selfReported: "Autodéclaré",
+  reporters: {
+    gateway: "par la passerelle du service, sans vérification indépendante.",
+    mirror: "par le miroir du destinataire, sans vérification indépendante.",
+    trustee: "par le tiers de confiance, sans inscription au journal.",
+  },
+  targets: {
+    party: "la partie",
+    flow: "le flux",
+    module: "le programme scellé",
+    workload: "le service",
+    certificate: "le certificat",
+    "certificates of": "les certificats de",
+    bulk: "l’interdiction de transfert massif",
+  },
+  actions: {
+    approve: "Approuver …",
+    refuse: "Refuser …",
+    close: "Mettre fin à l’accès d’urgence …",
+    review: "Examiner …",
+    suspend: (party) => `Suspendre ${party} …`,
+    contact: (party) => `Contacter ${party}`,
+    extend: "Proposer une date ultérieure",
+    refusals: "Voir les refus",
+    releases: "Voir les remises du flux",
+    proposal: "Ouvrir la proposition",
+    release: "Ouvrir la version",
+    changes: "Voir les modifications",
+    border: "Voir les détails",
+    health: "Voir l’état du serveur",
+    problems: "Voir les problèmes du serveur",
+    limits: "Voir les limites",
+    workload: "Voir le service",
+    custody: "Voir qui détient les données",
+    check: "Vérifier le journal",
+  },
+  kinds: {
+    "emergency.open": [
+      "Un accès d’urgence est ouvert",
+      "Le flux « {flow} » vers {to} a été ouvert par {by} jusqu’au {until}. Remises à ce jour : {releases}.",
+    ],
+    "emergency.unreviewed": [
+      "Un accès d’urgence attend son examen",
+      "L’accès au flux « {flow} » ouvert par {by} a pris fin. Remises à examiner : {releases}.",
+    ],
+    "emergency.reviewed": [
+      "Un accès d’urgence a été examiné",
+      "L’accès au flux « {flow} » ouvert par {by} a été examiné par {reviewers}. Remises : {releases}.",
+    ],
+    "ticket.waiting": ["Un ticket attend une décision", "{party} demande l’accès à « {flow} » par le ticket {ticket}. La demande expire le {until}."],
+    "proposal.waiting": ["Une proposition attend des signatures", "{by} a proposé la version {version} de l’accord."],
+    "proposal.waiting:complete": [
+      "Une proposition peut être adoptée",
+      "La version {version} de l’accord, proposée par {by}, a les signatures requises.",
+    ],
+    "proposal.waiting:blocked": [
+      "Une proposition a été refusée",
+      "La version {version} de l’accord, proposée par {by}, ne peut être adoptée sans la signature d’une partie qui l’a refusée.",
+    ],
+    "release.waiting": ["Un programme scellé attend son approbation", "{by} a déposé la version {version} de « {name} »."],
+    "release.waiting:workload": ["Une version d’un service attend son approbation", "{by} a déposé la version {version} de « {name} »."],
+    "release.new": ["Un programme scellé a été approuvé", "L’exécution de la version {version} de « {name} » a été autorisée."],
+    "release.new:workload": ["Une version d’un service a été approuvée", "L’exécution de la version {version} de « {name} » a été autorisée."],
+    "agreement.adopted": ["L’accord a été modifié", "La version {version} a été adoptée."],
+    "agreement.ending": ["L’accord expire bientôt", "Son dernier jour est le {until}. Ses flux refuseront ensuite les demandes."],
+    "agreement.ended": [
+      "L’accord a expiré",
+      "Son dernier jour était le {until}. Ses flux refusent les demandes jusqu’à l’adoption d’une nouvelle version.",
+    ],
+    "flow.ending": ["Un flux expire bientôt", "Le flux « {flow} » refusera les demandes après le {until}."],
+    "flow.ended": ["Un flux a expiré", "Le flux « {flow} » refuse les demandes. Son dernier jour était le {until}."],
+    "key.replaced": ["La clé d’une partie a été remplacée sans sa signature", "Demandez directement à {party} de confirmer sa nouvelle clé : {key}"],
+    "suspension.ordered": ["Une suspension a été ordonnée", "La suspension ordonnée par {by} vise {target}."],
+    "suspension.lifted": ["Une suspension a été levée", "Une suspension visant {target} a été levée par {by}."],
+    "certificate.revoked": ["Un certificat a été révoqué", "La révocation ordonnée par {by} vise {target}."],
+    "erasure.unfinished": [
+      "Le tiers de confiance n’a pas terminé un effacement",
+      "Effacements demandés depuis plus d’une heure et inachevés : {count}. Le journal du serveur en indique la cause au tiers de confiance.",
+    ],
+    "erasure.overdue": [
+      "Un destinataire a dépassé un délai d’effacement",
+      "{party} n’a pas confirmé la suppression de ses copies[ avant le {due}].[ Effacements concernés : {count}.]",
+    ],
+    "erasure.incomplete": [
+      "Un effacement a été déclaré incomplet",
+      "{party} n’a pas pu supprimer toutes les données d’une personne.[ Effacements concernés : {count}.]",
+    ],
+    "erasure.residue": [
+      "Des données subsistaient après un effacement",
+      "{party} a trouvé des restes des données d’une personne effacée.[ Effacements concernés : {count}.]",
+    ],
+    "refusals.burst": [
+      "De nombreuses demandes ont été refusées",
+      "Le serveur a refusé {count} demandes faites par {party}. Dernier refus le {last} : {reason}.",
+    ],
+    "limit.near": [
+      "Une limite est presque atteinte",
+      "La limite pour {limit} est de {text}. Utilisé : {spent} sur {amount}.[ Elle se renouvelle le {renews}.]",
+    ],
+    "limit.reached": [
+      "Une limite est atteinte",
+      "La limite pour {limit} est de {text}, et les demandes au-delà sont refusées.[ Elle se renouvelle le {renews}.]",
+    ],
+    "limit.refused": [
+      "Des demandes dépassant une limite ont été refusées",
+      "{party} a demandé plus que l’accord ne permet[ par « {flow} »], en dernier lieu le {last}. Refus : {count}.",
+    ],
+    "workload.blocked": [
+      "Des connexions d’un service ont été bloquées",
+      "La passerelle a bloqué des tentatives de connexion de « {workload} », en dernier lieu le {last}.[ Tentatives : {count}.]",
+    ],
+    "border.failed": [
+      "Un contrôle de la frontière a échoué",
+      "Le contrôle du {last} n’a pas pu confirmer le confinement du service « {workload} ». Des données ont pu sortir sans entrée au journal.",
+    ],
+    "snapshot.failed": ["L’instantané d’un service a échoué", "Les données de « {workload} » n’ont pas pu être enregistrées le {last}."],
+    "snapshot.overdue": [
+      "L’instantané d’un service est en retard",
+      "Un instantané de « {workload} » était attendu le {due}. Ses données récentes manquent dans les sauvegardes.",
+    ],
+    "snapshot.restored": [
+      "Un service a été restauré depuis un instantané",
+      "Les données de « {workload} » ont été ramenées à l’instantané {snapshot}, qui peut contenir des personnes effacées depuis.",
+    ],
+    "escrow.overdue": [
+      "Une copie sous séquestre est en retard",
+      "{party} devait récupérer une nouvelle sauvegarde avant le {due}. Sans copie récente, remplacer le tiers de confiance contre son gré ferait perdre des données.",
+    ],
+    "rehearsal.allowed": [
+      "Un exercice de reprise a été autorisé",
+      "{party} a reçu l’autorisation d’ouvrir une sauvegarde, avec toutes ses données, jusqu’au {until}.",
+    ],
+    "rehearsal.failed": ["Un exercice de reprise a échoué", "{party} n’a pas pu récupérer les données de la sauvegarde {backup}."],
+    "handover.started": ["Un transfert vers un nouveau tiers de confiance a commencé", "{to} a reçu un accès pour copier toutes les données."],
+    "trustee.changed": ["Le tiers de confiance a changé", "{trustee} a succédé à {former} par un transfert planifié."],
+    "trustee.changed:false": [
+      "Le tiers de confiance a été remplacé sans transfert",
+      "{trustee} a succédé à {former}, qui détient peut-être encore les données.",
+    ],
+    "log.rekeyed": ["Le journal a une nouvelle clé de signature", "Demandez directement au tiers de confiance de confirmer cette clé : {key}"],
+    "log.restored": [
+      "Le serveur a été restauré depuis une sauvegarde",
+      "Les entrées et modifications postérieures à cette sauvegarde peuvent manquer. Demandez des explications au tiers de confiance.",
+    ],
+    "log.gap": [
+      "Le journal présente une lacune",
+      "Les parties ont déclaré une lacune à partir de l’entrée {from}. Elle couvre au plus {count} des entrées du journal, et a pu annuler des effacements ou des limitations.",
+    ],
+    "unknown.private": ["Les limites et les effacements n’ont pas été évalués", "Les parties privées du journal n’étaient pas disponibles."],
+    "unknown.history": [
+      "Cette liste est peut-être incomplète",
+      "Des événements antérieurs au {before} peuvent y manquer. Ils figurent toujours dans le journal.",
+    ],
+    "unknown.proposals": [
+      "Les propositions n’ont pas pu être lues",
+      "Une proposition attend peut-être des signatures. Renseignez-vous auprès du tiers de confiance.",
+    ],
+  },
+};
+
+export const clear: typeof clearInEnglish = {
+  title: "Champs envoyés en clair à l’étranger",
+  none: "Les remises et exports affichés ici n’ont envoyé aucun champ en clair à l’étranger.",
+  everything: "Tous les champs des personnes concernées",
+  to: (party, countries, flow) => `Vers ${party} (${countries}), par « ${flow} »`,
+  entries: "Voir les entrées",
+  workloads: "Un service peut aussi envoyer des données à l’étranger. Le journal n’indique pas quels champs ses connexions transportent.",
+};
