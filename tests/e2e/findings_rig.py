@@ -61,7 +61,7 @@ def past_clock():
 
 def must(answer):
     assert answer.status < 300, answer.body
-    return answer.json()
+    return answer.json() if answer.body else None
 
 
 def post(server, party, path, **body):
@@ -99,7 +99,7 @@ def trouble_workload(server, gateway):
     gateway.reconnect()
     gateway.policy()
     must(gateway.connect(1_000_000))
-    assert gateway.report({f"dns {FREE_TEXT}": 7}).status < 300
+    must(gateway.report({f"dns {FREE_TEXT}": 7}))
     must(gateway.call("POST", f"{gateway.path}/snapshots", {"result": "restored", "snapshot": gateway.save(b"rows")}))
     gateway.save(b"rows", result="failed")
     post(server, "oracle", "/v1/workloads/site/checks", listener="192.0.2.7:4444", findings=[FREE_TEXT])
