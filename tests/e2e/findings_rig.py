@@ -5,17 +5,20 @@ A server completes erasures when it starts, so only the unit tests have `erasure
 """
 import dataclasses
 import datetime
-import glob
 import hashlib
 import json
 import os
+import sys
 from unittest import mock
 
 import pytest
 
 from custody.rig import Incumbent, Trustee
-from holdfast import disclose, run
+from holdfast import ROOT, disclose, run
 from workload_api import JSON, KUBERNETES, SECTION, SERVICE, SNAPSHOTS, Gateway, Release, approve, with_workload
+
+sys.path.append(str(ROOT / "tests/fault"))
+import campaign  # noqa: E402
 
 #: Text that parties and the workload choose. No finding may contain it.
 FREE_TEXT = "free-text.example"
@@ -54,9 +57,12 @@ def terms(days_left=None):
     return edit
 
 
-def past_clock():
-    libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1") or pytest.skip("needs the package faketime")
-    return dict(os.environ, LD_PRELOAD=f"{os.environ.get('LD_PRELOAD', '')} {libraries[0]}", FAKETIME="-3d", DONT_FAKE_MONOTONIC="1", NO_FAKE_STAT="1")
+def past_clock(folder):
+    if not campaign.LIBRARY.exists():
+        pytest.skip("needs the target faulty_fs, which sets the clock")
+    campaign.Control(folder / "control")[campaign.CLOCK_MS] = -3 * 24 * campaign.HOUR_MS
+    return dict(os.environ, LD_PRELOAD=f"{os.environ.get('LD_PRELOAD', '')} {campaign.LIBRARY}",
+                HOLDFAST_FAULT_CONTROL=str(folder / "control"), HOLDFAST_FAULT_DATA="/none")
 
 
 def must(answer):
@@ -125,7 +131,7 @@ def recover_with_gap(old, new):
 
 def stages(folder, prepare=lambda server: None):
     """`prepare` can change each server's configuration before its first start."""
-    past = past_clock()
+    past = past_clock(folder)
     with mock.patch.dict(os.environ, past):
         old = Incumbent(folder, edit=terms(), limit="1 subjects per year")
     with old:
