@@ -3231,6 +3231,18 @@ paths:
                   suspended: {type: array, items: {$ref: '#/components/schemas/Suspension'}}
                   emergencies: {type: array, items: {$ref: '#/components/schemas/Emergency'}}
                   tickets: {type: array, items: {$ref: '#/components/schemas/Ticket'}, description: The waiting and open tickets}
+                  staff:
+                    type: array
+                    description: The delegations in force. The person's name is in the private part of the entry `receipt`
+                    items:
+                      type: object
+                      required: [party, key, powers, until, receipt]
+                      properties:
+                        party: {type: string}
+                        key: {type: string}
+                        powers: {type: array, items: {type: string, enum: [read, decide-tickets, review-emergencies, suspend]}}
+                        until: {type: string, format: date-time}
+                        receipt: {type: integer}
                   notices:
                     type: array
                     description: The recipients that have unacknowledged erasure notices
@@ -3249,7 +3261,12 @@ paths:
     post:
       tags: [governing]
       operationId: giveOrder
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      parameters:
+        - {$ref: '#/components/parameters/IdempotencyKey'}
+        - name: Holdfast-Staff-Name
+          in: header
+          description: Required with a delegation. The 32-byte salt followed by the person's name in UTF-8, in base64url without padding.
+          schema: {type: string}
       security: []
       summary: Submit a signed order (no client certificate required)
       description: |

@@ -85,6 +85,7 @@ export function App({ pages, corner, notice, foot, isClosed }: Properties): VNod
   // An address without a page leads to where one begins.
   useEffect(() => void (who && !location.hash && goHome()), [who]);
   const hasWorkloads = log.phase === "open" && Boolean(log.adoptions[0]?.plan.workloads.length);
+  const mayDelegate = log.phase === "open" && "who" in session && log.adoptions[0]?.plan.parties.some(({ name, delegable }) => name === session.who.party && delegable.length > 0);
   const Shown = pages[page] ?? pages.front!;
   // The same one is not drawn again for what changes in the frame alone.
   const content = useMemo(() => <Guarded key={page}><Shown /></Guarded>, [Shown, page]);
@@ -96,6 +97,7 @@ export function App({ pages, corner, notice, foot, isClosed }: Properties): VNod
           <a class="brand" href={linkTo("front")}>Holdfast</a>
           {!isClosed && <nav aria-label={t.nav}>
             {pagesOf(session, page).filter((one) => pages[one] && (one !== "workloads" || hasWorkloads)).map((one) => <a key={one} href={linkTo(one)} aria-current={one === page ? "page" : undefined}>{t.pages[one]}<Badge page={one} /></a>)}
+            {mayDelegate && <a href={linkTo("staff")} aria-current={page === "staff" ? "page" : undefined}>{t.pages.staff}</a>}
             {page === "my-data" && <a href={linkTo("front")}>{t.openPages}</a>}
           </nav>}
           {!isClosed && page !== "my-data" && <Status />}

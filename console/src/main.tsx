@@ -25,6 +25,7 @@ const pages = {
   modules: lazily(() => import("./pages/modules/modules")),
   workloads: lazily(() => import("./pages/workloads/workloads")),
   health: lazily(() => import("./pages/health/health")),
+  staff: lazily(() => import("./pages/staff/staff")),
   "my-data": lazily(() => import("./pages/my-data/my-data")),
   "sign-in": lazily(() => import("./session/sign-in-page")),
 };

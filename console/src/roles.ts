@@ -1,4 +1,4 @@
-import { getSession, type Session } from "./session/session";
+import { getSession, may, type Session } from "./session/session";
 import { linkTo, type Page, previousRoute } from "./state";
 
 const open: Page[] = ["front", "border", "agreement", "evidence", "report"];
@@ -15,6 +15,7 @@ export function pagesOf(session: Session, shown?: Page): Page[] {
   if (shown === "my-data") return ["my-data"];
   if (session.phase !== "in" && session.phase !== "ended") return open;
   if (session.who.subject) return ["my-data", ...open];
+  if (!may(session.who, "read")) return ["border", ...open.filter((page) => page !== "border")];
   return ["findings", ...(session.who.roles.map((role) => pages[role]).find(Boolean) ?? open)];
 }
 

@@ -4,7 +4,7 @@ import type { Adoption, Opened, Seen, Source, Trouble } from "./log/api";
 import { beside, takeBegun } from "./log/begin";
 import { ask } from "./log/client";
 import { Fault } from "./log/fault";
-import { getSession, onSession, takeLink } from "./session/session";
+import { getSession, may, onSession, takeLink } from "./session/session";
 import { Shared } from "./shared";
 import { readKnown, readSeen, storage } from "./storage";
 import { Words } from "./text";
@@ -94,6 +94,7 @@ let refusedSession = "";
 function auditorSession(state: LogState): string {
   const session = getSession();
   if (own || state.phase !== "open" || session.phase !== "in" || !state.adoptions[0]?.plan.auditors.includes(session.who.party)) return "";
+  if (!may(session.who, "read")) return "";
   const name = `${session.who.party} ${session.who.until}`;
   return name === refusedSession ? "" : name;
 }
@@ -224,7 +225,7 @@ export function followSize(): () => void {
 
 // ---- which page
 
-export const PAGES = ["front", "findings", "border", "agreement", "evidence", "report", "proposals", "modules", "workloads", "health", "my-data", "sign-in"] as const;
+export const PAGES = ["front", "findings", "border", "agreement", "evidence", "report", "proposals", "modules", "workloads", "health", "staff", "my-data", "sign-in"] as const;
 export type Page = (typeof PAGES)[number];
 export interface Route {
   page: Page;

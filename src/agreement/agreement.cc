@@ -59,9 +59,18 @@ void read_log(const Node& node, Draft& draft) {
     draft.findings.add("agreement.key.malformed", node.at, "not a verifier key: " + key.error().what);
 }
 
+void check_delegation_is_private(Draft& draft) {
+  for (const Party& party : draft.plan.parties) {
+    if (party.delegable.empty() || !draft.plan.auditors.empty()) continue;
+    draft.findings.add("agreement.delegation.auditors", {party.delegable_line, 1},
+                       "'may-delegate' needs 'auditors', because the names of staff go into the log's private parts");
+  }
+}
+
 void read_data_terms(const Node& root, const Terms& terms, Draft& draft) {
   if (const Node* node = terms.optional("escrow")) read_escrow(*node, draft);
   if (const Node* node = terms.optional("auditors")) read_auditors(*node, draft);
+  check_delegation_is_private(draft);
   if (const Node* node = terms.optional("witnesses")) {
     draft.has_witnesses = true;
     read_witnesses(*node, draft);

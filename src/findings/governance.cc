@@ -4,7 +4,9 @@
 #include "agreement/agreement.h"
 #include "agreement/party_names.h"
 #include "agreement/sections/emergency.h"
+#include "agreement/signing/powers.h"
 #include "findings/collector.h"
+#include "ledger/governance/delegations.h"
 #include "ledger/governance/tickets.h"
 
 namespace holdfast::findings {
@@ -94,6 +96,19 @@ void add_suspensions(Collector& out) {
   }
 }
 
+void add_delegations(Collector& out) {
+  for (const Incident& each : out.incidents(Kind::delegation)) {
+    const auto order = ledger::Order::parse(each.detail);
+    if (!order) continue;
+    out.add("staff.delegated", Severity::info, single(each.name, each.first), {},
+            "{party} delegated powers to the key {key} until {until}: {powers}.",
+            {{"party", each.name},
+             {"key", ledger::short_key(order->name)},
+             {"powers", joined(agreement::power_names(order->powers))},
+             {"until", to_rfc3339(order->until.value_or(0))}});
+  }
+}
+
 void add_adoptions(Collector& out) {
   for (const Incident& each : out.incidents(Kind::adoption)) {
     out.add("agreement.adopted", Severity::info, each, {}, "Version {version} of the agreement came into force.",
@@ -158,6 +173,7 @@ void collect_governance(Collector& out) {
   add_emergencies(out);
   add_tickets(out);
   add_suspensions(out);
+  add_delegations(out);
   add_adoptions(out);
   add_end(out, "", out.plan.until);
   for (const agreement::Flow& flow : out.plan.flows) add_end(out, flow.name, flow.until);

@@ -52,6 +52,7 @@ class Effects {
       state_.adoptions.push_back({adopted.name, adopted.version, adopted.document, entry_.at, adopted.signed_by});
       state_.custody.adopt(state_.plan.get(), **next, state_.revision, index_, at_);
       if (state_.plan) state_.incidents.take_adoption(*state_.plan, **next, adopted.signed_by, position());
+      if (state_.plan) state_.orders.delegations().adopt(*state_.plan, **next, at_);
       state_.put_in_force(*std::move(next), entry_.at);
       // What it was declared for was a flow of the one before, which may give more now.
       state_.emergencies.end_all(at_);
@@ -60,7 +61,9 @@ class Effects {
   }
   void operator()(const ServerStarted& started) const {
     state_.take_revision(started.rules);
-    if (started.is_restored()) state_.incidents.add(Incident::Kind::restore, {position(), position()});
+    if (!started.is_restored()) return;
+    state_.incidents.add(Incident::Kind::restore, {position(), position()});
+    state_.orders.delegations().end_all(at_);  // The lost entries may include a revocation.
   }
   void operator()(const Refused& refused) const {
     if (state_.plan) state_.incidents.take_refusal(*state_.plan, entry_.party, refused, position());
@@ -153,7 +156,7 @@ class Effects {
     if (state_.logs_certificates() && state_.judge(entry_)) state_.certificates.add(entry_.party, used, state_.orders);
   }
   void operator()(const SessionOpened& opened) const {
-    if (opened.how == "key" && state_.logs_certificates() && state_.judge(entry_))
+    if (opened.how == "key" && !opened.key && state_.logs_certificates() && state_.judge(entry_))
       state_.certificates.add_session(entry_.party, opened.until);
   }
   void operator()(const EmergencyEnded& ended) const {
@@ -233,6 +236,7 @@ class WithheldEffects {
   void operator()(const RunFailed& failed) const { state_.take_failed_run(entry_, failed); }
   void operator()(const WorkloadKind auto&) const { state_.take_workload(index_, entry_); }
   void operator()(const TicketAsked& asked) const { Effects(state_, index_, entry_)(asked); }
+  void operator()(const OrderGiven& order) const { Effects(state_, index_, entry_)(order); }
 
   /// These kinds change nothing without their private part, or never have one.
   void operator()(
@@ -240,7 +244,7 @@ class WithheldEffects {
                       ErasureDone, RetentionSwept, RootKeyRotated, BackupTaken, ModuleSubmitted, ModuleShown,
                       ModuleReleased, ModuleWithdrawn, ModuleLogRead, JobStarted, JobFinished, JobFailed, JobCancelled,
                       AggregateReleased, RecordCorrected, RecordRemoved, SubjectsListed, LookupMissed, SubjectObjected,
-                      SubjectConsented, ChoiceWithdrawn, SessionOpened, OrderGiven, EmergencyEnded,
+                      SubjectConsented, ChoiceWithdrawn, SessionOpened, EmergencyEnded,
                       TicketEnded, NoticesAcknowledged, QueryAnswered, HoldPlaced, CertificateUsed, EscrowFetched,
                       EscrowStored, HandoverStarted, HandoverStopped, EscrowRehearsed,
                       RecoverySettled, SignInMailed> auto&) const {}

@@ -215,6 +215,7 @@ class Rules {
   /// A party comes as itself. A subject does too, unless a party that serves it let it in.
   Result<void> operator()(const SessionOpened& opened) const {
     HF_CHECK(version_in_force());
+    if (opened.key || opened.staff) return state_.orders.delegations().may_sign_in(entry_, opened);
     const std::string_view how = opened.how;
     if (!entry_.has_private_members()) {
       const auto party = state_.plan->find_party(entry_.party);

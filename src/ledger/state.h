@@ -149,6 +149,8 @@ struct Ledger::State {
   void take_order(std::uint64_t index, const evidence::Entry& entry, const evidence::OrderGiven& given);
   Result<void> may_flow(const agreement::Flow& flow, UnixMillis at) const;
   Result<void> may_receive(std::string_view party, UnixMillis at) const;
+  /// Applies the rule of the order's kind to its signers.
+  Result<void> check_authority(const Order& order, const Note& note, const OrderSigners& by, UnixMillis at) const;
   /// Who may bring it about has signed.
   Result<void> check_signers(const Order& order, const std::vector<agreement::PartyIndex>& signed_by) const;
 

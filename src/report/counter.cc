@@ -7,6 +7,7 @@
 #include <charconv>
 
 #include "base/plain.h"
+#include "ledger/governance/delegations.h"
 #include "ledger/subjects/disclosed.h"
 
 namespace holdfast::report {
@@ -478,7 +479,7 @@ void Counter::count(const Heard& heard, const ChoiceWithdrawn&) {
 
 void Counter::count(const Heard& heard, const SessionOpened& opened) {
   if (!heard.within) return;
-  const bool is_of_subject = opened.subject || heard.entry.is_withheld();  // Only a subject's session is split.
+  const bool is_of_subject = !opened.key && heard.entry.has_private_members();
   note(is_of_subject ? report_.sign_ins.subjects : report_.sign_ins.parties, heard);
   if (!is_of_subject || opened.how != "link") return;
   count_disclosure(heard, "link", fmt::format("link:{}@{}", heard.entry.party, heard.entry.agreement), {});
@@ -544,12 +545,25 @@ void Counter::count(const Heard& heard, const JobCancelled& cancelled) {
   upkeep(heard, fmt::format("job {} was cancelled", cancelled.started));
 }
 
+/// The order and the keys that signed it, with the names of staff unless they are withheld.
+static std::string order_text(const Entry& entry, const OrderGiven& given) {
+  const auto names =
+      entry.is_withheld() ? std::vector<std::string>() : given.staff.value_or(std::vector<std::string>());
+  auto name = names.begin();
+  const auto next_name = [&] { return name == names.end() ? std::string() : " (" + to_plain(*name++) + ")"; };
+  std::string out = given.order + (given.name_salt ? next_name() : "") + ", by order of ";
+  for (const std::string& key : given.signed_by) {
+    if (&key != &given.signed_by.front()) out += ", ";
+    out += ledger::is_staff_key(key) ? ledger::short_key(key) + next_name() : key.substr(0, key.find('+'));
+  }
+  return out;
+}
+
 void Counter::count(const Heard& heard, const OrderGiven& given) {
   ticket_changed_ = ticket_in(given.order);
-  if (ticket_changed_) return;  // tickets have a table of their own
-  std::string by;
-  for (const std::string& key : given.signed_by) by += (by.empty() ? "" : ", ") + key.substr(0, key.find('+'));
-  upkeep(heard, fmt::format("{}, by order of {}", given.order, by));
+  // Tickets have a table of their own, but it names only parties.
+  if (ticket_changed_ && !heard.entry.has_private_members()) return;
+  upkeep(heard, order_text(heard.entry, given));
   emergencies_changed_ = true;
 }
 void Counter::count(const Heard& heard, const EmergencyEnded& ended) {

@@ -4,6 +4,7 @@
 #include <boost/beast/core/string.hpp>
 
 #include "base/hash.h"
+#include "server/console/staff_access.h"
 #include "server/http/problem.h"
 #include "server/http/request.h"
 #include "server/routes/gateway_access.h"
@@ -411,6 +412,8 @@ Async<Result<void>> Session::call(Exchange& exchange) {
     if (!logged && !operation.discloses.is_nothing()) co_return tl::unexpected<Error>(logged.error());
     is_certificate_logged_ = logged.value_or(false);
   }
+  if (!exchange.caller().staff_key.empty())
+    HF_CO_CHECK(check_staff_access(shared.service, operation, exchange.caller()));
   if (exchange.caller().is_gateway) HF_CO_CHECK(check_gateway_access(shared.service, operation, exchange, peer_));
   if (exchange.caller().kind == Caller::Kind::subject) {
     HF_CO_CHECK(limit_own_request(shared.service, operation.route.path, exchange.caller()));

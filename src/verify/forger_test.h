@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/cosignature.h"
+#include "ledger/governance/delegations.h"
 #include "verify/log_builder_test.h"
 
 namespace holdfast::verify {
@@ -41,12 +42,15 @@ inline void change(json::object& what, const json::object& to) {
 /// Has every key: of the log, the parties and the witnesses, and of others who bear their names.
 class Keys {
  public:
-  /// "acme'" is called acme too, and is another.
+  /// "acme'" is called acme too, and is another. "staff@oak'=acme" has the bytes of acme's key.
   const SigningKey& of(const std::string& name) {
     auto found = keys_.find(name);
     if (found == keys_.end()) {
       const std::string called = name.starts_with("log") ? "log.example/us" : name.substr(0, name.find('\''));
-      found = keys_.emplace(name, *SigningKey::from_seed(called, sha256("key of " + name).view())).first;
+      found =
+          keys_
+              .emplace(name, *SigningKey::from_seed(called, sha256("key of " + name.substr(name.find('=') + 1)).view()))
+              .first;
     }
     return found->second;
   }
@@ -179,6 +183,7 @@ class Forger {
     }
     if (kind == "agreement.adopted" || (kind == "order.given" && text_of(says.at("order")).starts_with("declare ")))
       lineage += documents_[entry] + "\n";
+    if (says.contains("key")) says["key"] = keys_.of(text_of(says.at("key"))).verifier().text();
     if (!says.contains("signed_by")) return;
     json::array signed_by;
     for (const SigningKey* key : keys_.all_of(says.at("signed_by"))) signed_by.emplace_back(key->verifier().text());
@@ -198,7 +203,7 @@ class Forger {
   /// "resume stop" names the order of the entry `stop` by its hash, and "approve ticket asked …" a ticket by its
   /// number.
   std::string order(const json::object& says) const {
-    std::string text = with_root(text_of(says.at("order")));
+    std::string text = with_staff(with_root(text_of(says.at("order"))));
     constexpr std::string_view kTicket = " ticket ";
     if (const std::size_t at = text.find(kTicket); at != std::string::npos) {
       const std::size_t from = at + kTicket.size(), end = text.find(' ', from);
@@ -207,6 +212,18 @@ class Forger {
     }
     const std::size_t name = text.find(' ') + 1;
     return text.find(' ', name) == std::string::npos ? text.substr(0, name) + hash_of(text.substr(name)) : text;
+  }
+  /// Fills in the key after "staff", and the digest of the name after "named", whose salt is "hash of salt".
+  std::string with_staff(const std::string& text) const {
+    if (text.find(" staff ") == std::string::npos) return text;
+    std::istringstream words(text);
+    std::string out, previous;
+    for (std::string word; words >> word; previous = word) {
+      if (previous == "staff") word = keys_.of(word).verifier().text();
+      if (previous == "named") word = to_hex(ledger::StaffName{word, sha256("salt")}.digest().view());
+      out += (out.empty() ? "" : " ") + word;
+    }
+    return out;
   }
   /// In hex, of an entry's document. Another, where none has come yet.
   std::string hash_of(const std::string& entry) const {

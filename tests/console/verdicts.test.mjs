@@ -34,6 +34,7 @@ const SLUGS_OF_FINDING = {
   "workload-instance": ["workload.instance.unknown"], "workload-stopped": ["workload.instance.stopped"], "workload-machine": ["workload.machine"],
   "workload-check": ["workload.check"], "workload-snapshot": ["workload.snapshot.undeclared", "workload.snapshot.result", "workload.snapshot.unlogged"],
   rehearsal: ["escrow.rehearsal.order", "escrow.rehearsal.result"], "rehearsal-quorum": ["agreement.rehearsal.quorum"], "rehearsal-prohibited": ["agreement.rehearsal.prohibited"],
+  "staff-power": ["staff.power"], "staff-name": ["staff.name"], "staff-delegation": ["staff.signer", "staff.key", "staff.undeclared", "staff.unknown"],
   moved: ["handover.moved"], successor: ["handover.successor", "agreement.succession.none"], "handover-address": ["handover.address"],
   "handover-collections": ["agreement.offline.collections"], "escrow-stale": ["escrow.backup.stale"], "gap-quorum": ["agreement.gap.quorum"], "gap-place": ["evidence.gap.wrong"],
 };

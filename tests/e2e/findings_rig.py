@@ -26,7 +26,7 @@ LATE = {"agreement.adopted", "agreement.ended", "flow.ended", "release.new", "er
 BUSY = {"agreement.ending", "flow.ending", "key.replaced", "emergency.open", "emergency.unreviewed", "emergency.reviewed", "ticket.waiting",
         "proposal.waiting", "release.waiting", "suspension.ordered", "suspension.lifted", "certificate.revoked", "erasure.incomplete",
         "erasure.residue", "refusals.burst", "limit.near", "limit.reached", "limit.refused", "workload.blocked", "border.failed",
-        "snapshot.failed", "snapshot.restored", "rehearsal.allowed", "rehearsal.failed", "handover.started"}
+        "snapshot.failed", "snapshot.restored", "rehearsal.allowed", "rehearsal.failed", "handover.started", "staff.delegated"}
 RECOVERED = {"trustee.changed", "log.rekeyed", "log.restored", "log.gap"}
 KINDS = LATE | BUSY | RECOVERED
 
@@ -49,6 +49,7 @@ def terms(days_left=None):
     def edit(text):
         text = with_workload(text.replace("flows:\n", FLOWS, 1) + RULES, SECTION.replace("1MiB per day", "1MiB per month") + KUBERNETES + SNAPSHOTS)
         text = text.replace("served-by: [app-us, oracle]", "served-by: [app-us, oracle], mirrored-by: {party: app-us, erase-within: 1d}")
+        text = text.replace("{role: overseer,", "{role: overseer, may-delegate: [read, suspend],")
         if days_left is None:
             return text
         day = today + datetime.timedelta(days_left)
@@ -90,6 +91,8 @@ def give_orders(server):
             order(server, "treasury", "emergency", "review", "rescue", "--statement", FREE_TEXT)
     for words in (("suspend", "app-us"), ("resume", "app-us"), ("suspend", "mailer"), ("revoke", "mailer")):
         order(server, "treasury", *words)
+    key = run("key", "new", "staff@treasury", "-o", server.folder / "staff.key").stdout.strip()
+    order(server, "treasury", "staff", "delegate", key, "--name", FREE_TEXT, "--powers", "read,suspend", "--until", "30d")
     server.cli("ticket", "ask", "desk", "--purpose", FREE_TEXT, profile="bytedance")
 
 

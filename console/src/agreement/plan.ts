@@ -153,7 +153,7 @@ function readParty(name: string, line: number, value: Node): Party {
   // A block scalar ends in a line feed.
   const lineAt = (term: string): string => textAt(value, term).replace(/[ \n]+$/, "");
   return {
-    legalName: lineAt("legal-name"), contact: lineAt("contact"),
+    legalName: lineAt("legal-name"), contact: lineAt("contact"), delegable: texts("may-delegate") as Party["delegable"],
     name, line, role: textAt(value, "role") as Role, country: textAt(value, "country"), key: textAt(value, "key"),
     operatedBy: textAt(value, "operated-by"), controlledBy: texts("controlled-by"), viewedFrom: texts("viewed-from"),
     sharesWith: texts("shares-with"), safeguard: textAt(value, "safeguard"), countries: [],

@@ -54,6 +54,8 @@ function keptSections({ plan, text }: Version): Map<string, string> {
 export function changedSections(before: Version, next: Version): string[] {
   const old = keptSections(before);
   const fresh = keptSections(next);
+  // A successor must not gain powers to delegate.
+  if (trusteeOf(next.plan).delegable.some((power) => !trusteeOf(before.plan).delegable.includes(power))) fresh.delete("parties");
   return [...new Set([...old.keys(), ...fresh.keys()])].filter((name) => old.get(name) !== fresh.get(name));
 }
 

@@ -114,7 +114,7 @@ export class Checker {
   private judgeSplit(index: number, entry: Entry, { auditors }: Plan): void {
     const fault = this.log.privateFaults.get(index);
     if (entry.private === undefined) {
-      if (auditors.length > 0 && (isAboutPerson(entry) || entry.engineer !== undefined || ALWAYS_PRIVATE.includes(entry.kind))) this.find(index, "private-exposed");
+      if (auditors.length > 0 && (isAboutPerson(entry) || (entry.engineer ?? entry.staff) !== undefined || ALWAYS_PRIVATE.includes(entry.kind))) this.find(index, "private-exposed");
     } else if (auditors.length === 0) this.find(index, "private-undeclared");
     else if (fault) this.find(index, fault);
     else if (!this.log.isAudited && showsPrivateMembers(entry)) this.find(index, "private-exposed");
@@ -132,6 +132,7 @@ export class Checker {
       if (before) this.replacedKeys.push(...(await replacedKeys(this.log, before, adoption)));
       const gapCode = before && (await this.custody.adopt(index, entry, before, plan));
       if (gapCode) this.find(index, gapCode);
+      if (before) this.rules.staff.adopt(before, plan);
       this.accepted.push(adoption);
     } catch (fault) {
       this.find(index, codeOfFault(fault));

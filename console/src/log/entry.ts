@@ -59,6 +59,11 @@ export interface Entry {
   digest?: string;
   run?: { module: string; product?: number };
   how?: string;
+  /** Of a sign-in by staff: the person's key. */
+  key?: string;
+  /** Private: the name of who signed in, or the names of those who signed an order or to whom it delegates. */
+  staff?: string | string[];
+  name_salt?: string;
   rules?: number;
   /** Of `certificate.used`: the certificate's serial number in hex. */
   serial?: string;

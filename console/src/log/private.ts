@@ -8,7 +8,7 @@ export const PRIVATE_CHECKS = ["limits", "restrictions", "choices", "tickets", "
 
 /** True if the entry has a private part that is not known. */
 export const isWithheld = (entry: Entry): boolean => entry.private !== undefined && entry.salt === undefined;
-export const isAboutPerson = (entry: Entry): boolean => entry.private !== undefined || entry.subject !== undefined;
+export const isAboutPerson = (entry: Entry): boolean => (entry.private !== undefined && entry.key === undefined) || entry.subject !== undefined;
 /** It depends on the kind: `ticket` is private in a release, and public in a read of a workload's output. */
 export const privateMembersOf = ({ kind }: Entry): readonly string[] => PRIVATE_MEMBERS.get(kind) ?? [];
 export const showsPrivateMembers = (entry: Entry): boolean => privateMembersOf(entry).some((name) => name in entry);

@@ -13,6 +13,7 @@ import { minutesOf } from "./lasts";
 import type { Log } from "./log";
 import { Passages } from "./passages";
 import { isAboutPerson, isWithheld } from "./private";
+import { partyOfStaff } from "./staff";
 import { replacedKeys } from "./replaced-keys";
 import { answersTicket, Tickets, type TicketTold, WAITS_HOURS } from "./tickets";
 
@@ -121,6 +122,7 @@ export interface ChangeTold {
   by: string;
   name?: string;
   version?: number;
+  staff?: string | string[];
   /** What an order says. */
   order?: string;
   flow?: string;
@@ -397,8 +399,8 @@ export class Reporter {
         return;
       case "order.given":
       case "emergency.ended":
-        if (answersTicket(entry)) return; // tickets have a table of their own
-        this.changes.push({ entry: index, kind, at, by: party, ...(entry.order && { order: entry.order }), ...(entry.flow && { flow: entry.flow }), ...(entry.signed_by && { signed_by: entry.signed_by }) });
+        if (answersTicket(entry) && entry.private === undefined) return; // Tickets have a table of their own, but it names only parties.
+        this.changes.push({ entry: index, kind, at, by: party, ...(entry.order && { order: entry.order }), ...(entry.staff && { staff: entry.staff }), ...(entry.flow && { flow: entry.flow }), ...(entry.signed_by && { signed_by: entry.signed_by }) });
         return;
       default:
         if (UPKEEP.includes(kind)) this.changes.push({ entry: index, kind, at, by: party });
@@ -415,7 +417,7 @@ export class Reporter {
     else if (kind === "agreement.adopted") end(this.emergencies);
     else if (kind === "emergency.ended") end(this.emergencies.filter((one) => one.order === hex(document)));
     if (kind !== "order.given") return;
-    const parties = this.adoptions.flatMap(({ plan }) => plan.parties), signers = keys.map((key) => parties.find((party) => party.key === key)?.name ?? key.split("+")[0]!);
+    const parties = this.adoptions.flatMap(({ plan }) => plan.parties), signers = keys.map((key) => parties.find((party) => party.key === key)?.name ?? partyOfStaff(key) ?? key.split("+")[0]!);
     this.tickets.answer(entry, hex(document), signers);
     const [, does = "", name = "", lasts = ""] = /^(open flow|close|review) (\S+)(?: for (\d+[hm]))?$/.exec(order) ?? [];
     const named = this.emergencies.filter((one) => one.order === name);

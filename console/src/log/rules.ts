@@ -5,8 +5,9 @@ import { findGivenFile } from "../agreement/files";
 import type { Flow, Plan } from "../agreement/plan";
 import { logReadersOf } from "../agreement/workloads";
 import { grantOf } from "./disclosed";
-import type { Entry, Kind } from "./entry";
+import { type Entry, isRestore, type Kind } from "./entry";
 import { isAboutPerson, isWithheld } from "./private";
+import { partyOfStaff, StaffRules } from "./staff";
 import { Subjects } from "./subjects";
 import { WorkloadRules } from "./workload-rules";
 
@@ -104,6 +105,7 @@ function judgeTicketRequest(plan: Plan, entry: Entry): Code {
 
 /** The rules of src/ledger/rules.cc for every entry except adoptions, without those that not-checked.ts lists. */
 export class Rules {
+  readonly staff = new StaffRules();
   private readonly subjects = new Subjects();
   private readonly workloads = new WorkloadRules();
   /** The jobs that run, by the index of the entry that started them. */
@@ -111,11 +113,11 @@ export class Rules {
   private readonly tickets = new Map<number, { flow: string; party: string }>();
   /** False once a private part or an entry was not read. Rules that need it could then accuse an honest entry. */
   private knowsSubjects = true;
-  private knowsJobs = true;
+  private knowsEntries = true;
 
   /** Records that an entry could not be read. */
   skip(): void {
-    this.knowsSubjects = this.knowsJobs = false;
+    this.knowsSubjects = this.knowsEntries = false;
     this.workloads.skip();
   }
 
@@ -135,6 +137,7 @@ export class Rules {
 
   private apply(index: number, entry: Entry, plan: Plan): void {
     const { kind, party, flow = "", started, ticket } = entry;
+    if (isRestore(entry)) this.staff.endAll();
     if (kind === "job.started") this.jobs.set(index, { flow, product: flowNamed(plan, flow)?.makes ?? "", version: entry.agreement });
     else if (started !== undefined) this.jobs.delete(started);
     else if (kind === "ticket.asked") this.tickets.set(ticket ?? index, { flow, party });
@@ -189,7 +192,7 @@ export class Rules {
       case "module.log-read":
         return isTrustee || party?.role === "overseer";
       case "order.given":
-        return party !== undefined && party.key === entry.signed_by?.[0];
+        return party !== undefined && (party.key === entry.signed_by?.[0] || partyOfStaff(entry.signed_by?.[0] ?? "") === name);
       case "ticket.ended": {
         const asked = this.tickets.get(entry.ticket ?? -1);
         return !asked || isTrustee || asked.party === name || ticketTermsOf(plan, asked.flow)?.approver === name;
@@ -231,19 +234,20 @@ export class Rules {
 
   private judgeContent(kind: Kind, entry: Entry, plan: Plan): Code {
     if (USES_OF_FLOW.has(kind)) return judgeUseOfFlow(plan, entry);
+    if (kind === "order.given" || kind === "session.opened") return this.knowsEntries ? this.staff.judge(entry, plan) : undefined;
     if (kind === "hold.placed") return judgeHold(plan, entry);
     if (kind === "deposited" || kind === "subjects.listed" || kind.startsWith("record.")) return judgeDeposit(plan, entry);
     if (kind.startsWith("workload.")) return this.workloads.judge(entry, plan);
     if (kind === "module.log-read") return hasEnded(plan.until, Date.parse(entry.at)) ? "ended" : undefined;
     if (kind === "job.started") return this.judgeStartOfJob(entry, plan);
-    if (kind.startsWith("job.")) return this.knowsJobs ? this.judgeEndOfJob(entry, plan) : undefined;
+    if (kind.startsWith("job.")) return this.knowsEntries ? this.judgeEndOfJob(entry, plan) : undefined;
     return kind === "ticket.asked" ? judgeTicketRequest(plan, entry) : undefined;
   }
 
   private judgeStartOfJob(entry: Entry, plan: Plan): Code {
     const flow = flowNamed(plan, entry.flow);
     if (!flow?.makes) return "flow";
-    if (this.knowsJobs && [...this.jobs.values()].some(({ product }) => product === flow.makes)) return "job-running";
+    if (this.knowsEntries && [...this.jobs.values()].some(({ product }) => product === flow.makes)) return "job-running";
     return judgeForm(flow, entry) ?? judgeTerm(plan, flow, entry);
   }
 

@@ -14,12 +14,13 @@ import { LinkTerms } from "../parts/link-terms";
 import { Legend, MarkSign } from "../parts/marks";
 import { plain } from "../parts/plain";
 import { WithLog } from "../parts/states";
-import { useSession } from "../session/session";
+import { may, useSession } from "../session/session";
 import { linkTo, type Open, replaceRoute, useRoute, useWords } from "../state";
 import { DataModel } from "./data-model";
 import { useStanding } from "./orders/standing";
 import { Stopped } from "./orders/stopped";
 import { MirrorNotice } from "./mirror-notice";
+import { Delegable } from "./staff/delegable";
 import { AgreedWorkloads } from "./workloads/terms";
 
 const Ask = lazily(() => import("../parts/ask"));
@@ -187,7 +188,7 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
       {plan.workloads.filter(({ collects }) => collects.length > 0).map(({ name, party }) => <p key={name} class="soft">{t.workloads.matrixOwn(plain(party), plain(name))}</p>)}
       {plan.workloads.length > 0 && plan.auditors.length > 0 && <p class="soft">{t.workloads.matrixAuditors(list(plan.auditors.map(plain)))}</p>}
       <AgreedWorkloads plan={plan} standing={isInForce ? orders.standing : undefined} />
-      {isInForce && session.phase === "in" && session.who.party && <Ask />}
+      {isInForce && session.phase === "in" && session.who.party && may(session.who, "read") && <Ask />}
       <DataModel plan={plan} show={show} />
       <Ends ends={endsOf(plan, Date.now())} />
       {plan.prohibitions.length > 0 && (
@@ -207,6 +208,7 @@ function One({ log, adoption }: { log: Open; adoption: Adoption }): VNode {
       {signersOf(plan.lostKey) && <><h2>{t.agreement.lostKey}</h2><p>{signersOf(plan.lostKey)}<small>{t.agreement.lostKeyText}</small></p></>}
       <h2>{t.orders.who}</h2>
       <p>{signersOf(plan.suspend) || t.orders.nobody}<small>{t.orders.whoText}</small></p>
+      <Delegable plan={plan} />
       <h2>{t.agreement.document}</h2>
       <p class="soft">{t.agreement.documentText} <code>{adoption.document}</code> · <a href={linkTo("evidence", { entry: adoption.index })}>{t.evidence.number(String(adoption.index))}</a></p>
       <Document text={adoption.text} line={line} />

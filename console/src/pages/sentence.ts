@@ -5,12 +5,20 @@ import { isKind, isRestore } from "../log/entry";
 import { minutesOf } from "../log/lasts";
 import { isOutcome } from "../log/outcomes";
 import { isAboutPerson, isWithheld } from "../log/private";
+import { namesIn, partyOfStaff, readStaffOrder, shortKey } from "../log/staff";
 import { capital, plain } from "../parts/plain";
 import type { Words } from "../text";
 
+const staffLabel = (key: string, name: string | undefined): string => plain(name ? `${name} (${shortKey(key)})` : shortKey(key));
+
 /** What an order did, by all who signed it. */
-function ordered({ order = "", party, signed_by: keys = [] }: Entry, { t, list, duration, number }: Words): string {
-  const signers = keys.length ? keys.map((key) => plain(key.split("+")[0]!)) : [plain(party)], by = list(signers), count = signers.length;
+function ordered(entry: Entry, { t, list, duration, number }: Words): string {
+  const { order = "", party, signed_by: keys = [] } = entry, names = namesIn(entry), change = readStaffOrder(order);
+  if (change) {
+    const whom = staffLabel(change.key, names[0]), powers = list(change.powers.map((power) => t.staff.powers[power] ?? plain(power)));
+    return change.digest ? t.staff.delegated(plain(party), whom, powers) : t.staff.revoked(plain(party), whom);
+  }
+  const signers = keys.length ? keys.map((key) => (partyOfStaff(key) ? staffLabel(key, names.shift()) : plain(key.split("+")[0]!))) : [plain(party)], by = list(signers), count = signers.length;
   const [, does = "", what = "", name = ""] = /^([a-z]+)(?: ([a-z]+))?(?: (?:of )?(\S+))?/.exec(order) ?? [];
   const [, lasts = ""] = / for (\d+[hm])$/.exec(order) ?? [];
   const says = t.orders.what[what], gap = gapOfOrder(order);
@@ -149,6 +157,7 @@ function ofKind(entry: Entry, words: Words, plans: Plan[]): string {
     case "handover.stopped":
       return t.custody.says.stopped(party, plain(entry.to ?? ""), plain(entry.url ?? ""));
     case "session.opened":
+      if (entry.key) return t.says.signedIn(staffLabel(entry.key, namesIn(entry)[0]));
       return t.says.signedIn(isAboutPerson(entry) ? "" : party);
     default:
       return ofWorkload(entry, words) ?? t.says.by(kindOf(entry, words, plans), nameOf(entry.party));

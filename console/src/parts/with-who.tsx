@@ -1,7 +1,7 @@
 import { type ComponentChildren, Fragment, type VNode } from "preact";
 
 import { pagesOf } from "../roles";
-import { useSession, type Who } from "../session/session";
+import { may, useSession, type Who } from "../session/session";
 import { linkTo, useWords } from "../state";
 import { Busy } from "./states";
 
@@ -10,7 +10,7 @@ export function WithWho({ isFor, children }: { isFor: (who: Who) => boolean; chi
   const { t } = useWords();
   const session = useSession();
   if (session.phase === "asking") return <Busy text="…" />;
-  if (session.phase !== "out" && isFor(session.who)) {
+  if (session.phase !== "out" && isFor(session.who) && may(session.who, "read")) {
     const { who } = session;
     return <Fragment key={who.party || who.subject}>{children(who)}</Fragment>; // nothing of one is left for the next
   }

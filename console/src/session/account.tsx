@@ -14,10 +14,10 @@ export function Account(): VNode | null {
   const session = useSession(), { page } = useRoute();
   if (session.phase === "asking" || (session.phase === "out" && session.isMirror)) return null;
   if (session.phase === "out") return <a class="button account" href={linkTo("sign-in")} aria-current={page === "sign-in" ? "page" : undefined}>{t.account.signIn}</a>;
-  const { party, until } = session.who;
+  const { party, until, staff } = session.who;
   return (
     <p class="account">
-      <span class="hidden">{t.account.as} </span><b>{party ? plain(party) : t.account.you}</b>
+      <span class="hidden">{t.account.as} </span><b>{staff && <><bdi>{plain(staff.name)}</bdi> · </>}{party ? plain(party) : t.account.you}</b>
       {(until || session.phase === "ended") && <button type="button" class="quiet" onClick={() => void signOut()}>{t.account.signOut}</button>}
     </p>
   );

@@ -56,6 +56,18 @@ async function unseal({ payload }: KeyFile, passphrase: string, tell: (done: num
   }
 }
 
+/** A new key: the text of its sealed file, and its public half. */
+export async function createKeyFile(name: string, passphrase: string, tell: (done: number) => void): Promise<{ file: string; key: string }> {
+  const random = (size: number): Uint8Array => crypto.getRandomValues(new Uint8Array(size));
+  const typed = random(1 + SEED).fill(ED25519, 0, 1), salt = random(SALT), nonce = random(NONCE);
+  const publicHalf = new Uint8Array([ED25519, ...ed25519.getPublicKey(typed.subarray(1))]), head = `${name}+${keyIdOf(name, publicHalf)}+`;
+  const stretched = await argon2idAsync(utf8.encode(passphrase), salt, { ...ARGON2, onProgress: tell });
+  const payload = new Uint8Array([...salt, ...nonce, ...secretbox(stretched, nonce).seal(typed)]);
+  typed.fill(0);
+  stretched.fill(0);
+  return { file: `${SEALED}${head}${toBase64(payload)}\n`, key: head + toBase64(publicHalf) };
+}
+
 /** RFC 8410: what stands before an Ed25519 seed in PKCS #8. */
 const PKCS8 = Uint8Array.of(0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x04, 0x22, 0x04, 0x20);
 

@@ -1,6 +1,7 @@
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
+import { partyOfStaff } from "../log/staff";
 import { HowTo } from "../parts/command";
 import { plain } from "../parts/plain";
 import { RefusalPanel } from "../parts/refusal";
@@ -9,7 +10,7 @@ import type { Texts } from "../text/en";
 import type { Refusal } from "./api";
 import { KeyError, type KeyFile, openKeyFile, readKeyFile, type Signer, signerOf } from "./key-file";
 import { dropKey, keepKey, keptKey, keptKeys } from "./kept-keys";
-import { refusalOf } from "./session";
+import { refusalOf, useSession } from "./session";
 import { NoSignIn, OtherAddress } from "./sign";
 
 const FILE_BYTES_MAX = 4096;
@@ -42,15 +43,18 @@ export function KeyForm({ label, act, only, instead }: Properties): VNode {
   useEffect(() => void keptKeys().then(setKept), []);
   useEffect(() => (file?.isSealed ? typed.current : go.current)?.focus(), [file]);
 
+  // A staff key can sign in, and can then sign in that session. The server checks its delegation.
+  const session = useSession(), takesStaff = session.phase !== "in" || session.who.staff !== undefined;
+  const employerOf = (key: string): string | undefined => (takesStaff ? partyOfStaff(key) : undefined);
   /** The key says whose it is: agreements name the parties' keys. */
-  const partyOf = (key: string): string | undefined => (parties ? parties.find((party) => party.key === key)?.name : key.split("+")[0]);
-  const nameOf = (id: string, name: string): string => parties?.find(({ key }) => key.startsWith(`${name}+${id}+`))?.name ?? name;
+  const partyOf = (key: string): string | undefined => parties?.find((party) => party.key === key)?.name ?? employerOf(key) ?? (parties ? undefined : key.split("+")[0]);
+  const nameOf = (id: string, name: string): string => parties?.find(({ key }) => key.startsWith(`${name}+${id}+`))?.name ?? employerOf(name) ?? name;
 
   /** Whose key it is is known before it is opened: another party's is not offered to sign with. */
-  const faultOf = (id: string): Fault | undefined => {
+  const faultOf = ({ id, name }: KeyFile): Fault | undefined => {
     if (!only || !parties) return undefined;
-    const own = parties.find(({ key }) => key.split("+")[1] === id);
-    return !own ? "party" : own.name !== only ? "other" : undefined;
+    const own = parties.find(({ key }) => key.split("+")[1] === id)?.name ?? employerOf(name);
+    return !own ? "party" : own !== only ? "other" : undefined;
   };
 
   const tell = (error: unknown): void => {
@@ -83,7 +87,7 @@ export function KeyForm({ label, act, only, instead }: Properties): VNode {
     setFile(undefined);
     if (chosen.size > FILE_BYTES_MAX) return setFault("large");
     try {
-      const read = readKeyFile(await chosen.text()), fault = faultOf(read.id);
+      const read = readKeyFile(await chosen.text()), fault = faultOf(read);
       if (fault) setFault(fault);
       else setFile(read);
     } catch (error) {

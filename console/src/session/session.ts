@@ -1,5 +1,6 @@
 import { useEffect, useMemo, useState } from "preact/hooks";
 
+import type { Power } from "../agreement/party";
 import { Shared } from "../shared";
 import { ENDED, Refusal, send, type Send } from "./api";
 
@@ -8,6 +9,13 @@ export interface SignIn {
   url: string;
   here: boolean;
   oidc: { name: string } | null;
+}
+
+export interface Staff {
+  name: string;
+  key: string;
+  powers: Power[];
+  until: string;
 }
 
 /** Who signed in: a party with its roles, or a person. What one has not is "". */
@@ -19,7 +27,12 @@ export interface Who {
   until: string;
   /** When the certificate of the address for browsers ends, told to trustee and overseer; "" where it has none of its own. */
   consoleUntil: string;
+  /** Set if a member of the party's staff signed in. */
+  staff?: Staff | undefined;
 }
+
+/** True for a party itself, and for its staff with this power. Without a power, the action is closed to staff. */
+export const may = (who: Who | undefined, power?: Power): boolean => who !== undefined && (!who.staff || who.staff.powers.some((one) => one === power));
 
 export type Session =
   | { phase: "asking" }
@@ -35,6 +48,7 @@ interface Told {
   subject?: string;
   until?: string;
   "certificate-until"?: string;
+  staff?: Staff;
 }
 
 const session = new Shared<Session>({ phase: "asking" });
@@ -52,7 +66,9 @@ function take(told: Told): void {
     // Another page may have signed out, or the time is over.
     return session.set(before.phase === "in" || before.phase === "ended" ? { ...before, phase: "ended" } : { phase: "out", signIn, isMirror: false });
   }
-  session.set({ phase: "in", signIn, who: { party, roles, subject, until, consoleUntil } });
+  const who = { party, roles, subject, until, consoleUntil, staff: told.staff };
+  // A role's pages need the power to read, so other staff get the public ones.
+  session.set({ phase: "in", signIn, who: may(who, "read") ? who : { ...who, roles: [] } });
   if (until) timer = setTimeout(end, Math.max(Date.parse(until) - Date.now(), 0)) as unknown as number;
 }
 

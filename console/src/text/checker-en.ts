@@ -28,6 +28,9 @@ export const notChecked = {
 export const ruleFindings = {
   members: "It lacks a member that its kind requires, or has one that its kind does not allow.",
   "log-key": "The agreement names another key for this log than the one that signs it.",
+  "staff-power": "A staff key acted without a delegation in force for it.",
+  "staff-delegation": "The agreement or the earlier delegations do not allow this delegation or revocation.",
+  "staff-name": "It does not name the member of staff whom the delegation names.",
   "log-origin": "The new log key has another name than the log.",
   moved: "It was made after the trustee had stopped for a handover.",
   successor: "The signed version does not name this party as a new trustee with a new log key.",

@@ -28,6 +28,9 @@ export const notChecked: typeof english.notChecked = {
 export const ruleFindings: typeof english.ruleFindings = {
   members: "Il lui manque un membre que son type exige, ou elle en a un que son type ne permet pas.",
   "log-key": "L’accord nomme pour ce journal une autre clé que celle qui le signe.",
+  "staff-power": "Une clé du personnel a agi sans délégation en vigueur pour cela.",
+  "staff-delegation": "L’accord ou les délégations antérieures ne permettent pas cette délégation ou cette révocation.",
+  "staff-name": "Elle ne nomme pas la personne que nomme la délégation.",
   "log-origin": "La nouvelle clé ne porte pas le nom du journal.",
   moved: "Elle a été créée après l’arrêt du service pour un transfert.",
   successor: "La version signée ne nomme pas cette partie comme nouveau tiers de confiance, avec une nouvelle clé de journal.",

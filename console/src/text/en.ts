@@ -7,6 +7,7 @@ import { files } from "./files-en";
 import { mySummary } from "./my-data-en";
 import { clear, findings } from "./findings-en";
 import { parties } from "./parties-en";
+import { staff, staffRemedies } from "./staff-en";
 import { workloads } from "./workloads-en";
 
 /**
@@ -27,7 +28,7 @@ export const en = {
   place: the,
   skip: "Skip to content",
   nav: "Pages",
-  pages: { findings: "Findings", front: "Overview", border: "Border", agreement: "Agreement", evidence: "Evidence", report: "Report", proposals: "Proposals", modules: "Modules", workloads: "Workloads", health: "Health", "my-data": "My data", "sign-in": "Sign in" },
+  pages: { findings: "Findings", front: "Overview", border: "Border", agreement: "Agreement", evidence: "Evidence", report: "Report", proposals: "Proposals", modules: "Modules", workloads: "Workloads", health: "Health", staff: "Staff", "my-data": "My data", "sign-in": "Sign in" },
   language: "Language",
   theme: "Theme",
   openPages: "Public pages",
@@ -89,6 +90,7 @@ export const en = {
   } as Record<string, [string, string]>,
   /** What a refusal means and what to do, by its code. The server's own words, with names and times, stand below it. */
   remedies: {
+    ...staffRemedies,
     "agreement.ended": "The agreement has expired. The parties must adopt a new version.",
     "agreement.none": "No agreement is in force yet. The trustee must adopt the first one.",
     "agreement.quorum": "Required signatures are missing. Ask the other parties to sign first.",
@@ -636,6 +638,7 @@ export const en = {
     months: (count: string) => `in ${n(count, "month")}`,
   },
   reasons: {
+    staff: "no delegation covered it",
     escrow: "the request for a backup was not allowed", handover: "the handover was not authorised",
     workload: "the workload operation was not allowed", "caller.confined": "only the workload’s gateway can act as this party",
     "caller.gateway": "the certificate was not that of this workload’s gateway", "caller.workload": "a workload is not allowed to make that request",
@@ -752,6 +755,7 @@ export const en = {
   dataModel,
   files,
   custody,
+  staff,
   erasures,
   parties,
 
@@ -1069,6 +1073,7 @@ export const en = {
     contained: (count: number, written: string) => `${written} module ${s(count, "run", "runs")} failed without releasing output`,
     undeclared: "not declared",
     operations: {
+      staff: "a request by staff",
       disclose: "reading a person’s data", aggregate: "an aggregate", deposit: "a deposit", lookup: "a lookup", export: "an export of a person’s data", erase: "an erasure",
       query: "a query", count: "a count",
       "module-submit": "submitting a module", "module-show": "viewing a module", "module-release": "releasing a module", "module-withdraw": "withdrawing a module", "module-log": "reading a module’s log",

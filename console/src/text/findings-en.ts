@@ -39,6 +39,7 @@ export const findings = {
     bulk: "bulk prohibition",
   } as Record<string, string>,
   actions: {
+    staff: "See the delegations",
     approve: "Approve …",
     refuse: "Refuse …",
     close: "End emergency access …",
@@ -134,6 +135,7 @@ export const findings = {
       "An escrow copy is overdue",
       "{party} was due to fetch a new backup by {due}. Without a recent copy, replacing the trustee against its will would lose data.",
     ],
+    "staff.delegated": ["Powers were delegated to staff", "{party} delegated to the key {key} until {until}."],
     "rehearsal.allowed": ["A recovery rehearsal was allowed", "{party} was allowed to open a backup, with all of its data, until {until}."],
     "rehearsal.failed": ["A recovery rehearsal failed", "{party} could not recover the data from backup {backup}."],
     "handover.started": ["A handover to a new trustee was started", "{to} was given access to copy all of the data."],

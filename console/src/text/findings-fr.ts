@@ -40,6 +40,7 @@ export const findings: typeof english = {
     bulk: "l’interdiction de transfert massif",
   },
   actions: {
+    staff: "Voir les délégations",
     approve: "Approuver …",
     refuse: "Refuser …",
     close: "Mettre fin à l’accès d’urgence …",
@@ -152,6 +153,7 @@ export const findings: typeof english = {
       "Une copie sous séquestre est en retard",
       "{party} devait récupérer une nouvelle sauvegarde avant le {due}. Sans copie récente, remplacer le tiers de confiance contre son gré ferait perdre des données.",
     ],
+    "staff.delegated": ["Des pouvoirs ont été délégués", "{party} a délégué des pouvoirs à la clé {key} jusqu’au {until}."],
     "rehearsal.allowed": [
       "Un exercice de reprise a été autorisé",
       "{party} a reçu l’autorisation d’ouvrir une sauvegarde, avec toutes ses données, jusqu’au {until}.",

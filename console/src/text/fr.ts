@@ -7,6 +7,7 @@ import { files } from "./files-fr";
 import { mySummary } from "./my-data-fr";
 import { clear, findings } from "./findings-fr";
 import { parties } from "./parties-fr";
+import { staff, staffRemedies } from "./staff-fr";
 import { workloads } from "./workloads-fr";
 
 /** Le catalogue français. En français, 0 et 1 sont au singulier. */
@@ -29,7 +30,7 @@ const texts: Texts = {
   place,
   skip: "Aller au contenu",
   nav: "Pages",
-  pages: { findings: "Constats", front: "Accueil", border: "Frontière", agreement: "Accord", evidence: "Preuves", report: "Rapport", proposals: "Propositions", modules: "Programmes", workloads: "Services", health: "État", "my-data": "Mes données", "sign-in": "Se connecter" },
+  pages: { findings: "Constats", front: "Accueil", border: "Frontière", agreement: "Accord", evidence: "Preuves", report: "Rapport", proposals: "Propositions", modules: "Programmes", workloads: "Services", health: "État", staff: "Personnel", "my-data": "Mes données", "sign-in": "Se connecter" },
   language: "Langue",
   theme: "Couleurs",
   openPages: "Pages publiques",
@@ -89,6 +90,7 @@ const texts: Texts = {
     "caller.role": ["Ce n’est pas pour votre partie", "L’accord le donne à d’autres."],
   },
   remedies: {
+    ...staffRemedies,
     "agreement.ended": "Le dernier jour de l’accord est passé. Les parties doivent en adopter un autre.",
     "agreement.none": "Aucun accord n’est encore en vigueur. Le tiers de confiance met le premier en vigueur.",
     "agreement.quorum": "Il manque des signatures. Faites d’abord signer les autres parties.",
@@ -625,6 +627,7 @@ const texts: Texts = {
     months: (count) => `en ${count} mois`,
   },
   reasons: {
+    staff: "aucune délégation ne le permettait",
     escrow: "la demande de sauvegarde n’était pas permise", handover: "le transfert n’était pas autorisé",
     workload: "l’opération sur le service confiné n’était pas permise", "caller.confined": "seule la passerelle du service confiné peut agir au nom de cette partie",
     "caller.gateway": "le certificat n’était pas celui de la passerelle de ce service", "caller.workload": "un service confiné ne peut pas faire cette demande",
@@ -740,6 +743,7 @@ const texts: Texts = {
   dataModel,
   files,
   custody,
+  staff,
   erasures,
   parties,
 
@@ -1054,6 +1058,7 @@ const texts: Texts = {
     contained: (count, written) => `${written} ${s(count, "calcul scellé a échoué et n’a rien donné", "calculs scellés ont échoué et n’ont rien donné")}`,
     undeclared: "non déclaré",
     operations: {
+      staff: "une demande du personnel",
       workload: "une opération sur un service confiné",
       disclose: "données d’une personne", aggregate: "totaux", deposit: "dépôt de données", lookup: "recherche d’une personne", export: "copie des données de quelqu’un", erase: "effacement",
       query: "requête", count: "comptage",

@@ -10,9 +10,9 @@ parties:
   bytedance: {role: operator,  country: CN,                          # makes the app, and answers the phone
               legal-name: "Example Short Video Co., Ltd.", contact: privacy@operator.example}
   oracle:    {role: trustee,   country: US,                          # runs Holdfast, and keeps the data
-              legal-name: "Example Data Custody, Inc.", contact: "https://trustee.example/privacy"}
+              legal-name: "Example Data Custody, Inc.", contact: "https://trustee.example/privacy", may-delegate: [decide-tickets]}
   treasury:  {role: overseer,  country: US,                          # signs what may happen, and checks what did
-              legal-name: Example Oversight Office, contact: "1 Example Street, Exampletown"}
+              legal-name: Example Oversight Office, contact: "1 Example Street, Exampletown", may-delegate: [read, suspend]}
   app-us:    {role: recipient, country: US, operated-by: oracle,     # the app's backend
               legal-name: Example App Services LLC}
 

@@ -5,6 +5,7 @@
 
 #include "agreement/sections/party_identity.h"
 #include "agreement/sections/transfers.h"
+#include "agreement/signing/powers.h"
 #include "agreement/syntax/spelling.h"
 #include "agreement/syntax/terms.h"
 
@@ -14,12 +15,6 @@ namespace {
 constexpr std::size_t kPartiesMax = 200;
 /// Words that stand for something else wherever a party's name may stand.
 constexpr std::array<std::string_view, 6> kReserved{"operator", "trustee", "overseer", "recipient", "subject", "any"};
-
-/// The part of a verifier key that does not depend on its name: two parties with one key would be one signer.
-std::string key_material(const VerifierKey& key) {
-  const std::string text = key.text();
-  return text.substr(text.find('+', text.find('+') + 1));
-}
 
 void read_key(const Node* node, const Terms& terms, Party& party, Draft& draft) {
   if (draft.trial && (node || party.role != Role::recipient)) {
@@ -60,6 +55,19 @@ void read_countries(const Node* node, std::vector<std::string>& out, Draft& draf
   });
 }
 
+void read_delegable(const Terms& terms, Party& party, Findings& findings) {
+  const Node* const node = terms.optional("may-delegate");
+  if (!node) return;
+  party.delegable_line = node->at.line;
+  each_text(*node, "powers, such as [read, suspend]", false, findings, [&](const Node& item) {
+    if (add_power(item.text, party.delegable)) return;
+    findings.add_unknown("agreement.delegation.power", item.at, item.text,
+                         "cannot be delegated; expected " + one_of(kPowerNames), kPowerNames);
+  });
+  if (party.role == Role::recipient && !terms.optional("key"))
+    findings.add("agreement.delegation.key", node->at, "a party signs its delegations, so give this one a 'key'");
+}
+
 void read_party(const Node::Member& member, Draft& draft) {
   Findings& findings = draft.findings;
   Party party;
@@ -71,7 +79,7 @@ void read_party(const Node::Member& member, Draft& draft) {
   }
   const Terms terms(member.value, "a party",
                     {"role", "country", "key", "operated-by", "controlled-by", "viewed-from", "owners", "shares-with",
-                     "safeguard", "legal-name", "contact"},
+                     "safeguard", "legal-name", "contact", "may-delegate"},
                     findings);
   bool has_role = false;
   if (const Node* node = terms.required("role", "operator, trustee, overseer or recipient")) {
@@ -93,6 +101,7 @@ void read_party(const Node::Member& member, Draft& draft) {
   read_countries(terms.optional("viewed-from"), party.viewed_from, draft);
   if (const Node* node = terms.optional("safeguard")) read_safeguard(*node, party, findings);
   read_identity(terms, party, findings);
+  read_delegable(terms, party, findings);
   const Node* key = terms.optional("key");
   if (key || has_role) read_key(key, terms, party, draft);
   draft.plan.parties.push_back(std::move(party));

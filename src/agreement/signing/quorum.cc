@@ -1,12 +1,14 @@
 #include "agreement/signing/quorum.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
 #include "agreement/agreement.h"
 #include "agreement/sections/emergency.h"
 #include "agreement/signing/lost_key.h"
+#include "agreement/signing/powers.h"
 #include "agreement/signing/succession.h"
 #include "agreement/signing/suspension.h"
 #include "base/hash.h"
@@ -188,6 +190,15 @@ std::vector<ChangeRule> change_rules(const Plan& plan) {
     out.push_back(
         {"lost-key", "a new key", describe(plan, *plan.change_lost_key), "without the party that lost its key"});
   }
+  std::vector<std::string> grants;
+  for (const Party& party : plan.parties) {
+    if (party.delegable.empty()) continue;
+    grants.push_back(
+        fmt::format("'{}' may delegate to its staff: {}", party.name, fmt::join(power_names(party.delegable), ", ")));
+  }
+  std::ranges::sort(grants);
+  if (!grants.empty())
+    out.push_back({"delegation", "a delegation", "the party itself", fmt::format("{}", fmt::join(grants, "; "))});
   return out;
 }
 

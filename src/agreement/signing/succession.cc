@@ -83,6 +83,9 @@ std::vector<std::string> changed_sections(const Plan& before, const Plan& next) 
   std::ranges::set_symmetric_difference(before.section_digests, next.section_digests, std::back_inserter(different));
   std::set<std::string> names;
   for (const auto& [name, digest] : different) names.insert(name);
+  // The digests omit the trustee's own terms, but a successor must not gain powers to delegate.
+  if (!std::ranges::includes(before.parties[before.trustee()].delegable, next.parties[next.trustee()].delegable))
+    names.insert("parties");
   return {names.begin(), names.end()};
 }
 

@@ -491,10 +491,12 @@ template <class Json, class E, Is<SessionOpened> T>
 void members(Json& json, E& entry, T& event) {
   head(json, entry);
   json("how", event.how);
+  json("key", event.key);
   middle(json, entry);
   json("party", entry.party);
   json.commitment();
   json.salt();
+  json.secret("staff", event.staff);
   json.secret("subject", event.subject);
   json.time("until", event.until);
 }
@@ -525,9 +527,13 @@ void members(Json& json, E& entry, T& event) {
   head(json, entry);
   json("document", event.document);
   middle(json, entry);
+  json.secret("name_salt", event.name_salt);
   json("order", event.order);
   json("party", entry.party);
+  json.commitment();
+  json.salt();
   json("signed_by", event.signed_by);
+  json.secret("staff", event.staff);
 }
 
 template <class Json, class E, Is<EmergencyEnded> T>
@@ -801,7 +807,10 @@ const Pseudonym* Entry::subject() const {
 
 bool Entry::has_private_members() const {
   const auto* const asked = std::get_if<TicketAsked>(&event);
-  return is_withheld() || subject() != nullptr || (asked && asked->engineer) ||
+  const auto* const order = std::get_if<OrderGiven>(&event);
+  const auto* const session = std::get_if<SessionOpened>(&event);
+  const bool names_staff = (order && (order->staff || order->name_salt)) || (session && session->staff);
+  return is_withheld() || subject() != nullptr || (asked && asked->engineer) || names_staff ||
          std::visit([]<class Kind>(const Kind&) { return AlwaysPrivate<Kind>; }, event);
 }
 

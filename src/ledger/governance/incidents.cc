@@ -155,6 +155,8 @@ void Incidents::take_order(const Ledger::Suspension& given, const Orders& orders
     add(Kind::suspension, {now, now, order_target(says), to_hex(given.order.view()), 0, given.signed_by});
   } else if (says.does == Order::Does::revoke && says.what != Order::What::staff) {
     add(Kind::revocation, {now, now, order_target(says), "", 0, given.signed_by});
+  } else if (says.does == Order::Does::delegate) {
+    add(Kind::delegation, {now, now, says.party, says.text()});
   }
   const Hash earlier = Hash::from(from_hex(says.name).value_or(Bytes())).value_or(Hash{});
   if (const auto* const lifted = orders.find(earlier); lifted && says.does == Order::Does::resume)

@@ -45,6 +45,7 @@ struct Incident {
     snapshot_failed,    ///< workload
     snapshot_restored,  ///< workload, -, snapshot
     rehearsal_failed,   ///< -, party, backup
+    delegation,         ///< party, the order's text
     restore,
   };
   static constexpr std::size_t kKinds = static_cast<std::size_t>(Kind::restore) + 1;

@@ -1,10 +1,14 @@
 #include "ledger/governance/order.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <vector>
 
+#include "agreement/signing/powers.h"
 #include "base/plain.h"
 
 namespace holdfast::ledger {
@@ -16,10 +20,10 @@ constexpr std::uint64_t kNumberMax = (std::uint64_t{1} << 53) - 1;
 constexpr std::string_view kTitle = "Holdfast order",
                            kAgreement = "agreement: ", kOrder = "order: ", kSigned = "signed: ", kReason = "reason: ";
 
-constexpr std::array<std::string_view, 10> kDoes = {"suspend", "revoke",  "resume", "open",    "close",
-                                                    "review",  "approve", "refuse", "declare", "rehearse"};
-constexpr std::array<std::string_view, 8> kWhats = {"party",        "flow",   "module", "certificate",
-                                                    "certificates", "ticket", "order", "gap"};
+constexpr std::array<std::string_view, 11> kDoes = {"suspend", "revoke", "resume",  "open",     "close",   "review",
+                                                    "approve", "refuse", "declare", "rehearse", "delegate"};
+constexpr std::array<std::string_view, 9> kWhats = {"party",  "flow",  "module", "certificate", "certificates",
+                                                    "ticket", "order", "gap",    "staff"};
 
 tl::unexpected<Error> malformed(std::string what) {
   return fail(Code::invalid, "order.malformed", "",
@@ -111,6 +115,25 @@ Result<void> read_gap(std::vector<std::string_view> words, Order& out) {
   return {};
 }
 
+/// "delegate staff KEY of PARTY with read,suspend named DIGEST", "revoke staff KEY of PARTY"
+Result<void> read_staff(std::vector<std::string_view> words, Order& out) {
+  words.resize(9);
+  const auto key = VerifierKey::parse(words[2]);
+  const auto powers = agreement::parse_powers(words[6]);
+  const auto digest = Hash::from(from_hex(words[8]).value_or(""));
+  const bool delegates = out.does == Order::Does::delegate && powers && digest && out.until;
+  if (out.what != Order::What::staff || !key || !is_name(words[4]) || (!delegates && out.does != Order::Does::revoke)) {
+    return fail(Code::invalid, "order.malformed", "",
+                "expected 'delegate staff KEY of PARTY with POWERS named DIGEST until TIME' or 'revoke staff KEY of "
+                "PARTY'; see 'holdfast staff --help'");
+  }
+  out.name = key->text();
+  out.party = words[4];
+  out.powers = powers.value_or(std::vector<agreement::Power>());
+  out.name_digest = digest.value_or(Hash{});
+  return {};
+}
+
 /// The words of the line that says what is to be. What stands there in another spelling is found by writing it again.
 Result<void> read_order(std::vector<std::string_view> words, Order& out) {
   const auto wrong = [] {
@@ -144,13 +167,13 @@ Result<void> read_order(std::vector<std::string_view> words, Order& out) {
   const bool answers = out.does == Order::Does::approve || out.does == Order::Does::refuse;
   if (answers != (out.what == Order::What::ticket)) return wrong();
   if ((out.does == Order::Does::declare) != (out.what == Order::What::gap)) return wrong();
+  if (out.does == Order::Does::delegate || out.what == Order::What::staff) return read_staff(words, out);
   if (out.does == Order::Does::rehearse) {
     out.name = words[2];
     if (out.what == Order::What::party && is_name(out.name) && out.until) return {};
     return malformed("expected 'rehearse party NAME until TIME'");
   }
   switch (out.what) {
-    case Order::What::staff:
     case Order::What::gap:
       return read_gap(words, out);
     case Order::What::party:
@@ -179,6 +202,7 @@ Result<void> read_order(std::vector<std::string_view> words, Order& out) {
       return {};
     case Order::What::ticket:
       return read_ticket(words, out) ? Result<void>() : wrong();
+    case Order::What::staff:
     case Order::What::order:
       break;
   }
@@ -214,6 +238,8 @@ std::string Order::says() const {
   if (what == What::ticket) out.append(is_for_workload ? " of workload " : " of flow ").append(flow);
   if (does == Does::approve && !is_for_workload)
     out.append(" with ").append(std::to_string(subjects)).append(" subjects");
+  if (does == Does::delegate)
+    out += fmt::format(" with {} named {}", fmt::join(agreement::power_names(powers), ","), to_hex(name_digest.view()));
   if (before) out.append(" before ").append(to_rfc3339(*before));
   if (until) out.append(" until ").append(to_rfc3339(*until));
   if (lasts) out.append(" for ").append(lasts_text(*lasts));
@@ -250,8 +276,10 @@ Result<Order> Order::parse(std::string_view text) {
   out.signed_at = *signed_at;
   if (const auto reason = take_line(rest, kReason)) out.reason = *reason;
   if (!is_plain_line(out.reason)) return malformed("the reason must be one line of printable text");
-  if (out.until && ((out.does != Does::suspend && out.does != Does::rehearse) || *out.until <= out.signed_at)) {
-    return malformed("only a suspension or a rehearsal can have an end time, which must be after the time of signing");
+  const bool can_end = out.does == Does::suspend || out.does == Does::rehearse || out.does == Does::delegate;
+  if (out.until && (!can_end || *out.until <= out.signed_at)) {
+    return malformed(
+        "only a suspension, a rehearsal or a delegation can have an end time, which must be after the time of signing");
   }
   if ((out.does == Does::open || out.does == Does::approve) != out.lasts.has_value()) {
     return malformed(

@@ -30,7 +30,18 @@ bool is_of_certificate(Order::What what) {
 }
 
 /// Does it stop something, and so add to what is kept?
-bool stops(Order::Does does) { return does == Order::Does::suspend || does == Order::Does::revoke; }
+bool stops(const Order& order) {
+  return order.does == Order::Does::suspend || (order.does == Order::Does::revoke && order.what != Order::What::staff);
+}
+
+/// The signers as kOrdersMax counts them. Staff have a quota of their own, so that they cannot use up their party's.
+std::vector<std::string> quota_names(const agreement::Plan& plan, const OrderSigners& by) {
+  std::vector<std::string> out;
+  out.reserve(by.parties.size() + 1);
+  for (const PartyIndex party : by.parties) out.push_back(plan.parties[party].name);
+  if (!by.staff.empty()) out.emplace_back(kStaffLabel);
+  return out;
+}
 
 /// Is `party` the one of that name, or operated by it, whoever is between?
 bool is_or_serves(const agreement::Plan& plan, PartyIndex party, std::string_view name) {
@@ -100,14 +111,14 @@ const Ledger::Suspension* Orders::find(const Hash& order) const {
   return nullptr;
 }
 
-void Orders::take(Suspension given) {
+void Orders::take(Suspension given, const std::vector<std::string>& counted_as) {
   // A ticket is answered once: that keeps old answers from counting again, and so many of them from stopping others.
   if (given.says.what == Order::What::ticket) return;
-  given_.emplace(given.order, Given{given.says.signed_at, joined(given.signed_by)});
+  given_.emplace(given.order, Given{given.says.signed_at, joined(counted_as)});
   switch (given.says.does) {
     case Order::Does::suspend:
     case Order::Does::revoke:
-      place_of(given.says.what).push_back(std::move(given));
+      if (stops(given.says)) place_of(given.says.what).push_back(std::move(given));
       return;
     case Order::Does::open:
     case Order::Does::close:
@@ -129,6 +140,7 @@ void Orders::take(Suspension given) {
 }
 
 void Orders::advance(UnixMillis at) {
+  delegations_.advance(at);
   for (auto* list : {&stopped_, &certificates_}) {
     std::erase_if(*list, [at](const Suspension& each) { return !each.stands(at); });
   }
@@ -160,7 +172,9 @@ Ledger::Suspension take_suspension(ByteReader& in) {
 
 void Orders::encode(Bytes& out) const {
   for (const auto* list : {&stopped_, &certificates_}) {
-    put_varint(out, list->size());
+    // Delegations share the first list, so a snapshot without any is as earlier releases wrote it.
+    put_varint(out, list->size() + (list == &stopped_ ? delegations_.all().size() : 0));
+    if (list == &stopped_) delegations_.encode(out);
     for (const Suspension& each : *list) put_suspension(out, each);
   }
   put_varint(out, given_.size());
@@ -175,7 +189,11 @@ void Orders::decode(ByteReader& in) {
   for (auto* list : {&stopped_, &certificates_}) {
     for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
       Suspension each = take_suspension(in);
-      if (!stops(each.says.does) || &place_of(each.says.what) != list) return in.fail();
+      if (each.says.does == Order::Does::delegate && list == &stopped_ && list->empty()) {
+        delegations_.decode_one(std::move(each), in);
+        continue;
+      }
+      if (!stops(each.says) || &place_of(each.says.what) != list) return in.fail();
       list->push_back(std::move(each));
     }
   }
@@ -232,6 +250,31 @@ static Result<void> check_order_times(const Order& order, UnixMillis at) {
   return {};
 }
 
+Result<void> Ledger::State::check_authority(const Order& order, const Note& note, const OrderSigners& by,
+                                            UnixMillis at) const {
+  switch (order.does) {
+    case Order::Does::suspend:
+    case Order::Does::revoke:
+    case Order::Does::resume:
+    case Order::Does::delegate:
+      break;
+    case Order::Does::open:
+      return may_open(order, by.parties, at);
+    case Order::Does::close:
+    case Order::Does::review:
+      return may_end_or_review(order, by.parties, at);
+    case Order::Does::approve:
+    case Order::Does::refuse:
+      return may_answer(order, by.parties, at);
+    case Order::Does::rehearse:
+      return may_rehearse(note, at);
+    case Order::Does::declare:
+      return check_gap_quorum(*plan, by.parties);
+  }
+  if (order.what == Order::What::staff) return orders.delegations().may_change(*plan, order, by, at);
+  return check_signers(order, by.parties);
+}
+
 Result<evidence::OrderGiven> Ledger::State::judge_order(const Note& note, UnixMillis at) const {
   HF_TRY(const Order order, Order::parse(note.text));
   const auto refused = [&order](std::string_view slug, std::string what) {
@@ -261,39 +304,13 @@ Result<evidence::OrderGiven> Ledger::State::judge_order(const Note& note, UnixMi
     return refused("order.module", "no flow of the agreement in force runs a module '" + order.name + "'" +
                                        workload_hint(*plan, order.name));
   }
-  HF_TRY(const std::vector<PartyIndex> signed_by, agreement::signers(*plan, note));
-  switch (order.does) {
-    case Order::Does::suspend:
-    case Order::Does::revoke:
-    case Order::Does::resume:
-      HF_CHECK(check_signers(order, signed_by));
-      break;
-    case Order::Does::open:
-      HF_CHECK(may_open(order, signed_by, at));
-      break;
-    case Order::Does::close:
-    case Order::Does::review:
-      HF_CHECK(may_end_or_review(order, signed_by, at));
-      break;
-    case Order::Does::approve:
-    case Order::Does::refuse:
-      HF_CHECK(may_answer(order, signed_by, at));
-      break;
-    case Order::Does::delegate:
-    case Order::Does::rehearse:
-      HF_CHECK(may_rehearse(note, at));
-      break;
-    case Order::Does::declare:
-      HF_CHECK(check_gap_quorum(*plan, signed_by));
-      break;
-  }
-  evidence::OrderGiven out{hash, order.says(), {}};
-  std::vector<std::string> names;
-  for (const PartyIndex party : signed_by) {
-    out.signed_by.push_back(plan->parties[party].key->text());
-    names.push_back(plan->parties[party].name);
-  }
-  if ((stops(order.does) || order.does == Order::Does::open) && orders.count_by(names) >= kOrdersMax) {
+  HF_TRY(const OrderSigners by, orders.delegations().signers(*plan, order, note, at));
+  if (auto allowed = check_authority(order, note, by, at); !allowed)
+    return tl::unexpected<Error>(by.ignored && allowed.error().code == Code::refused ? *by.ignored : allowed.error());
+  evidence::OrderGiven out{hash, order.says(), by.keys};
+  if (!by.staff.empty()) out.staff = by.staff;
+  const bool is_limited = stops(order) || order.does == Order::Does::open || order.does == Order::Does::delegate;
+  if (is_limited && orders.count_by(quota_names(*plan, by)) >= kOrdersMax) {
     return fail(Code::refused, "order.many", "",
                 std::to_string(kOrdersMax) +
                     " orders by the same signers were given within 7 days; wait, or suspend a whole party together "
@@ -308,17 +325,21 @@ Result<void> Ledger::State::may_order(const evidence::Entry& entry, const eviden
   if (right.order != given.order || right.signed_by != given.signed_by) {
     return fail(Code::refused, "order.other", shown(given.order), "the entry's text or signers do not match the order");
   }
-  HF_TRY(const std::vector<PartyIndex> signed_by, agreement::signers(*plan, note));
-  return plan->parties[signed_by.front()].name == entry.party ? Result<void>() : wrong_party(entry.party, entry.kind());
+  HF_TRY(const Order order, Order::parse(note.text));
+  HF_TRY(const OrderSigners by, orders.delegations().signers(*plan, order, note, entry.at));
+  HF_CHECK(check_staff_names(entry, given, order, by));
+  return plan->parties[by.parties.front()].name == entry.party ? Result<void>()
+                                                               : wrong_party(entry.party, entry.kind());
 }
 
 void Ledger::State::take_order(std::uint64_t index, const evidence::Entry& entry, const evidence::OrderGiven& given) {
   const auto note = read_order(documents, given.document);
   auto says = note ? Order::parse(note->text) : tl::unexpected<Error>(note.error());
-  const auto signed_by = note ? agreement::signers(*plan, *note) : tl::unexpected<Error>(note.error());
-  if (!says || !signed_by) return;  // it was judged just now
+  const auto by =
+      says ? orders.delegations().signers(*plan, *says, *note, entry.at) : tl::unexpected<Error>(says.error());
+  if (!by) return;  // it was judged just now
   Suspension taken{given.document, index, *std::move(says), std::max(entry.at, newest_at), {}};
-  for (const PartyIndex party : *signed_by) taken.signed_by.push_back(plan->parties[party].name);
+  for (const PartyIndex party : by->parties) taken.signed_by.push_back(plan->parties[party].name);
   if (taken.says.does == Order::Does::declare)
     custody.gaps.push_back({taken.says.gap, taken.since, plan->version, given.document});
   if (taken.says.does == Order::Does::rehearse) {
@@ -328,6 +349,8 @@ void Ledger::State::take_order(std::uint64_t index, const evidence::Entry& entry
     custody.holders.push_back(std::move(rehearser));
   }
   incidents.take_order(taken, orders, emergencies);
+  if (taken.says.what == Order::What::staff)
+    orders.delegations().take(taken, given.staff && !entry.is_withheld() ? given.staff->front() : "");
   emergencies.take(taken);
   tickets.take(taken);
   interruptions.take_order(*plan, taken.says, index, taken.since);
@@ -340,7 +363,7 @@ void Ledger::State::take_order(std::uint64_t index, const evidence::Entry& entry
     }
   }
   const bool changes_certificates = is_of_certificate(taken.says.what) || taken.says.does == Order::Does::resume;
-  orders.take(std::move(taken));
+  orders.take(std::move(taken), quota_names(*plan, *by));
   if (changes_certificates) certificates.apply(orders);
 }
 

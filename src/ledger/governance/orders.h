@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "ledger/governance/delegations.h"
 #include "ledger/ledger.h"
 
 namespace holdfast::ledger {
@@ -17,7 +18,9 @@ class Orders {
   using Suspension = Ledger::Suspension;
 
   /// Has none been given that still matters?
-  bool empty() const { return stopped_.empty() && certificates_.empty() && given_.empty(); }
+  bool empty() const {
+    return stopped_.empty() && certificates_.empty() && given_.empty() && delegations_.all().empty();
+  }
   bool knows(const Hash& order) const { return given_.contains(order); }
   /// How many of those that still count were signed by just these?
   std::size_t count_by(const std::vector<std::string>& signed_by) const;
@@ -27,8 +30,11 @@ class Orders {
   /// What `order` stopped; null when it did not, or was lifted.
   const Suspension* find(const Hash& order) const;
 
-  /// Takes in an order, whatever it says.
-  void take(Suspension given);
+  const Delegations& delegations() const { return delegations_; }
+  Delegations& delegations() { return delegations_; }
+
+  /// Takes in an order, whatever it says. `counted_as` is what count_by() finds it by.
+  void take(Suspension given, const std::vector<std::string>& counted_as);
   /// Forgets what has ended by `at`.
   void advance(UnixMillis at);
 
@@ -44,6 +50,7 @@ class Orders {
 
   std::vector<Suspension> stopped_, certificates_;
   std::map<Hash, Given> given_;
+  Delegations delegations_;
 };
 
 }  // namespace holdfast::ledger

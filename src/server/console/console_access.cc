@@ -29,7 +29,7 @@ tl::unexpected<Error> no_challenge() {
 }
 
 std::string owner_of(const Caller& caller) {
-  return (caller.kind == Caller::Kind::party ? "party/" : "subject/") + caller.name;
+  return (caller.kind == Caller::Kind::party ? "party/" : "subject/") + caller.name + caller.staff_key;
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "base/json.h"
 #include "base/retry.h"
 #include "server/console/openid_desk.h"
+#include "server/console/staff_access.h"
 #include "server/http/problem.h"
 #include "server/http/tls.h"
 #include "server/routes/routes.h"
@@ -97,7 +98,8 @@ json::object describe(const Service& service, const Exchange& exchange, const Ca
     const auto standing = service.trustee.console_sessions().standing(caller.name);
     out["party"] = caller.name;
     out["roles"] = standing ? json::array{standing->role} : json::array{};
-    out["serves-subjects"] = standing && standing->serves_subjects;
+    out["serves-subjects"] = standing && standing->serves_subjects && caller.staff_key.empty();
+    if (!caller.staff_key.empty()) out["staff"] = describe_staff(service, caller);
     const bool looks_after = standing && (standing->role == "trustee" || standing->role == "overseer");
     const UnixMillis until = looks_after && service.console ? service.console->certificate_until.load() : 0;
     if (until != 0) out["certificate-until"] = to_rfc3339(until);
@@ -186,6 +188,11 @@ Result<Grant> check_answer(const Service& service, std::string_view answer) {
   HF_TRY(std::string party, service.console->party_of(note.text));
   HF_TRY(const VerifierKey key, key_of(service, party));
   const auto signers = note.verify(std::span(&key, 1));
+  if (signers && signers->empty() && std::ranges::any_of(note.signatures, ledger::is_staff_key, &NoteSignature::name)) {
+    HF_TRY(Grant way, staff_grant(service, party, note));
+    HF_CHECK(service.console->spend(note.text));
+    return way;
+  }
   if (!signers || signers->empty()) {
     return fail(
         Code::refused, "session.key", party,

@@ -47,8 +47,9 @@ Task<void> give(Service& service, Exchange& exchange) {
   }
   HF_CO_CHECK(exchange.require_media("text/plain"));
   HF_CO_TRY(std::string text, co_await exchange.body(trustee::kOrderNoteBytesMax));
-  HF_CO_TRY(const trustee::OrderTaken taken,
-            co_await service.trustee.governance().give_order(exchange.caller(), std::move(text)));
+  std::string staff_name(exchange.field("Holdfast-Staff-Name"));
+  HF_CO_TRY(const trustee::OrderTaken taken, co_await service.trustee.governance().give_order(
+                                                 exchange.caller(), std::move(text), std::move(staff_name)));
   service.log.event(LogLevel::warn, "order.given",
                     fmt::format("{}, by order of {}", taken.says, fmt::join(taken.signed_by, ", ")));
   exchange.set_field("Holdfast-Receipt", std::to_string(taken.receipt));

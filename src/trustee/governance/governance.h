@@ -66,7 +66,8 @@ class Governance {
   // Orders, by which parties stop something with their signature alone: ledger/governance/order.h.
   /// `text`: the signed order, from whoever carries it; `caller` may be nobody. From its entry on it holds. Errors,
   /// nothing being written: those of Ledger::judge_order.
-  Task<OrderTaken> give_order(Caller caller, std::string text);
+  /// A delegation needs `staff_name`, as ledger::StaffName encodes it.
+  Task<OrderTaken> give_order(Caller caller, std::string text, std::string staff_name = {});
   /// What stands that orders stopped, for anybody, as all of it is in the log: {"agreement","version","suspended":[…]}.
   Result<std::string> orders() const;
   /// The signed note of an order that was given, by its hash in hex.

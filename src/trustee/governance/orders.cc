@@ -6,8 +6,10 @@
 #include <boost/json.hpp>
 
 #include "agreement/agreement.h"
+#include "agreement/signing/powers.h"
 #include "base/errors.h"
 #include "base/hash.h"
+#include "ledger/governance/delegations.h"
 #include "trustee/custody/documents.h"
 #include "trustee/governance/governance.h"
 #include "trustee/impl.h"
@@ -34,7 +36,7 @@ Result<std::string> only_of_signers(Note note, const evidence::OrderGiven& given
   return note.encode();
 }
 
-/// A restored log has forgotten which emergencies were opened after the backup, so their orders would count twice.
+/// A restored log has forgotten the emergencies and delegations since the backup, so their orders would count twice.
 Result<void> require_signed_since_restore(const vault::Vault& vault, const Note& note) {
   const auto restored = vault.lifecycle().restored_at();
   HF_TRY(const ledger::Order order, ledger::Order::parse(note.text));
@@ -42,10 +44,44 @@ Result<void> require_signed_since_restore(const vault::Vault& vault, const Note&
     return fail(Code::refused, "order.gap.running", order.says(),
                 "a gap is declared while the server is stopped; use 'holdfast store mark-restored --order FILE'");
   }
-  if (!restored || order.does != ledger::Order::Does::open || order.signed_at >= *restored) return {};
+  const bool grants = order.does == ledger::Order::Does::open || order.does == ledger::Order::Does::delegate;
+  if (!restored || !grants || order.signed_at >= *restored) return {};
   return fail(Code::refused, "order.old", order.says(),
               "it was signed before the server was restored from a backup at " + to_rfc3339(*restored) +
                   ", and may have been used already; sign a new order");
+}
+
+/// Puts the name of a delegation into its entry.
+Result<void> add_staff_name(const Note& note, std::string_view encoded, evidence::OrderGiven& given) {
+  HF_TRY(const ledger::Order order, ledger::Order::parse(note.text));
+  if (order.does != ledger::Order::Does::delegate) return {};
+  const auto staff = ledger::StaffName::decode(encoded);
+  given.staff = std::vector{staff.name};
+  given.name_salt = staff.salt;
+  return staff.check(order);
+}
+
+/// The party for which a key has signed an order that the ledger accepted.
+std::optional<agreement::PartyIndex> party_of_signer(const agreement::Plan& plan, const std::string& key) {
+  for (const agreement::Party& party : plan.parties) {
+    if (party.key && party.key->text() == key) return plan.find_party(party.name);
+  }
+  if (!ledger::is_staff_key(key)) return std::nullopt;
+  return plan.find_party(key.substr(0, key.find('+')).substr(ledger::kStaffLabel.size()));
+}
+
+/// The delegations in force. The list is public, so it has no names.
+json::array staff_json(const ledger::Ledger& ledger, UnixMillis now) {
+  json::array out;
+  for (const ledger::Delegation& each : ledger.delegations().all()) {
+    if (!each.stands(ledger.time(now))) continue;
+    out.push_back(json::object{{"party", each.party()},
+                               {"key", each.key()},
+                               {"powers", json::value_from(agreement::power_names(each.powers))},
+                               {"until", to_rfc3339(each.until)},
+                               {"receipt", each.given.entry}});
+  }
+  return out;
 }
 
 json::object describe(const Suspension& each) {
@@ -69,7 +105,7 @@ json::array suspensions_json(const ledger::Ledger& ledger, UnixMillis now) {
   return out;
 }
 
-Task<OrderTaken> Governance::give_order(Caller caller, std::string text) {
+Task<OrderTaken> Governance::give_order(Caller caller, std::string text, std::string staff_name) {
   co_return co_await await_job(impl_->role.leader().giving_orders, [&]() -> Result<OrderTaken> {
     if (text.size() > kOrderNoteBytesMax) {
       return fail(Code::invalid, "order.malformed", "", "an order with its signatures must not exceed 16 KiB");
@@ -89,15 +125,15 @@ Task<OrderTaken> Governance::give_order(Caller caller, std::string text) {
       impl_->refuse(caller, "order", {}, refusal);
       return tl::unexpected<Error>(std::move(refusal));
     }
+    HF_CHECK(add_staff_name(note, staff_name, *judged));
     HF_TRY(std::string kept, only_of_signers(note, *judged));
     const storage::Blob document{ledger::document_path(DocumentKind::order, judged->document), std::move(kept)};
     HF_CHECK(store_document(impl_->store, document));
 
     OrderTaken out{to_hex(judged->document.view()), judged->order, {}, 0, 0};
-    for (const agreement::Party& party : active->plan->parties) {
-      if (party.key && std::ranges::find(judged->signed_by, party.key->text()) != judged->signed_by.end()) {
-        out.signed_by.push_back(party.name);
-      }
+    for (const std::string& key : judged->signed_by) {
+      if (const auto party = party_of_signer(*active->plan, key))
+        out.signed_by.push_back(active->plan->parties[*party].name);
     }
     if (out.signed_by.empty()) {
       return fail(Code::conflict, "agreement.version.stale", "",
@@ -134,6 +170,7 @@ Result<std::string> orders_json(const Trustee::Impl& self) {
   self.state->ledger([&](const ledger::Ledger& ledger) {
     const UnixMillis now = self.clock.now();
     out["suspended"] = suspensions_json(ledger, now);
+    if (json::array staff = staff_json(ledger, now); !staff.empty()) out["staff"] = std::move(staff);
     if (json::array emergencies = emergencies_json(ledger, now); !emergencies.empty()) {
       out["emergencies"] = std::move(emergencies);
     }

@@ -17,6 +17,9 @@ bool is_own_entry(const Trustee::Impl& self, const Caller& caller, std::uint64_t
     const auto subject = self.vault->open(caller.name);
     return subject && entry.subject() != nullptr && *entry.subject() == subject->pseudonym();
   }
+  // An order with several signers can name another party's staff.
+  const auto* const order = std::get_if<evidence::OrderGiven>(&entry.event);
+  if (order && order->signed_by.size() > 1) return false;
   if (entry.party == caller.name) return true;
   return self.state->ledger(
       [&](const ledger::Ledger& ledger) { return ledger.notices().waiting(caller.name).contains(index); });

@@ -2,7 +2,9 @@
 
 #include <optional>
 #include <string_view>
+#include <vector>
 
+#include "ledger/governance/delegations.h"
 #include "trustee/loops/task.h"
 #include "trustee/rights/sign_in.h"
 #include "trustee/trustee.h"
@@ -26,6 +28,14 @@ class ConsoleSessions {
   std::optional<PartyStanding> standing(std::string_view party) const;
   /// Does the agreement in force still have what this sign-in went by?
   bool still_stands(const Caller& who, const SignIn& sign_in) const;
+
+  /// The party's delegations that are in force.
+  std::vector<ledger::Delegation> staff_of(std::string_view party) const;
+  /// The delegation in force under which `who` acts, if it is a member of staff.
+  std::optional<ledger::Delegation> delegation_of(const Caller& who) const;
+  /// Checks that a member of staff has `power`. Without a power, the request is closed to staff. A refusal,
+  /// "staff.route", is logged.
+  Result<void> require_power(const Caller& who, std::optional<agreement::Power> power);
 
  private:
   Trustee& trustee_;

@@ -31,7 +31,39 @@ std::optional<PartyStanding> ConsoleSessions::standing(std::string_view party) c
                        std::ranges::find(active->plan->served_by, *index) != active->plan->served_by.end(), known.key};
 }
 
+std::vector<ledger::Delegation> ConsoleSessions::staff_of(std::string_view party) const {
+  const UnixMillis now = impl_->clock.now();
+  std::vector<ledger::Delegation> out;
+  impl_->state->ledger([&](const ledger::Ledger& ledger) {
+    for (const ledger::Delegation& each : ledger.delegations().all()) {
+      if (each.party() == party && each.stands(ledger.time(now))) out.push_back(each);
+    }
+  });
+  return out;
+}
+
+std::optional<ledger::Delegation> ConsoleSessions::delegation_of(const Caller& who) const {
+  const UnixMillis now = impl_->clock.now();
+  return impl_->state->ledger([&](const ledger::Ledger& ledger) {
+    const ledger::Delegation* const found = ledger.delegations().find(who.staff_key, ledger.time(now));
+    return found ? std::optional(*found) : std::nullopt;
+  });
+}
+
+Result<void> ConsoleSessions::require_power(const Caller& who, std::optional<agreement::Power> power) {
+  const auto delegation = delegation_of(who);
+  if (power && delegation && delegation->has(*power)) return {};
+  auto refusal = fail(Code::refused, "staff.route", who.name,
+                      "your delegation does not cover this request; ask the holder of the party's key");
+  impl_->refuse(who, "staff", {}, refusal.value());
+  return refusal;
+}
+
 bool ConsoleSessions::still_stands(const Caller& who, const SignIn& sign_in) const {
+  if (!who.staff_key.empty()) {
+    const auto delegation = delegation_of(who);
+    return delegation && delegation->given.entry == sign_in.delegation;
+  }
   if (const auto& shown = sign_in.certificate;
       shown && !trustee_.may_connect(shown->holder, shown->serial, shown->issued)) {
     return false;
@@ -85,6 +117,10 @@ Task<std::uint64_t> ConsoleSessions::open_session(Caller who, SignIn sign_in, Un
     }
     evidence::SessionOpened opened{std::string(to_string(sign_in.how)), std::nullopt, until};
     std::string party = who.name;
+    if (!who.staff_key.empty()) {
+      opened.key = who.staff_key;
+      opened.staff = delegation_of(who).value_or(ledger::Delegation()).name;
+    }
     if (who.kind == Caller::Kind::subject) {
       HF_TRY(const vault::Subject subject, impl_->vault->open(who.name));
       opened.subject = subject.pseudonym();

@@ -31,6 +31,7 @@ struct SignIn {
   std::string asked_by = {};  ///< a link's party: as long as it serves subjects and is not suspended
   std::optional<ShownCertificate> certificate = std::nullopt;  ///< that it all began with: as long as no order stops it
   std::optional<Pseudonym> subject = std::nullopt;  ///< of a subject: as long as their id has no other pseudonym
+  std::uint64_t delegation = 0;  ///< of staff: the entry of the delegation, so that a later one revives no session
 };
 std::string_view to_string(SignIn::How how);
 

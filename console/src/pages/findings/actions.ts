@@ -1,7 +1,8 @@
 import { linkOfContact } from "../../agreement/contact";
 import type { Plan } from "../../agreement/plan";
+import { powerFor } from "../../log/staff";
 import { plain } from "../../parts/plain";
-import type { Who } from "../../session/session";
+import { may, type Who } from "../../session/session";
 import { linkTo } from "../../state";
 import type { Texts } from "../../text/en";
 import { type Emergency, maySign } from "../orders/order";
@@ -16,17 +17,17 @@ const SUSPENDS_WORKLOAD = ["workload.blocked", "border.failed"];
 /** The orders that `who` can sign about the finding. Each link opens the order's form. */
 function ordersOf(t: Labels, { kind, values, parties }: Finding, plan: Plan, who: Who): Action[] {
   const { order = "", ticket = "", by = "", party, workload } = values;
-  if (kind === "ticket.waiting" && parties.includes(who.party)) {
+  if (kind === "ticket.waiting" && parties.includes(who.party) && may(who, "decide-tickets")) {
     return (["approve", "refuse"] as const).map((does) => [t[does], linkTo("border", { does, ticket })]);
   }
   if (kind === "emergency.open" || kind === "emergency.unreviewed") {
     const does = kind === "emergency.open" ? "close" : "review";
     const isAllowed = maySign(plan, who.party, { does, what: "emergency", name: order }, { "signed-by": by.split(", ") } as Emergency);
-    return isAllowed ? [[t[does], linkTo("border", { does, emergency: order })]] : [];
+    return isAllowed && may(who, powerFor(does)) ? [[t[does], linkTo("border", { does, emergency: order })]] : [];
   }
   const name = SUSPENDS_WORKLOAD.includes(kind) ? plan.workloads.find((one) => one.name === workload)?.party : SUSPENDS_PARTY.includes(kind) && party;
   if (!name || name === who.party || !plan.parties.some((one) => one.name === name)) return [];
-  return maySign(plan, who.party, { does: "suspend", what: "party", name })
+  return may(who, "suspend") && maySign(plan, who.party, { does: "suspend", what: "party", name })
     ? [[t.suspend(plain(name)), linkTo("border", { does: "stop", party: name })]]
     : [];
 }
@@ -52,6 +53,8 @@ function viewOf(t: Labels, finding: Finding): Action | undefined {
     case "certificate":
     case "erasure":
       return [t.border, linkTo("border")];
+    case "staff":
+      return [t.staff, linkTo("staff")];
     case "limit":
       return [t.limits, linkTo(values["limit"]?.startsWith("workload:") ? "workloads" : "health")];
     case "workload":
@@ -74,10 +77,11 @@ function viewOf(t: Labels, finding: Finding): Action | undefined {
 /** The buttons of a finding, with the most direct first. `pages` are the links of the pages that `who` can open. */
 export function actionsOf(t: Labels, finding: Finding, plan: Plan, who: Who, pages: string[]): Action[] {
   if (isResolved(finding)) return [];
-  const view = viewOf(t, finding);
+  // Staff can neither propose a version nor open a release.
+  const view = who.staff && /^release\.|\.end(ing|ed)$/.test(finding.kind) ? undefined : viewOf(t, finding);
   const contacts = plan.parties.flatMap(({ name, contact }): Action[] => {
     const link = name !== who.party && finding.parties.includes(name) && contact && linkOfContact(contact);
     return link ? [[t.contact(plain(name)), link]] : [];
   });
-  return [...ordersOf(t, finding, plan, who), ...(view && pages.includes(view[1].split("?")[0]!) ? [view] : []), ...contacts];
+  return [...ordersOf(t, finding, plan, who), ...(view && [...pages, linkTo("staff")].includes(view[1].split("?")[0]!) ? [view] : []), ...contacts];
 }

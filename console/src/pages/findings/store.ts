@@ -1,5 +1,6 @@
+import type { Power } from "../../agreement/party";
 import type { Refusal } from "../../session/api";
-import { useSession } from "../../session/session";
+import { may, useSession } from "../../session/session";
 import { Shared } from "../../shared";
 import type { Page } from "../../state";
 import type { Status } from "../health/checks";
@@ -15,6 +16,8 @@ export interface Polled {
 
 export const polled = new Shared<Polled>({});
 
+const POWER_TO_SIGN: Partial<Record<string, Power>> = { "ticket.waiting": "decide-tickets", "emergency.unreviewed": "review-emergencies" };
+
 function pageToSign(finding: Finding): Page | undefined {
   const { kind, values } = finding;
   if (kind === "ticket.waiting" || kind === "emergency.unreviewed") return "border";
@@ -26,6 +29,8 @@ function pageToSign(finding: Finding): Page | undefined {
 export function useAwaiting(): Page[] {
   const session = useSession();
   const findings = polled.use().last?.status.attention ?? [];
-  const own = findings.filter(({ parties }) => "who" in session && parties.includes(session.who.party));
+  const own = findings.filter(
+    ({ kind, parties }) => "who" in session && parties.includes(session.who.party) && may(session.who, POWER_TO_SIGN[kind]),
+  );
   return own.flatMap((finding) => pageToSign(finding) ?? []);
 }

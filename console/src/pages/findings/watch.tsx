@@ -2,7 +2,7 @@ import type { VNode } from "preact";
 import { useEffect } from "preact/hooks";
 
 import { poll } from "../../session/poll";
-import { ownChanges, useSession } from "../../session/session";
+import { may, ownChanges, useSession } from "../../session/session";
 import { useWords } from "../../state";
 import type { Status } from "../health/checks";
 import { polled, useAwaiting } from "./store";
@@ -18,7 +18,7 @@ const pollStatus = (): (() => void) =>
 export function FindingsWatch(): VNode {
   const { t, number } = useWords();
   const session = useSession();
-  const name = session.phase === "in" && session.who.party ? `${session.who.party} ${session.who.until}` : "";
+  const name = session.phase === "in" && session.who.party && may(session.who, "read") ? `${session.who.party} ${session.who.until}` : "";
   const changes = ownChanges.use();
   useEffect(() => () => polled.set({}), [name]);
   useEffect(() => (name ? pollStatus() : undefined), [name, changes]);

@@ -297,7 +297,7 @@ function Shown({ who }: { who: Who }): VNode {
       ) : (
         <>
           <h2 class="hidden">{t.first}</h2>
-          <ul class="findings">{problems.map((problem) => <ProblemRow key={keyOf(problem)} problem={problem} clock={status.clock} isTrustee={who.roles.includes("trustee")} again={again} />)}</ul>
+          <ul class="findings">{problems.map((problem) => <ProblemRow key={keyOf(problem)} problem={problem} clock={status.clock} isTrustee={!who.staff && who.roles.includes("trustee")} again={again} />)}</ul>
         </>
       )}
       <FindingList title={pages.findings} findings={findings} who={who} />

@@ -8,6 +8,7 @@ import { Busy, WithLog } from "../../parts/states";
 import { WithWho } from "../../parts/with-who";
 import { callJson, useCall, type Who } from "../../session/session";
 import { linkTo, useRoute, useWords } from "../../state";
+import { NotForStaff } from "../staff/not-for-staff";
 import { type Module, pageOf, type ReviewPage, reviewTexts, Shown, type ShownModule } from "./shown";
 
 /** Modules and the releases of workloads: what waits for a signature first, then what runs; the newest first. */
@@ -75,7 +76,19 @@ function Gone({ module, receipt, page }: { module?: ShownModule; receipt: number
 
 export const isHash = (text: string): boolean => /^[0-9a-f]{64}$/.test(text);
 
-export function One({ hash, who, page }: { hash: string; who: Who; page: ReviewPage }): VNode {
+interface Review {
+  hash: string;
+  who: Who;
+  page: ReviewPage;
+}
+
+/** Opening a release records that the party has seen it, which staff cannot do. */
+export function One(review: Review): VNode {
+  const { pages } = useWords().t;
+  return review.who.staff ? <><h1>{pages[review.page]}</h1><NotForStaff /></> : <Opened {...review} />;
+}
+
+function Opened({ hash, who, page }: Review): VNode {
   const [count, setCount] = useState(0);
   const { value, refusal, again } = useCall(() => callJson<ShownModule>(`v1/modules/${hash}`), [hash, count]);
   const [receipt, setReceipt] = useState<number>();

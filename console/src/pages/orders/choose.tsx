@@ -1,8 +1,10 @@
 import type { VNode } from "preact";
 
 import type { Plan } from "../../agreement/plan";
+import { powerFor } from "../../log/staff";
 import { useIsTrustee } from "../../parts/command";
 import { plain } from "../../parts/plain";
+import { may, type Who } from "../../session/session";
 import { useWords } from "../../state";
 import { maySign, toSerial, type What, WHATS, type Wish } from "./order";
 
@@ -37,7 +39,7 @@ export function wishOf({ chosen, span, serial, before }: Choice, now: number): W
 }
 
 /** What a party may stop by its signature, or with others. */
-export function Choose({ plan, party, choice, change }: { plan: Plan; party: string; choice: Choice; change: (next: Choice) => void }): VNode {
+export function Choose({ plan, who, choice, change }: { plan: Plan; who: Who; choice: Choice; change: (next: Choice) => void }): VNode {
   const { t: { orders: t } } = useWords(), isTrustee = useIsTrustee();
   const { chosen, span, serial, before } = choice, [what] = chosen.split(" ");
   const parties = plan.parties.map(({ name }) => name);
@@ -45,7 +47,7 @@ export function Choose({ plan, party, choice, change }: { plan: Plan; party: str
     party: parties, flow: plan.flows.map(({ name }) => name), module: [...new Set(plan.flows.map(({ module }) => module).filter(Boolean))],
     certificate: [...parties, ""], certificates: parties,
   };
-  const offered = WHATS.map((one) => ({ one, own: names[one].filter((name) => maySign(plan, party, toWish(one, name))) })).filter(({ own }) => own.length > 0);
+  const offered = WHATS.filter((one) => may(who, powerFor(`suspend ${one}`))).map((one) => ({ one, own: names[one].filter((name) => maySign(plan, who.party, toWish(one, name))) })).filter(({ own }) => own.length > 0);
   // The field shows the option alone, without its group.
   const inWords = (one: What, name: string): string => t.ofParty[one]?.(name) ?? name;
   const set = (next: Partial<Choice>): void => change({ ...choice, ...next });

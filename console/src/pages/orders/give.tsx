@@ -106,7 +106,7 @@ export default function Give({ plan, who, task, standing, begun, close, done }: 
       {begun ? <p><b>{t.wants(begun.order.wish, about && plain(nameOf(about)))}</b></p> : about && <p>{"flow" in about ? t.emergencies[about.state](plain(about.flow)) : (t.what[about.what] ?? t.other)(plain(about.name))}</p>}
       {!begun && (
         <>
-          {task.does === "stop" && <Choose plan={plan} party={who.party} choice={choice} change={setChoice} />}
+          {task.does === "stop" && <Choose plan={plan} who={who} choice={choice} change={setChoice} />}
           {task.does === "open" && <Open plan={plan} flows={task.flows} opening={opening} change={setOpening} />}
           <Why does={task.does} reason={reason} change={setReason} />
         </>

@@ -3,6 +3,8 @@ import { sha256 } from "@noble/hashes/sha2.js";
 import type { Plan } from "../../agreement/plan";
 import { toHex, utf8 } from "../../log/bytes";
 import { parseKey, parseNote, signersOf } from "../../log/note";
+import { powerFor, STAFF_LABEL } from "../../log/staff";
+import { fetchDelegations } from "../staff/delegations";
 import { type About, type Order, readOrder } from "./order";
 import type { Stands } from "./standing";
 
@@ -28,8 +30,11 @@ export async function readHanded(note: string, plan: Plan): Promise<Handed | und
   try {
     if (note.length > BYTES_MAX) return undefined;
     const parsed = parseNote(note, "order"), { text } = parsed, order = readOrder(text, plan.name);
-    const signers = await signersOf(parsed, plan.parties.flatMap(({ key }) => parseKey(key) ?? []), "order");
-    const signed = plan.parties.filter(({ key }) => signers.some((one) => one.text === key)).map(({ name }) => name);
+    const power = order && note.includes(`\u2014 ${STAFF_LABEL}`) ? powerFor(`${order.wish.does} ${order.wish.what}`) : undefined;
+    const staff = power ? (await fetchDelegations()).filter(({ powers }) => powers.includes(power)) : [];
+    const holders = [...plan.parties, ...staff.map(({ party, key }) => ({ name: party, key }))];
+    const signers = await signersOf(parsed, holders.flatMap(({ key }) => parseKey(key) ?? []), "order");
+    const signed = [...new Set(holders.filter(({ key }) => signers.some((one) => one.text === key)).map(({ name }) => name))];
     return order && { note, text, lines: note.slice(text.length + 1), order, signed, print: toHex(sha256(utf8.encode(text))) };
   } catch {
     return undefined;

@@ -2,10 +2,11 @@ import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
 import type { Plan } from "../../agreement/plan";
+import { powerFor } from "../../log/staff";
 import { lazily } from "../../parts/lazily";
 import { useLinkedTask } from "../../parts/linked-task";
 import { plain } from "../../parts/plain";
-import { useSession } from "../../session/session";
+import { may as hasPower, useSession, type Who } from "../../session/session";
 import { type Open, useRoute, useWords } from "../../state";
 import { keepWaiting, noteIn, useWaiting } from "./kept";
 import { type About, type Emergency, mayLift, maySign, nameOf, type Task } from "./order";
@@ -22,10 +23,11 @@ function toOpen(plan: Plan, party: string, emergencies: Emergency[]): string[] {
   return maySign(plan, party, { does: "open", what: "flow", name: "", lasts: "" }) ? shut : [];
 }
 /** What this party can do about something that stands. */
-function taskAbout(plan: Plan, party: string, about: About): Task | undefined {
-  if (!("flow" in about)) return about.says.startsWith("suspend ") && mayLift(plan, party, about) ? { does: "resume", about } : undefined;
+function taskAbout(plan: Plan, who: Who, about: About): Task | undefined {
+  const { party } = who;
+  if (!("flow" in about)) return !who.staff && about.says.startsWith("suspend ") && mayLift(plan, party, about) ? { does: "resume", about } : undefined;
   const does = about.state === "open" ? "close" : "review";
-  return maySign(plan, party, { does, what: "emergency", name: about.order }, about) ? { does, about } : undefined;
+  return hasPower(who, powerFor(does)) && maySign(plan, party, { does, what: "emergency", name: about.order }, about) ? { does, about } : undefined;
 }
 
 /** What stands stopped, in plain words, with the way to stop more and to let it go on for whoever may; then the tickets. */
@@ -38,12 +40,12 @@ export function Stopped({ log, ...stands }: { log: Open } & Stands): VNode | nul
   const handed = useRoute().get("order"), waiting = useWaiting();
   useEffect(() => void (handed && keepWaiting(noteIn(handed) || handed)), [handed]); // a link that was cut off is told as no order
   // Everybody may stop their own certificates.
-  const may = who && (maySign(plan, who.party, { does: "suspend", what: "party", name: "" }) ? t.tasks.stop : t.stopCertificate);
-  const flows = who ? toOpen(plan, who.party, stands.emergencies) : [];
+  const may = who && hasPower(who, "suspend") && (maySign(plan, who.party, { does: "suspend", what: "party", name: "" }) ? t.tasks.stop : !who.staff && t.stopCertificate);
+  const flows = who && !who.staff ? toOpen(plan, who.party, stands.emergencies) : [];
   useLinkedTask(["stop", "close", "review"], who !== undefined && stands.isKnown, (does, route) => {
     const party = plan.parties.find(({ name }) => name === route.get("party"))?.name;
     const emergency = stands.emergencies.find(({ order }) => order === route.get("emergency"));
-    const next = who && emergency && taskAbout(plan, who.party, emergency);
+    const next = who && emergency && taskAbout(plan, who, emergency);
     if (does === "stop" && party && may === t.tasks.stop) setTask({ does, party });
     else if (next?.does === does) setTask(next);
   });
@@ -53,10 +55,10 @@ export function Stopped({ log, ...stands }: { log: Open } & Stands): VNode | nul
       {(hasAny(stands) || may || task) && (
         <section class={isUrgent(stands) ? "panel stopped-now" : hasAny(stands) ? "panel" : "stop-way"} aria-label={t.title}>
           <StandingList {...stands} action={(one) => {
-            const next = who && taskAbout(plan, who.party, one);
+            const next = who && taskAbout(plan, who, one);
             return next && <button type="button" onClick={() => setTask(next)}>{t.tasks[next.does]} …<span class="hidden"> {plain(nameOf(one))}</span></button>;
           }} />
-          {who && (
+          {may && (
             <p class="buttons">
               <button type="button" class={may === t.tasks.stop ? "danger" : ""} onClick={() => setTask({ does: "stop" })}>{may} …</button>
               {flows.length > 0 && <button type="button" onClick={() => setTask({ does: "open", flows })}>{t.tasks.open} …</button>}

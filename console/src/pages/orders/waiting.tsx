@@ -2,10 +2,11 @@ import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
 import type { Plan } from "../../agreement/plan";
+import { powerFor } from "../../log/staff";
 import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import type { Refusal } from "../../session/api";
-import { call, refusalOf, useSession } from "../../session/session";
+import { call, may as hasPower, refusalOf, useSession } from "../../session/session";
 import { linkTo, replaceRoute, useRoute, useWords } from "../../state";
 import Give from "./give";
 import { HandOn } from "./hand-on";
@@ -38,7 +39,7 @@ export default function Waiting({ plan, stands }: { plan: Plan; stands: Stands }
   const isWhole = left?.count === 0;
   // Whoever has it may carry it to the server: the signatures count.
   const give = (): void => void call("v1/orders", { method: "POST", body: note }).then(stands.again, (error: unknown) => setRefusal(refusalOf(error)));
-  const isLate = until < Date.now(), may = who && maySign(plan, who.party, wish, about, handed.signed);
+  const isLate = until < Date.now(), may = who && hasPower(who, powerFor(`${wish.does} ${wish.what}`)) && maySign(plan, who.party, wish, about, handed.signed);
   return (
     <section class="panel waiting" aria-label={t.title}>
       <h2>{isDone ? t.done : isLate ? t.late : t.title}</h2>

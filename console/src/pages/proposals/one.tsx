@@ -15,6 +15,7 @@ import { KeyForm } from "../../session/key-form";
 import { call, refusalOf, useCall, type Who } from "../../session/session";
 import { linkTo, type Open, refresh, useWords } from "../../state";
 import { Document } from "../agreement";
+import { NotForStaff } from "../staff/not-for-staff";
 import { Adopt, type Adopted } from "./adopt";
 import { Changes } from "./changes";
 import { Decline, Declines } from "./decline";
@@ -79,7 +80,7 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
                 <button type="button" class="main" onClick={() => run(saveSigned)}>{custody.proposal.save}</button>
                 <p class="soft small">{custody.proposal[proposal["adopted-by"]]}</p>
               </>
-            ) : <Adopt id={id} plan={log.adoptions[0]!.plan} done={done} />}
+            ) : !who.staff && <Adopt id={id} plan={log.adoptions[0]!.plan} done={done} />}
           </>
         )}
       </section>
@@ -90,7 +91,8 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
       <h2>{t.text}</h2>
       {print === id ? <p class="soft">{t.textMarked} {t.print} <code>{print}</code></p> : <p class="panel bad" role="alert">{t.otherText}</p>}
       <Document text={text} line={line} fresh={fresh} />
-      {!proposal.complete && print === id && (
+      {who.staff && <NotForStaff />}
+      {!who.staff && !proposal.complete && print === id && (
         <>
           <h2>{t.sign}</h2>
           {isSigned ? (hasJust ? <Told>✓ {t.signed}</Told> : <p class="good">✓ {t.signed}</p>) : !proposal["to-sign"].includes(who.party) ? <p class="soft">{t.notYou}</p> : (
@@ -105,8 +107,8 @@ export function One({ id, who, log }: { id: string; who: Who; log: Open }): VNod
           )}
         </>
       )}
-      <Decline proposal={proposal} party={who.party} done={again} />
-      {(proposal.by === who.party || who.roles.includes("trustee")) && (
+      {!who.staff && <Decline proposal={proposal} party={who.party} done={again} />}
+      {!who.staff && (proposal.by === who.party || who.roles.includes("trustee")) && (
         <p class="after"><button type="button" class="danger" onClick={() => (isSure ? run(async () => { await call(`v1/proposals/${id}`, { method: "DELETE" }); location.hash = linkTo("proposals"); }) : setSure(true))}>
           {isSure ? t.withdrawSure : `${t.withdraw} …`}</button></p>
       )}

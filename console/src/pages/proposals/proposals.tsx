@@ -12,6 +12,7 @@ import { One } from "./one";
 import { fetchProposals, undecidedOf, usePolledProposals } from "./proposal";
 import { Write } from "./write";
 
+/** `own` is "" for staff, who can neither sign nor propose. */
 function List({ own }: { own: string }): VNode {
   const { t: { proposals: t, parties, colon }, moment, party, list } = useWords();
   const { value, refusal, again } = useCall(fetchProposals, [JSON.stringify(usePolledProposals())]);
@@ -38,7 +39,7 @@ function List({ own }: { own: string }): VNode {
           ))}
         </ul>
       )}
-      {value && write}
+      {value && own && write}
     </>
   );
 }
@@ -47,7 +48,7 @@ export default function Proposals(): VNode {
   const route = useRoute(), id = route.get("id");
   return (
     <WithWho isFor={({ party }) => party !== ""}>
-      {(who) => <WithLog>{(log) => (route.get("write") ? <Write log={log} /> : /^[0-9a-f]{64}$/.test(id) ? <One key={id} id={id} who={who} log={log} /> : <List own={who.party} />)}</WithLog>}
+      {(who) => <WithLog>{(log) => (route.get("write") && !who.staff ? <Write log={log} /> : /^[0-9a-f]{64}$/.test(id) ? <One key={id} id={id} who={who} log={log} /> : <List own={who.staff ? "" : who.party} />)}</WithLog>}
     </WithWho>
   );
 }

@@ -11,7 +11,7 @@ import { ReasonField } from "../../parts/reason-field";
 import { RefusalPanel } from "../../parts/refusal";
 import { signNote, type Signer } from "../../session/key-file";
 import { KeyForm } from "../../session/key-form";
-import { call, useCall } from "../../session/session";
+import { call, may, useCall, useSession } from "../../session/session";
 import { useWords } from "../../state";
 import { textAround, toReason } from "../orders/order";
 import { fetchActivity } from "../workloads/activity";
@@ -38,6 +38,7 @@ function Engineer({ ticket }: { ticket: Ticket }): VNode {
 /** The approver answers by a signed order, for what was asked or for less. The page shows what would leave, and the text that is signed. */
 export default function Answer({ plan, party, does, ticket, close, done }: Properties): VNode {
   const { t: { tickets: t, orders, says, dataModel, workloads: { logs } }, number } = useWords();
+  const session = useSession();
   const most = { minutes: minutesOf(ticket.for), subjects: ticket.subjects }, approves = does === "approve";
   const [extent, setExtent] = useState({ minutes: most.minutes, subjects: String(most.subjects) });
   const [reason, setReason] = useState("");
@@ -61,7 +62,7 @@ export default function Answer({ plan, party, does, ticket, close, done }: Prope
     <Dialog title={t.answer[does](ticket.ticket)} close={close} isWide>
       <p><b>{ticket.workload ? logs.asked(plain(ticket.party), plain(ticket.workload), plain(ticket.purpose))
         : says.asked(plain(ticket.party), plain(ticket.flow), ticket.subjects, number(ticket.subjects), plain(ticket.purpose))}</b></p>
-      {ticket.workload && <Engineer ticket={ticket} />}
+      {ticket.workload && "who" in session && may(session.who, "read") && <Engineer ticket={ticket} />}
       {approves && (
         <>
           {ticket.workload ? <p>{logs.gives(plain(ticket.party))}</p> : <><p>{t.gives(plain(ticket.party))}</p><Gives fields={notFound} /></>}

@@ -11,7 +11,7 @@ import { plain } from "../../parts/plain";
 import { RefusalPanel } from "../../parts/refusal";
 import { Told } from "../../parts/told";
 import type { Refusal } from "../../session/api";
-import { call, refusalOf, type Who } from "../../session/session";
+import { call, may, refusalOf, type Who } from "../../session/session";
 import { linkTo, type Open, refresh, useWords } from "../../state";
 import { isOver, type Ticket } from "./ticket";
 
@@ -64,7 +64,7 @@ function Rows({ tickets, actions }: { tickets: Ticket[]; actions?: (one: Ticket)
 export default function Tickets({ log, who }: { log: Open; who: Who | undefined }): VNode | null {
   const { t: { tickets: t }, number } = useWords();
   const { plan } = log.adoptions[0]!, flows = plan.flows.filter(({ request }) => request);
-  const own = [...flows.filter(({ to }) => to === who?.party), ...plan.workloads.filter((one) => logReadersOf(one).includes(who?.party ?? ""))];
+  const own = who?.staff ? [] : [...flows.filter(({ to }) => to === who?.party), ...plan.workloads.filter((one) => logReadersOf(one).includes(who?.party ?? ""))];
   const changes = [...KINDS.map((kind) => ({ kind })), ...flows.map(({ name }) => ({ kind: "released", flow: name }))];
   const { value, refusal: unread, again } = useCurrent<{ tickets: Ticket[] }>("v1/tickets", log.opened.size, changes, ({ tickets }) => tickets.map(({ until }) => until));
   const [task, setTask] = useState<Task>();
@@ -72,7 +72,7 @@ export default function Tickets({ log, who }: { log: Open; who: Who | undefined 
   const [refusal, setRefusal] = useState<Refusal>();
   useLinkedTask(["approve", "refuse"], who !== undefined && value !== undefined, (does, route) => {
     const ticket = value?.tickets.find((one) => String(one.ticket) === route.get("ticket"));
-    if (ticket?.state === "waiting" && ticket.approver === who?.party) setTask({ does, ticket });
+    if (ticket?.state === "waiting" && ticket.approver === who?.party && may(who, "decide-tickets")) setTask({ does, ticket });
   });
   if (!value) return unread ? <RefusalPanel refusal={unread} again={again} /> : null;
 
@@ -96,9 +96,10 @@ export default function Tickets({ log, who }: { log: Open; who: Who | undefined 
   });
   const actions = (ticket: Ticket): ComponentChildren => {
     if (!who) return null;
-    const approves = ticketTermsOf(plan, ticket.flow)?.approver === who.party;
+    const approves = may(who, "decide-tickets") && ticketTermsOf(plan, ticket.flow)?.approver === who.party;
     const mayEnd = approves || ticket.party === who.party || who.roles.includes("trustee");
-    const offered = approves && ticket.state === "waiting" ? (["approve", "refuse"] as const) : mayEnd ? (["end"] as const) : [];
+    const offered = approves && ticket.state === "waiting" ? (["approve", "refuse"] as const)
+      : who.staff ? (approves ? (["refuse"] as const) : []) : mayEnd ? (["end"] as const) : [];
     const isSure = task?.does === "end" && task.ticket.ticket === ticket.ticket;
     return offered.length > 0 && (
       <span class="buttons">

@@ -77,7 +77,7 @@ function List({ log, who }: { log: Open; who: Who }): VNode {
             instances={instances}
             runtime={runtime}
             activity={activity}
-            mayStop={who.roles.includes("trustee")}
+            mayStop={!who.staff && who.roles.includes("trustee")}
             again={again}
           />
           <h3>{t.releases}</h3>

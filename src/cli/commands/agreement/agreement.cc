@@ -16,6 +16,7 @@
 #include "agreement/sections/indexes.h"
 #include "agreement/sections/lookups.h"
 #include "agreement/sections/references.h"
+#include "agreement/signing/powers.h"
 #include "agreement/span.h"
 #include "analysis/custody_terms.h"
 #include "analysis/lint.h"
@@ -335,6 +336,7 @@ json::array parties_as_json(const Plan& plan) {
                      {"countries", json::value_from(party.countries)}};
     if (!party.legal_name.empty()) one["legal_name"] = party.legal_name;
     if (!party.contact.empty()) one["contact"] = party.contact;
+    if (!party.delegable.empty()) one["may_delegate"] = json::value_from(agreement::power_names(party.delegable));
     if (party.key) one["key"] = party.key->text();
     if (!party.safeguard.empty()) one["safeguard"] = party.safeguard;
     out.push_back(std::move(one));

@@ -1,4 +1,4 @@
-// holdfast suspend|resume|revoke, holdfast emergency open|close|review
+// holdfast suspend|resume|revoke, holdfast emergency open|close|review, holdfast staff delegate|revoke
 #include "cli/commands/orders/order.h"
 
 #include <fmt/format.h>
@@ -8,6 +8,7 @@
 #include <memory>
 #include <thread>
 
+#include "agreement/signing/powers.h"
 #include "agreement/syntax/spelling.h"
 #include "base/certificate_serial.h"
 #include "base/clock.h"
@@ -16,8 +17,10 @@
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/orders/order_counter.h"
+#include "cli/commands/orders/staff.h"
 #include "cli/frame/command.h"
 #include "cli/frame/passphrase.h"
+#include "ledger/governance/delegations.h"
 #include "ledger/governance/order.h"
 #include "pki/certificates.h"
 #include "workdir/profile.h"
@@ -39,6 +42,9 @@ struct OrderOptions {
   std::string key, agreement, written, out;
   agreement::Gap gap;  ///< without its root, which is `name`
   CounterOptions counter;
+  bool is_about_staff = false;  ///< `name` gives a staff key
+  std::string powers;
+  ledger::StaffName staff;
 };
 
 /// "2026-12-24T08:00:00Z", from now on "4h", or a day in UTC, "2026-12-24": its beginning and `days` more.
@@ -152,6 +158,25 @@ Result<Order> order_of(const OrderOptions& options, Order::Does does, UnixMillis
   return out;
 }
 
+Result<Order> staff_order(const OrderOptions& options, Order::Does does, const json::object* standing, UnixMillis now) {
+  Order out;
+  out.does = does;
+  out.signed_at = now;
+  out.reason = options.reason;
+  HF_CHECK(set_staff_key(options.name, standing, out));
+  if (does == Order::Does::revoke) return out;
+  const auto powers = agreement::parse_powers(options.powers);
+  if (!powers) {
+    return fail(Code::invalid, "cli.usage", "--powers",
+                "expected any of read, decide-tickets, review-emergencies and suspend, separated by commas");
+  }
+  out.powers = *powers;
+  out.name_digest = options.staff.digest();
+  HF_TRY(out.until, time_of(options.until, now, 1));
+  HF_CHECK(options.staff.check(out));
+  return out;
+}
+
 /// The hashes of the orders that declared the emergencies that `name` says: an order's hash, or a flow.
 Result<std::vector<std::string>> emergencies_meant(const OrderOptions& options, Order::Does does,
                                                    const json::object& standing) {
@@ -189,6 +214,7 @@ std::string_view command_of(Order::Does does) {
     case Order::Does::declare:
       return "store mark-restored";
     case Order::Does::delegate:
+      return "staff delegate";
     case Order::Does::rehearse:
       return "escrow allow-rehearsal";
     case Order::Does::suspend:
@@ -304,20 +330,24 @@ Result<void> finish(Note note, const OrderOptions& options, Order::Does does, st
     HF_TRY(const SigningKey key, load_key(options.key));
     note.sign(key);
   }
+  const std::string staff_name = does == Order::Does::delegate ? options.staff.encode() : "";
   if (options.out.empty()) {
     // The keyholders need the file with all signatures.
     if (does == Order::Does::rehearse && !options.key.empty()) HF_CHECK(write_output(options.written, note.encode()));
-    HF_TRY(const json::object answer, counter->give(note.encode()));
+    HF_TRY(const json::object answer, counter->give(note.encode(), staff_name));
     return print_given(answer, as_json);
   }
+  if (!staff_name.empty()) HF_CHECK(write_output(options.out + ".name", staff_name, 0600));
   HF_CHECK(write_output(options.out, note.encode()));
   if (as_json) {
     print_json(json::object{{"file", options.out}, {"order", to_hex(sha256(note.text).view())}});
   } else {
     print_text(note.text);
+    if (!staff_name.empty()) print_line(options.out + ".name: the person's name; keep this file beside the order");
     const char* const where = does == Order::Does::declare ? "the stopped server" : "a machine that can reach the server";
-    print_line(fmt::format("{}: signed, but not submitted yet. Within 7 days, run this on {}: holdfast {} --order {}",
-                           options.out, where, command_of(does), shell_word(options.out)));
+    print_line(fmt::format(
+        "{}: signed, but not submitted yet. Within 7 days, run this on {}: holdfast {} --order {}", options.out, where,
+        options.is_about_staff && staff_name.empty() ? "staff revoke" : command_of(does), shell_word(options.out)));
   }
   return {};
 }
@@ -326,8 +356,9 @@ Result<Note> read_order_file(const OrderOptions& options, Order::Does does) {
   HF_TRY(const std::string bytes, read_file(options.written));
   HF_TRY(Note note, of_file(Note::parse(bytes), options.written));
   HF_TRY(const Order written, of_file(Order::parse(note.text), options.written));
-  // A rehearsal discloses all data, so nobody may sign one in the belief that it is a suspension.
-  if ((written.does == Order::Does::rehearse) != (does == Order::Does::rehearse)) {
+  // A rehearsal and a delegation give access, so nobody may sign one in the belief that it is a suspension.
+  const auto grants = [](Order::Does each) { return each == Order::Does::rehearse || each == Order::Does::delegate; };
+  if (written.does != does && (grants(written.does) || grants(does))) {
     return fail(Code::invalid, "cli.order.other", options.written,
                 fmt::format("this order says '{}'; if you mean that, use 'holdfast {}'", written.says(),
                             command_of(written.does)));
@@ -385,7 +416,8 @@ Result<int> order(OrderOptions options, Order::Does does, bool as_json) {
     HF_TRY(Order one, answer_to(options, does, *standing, now));
     orders.push_back(std::move(one));
   } else {
-    HF_TRY(Order one, order_of(options, does, now));
+    HF_TRY(Order one, options.is_about_staff ? staff_order(options, does, standing ? &*standing : nullptr, now)
+                                             : order_of(options, does, now));
     if (counter && !options.certificate.empty()) warn_of_unknown_certificate(options, counter->authority());
     orders.push_back(std::move(one));
   }
@@ -412,6 +444,46 @@ void add_common(CLI::App& command, OrderOptions& options, const char* reason = "
   command.add_option("--agreement", options.agreement,
                      "With --output: name of the agreement, if no server is reachable");
   add_counter_options(command, options.counter);
+}
+
+Result<int> delegate(OrderOptions options, bool as_json) {
+  if (options.written.empty()) {
+    random_bytes(options.staff.salt.bytes.data(), Hash::kSize);
+  } else {
+    HF_TRY(const std::string encoded, read_file(options.written + ".name"));
+    options.staff = ledger::StaffName::decode(encoded);
+  }
+  if (!options.out.empty()) HF_CHECK(require_output(options.out + ".name", {options.key}));
+  return order(std::move(options), Order::Does::delegate, as_json);
+}
+
+void add_staff(CLI::App& program, Session& session) {
+  CLI::App* group = add_group(program, "staff", "Delegate a party's powers to the personal keys of its staff");
+  const auto granting = std::make_shared<OrderOptions>(), revoking = std::make_shared<OrderOptions>();
+  granting->is_about_staff = revoking->is_about_staff = true;
+  CLI::App* grant = add_command(
+      *group, session, "delegate", "Delegate powers to a person's key, replacing an earlier delegation of that key",
+      "  holdfast staff delegate ana.vkey --name 'Ana Ruiz' --powers read,suspend --until 90d --key treasury.key\n"
+      "  holdfast staff delegate --order ana.order",
+      [&session, granting] { return delegate(*granting, session.json); });
+  CLI::Option* const key =
+      grant->add_option("KEY", granting->name, "The person's public key, or a file that contains it");
+  for (CLI::Option* const option :
+       {grant->add_option("--name", granting->staff.name, "The person's name; it is not public"),
+        grant->add_option("--powers", granting->powers, "Any of read,decide-tickets,review-emergencies,suspend"),
+        grant->add_option("--until", granting->until, "End of the delegation, such as 90d or 2027-12-24")}) {
+    key->needs(option);
+    option->needs(key);
+  }
+  add_common(*grant, *granting);
+
+  CLI::App* revoke = add_command(*group, session, "revoke", "End a delegation and its console sessions immediately",
+                                 "  holdfast staff revoke ana.vkey --key treasury.key\n"
+                                 "  holdfast staff revoke staff@treasury+1a2b3c4d --key treasury.key",
+                                 [&session, revoking] { return order(*revoking, Order::Does::revoke, session.json); });
+  revoke->add_option("KEY", revoking->name, "The person's public key, its file, or its id from 'staff list'");
+  add_common(*revoke, *revoking);
+  add_staff_list(*group, session);
 }
 
 void add_emergency(CLI::App& program, Session& session) {
@@ -552,6 +624,7 @@ void add_order(CLI::App& program, Session& session) {
       ->excludes(before);
   add_common(*revoke, *revoking);
   add_emergency(program, session);
+  add_staff(program, session);
 }
 
 }  // namespace holdfast::cli

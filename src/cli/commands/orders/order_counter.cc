@@ -59,8 +59,15 @@ Result<json::object> Counter::tickets() {
   return read(body, {"agreement", "tickets"});
 }
 
-Result<json::object> Counter::give(const std::string& note) {
-  HF_TRY(const std::string body, call({"POST", url_ + "/v1/orders", {{"Content-Type", "text/plain"}}, note}));
+Result<json::object> Counter::give(const std::string& note, const std::string& staff_name) {
+  fetch::Headers headers{{"Content-Type", "text/plain"}};
+  if (!staff_name.empty()) headers.emplace_back("Holdfast-Staff-Name", staff_name);
+  HF_TRY(const std::string body, call({"POST", url_ + "/v1/orders", std::move(headers), note}));
+  return read(body, {});
+}
+
+Result<json::object> Counter::private_part(std::uint64_t entry) {
+  HF_TRY(const std::string body, call({"GET", url_ + "/v1/entries/" + std::to_string(entry) + "/private", {}, {}}));
   return read(body, {});
 }
 

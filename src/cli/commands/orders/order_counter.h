@@ -25,7 +25,10 @@ class Counter {
   Result<boost::json::object> standing();
   /// What was asked for, and what became of it: {"agreement":…,"tickets":[…]}.
   Result<boost::json::object> tickets();
-  Result<boost::json::object> give(const std::string& note);
+  /// `staff_name` accompanies a delegation (ledger::StaffName).
+  Result<boost::json::object> give(const std::string& note, const std::string& staff_name);
+  /// The private part of an entry. It needs the certificate of the entry's party or of an auditor.
+  Result<boost::json::object> private_part(std::uint64_t entry);
   /// The file of the CA that this machine knows for the server, or an empty text.
   const std::string& authority() const { return authority_; }
 

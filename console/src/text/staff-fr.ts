@@ -1,0 +1,62 @@
+import type * as english from "./staff-en";
+
+export const staff: typeof english.staff = {
+  lead: "Une partie peut déléguer les tâches courantes à des personnes nommées, chacune avec sa propre clé. Le journal indique quelle clé a agi.",
+  notAllowed: "L’accord en vigueur ne permet à aucune partie de déléguer à son personnel.",
+  notDelegable: "Seul le détenteur de la clé de votre partie peut signer des accords, ou ouvrir et approuver des versions.",
+  signIn: "Les membres du personnel utilisent leur propre clé.",
+  delegable: "Ce que les parties peuvent déléguer",
+  inForce: "Délégations en vigueur",
+  none: "Il n’y a aucune délégation.",
+  powers: { read: "consulter", "decide-tickets": "statuer sur les tickets", "review-emergencies": "examiner les urgences", suspend: "suspendre" },
+  powerTexts: {
+    read: "Voir les constats, les propositions, les services et, si votre partie est auditrice, les parties privées du journal.",
+    "decide-tickets": "Approuver ou refuser les tickets qui relèvent de votre partie.",
+    "review-emergencies": "Signer l’examen de votre partie après un accès d’urgence.",
+    suspend: "Suspendre une partie, un flux ou un programme, et mettre fin à une urgence. La reprise exige la clé de votre partie.",
+  },
+  delegated: (party, whom, powers) => `${party} a délégué à ${whom} : ${powers}`,
+  revoked: (party, whom) => `${party} a révoqué la délégation de ${whom}`,
+  create: {
+    title: "Créer une clé personnelle",
+    text: "Votre navigateur crée la clé et l’enregistre dans un fichier protégé par votre phrase secrète. Elle n’a aucun pouvoir avant la délégation de votre partie.",
+    party: "Votre partie",
+    passphrase: "Nouvelle phrase secrète",
+    passphraseText: "Au moins 12 caractères. En cas d’oubli, il vous faudra une nouvelle clé.",
+    repeat: "Répétez la phrase secrète",
+    differs: "Les deux phrases diffèrent.",
+    submit: "Créer et enregistrer la clé",
+    saved: "Votre navigateur enregistre le fichier de clé. Gardez-le pour vous, car il sert à vous connecter.",
+    next: (party) => `Envoyez cette clé publique au détenteur de la clé de ${party}. Vous pourrez vous connecter dès qu’il aura signé la délégation.`,
+    publicKey: "Clé publique",
+    savePublic: "Enregistrer la clé publique",
+    saveAgain: "Réenregistrer le fichier de clé",
+  },
+  delegate: {
+    title: "Déléguer",
+    keyText: "Vérifiez toute la clé avec son titulaire. Une délégation antérieure à la même clé est remplacée.",
+    wrongKey: (label) => `Collez toute la clé publique, qui commence par ${label}.`,
+    name: "Nom de la personne",
+    nameText: "Il reste dans le journal, où votre partie, les auditeurs et le tiers de confiance peuvent le lire.",
+    lastDay: "Dernier jour (UTC)",
+    powers: "Pouvoirs",
+    incomplete: "Pour signer, indiquez la clé, le nom et un jour qui n’est pas passé, et choisissez au moins un pouvoir.",
+    sign: (party) => `Signer et déléguer pour ${party}`,
+    done: "La délégation est en vigueur.",
+  },
+  revoke: {
+    title: "Révoquer",
+    text: (whom) => `Les pouvoirs et les sessions de ${whom} prennent fin immédiatement. Les ordres déjà donnés restent en vigueur.`,
+    sign: (party) => `Signer et révoquer pour ${party}`,
+    done: "La délégation est révoquée.",
+  },
+};
+
+export const staffRemedies: typeof english.staffRemedies = {
+  "staff.power": "Cette clé n’a pas de délégation en vigueur pour cette action. Adressez-vous au détenteur de la clé de votre partie.",
+  "staff.route": "Votre délégation ne le permet pas. Adressez-vous au détenteur de la clé de votre partie.",
+  "staff.key": "Cette clé est déjà utilisée. Demandez à la personne d’en créer une autre.",
+  "staff.name": "Le nom est trop long, ou contient des caractères non affichables.",
+  "staff.undeclared": "L’accord en vigueur ne permet pas à votre partie de déléguer ces pouvoirs.",
+  "staff.unknown": "Cette délégation a déjà pris fin.",
+};
