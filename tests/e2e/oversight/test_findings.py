@@ -4,10 +4,14 @@ import html
 import json
 import os
 import re
+import sys
 from unittest import mock
 
 import findings_rig
 from holdfast import ROOT
+
+sys.path.append(str(ROOT / "tests/console"))
+import findings_stage  # noqa: E402
 
 
 def attention(server, party):
@@ -52,6 +56,7 @@ def test_each_kind_reaches_every_output(tmp_path):
             check_outputs(stage)
             if stage.kinds == findings_rig.BUSY:
                 check_operator(stage.server)
+            findings_stage.check(stage)
 
 
 def test_the_manual_lists_every_kind():
