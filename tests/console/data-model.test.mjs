@@ -91,7 +91,7 @@ test("a person sees the records that refer to them, what is withheld, and who re
       assert.deepEqual(await valuesOf(othersIn(page, "Reports"), "Accused"), ["not shown", "Accused"]);
       await othersIn(page, "Reports").getByText("Stored since: not shown").waitFor();
       assert.match(await othersIn(page, "Blocks").textContent(), /Reason: Blocks are private\./);
-      assert.match(await fold(page, "Login").textContent(), /Withheld from you: “Hash”\. Reason: A copy of it would endanger your account\./);
+      assert.match(await fold(page, "Login").textContent(), /Withheld from you: “Password”\. Reason: A copy of it would endanger your account\./);
       const text = await page.locator("main").textContent();
       assert.doesNotMatch(text, /secret-/);
       assert.ok(text.includes("[1,[2]]") && text.includes("During a pause, these records can still go to app-us for legal reasons: Reports."));
