@@ -3650,6 +3650,20 @@ paths:
 
                 — log.example/ev 66YUcW2mE83IaFfSo4Q+P3Ff1sr3N+6gnhTPj7HNkq7V0LWIFrldM3Ri0PD18YkU72bQ55qCwD03gCk//HEuaMGecQQ=
         '503': {$ref: '#/components/responses/Unavailable'}
+  /log/dated-checkpoint:
+    get:
+      tags: [evidence]
+      operationId: datedCheckpoint
+      security: []
+      summary: Get the log's signed statement of when a checkpoint was its newest
+      description: The statement is at most five seconds old. A server that is not ready gives none.
+      responses:
+        '200':
+          description: A C2SP tlog-checkpoint, followed by a C2SP tlog-cosignature of the log's own key.
+          content:
+            text/plain:
+              schema: {type: string}
+        '503': {$ref: '#/components/responses/Unavailable'}
   /log/tile/{path}:
     parameters:
       - name: path

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/dated_note.h"
 #include "base/hash.h"
 
 namespace holdfast {
@@ -87,6 +88,28 @@ NoteSignature cosign(const SigningKey& key, std::string_view checkpoint_text, st
   put_u64(out.signature, time);
   out.signature += key.sign(message_of(checkpoint_text, time));
   return out;
+}
+
+Result<std::string> date_checkpoint(std::string_view checkpoint, const Signer& log, UnixMillis now) {
+  HF_TRY(Note note, Note::parse(checkpoint));
+  const auto time = static_cast<std::uint64_t>(now / 1000);
+  HF_TRY(const Bytes signature, log.sign(message_of(note.text, time)));
+  Bytes dated;
+  put_u64(dated, time);
+  note.signatures.push_back({log.verifier().name(), WitnessKey::of(log.verifier()).id(), dated + signature});
+  return note.encode();
+}
+
+std::optional<UnixMillis> date_of_checkpoint(std::string_view dated, const VerifierKey& log) {
+  constexpr std::uint64_t kEndOfYear9999 = 253'402'300'799;
+  const auto note = Note::parse(dated);
+  if (!note) return std::nullopt;
+  const WitnessKey key = WitnessKey::of(log);
+  for (const NoteSignature& signature : note->signatures) {
+    if (const auto time = key.verifies(note->text, signature))
+      return static_cast<UnixMillis>(std::min(*time, kEndOfYear9999)) * 1000;
+  }
+  return std::nullopt;
 }
 
 bool WitnessPolicy::is_met(const std::vector<bool>& by) const {

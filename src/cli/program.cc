@@ -169,7 +169,7 @@ void add_commands_by_user(CLI::App& program, Session& session) {
                              add_module, add_workload});
   add("For subjects, and the parties that serve them", {add_subject});
   add("For every party to the agreement", {add_agreement, add_key, add_enrol, add_console, add_ticket, add_escrow});
-  add("For overseers, auditors and other signers", {add_verify, add_report, add_log, add_witness, add_order});
+  add("For overseers, auditors and other signers", {add_verify, add_watch, add_report, add_log, add_witness, add_order});
   add("For the trustee", {add_init, add_serve, add_status, add_doctor, add_invite, add_job, add_backup, add_store,
                           add_clock, add_takeover});
   add("For your shell", {add_completion, add_manual});

@@ -24,8 +24,15 @@ std::string span_of(std::uint64_t first, std::uint64_t last) {
 }  // namespace
 
 ledger::DocumentReader documents_of(Source& source) {
-  return [&source](ledger::DocumentKind kind, const Hash& hash) {
-    return source.get(ledger::document_path(kind, hash), kNoteBytesMax);
+  // The ledger reads a document to admit an entry, and again to apply it. If only the second fetch failed, an order
+  // would pass the check and have no effect.
+  const auto last = std::make_shared<std::pair<std::string, Bytes>>();
+  return [&source, last](ledger::DocumentKind kind, const Hash& hash) -> Result<std::string> {
+    if (std::string path = ledger::document_path(kind, hash); path != last->first) {
+      HF_TRY(last->second, source.get(path, kNoteBytesMax));
+      last->first = std::move(path);
+    }
+    return last->second;
   };
 }
 
@@ -51,16 +58,21 @@ Result<void> Auditor::resume(const Memory& memory) {
   if (restored.incidents().unknown_until() != 0) return {};
   // The earlier run had no private parts, so this one starts over to check what that could not.
   if (restored.is_partial() && source_.has_private_parts()) return {};
+  resume(memory, std::move(restored));
+  return {};
+}
+
+void Auditor::resume(const Memory& memory, ledger::Ledger restored) {
   ledger_ = std::move(restored);
   tree_ = memory.tree;
   report_.kinds = memory.kinds;
   report_.newest_at = memory.newest_at;
   report_.from = tree_.size();
-  return {};
 }
 
 void Auditor::find(std::string_view slug, std::optional<std::uint64_t> index, std::string text, Verdict verdict) {
   report_.verdict = std::max(report_.verdict, verdict);
+  if (on_finding) on_finding({std::string(slug), index, text}, verdict);
   if (++report_.findings_total <= options_.findings_max) {
     report_.findings.push_back({std::string(slug), index, std::move(text)});
   }
@@ -214,6 +226,7 @@ Result<void> Auditor::judge(std::uint64_t index, const evidence::Entry& entry) {
   const auto& gaps = ledger_.custody().gaps;
   const std::size_t gaps_before = gaps.size();
   ledger_.apply(index, entry);
+  if (const auto& unread = ledger_.unread(); unread && unread->code == Code::unavailable) return tl::unexpected(*unread);
   if (gaps.size() > gaps_before) HF_CHECK(check_gap(index, gaps.back().gap));
   if (before) {
     for (const auto& [party, key] : ledger::unsigned_key_changes(*before, *ledger_.plan(), adopted->signed_by))
@@ -333,7 +346,7 @@ Memory Auditor::memory(std::string checkpoint_note) const {
           parties_digest(options_.parties),
           std::move(checkpoint_note),
           tree_,
-          ledger_.snapshot(),
+          {},
           report_.kinds,
           report_.newest_at,
           {},

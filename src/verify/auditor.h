@@ -21,6 +21,8 @@ class Auditor {
 
   /// Goes on from an earlier run. Errors: the agreement in force cannot be had.
   Result<void> resume(const Memory& memory);
+  /// The same with a ledger that is in memory already.
+  void resume(const Memory& memory, ledger::Ledger restored);
   /// Is the log of the checkpoint one that grew out of `old`? Finds a rollback or a split view.
   Result<void> extends(const evidence::Checkpoint& old, std::string_view holder);
   Result<void> take(const Bundle& bundle);
@@ -32,7 +34,14 @@ class Auditor {
   void check_lineage(std::span<const agreement::Gap> gaps);
   /// Has the quorum of witnesses that the agreement in force names cosigned the checkpoint?
   void hold_to_witnesses(const Note& checkpoint);
+  /// Without the ledger's snapshot.
   Memory memory(std::string checkpoint_note) const;
+  const ledger::Ledger& state() const { return ledger_; }
+  ledger::Ledger take_state() { return std::move(ledger_); }
+  bool has_whole_tree() const { return tree_whole_; }
+
+  /// If it is set, it gets every finding, also beyond `findings_max`.
+  std::function<void(const Finding&, Verdict)> on_finding;
 
   void find(std::string_view slug, std::optional<std::uint64_t> index, std::string text,
             Verdict verdict = Verdict::violations);

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "verify/case_builder_test.h"
+#include "verify/monitor.h"
 #include "verify/verify.h"
 
 namespace holdfast::verify {
@@ -18,10 +19,34 @@ constexpr std::array kHistories{"honest", "workloads", "social", "kubernetes", "
 
 class EvidenceCase : public testing::TestWithParam<std::filesystem::path> {};
 
+struct Deaf final : Listener {
+  void on_entry(std::uint64_t, const evidence::Entry&, const ledger::Ledger&) override {}
+  void on_end(const ledger::Ledger&) override {}
+};
+
+/// The codes that a monitor finds, if it starts from what the state file has verified.
+std::set<std::string> monitored(Options options, const std::string& folder) {
+  Position position{slurp(std::exchange(options.state_file, "")), true};
+  Deaf deaf;
+  Monitor monitor(options, folder);
+  const Round round = monitor.advance(position, deaf, true).value();
+  if (round.inconsistency) return {round.inconsistency->slug};
+  std::set<std::string> out;
+  if (round.lacks_cosignatures) out.insert("witness.quorum");
+  for (const auto& [code, violations] : round.violations) out.insert(code);
+  if (round.reached) {
+    const Round next = monitor.advance(*round.reached, deaf, true).value();
+    EXPECT_TRUE(next.reached && next.from == round.checkpoint.size && (next.damage || next.violations.empty()));
+  }
+  return out;
+}
+
 TEST_P(EvidenceCase, IsFoundForWhatItIs) {
   Case given(kCases, slurp(GetParam()));
   const TemporaryDirectory dir;
-  const auto report = verify(given.write(dir / ""));
+  const Options options = given.write(dir / "");
+  const std::set<std::string> by_monitor = monitored(options, dir.str());
+  const auto report = verify(options);
   ASSERT_TRUE(report) << report.error().text();
   std::vector<std::string> found;
   std::string told;
@@ -31,6 +56,13 @@ TEST_P(EvidenceCase, IsFoundForWhatItIs) {
   }
   EXPECT_EQ(found, given.expected()) << told;
   EXPECT_EQ(report->verdict == Verdict::good, given.expected().empty());
+  std::set<std::string> codes;
+  for (const Finding& finding : report->findings) codes.insert(finding.slug);
+  if (report->verdict == Verdict::inconsistent) {
+    EXPECT_THAT(by_monitor, testing::ElementsAre(testing::AnyOfArray(codes)));
+  } else {
+    EXPECT_EQ(by_monitor, codes);
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Cases, EvidenceCase, testing::ValuesIn(all_cases(kCases)), [](const auto& tested) {

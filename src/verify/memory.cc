@@ -39,10 +39,15 @@ Result<std::optional<Memory>> Memory::load(const std::string& path) {
   auto file = read_file(path, kFileBytesMax);
   if (!file && file.error().code == Code::not_found) return std::optional<Memory>();
   HF_CHECK(file);
-  ByteView whole(*file);
-  if (whole.size() < kMagic.size() + Hash::kSize || !whole.starts_with(kMagic)) return corrupt();
+  auto out = decode(*file);
+  if (!out) return corrupt();
+  return out;
+}
+
+std::optional<Memory> Memory::decode(ByteView whole) {
+  if (whole.size() < kMagic.size() + Hash::kSize || !whole.starts_with(kMagic)) return std::nullopt;
   const ByteView body = whole.substr(0, whole.size() - Hash::kSize);
-  if (sha256(body).view() != whole.substr(body.size())) return corrupt();
+  if (sha256(body).view() != whole.substr(body.size())) return std::nullopt;
   ByteReader in(body.substr(kMagic.size()));
   auto key = VerifierKey::parse(in.sized());
   const auto parties = Hash::from(in.take(Hash::kSize));
@@ -56,7 +61,7 @@ Result<std::optional<Memory>> Memory::load(const std::string& path) {
   }
   if (!in.done()) {
     out.newest_at = static_cast<UnixMillis>(in.u64());
-    if (!ledger::is_entry_time(*out.newest_at)) return corrupt();
+    if (!ledger::is_entry_time(*out.newest_at)) return std::nullopt;
   }
   if (!in.done()) {
     out.place = in.sized();
@@ -67,14 +72,16 @@ Result<std::optional<Memory>> Memory::load(const std::string& path) {
   }
   while (in.ok() && !in.done())
     out.gaps.push_back({in.varint(), in.varint(), Hash::from(in.take(Hash::kSize)).value_or(Hash{})});
-  if (!in.done() || !key || !parties || !tree) return corrupt();
+  if (!in.done() || !key || !parties || !tree) return std::nullopt;
   out.log_key = *std::move(key);
   out.parties = *parties;
   out.tree = *std::move(tree);
-  return std::optional(std::move(out));
+  return out;
 }
 
-Result<void> Memory::save(const std::string& path) const {
+Result<void> Memory::save(const std::string& path) const { return write_file(path, encode(), 0600); }
+
+Bytes Memory::encode() const {
   Bytes out(kMagic);
   put_sized(out, log_key.text());
   out += parties.view();
@@ -101,7 +108,7 @@ Result<void> Memory::save(const std::string& path) const {
     out += gap.root.view();
   }
   out += sha256(out).view();
-  return write_file(path, out, 0600);
+  return out;
 }
 
 }  // namespace holdfast::verify

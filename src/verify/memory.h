@@ -32,6 +32,9 @@ struct Memory {
   static Result<std::optional<Memory>> load(const std::string& path);
   /// Replaces the file whole, or not at all.
   Result<void> save(const std::string& path) const;
+  /// The file's content.
+  Bytes encode() const;
+  static std::optional<Memory> decode(ByteView whole);
 };
 
 /// The same for the same keys in any order.

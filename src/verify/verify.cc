@@ -10,6 +10,7 @@
 #include "verify/auditor.h"
 #include "verify/lineage.h"
 #include "verify/pipeline.h"
+#include "verify/run.h"
 
 namespace holdfast::verify {
 
@@ -17,8 +18,6 @@ using evidence::Checkpoint;
 using evidence::kTileWidth;
 
 namespace {
-
-constexpr std::size_t kCheckpointBytesMax = 64u << 10;
 
 Result<std::string> read_checkpoint(Source& source) {
   auto fetched = source.get("checkpoint", kCheckpointBytesMax);
@@ -113,39 +112,7 @@ Result<void> audit_entries(const Options& options, Source& source, Auditor& audi
   return {};
 }
 
-/// A run, from the first fetch to the verdict.
-struct Run {
-  const Options& options;
-  Source& source;
-  Report report;
-  std::optional<Memory> memory;
-  std::vector<std::pair<std::string, std::string>> remembered;  // place and checkpoint note that this log must continue
-  std::vector<std::pair<std::string, std::string>> others;      // holder and checkpoint note
-  std::string note;
-  VerifierKey key;
-  bool forgotten = false;  // what the state file saw last
-  std::vector<VerifierKey> keys{};     // that the log has had, ending with `key`
-  std::vector<agreement::Gap> gaps{};  // that the log claims, and the state file does not know
-  bool crosses_gap = false;            // the state file saw entries that one of these has lost
-
-  /// Answers false when the run ends here, with its verdict in the report.
-  Result<bool> open();
-  Result<void> audit();
-
- private:
-  Result<void> forget(const std::string& place);
-  void follow_lineage();
-  Result<void> hold_to_state(Auditor& auditor);
-  Memory next_memory(const Auditor& auditor) const;
-  bool give_up(const Error& error, Verdict verdict, std::optional<std::uint64_t> index = {}) {
-    report.verdict = verdict;
-    report.examined = false;
-    report.findings_total = 1;
-    report.findings.push_back(
-        {std::string(error.slug), index, error.where.empty() ? error.what : error.where + ": " + error.what});
-    return false;
-  }
-};
+}  // namespace
 
 Result<bool> Run::open() {
   if (!options.state_file.empty()) {
@@ -266,6 +233,7 @@ Result<void> Run::hold_to_state(Auditor& auditor) {
 
 Memory Run::next_memory(const Auditor& auditor) const {
   Memory out = auditor.memory(note);
+  out.ledger = auditor.state().snapshot();
   out.place = place_of(options.log);
   if (!memory || crosses_gap) return out;
   out.elsewhere = memory->elsewhere;
@@ -275,8 +243,7 @@ Memory Run::next_memory(const Auditor& auditor) const {
   return out;
 }
 
-Result<void> Run::audit() {
-  Auditor auditor(options, source, keys, report);
+Result<void> Run::check_history(Auditor& auditor) {
   HF_CHECK(hold_to_state(auditor));
   for (const auto& [holder, other_note] : others) {
     auto other = open_with_any(other_note, keys);
@@ -287,6 +254,21 @@ Result<void> Run::audit() {
     }
     HF_CHECK(auditor.extends(*other, "'" + holder + "'"));
   }
+  return {};
+}
+
+Result<void> Run::check_entries(Auditor& auditor) {
+  HF_CHECK(audit_entries(options, source, auditor, report));
+  HF_CHECK(auditor.finish());
+  auditor.check_lineage(gaps);
+  HF_TRY(const Note signed_by, Note::parse(note));
+  auditor.hold_to_witnesses(signed_by);
+  return {};
+}
+
+Result<void> Run::audit() {
+  Auditor auditor(options, source, keys, report);
+  HF_CHECK(check_history(auditor));
   if (report.verdict == Verdict::inconsistent) return {};
   if (memory && !forgotten && !crosses_gap && memory->parties == parties_digest(options.parties)) {
     if (auto resumed = auditor.resume(*memory); !resumed) {
@@ -295,18 +277,12 @@ Result<void> Run::audit() {
       return {};
     }
   }
-  HF_CHECK(audit_entries(options, source, auditor, report));
-  HF_CHECK(auditor.finish());
-  auditor.check_lineage(gaps);
-  HF_TRY(const Note signed_by, Note::parse(note));
-  auditor.hold_to_witnesses(signed_by);
+  HF_CHECK(check_entries(auditor));
   if (report.findings_total > 0 || options.state_file.empty() || options.keep_state) return {};
   // The former state is the only proof of what the lost history was.
   if (crosses_gap) HF_CHECK(memory->save(options.state_file + ".before-gap-" + std::to_string(gaps.back().from)));
   return next_memory(auditor).save(options.state_file);
 }
-
-}  // namespace
 
 Result<Report> verify(const Options& options) {
   if (options.parties.empty()) {

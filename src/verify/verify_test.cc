@@ -4,6 +4,7 @@
 #include <set>
 
 #include "fetch/http_server_test.h"
+#include "verify/auditor.h"
 #include "verify/fixture_test.h"
 
 namespace holdfast::verify {
@@ -81,6 +82,17 @@ TEST_F(Verify, TellsWhichEntryStandsBeforeTheFirstAgreement) {
   with.log_key = log.log_key.verifier();
   EXPECT_THAT(found(with), ElementsAre("agreement.none@0", "agreement.none@1"));
   EXPECT_THAT(report.findings[1].text, testing::HasSubstr("2 entries"));
+}
+
+TEST_F(Verify, AppliesAnEntryWithTheDocumentThatAdmittedIt) {
+  write();
+  const auto source = Source::open(options().log, {}).value();
+  const ledger::DocumentReader read = documents_of(*source);
+  const Hash hash = sha256(log.document(1));
+  const std::string admitted = read(ledger::DocumentKind::agreement, hash).value();
+  std::filesystem::remove_all(dir / "log");
+  EXPECT_EQ(read(ledger::DocumentKind::agreement, hash).value_or(""), admitted);
+  EXPECT_FALSE(read(ledger::DocumentKind::order, hash));
 }
 
 // What cannot be proven.

@@ -100,15 +100,18 @@ def serving(machine, but=None):
 def adopt(machine, folder):
     text = (ROOT / "examples/shortvideo/agreement.yaml.in").read_text()
     text = text.replace("@log.vkey@", machine.path(f"{WORK}/keys/log.vkey").read_text().strip())
+    keys = []
     for party in ("bytedance", "oracle", "treasury"):
         key = machine.holdfast("key", "new", party, "-o", f"{folder}/{party}.key").stdout.strip()
         text = text.replace(f"@{party}.vkey@", key)
+        keys.append(key)
     machine.path(f"{folder}/agreement.yaml").write_text(text + "escrow: {keyholders: [trustee, overseer], threshold: 2}\n")
     source = f"{folder}/agreement.yaml"
     for party in ("bytedance", "oracle", "treasury"):
         machine.holdfast("agreement", "sign", source, "--key", f"{folder}/{party}.key", "-o", f"{folder}/agreement.signed")
         source = f"{folder}/agreement.signed"
     machine.holdfast("agreement", "adopt", source, "--as", "oracle")
+    return keys
 
 
 def check_backups(machine):
@@ -158,6 +161,21 @@ def check_escrow(machine):
     machine("systemctl", "enable", "--now", "holdfast-escrow.timer")
 
 
+def check_watch(machine, keys):
+    """The unit's restrictions leave it the network, its state and a program to run."""
+    folder = "/var/lib/holdfast-watch"
+    install_profile(machine, folder, "treasury")
+    machine.path(f"{folder}/hook").write_text("#!/bin/sh\ncat >> told\n")
+    machine.path(f"{folder}/hook").chmod(0o755)
+    machine("chown", "-R", "holdfast:", folder)
+    parties = " ".join(f"--party {key}" for key in keys)
+    machine.path("/etc/default/holdfast-watch").write_text(f"OPTIONS=https://127.0.0.1:8443/log {parties} --as treasury --run hook --gather 0s\n")
+    machine("systemctl", "start", "holdfast-watch")
+    wait_for(lambda: "release.new" in machine("cat", f"{folder}/told", check=False).stdout, "the watcher's message")
+    assert machine("runuser", "-u", "nobody", "--", "cat", f"{folder}/state", check=False).returncode != 0
+    wait_for(lambda: "rounds_total" in machine("runuser", "-u", "nobody", "--", "cat", f"{folder}/metrics.prom", check=False).stdout, "its metrics")
+
+
 def check_mirror(machine):
     """This machine has no database, so the mirror gets as far as reporting that."""
     folder = "/var/lib/holdfast-mirror"
@@ -202,7 +220,7 @@ def test_it_serves_and_jails_modules_and_comes_back(machine, package):  # noqa: 
     for layer in LAYERS:
         assert layer in checks["sealed modules"]["found"], checks["sealed modules"]
 
-    adopt(machine, folder)
+    keys = adopt(machine, folder)
     machine.path(f"{folder}/people.csv").write_text("subject,name,language\np1,Ana,en\n")
     machine.path(f"{folder}/views.csv").write_text(
         "subject,event,video,watched,at\n" + "".join(f"p1,e{i},v{i % 9},30s,2026-11-20T10:00:00Z\n" for i in range(40)))
@@ -227,6 +245,7 @@ def test_it_serves_and_jails_modules_and_comes_back(machine, package):  # noqa: 
     third = serving(machine, but=second)
     assert machine("systemctl", "show", "-P", "MainPID", "holdfast").stdout.strip() == str(third)
     check_witness(machine)
+    check_watch(machine, keys)
     check_mirror(machine)
     check_escrow(machine)
     assert '"evidence_url"' in machine("journalctl", "-u", "holdfast", "-o", "cat", "--no-pager").stdout

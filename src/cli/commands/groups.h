@@ -16,6 +16,7 @@ void add_file(CLI::App& program, Session& session);
 void add_subject(CLI::App& program, Session& session);
 void add_choices(CLI::App& program, Session& session);
 void add_verify(CLI::App& program, Session& session);
+void add_watch(CLI::App& program, Session& session);
 void add_report(CLI::App& program, Session& session);
 void add_log(CLI::App& program, Session& session);
 void add_agreement(CLI::App& program, Session& session);

@@ -26,6 +26,16 @@ Task<void> checkpoint(Service& service, Exchange& exchange) {
   co_return Result<void>{};
 }
 
+/// A server that cannot append does not know whether another one has continued the log.
+Task<void> dated_checkpoint(Service& service, Exchange& exchange) {
+  HF_CO_CHECK(service.trustee.ready());
+  HF_CO_TRY(std::string note, co_await service.trustee.evidence().dated_checkpoint());
+  exchange.set_field("Cache-Control", "no-cache");
+  share(exchange);
+  exchange.answer(200, kText, std::move(note));
+  co_return Result<void>{};
+}
+
 /// C2SP tlog-tiles, "Log entries": bundles should be compressed at the HTTP layer.
 Bytes coded(Bytes bundle, Exchange& exchange) {
   exchange.set_field("Vary", "Accept-Encoding");
@@ -91,6 +101,7 @@ Task<void> verifier_key(Service& service, Exchange& exchange) {
 std::vector<Operation> evidence_routes() {
   return {
       {{"GET", "/log/checkpoint"}, Discloses::nothing(), Audience::anyone_plain, checkpoint},
+      {{"GET", "/log/dated-checkpoint"}, Discloses::nothing(), Audience::anyone_plain, dated_checkpoint},
       {{"GET", "/log/tile/{path...}"}, Discloses::by(Via::log), Audience::anyone_plain, tile},
       {{"GET", "/log/private/{path...}"}, Discloses::by(Via::audit), Audience::certificate, private_bundle},
       {{"GET", "/log/agreement/{hash}"}, Discloses::nothing(), Audience::anyone_plain, agreement},

@@ -1,4 +1,5 @@
 // Checkpoints and proofs, with the cosignatures of the agreement's witnesses.
+#include "base/dated_note.h"
 #include "trustee/impl.h"
 #include "trustee/read/evidence.h"
 
@@ -18,6 +19,19 @@ Task<std::string> Evidence::checkpoint() {
   // With too few witnesses there it says so itself, by what stands beneath it.
   if (auto cosigned = witnesses->checkpoint(size)) co_return *std::move(cosigned);
   co_return co_await await_job(signing, sign);
+}
+
+Task<std::string> Evidence::dated_checkpoint() {
+  // Anybody can ask, and the key may be in a slow token, so a result is reused, even a failure.
+  constexpr UnixMillis kReusedForMs = 5000;
+  const auto sign = [self = impl_, dated = dated_]() -> Result<std::string> {
+    const UnixMillis now = self->clock.now();
+    if (now >= dated->at && now < dated->at + kReusedForMs) return dated->note;
+    const auto newest = self->log().checkpoint();
+    *dated = {now, newest ? date_checkpoint(*newest, *self->log_key, now) : newest};
+    return dated->note;
+  };
+  co_return co_await await_job(impl_->role.leader().signing, sign);
 }
 
 Task<evidence::TlogProof> Evidence::proof(std::uint64_t index) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -17,6 +18,9 @@ class Evidence {
   /// The newest checkpoint, with the cosignatures that the agreement wants, or of whom there is; waits for them a
   /// moment.
   Task<std::string> checkpoint();
+  /// A checkpoint with the log's statement of when it was the newest (base/dated_note.h), a few seconds old at most.
+  /// The caller checks Trustee::ready() first.
+  Task<std::string> dated_checkpoint();
   /// `.tlog-proof` for an entry, against such a checkpoint.
   Task<evidence::TlogProof> proof(std::uint64_t index);
   /// The private part of an entry: for an auditor, the party that made the entry, the recipient of its notice, and
@@ -29,7 +33,13 @@ class Evidence {
   Result<std::string> agreement_note() const;
 
  private:
+  struct Dated {
+    UnixMillis at = 0;
+    Result<std::string> note;
+  };
+
   Trustee::Impl* impl_;
+  std::shared_ptr<Dated> dated_ = std::make_shared<Dated>();  ///< only the leader's signing thread uses its content
 };
 
 }  // namespace holdfast::trustee

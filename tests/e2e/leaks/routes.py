@@ -328,7 +328,7 @@ def acknowledge(search, party):
 
 # ---- governance
 @route("showAgreement", "status", "listProposals", "listModules", "listJobs", "tickets", "orders", "rotateRootKey", "linkCaller",
-       "checkpoint", "lineage", "verifierKey", "alive", "ready", "metrics", "openapi")
+       "checkpoint", "datedCheckpoint", "lineage", "verifierKey", "alive", "ready", "metrics", "openapi")
 def without_input(search, party):
     yield Request()
 

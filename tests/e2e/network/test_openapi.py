@@ -147,6 +147,7 @@ prohibitions:""")
 def exercise(call, one, app, oracle, operator, nobody):
     call(nobody, "GET", "/readyz")
     call(nobody, "GET", "/log/lineage")
+    assert call(nobody, "GET", "/log/dated-checkpoint").status == 503
     first = one.signed(1, edit=with_sums).read_bytes()
     text = {"Content-Type": "text/plain; charset=utf-8"}
     call(oracle, "GET", "/v1/agreement")
@@ -268,7 +269,7 @@ def exercise(call, one, app, oracle, operator, nobody):
             call(oracle, "POST", path, "{", headers)
             call(oracle, "POST", path, None, {**JSON, **LARGE})
             call(oracle, "POST", path, body, NDJSON)
-    for path in ("/healthz", "/readyz", "/metrics", "/openapi.yaml", "/log/checkpoint", "/log/tile/0/000.p/1",
+    for path in ("/healthz", "/readyz", "/metrics", "/openapi.yaml", "/log/checkpoint", "/log/dated-checkpoint", "/log/tile/0/000.p/1",
                  "/log/tile/entries/000.p/1", "/log/tile/0/999", "/log/tile/entries/999", "/log/tile/8/0", "/log/log.vkey"):
         call(nobody, "GET", path)
     page = call(nobody, "GET", "/", None, {"Accept": "text/html"})

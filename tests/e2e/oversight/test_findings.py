@@ -8,6 +8,7 @@ import sys
 from unittest import mock
 
 import findings_rig
+import watch_rig
 from holdfast import ROOT
 
 sys.path.append(str(ROOT / "tests/console"))
@@ -51,9 +52,10 @@ def check_operator(server):
 
 
 def test_each_kind_reaches_every_output(tmp_path):
-    with contextlib.closing(findings_rig.stages(tmp_path)) as stages:
+    with contextlib.closing(findings_rig.stages(tmp_path)) as stages, watch_rig.stage_check(tmp_path) as check_mailbox:
         for stage in stages:
             check_outputs(stage)
+            check_mailbox(stage)
             if stage.kinds == findings_rig.BUSY:
                 check_operator(stage.server)
             findings_stage.check(stage)

@@ -32,7 +32,8 @@ FOR_WORKLOADS = {
     # These reach their handlers, which give a workload no link.
     "linkFile", "linkRecordFile", "linkOwnFile", "linkArchive",
     # Public routes that only read.
-    "tickets", "orders", "checkpoint", "lineage", "tile", "adoptedAgreement", "moduleStatement", "order", "verifierKey", "alive", "ready", "metrics",
+    "tickets", "orders", "checkpoint", "datedCheckpoint",
+    "lineage", "tile", "adoptedAgreement", "moduleStatement", "order", "verifierKey", "alive", "ready", "metrics",
     "openapi", "console", "logAddress", "consoleFile"}
 LOG_READ = json.dumps({"digest": "ab" * 32, "size_bytes": 918273645})
 

@@ -1,4 +1,5 @@
 """Builds the two worlds of one seed, and compares what the party observes in them."""
+import base64
 import contextlib
 import json
 import os
@@ -80,6 +81,11 @@ class World(campaign.Server):
 
     def log_size(self):
         return int(self.must(TRUSTEE, "GET", "/log/checkpoint").body.split()[1])
+
+    def read_dated_checkpoint(self):
+        """All but the tree, whose entries are compared, and the random signatures."""
+        origin, _, _, *rest = self.must(TRUSTEE, "GET", "/log/dated-checkpoint").body.decode().splitlines()
+        return {"origin": origin, "lengths": [len(line) for line in rest], "time": list(base64.b64decode(rest[-1].split()[-1])[4:12])}
 
     def read_log(self):
         full, rest = divmod(self.log_size(), 256)
@@ -226,6 +232,7 @@ class Pair:
         with world.running():  # A stop logs the refusals that were only counted so far.
             entries = world.read_log()
             seen.append(("the refusals in the log", count_refusals(entries[first:])))
+            seen.append(("the dated checkpoint", world.read_dated_checkpoint()))
             seen += world.read_entries(entries, first)
         normaliser = Normaliser(entries, first)
         return [(request, normaliser.normalise(observed)) for request, observed in seen]

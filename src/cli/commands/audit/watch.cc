@@ -1,0 +1,166 @@
+// holdfast watch
+#include <boost/url/parse.hpp>
+#include <csignal>
+#include <cstdio>
+#include <map>
+#include <memory>
+#include <set>
+
+#include "base/plain.h"
+#include "cli/commands/groups.h"
+#include "cli/evidence/evidence_source.h"
+#include "cli/frame/command.h"
+#include "server/signals.h"
+#include "watch/message.h"
+#include "watch/watcher.h"
+
+namespace holdfast::cli {
+namespace {
+
+struct WatchOptions {
+  EvidenceSource source;
+  std::string state, metrics, smtp, mail_from;
+  std::vector<std::string> mail_to, programs;
+  fetch::MailRelay relay;
+  watch::Timing timing;
+  UnixMillis interval = 10 * watch::kSecond, run_timeout = 30 * watch::kSecond;
+  bool is_once = false, is_test = false;
+};
+
+Result<fetch::MailRelay> relay_of(const WatchOptions& options) {
+  const auto url = boost::urls::parse_absolute_uri(options.smtp);
+  const bool is_valid = url && (url->scheme() == "smtp" || url->scheme() == "smtps") && !url->encoded_host().empty() &&
+                        !url->has_userinfo() && !url->has_query() && url->encoded_path().size() <= 1 &&
+                        (!url->has_port() || url->port_number() != 0);
+  if (!is_valid) {
+    return fail(
+        Code::invalid, "cli.watch.smtp", "--smtp",
+        "expected smtp://HOST[:PORT] or smtps://HOST[:PORT]; give a login with --smtp-user and --smtp-password-file");
+  }
+  fetch::MailRelay out = options.relay;
+  out.host = url->host_address();
+  out.has_implicit_tls = url->scheme() == "smtps";
+  if (out.has_implicit_tls) out.port = fetch::kSubmissionsPort;
+  if (url->has_port()) out.port = url->port_number();
+  HF_CHECK(fetch::require_authority(out.ca_file));
+  if (!out.password_file.empty()) HF_CHECK(require_input(out.password_file));
+  return out;
+}
+
+Result<std::vector<watch::Channel>> watch_channels(const WatchOptions& options, bool as_json) {
+  std::vector<watch::Channel> out;
+  for (const std::string& to : std::set(options.mail_to.begin(), options.mail_to.end())) {
+    HF_TRY(const fetch::MailRelay relay, relay_of(options));
+    HF_TRY(out.emplace_back(), watch::mail_channel(relay, options.mail_from, to));
+  }
+  for (const std::string& path : std::set(options.programs.begin(), options.programs.end())) {
+    HF_TRY(out.emplace_back(),
+           watch::program_channel(path, std::chrono::seconds(options.run_timeout / watch::kSecond)));
+  }
+  out.push_back({"output", [as_json](const watch::Message& message) -> Result<void> {
+                   const std::string text = (as_json ? message.json : message.subject + "\n\n" + message.text) + "\n";
+                   if (std::fputs(text.c_str(), stdout) < 0 || std::fflush(stdout) != 0) return output_lost();
+                   return {};
+                 }});
+  return out;
+}
+
+int send_test_message(const std::vector<watch::Channel>& channels, bool as_json) {
+  const watch::Message message = watch::test_message(SystemClock().now());
+  int exit_code = exit_ok;
+  for (const watch::Channel& channel : channels) {
+    Result<void> sent = channel.send(message);
+    if (sent) continue;
+    sent.error().where = channel.name;
+    print_error(sent.error(), as_json);
+    exit_code = exit_code_of(sent.error());
+  }
+  return exit_code;
+}
+
+Result<int> run_watch(const WatchOptions& options, bool as_json) {
+  std::signal(SIGPIPE, SIG_IGN);
+  std::vector<std::string> keys = options.source.parties;
+  keys.push_back(options.source.log_key);
+  HF_CHECK(require_public(keys));
+  HF_CHECK(require_output(options.metrics));
+  HF_TRY(verify::Options log, to_verify(options.source));
+  HF_CHECK(fetch::require_authority(log.http.ca_file));
+  HF_TRY(auto channels, watch_channels(options, as_json));
+  if (options.is_test) return send_test_message(channels, as_json);
+  const SystemClock clock;
+  const auto warn = [](const Error& error) { print_warning(to_plain(error.text())); };
+  watch::Options wanted{std::move(log), options.state, options.metrics, options.timing, std::move(channels), warn};
+  HF_TRY(const auto watcher, watch::Watcher::open(std::move(wanted), clock));
+  if (options.is_once) {
+    HF_CHECK(watcher->run_once());
+    return exit_ok;
+  }
+  // A signal ends the process at once, because the state on disk is always complete.
+  server::Signals::block();
+  const server::Signals signals;
+  watcher->run(std::chrono::milliseconds(options.interval), signals.stop_token());
+  return exit_ok;
+}
+
+void add_watch_delivery(CLI::App& command, WatchOptions& options) {
+  const auto add = [&](const char* name, auto& value, const char* help) {
+    return command.add_option(name, value, help)->allow_extra_args(false)->group("Delivery, besides standard output");
+  };
+  CLI::Option* const to = add("--mail-to", options.mail_to, "Mail each message to this address; repeat for more");
+  to->needs(add("--mail-from", options.mail_from, "Sender's address")->needs(to));
+  to->needs(
+      add("--smtp", options.smtp, "Mail relay: smtp://HOST[:587] with STARTTLS, or smtps://HOST[:465]")->needs(to));
+  add("--smtp-ca", options.relay.ca_file, "CA certificate of the relay (default: the system trust store)")->needs(to);
+  CLI::Option* const user = add("--smtp-user", options.relay.user, "User name at the relay")->needs(to);
+  user->needs(add("--smtp-password-file", options.relay.password_file, "File with that user's password")->needs(user));
+  add("--run", options.programs, "Run this program for each message, with JSON on its standard input; repeat for more");
+  add("--metrics", options.metrics, "Prometheus text file (default: metrics.prom in the state's folder)");
+}
+
+void add_watch_timing(CLI::App& command, WatchOptions& options) {
+  const auto add = [&](const char* name, UnixMillis& value, UnixMillis least, const char* help) {
+    const auto parse = [name, least, &value](const std::string& text) {
+      const std::map<std::string, UnixMillis> units{
+          {"s", watch::kSecond}, {"m", watch::kMinute}, {"h", watch::kHour}, {"d", 24 * watch::kHour}};
+      const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
+      const auto unit = units.find(text.substr(digits));
+      if (digits == 0 || digits > 4 || unit == units.end())
+        throw CLI::ValidationError(name, "expected a time such as 30s, 5m, 2h or 1d");
+      value = std::stol(text) * unit->second;
+      if (value < least) throw CLI::ValidationError(name, "this time cannot be zero");
+    };
+    command.add_option_function<std::string>(name, parse, help)->type_name("TIME")->group("Timing");
+  };
+  add("--interval", options.interval, 1, "Pause between rounds (default: 10s)");
+  add("--gather", options.timing.gather, 0,
+      "How long a critical finding waits for others to join its message (default: 20s)");
+  add("--patience", options.timing.patience, 0,
+      "How long a failure or a recovery must last to be reported (default: 2m)");
+  add("--frozen-after", options.timing.frozen_after, 1,
+      "Age at which the log's dated statement is too old (default: 15m)");
+  add("--run-timeout", options.run_timeout, 1,
+      "Time after which a program is killed, to be tried again (default: 30s)");
+}
+
+}  // namespace
+
+void add_watch(CLI::App& program, Session& session) {
+  const auto options = std::make_shared<WatchOptions>();
+  CLI::App* command = add_command(
+      program, session, "watch", "Verify an evidence log as it grows, and report what needs attention",
+      "  holdfast watch --as treasury --state watch --mail-to duty@treasury.example --mail-from watch@treasury.example "
+      "--smtp smtp://mail.treasury.example\n"
+      "  holdfast watch https://hf.example/log --party operator.vkey --party oracle.vkey --party treasury.vkey "
+      "--state watch --once --run ./page",
+      [&session, options] { return run_watch(*options, session.json); });
+  add_evidence_source(*command, options->source);
+  command->add_option("--state", options->state, "Folder for the verified position, undelivered messages and proofs")
+      ->required();
+  command->add_flag("--once", options->is_once, "Do one round, send all that waits, and exit");
+  command->add_flag("--test", options->is_test, "Send a test message through each channel, and exit");
+  add_watch_delivery(*command, *options);
+  add_watch_timing(*command, *options);
+}
+
+}  // namespace holdfast::cli

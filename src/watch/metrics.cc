@@ -1,0 +1,71 @@
+#include "watch/metrics.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/json.h"
+#include "base/plain.h"
+#include "watch/message.h"
+
+namespace holdfast::watch {
+namespace {
+
+/// Without control characters, a label's value is escaped like a JSON string.
+std::string label(std::string_view name, std::string_view value) {
+  std::string out = fmt::format("{}=", name);
+  append_json_string(out, to_plain(value));
+  return out;
+}
+
+struct Exposition {
+  void family(std::string_view suffix, std::string_view help) {
+    name = fmt::format("holdfast_watch_{}", suffix);
+    text += fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name, help, name.ends_with("_total") ? "counter" : "gauge");
+  }
+  void sample(auto value, const std::string& labels = {}) {
+    text += fmt::format("{}{{{}{}{}}} {}\n", name, log_label, labels.empty() ? "" : ",", labels, value);
+  }
+  void single(std::string_view suffix, std::string_view help, auto value) {
+    family(suffix, help);
+    sample(value);
+  }
+
+  std::string log_label, name{}, text{};
+};
+
+}  // namespace
+
+std::string metrics_text(const State& state, double round_seconds) {
+  Exposition out{label("log", state.log)};
+  out.single("round_timestamp_seconds", "When the last round ended.", state.round_at / kSecond);
+  out.single("round_seconds", "How long the last round took.", round_seconds);
+  out.single("verified_timestamp_seconds", "When the last verified checkpoint was fetched.",
+             state.verified_at / kSecond);
+  out.single("dated_timestamp_seconds", "The date of the log's newest statement, or 0.", state.dated_at / kSecond);
+  out.single("verified_entries", "The size of the last verified checkpoint.", state.verified_size);
+  out.single("signed_entries", "The size of the last checkpoint that was served.", state.signed_size);
+  out.single("partly_checked", "1 if private parts or entries are missing.",
+             state.is_partial || state.has_skipped_damage ? 1 : 0);
+  out.single("rounds_total", "Rounds.", state.rounds);
+  out.single("failed_rounds_total", "Rounds that verified no checkpoint.", state.failed_rounds);
+  out.single("violations_total", "Violations in the log.", state.violations_total);
+  out.family("freshness", "1 for the log's present state.");
+  for (const Freshness each : {Freshness::current, Freshness::frozen, Freshness::unknown})
+    out.sample(each == state.freshness ? 1 : 0, label("state", to_string(each)));
+  out.family("open_findings", "Conditions that hold, and the events of the last week.");
+  const std::vector<Finding> open = state.open_findings();
+  for (const Severity each : {Severity::critical, Severity::warning, Severity::info})
+    out.sample(std::ranges::count(open, each, &Finding::severity), label("severity", findings::to_string(each)));
+  out.family("findings_total", "Findings that were reported.");
+  for (const auto& [kind, count] : state.findings_total) out.sample(count, label("kind", kind));
+  out.family("waiting_messages", "Messages that the channel has not accepted yet.");
+  for (const auto& [channel, outbox] : state.outboxes) out.sample(outbox.messages.size(), label("channel", channel));
+  out.family("deliveries_total", "Messages that the channel accepted.");
+  for (const auto& [channel, outbox] : state.outboxes) out.sample(outbox.delivered, label("channel", channel));
+  out.family("failed_deliveries_total", "Attempts that failed.");
+  for (const auto& [channel, outbox] : state.outboxes) out.sample(outbox.failures, label("channel", channel));
+  return out.text;
+}
+
+}  // namespace holdfast::watch

@@ -1,0 +1,181 @@
+#include "watch/schedule.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/hash.h"
+#include "watch/message.h"
+
+namespace holdfast::watch {
+namespace {
+
+using testing::AllOf;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::Not;
+
+/// Each step starts from the encoded state, as after a crash.
+class Scheduling : public testing::Test {
+ protected:
+  Schedule restart() {
+    state = State::decode(state.encode()).value();
+    return {state, {}, channels, now};
+  }
+  /// Returns the texts that the first channel accepts.
+  std::vector<std::string> pass(UnixMillis time, UnixMillis step = 10 * kSecond) {
+    std::vector<std::string> out;
+    for (const UnixMillis end = now + time; now < end; now += step) {
+      verify::Round round;
+      round.reached.emplace();
+      round.dated_at = now;
+      Observation seen{now, now, round, Assessment{listed}};
+      if (alter) alter(seen);
+      restart().observe(seen);
+      while (const auto message = restart().next(channels[0], now)) {
+        restart().record_attempt(channels[0], accepts, now);
+        attempts.push_back(now);
+        if (accepts) out.push_back(message->text);
+      }
+    }
+    return out;
+  }
+  void add(const std::string& name, Severity severity) {
+    listed.push_back({"kind", name, severity, name + " happened."});
+  }
+
+  UnixMillis now = 1'790'000'000'000;
+  State state;
+  std::vector<std::string> channels{"a"};
+  std::vector<Finding> listed;
+  std::function<void(Observation&)> alter;
+  bool accepts = true;
+  std::vector<UnixMillis> attempts;
+};
+
+TEST_F(Scheduling, AQuietWeekSendsOnlyTheDigest) {
+  EXPECT_THAT(pass(kWeek, kHour), IsEmpty());
+  EXPECT_THAT(pass(kWeek, kHour),
+              ElementsAre(HasSubstr("no transfer abroad in the verified entries, 0 open findings.")));
+}
+
+TEST_F(Scheduling, ABurstOverManyRoundsIsOneMessage) {
+  for (int i = 0; i < 10; ++i) {
+    add("t" + std::to_string(i), Severity::warning);
+    EXPECT_THAT(pass(30 * kSecond), IsEmpty());
+  }
+  EXPECT_THAT(pass(5 * kMinute), ElementsAre(AllOf(HasSubstr("t0 happened"), HasSubstr("t9 happened"))));
+}
+
+TEST_F(Scheduling, AnEndlessBurstDelaysNothingForLong) {
+  const UnixMillis begun = now;
+  for (int i = 0; i < 70; ++i) {
+    add(std::to_string(i), i == 2 ? Severity::critical : Severity::info);
+    pass(10 * kSecond);
+  }
+  EXPECT_THAT(attempts, ElementsAre(begun + 40 * kSecond, begun + 650 * kSecond));
+}
+
+TEST_F(Scheduling, ReportsAFindingThatEndedBeforeItsMessageAndOneThatGotWorse) {
+  add("short", Severity::warning);
+  listed[0].reported_by = "gateway";
+  pass(10 * kSecond);
+  listed.clear();
+  add("long", Severity::info);
+  EXPECT_THAT(pass(2 * kMinute),
+              ElementsAre(HasSubstr("short happened.\n  Self-reported: this rests on the gateway's")));
+  listed[0].severity = Severity::critical;
+  EXPECT_THAT(pass(2 * kMinute), ElementsAre(HasSubstr("[critical] long")));
+}
+
+TEST_F(Scheduling, RetriesWithBackoffAndLosesNothing) {
+  accepts = false;
+  add("first", Severity::critical);
+  pass(20 * kMinute, 5 * kSecond);
+  std::vector<UnixMillis> pauses;
+  for (std::size_t i = 1; i < attempts.size(); ++i) pauses.push_back((attempts[i] - attempts[i - 1]) / kSecond);
+  EXPECT_THAT(pauses, ElementsAre(5, 10, 20, 40, 80, 160, 300, 300));
+  listed.clear();
+  add("second", Severity::warning);
+  pass(10 * kSecond);
+  listed.clear();
+  accepts = true;
+  channels = {"corrected"};
+  EXPECT_THAT(pass(5 * kMinute), ElementsAre(HasSubstr("first"), HasSubstr("second")));
+  EXPECT_EQ(state.outboxes.size(), 1U);
+}
+
+TEST_F(Scheduling, ReportsALastingOutageOnceAndThenTheRecovery) {
+  const auto outage = [&](UnixMillis time) {
+    alter = [](Observation& seen) {
+      seen.round = fail(Code::unavailable, "http.connect", "", "no\n[critical] \"route\"");
+    };
+    auto out = pass(time);
+    alter = {};
+    return out;
+  };
+  EXPECT_THAT(outage(kMinute), IsEmpty());
+  EXPECT_THAT(pass(kMinute), IsEmpty());
+  EXPECT_THAT(outage(5 * kMinute),
+              ElementsAre(AllOf(HasSubstr("\"no?[critical] 'route'\""), HasSubstr("Freshness: unknown"))));
+  EXPECT_THAT(pass(kMinute), IsEmpty());
+  EXPECT_THAT(outage(5 * kMinute), IsEmpty());
+  EXPECT_THAT(pass(5 * kMinute), ElementsAre(HasSubstr("can be read again")));
+}
+
+TEST_F(Scheduling, ReportsAForkInTheSameRound) {
+  alter = [](Observation& seen) {
+    seen.round->reached.reset();
+    seen.round->inconsistency = {"evidence.split-view", {}, ""};
+  };
+  EXPECT_THAT(pass(kSecond), ElementsAre(HasSubstr("watch.forked")));
+  EXPECT_THAT(pass(kHour, kMinute), IsEmpty());
+}
+
+TEST_F(Scheduling, TellsFrozenFromQuietAndFromUnknown) {
+  const auto date = [&](std::optional<UnixMillis> at) {
+    alter = [at](Observation& seen) { seen.round->dated_at = at; };
+  };
+  date({});
+  EXPECT_THAT(pass(kHour, kMinute), ElementsAre(AllOf(HasSubstr("[info]"), HasSubstr("Freshness: unknown"))));
+  date(now);
+  EXPECT_THAT(pass(kHour, kMinute), ElementsAre(HasSubstr("Freshness: current"), HasSubstr("watch.frozen")));
+  alter = {};
+  EXPECT_THAT(pass(kHour, kMinute), ElementsAre(HasSubstr("current again")));
+  date({});
+  EXPECT_THAT(pass(kHour, kMinute), ElementsAre(HasSubstr("[warning] The log has given no"), HasSubstr("[critical]")));
+  date(now + kWeek);
+  EXPECT_THAT(pass(kHour, kMinute), ElementsAre(AllOf(HasSubstr("watch.clock"), HasSubstr("Freshness: unknown"))));
+}
+
+TEST_F(Scheduling, AClockThatIsSetBackDelaysNothing) {
+  add("first", Severity::critical);
+  pass(10 * kSecond);
+  now -= 50 * kWeek;
+  EXPECT_THAT(pass(kMinute), ElementsAre(HasSubstr("first")));
+  EXPECT_THAT(pass(kWeek + kHour, kHour), ElementsAre(HasSubstr("1 open finding")));
+}
+
+TEST(WatchText, HasNoPseudonym) {
+  for (int i = 0; i < 1000; ++i) {
+    const Bytes raw(sha256(std::to_string(i)).view().substr(0, Pseudonym::kSize));
+    EXPECT_EQ(scrub("of/" + to_base64url(raw) + ": " + to_hex(raw)), "of/(withheld): (withheld)");
+  }
+  EXPECT_EQ(scrub("flow newsletter-for-customers-2"), "flow newsletter-for-customers-2");
+  EXPECT_LT(scrub(std::string(10'000, 'x')).size(), 500U);
+  const std::vector<Finding> found{{"kind", "id", Severity::critical, "It failed: " + quote_untrusted("call us")}};
+  EXPECT_THAT(findings_message({}, found, 0).subject, Not(HasSubstr("call us")));
+}
+
+TEST(WatchState, RefusesEveryDamagedByte) {
+  const Bytes whole = State().encode();
+  for (std::size_t i = 0; i < whole.size(); ++i) {
+    Bytes damaged = whole;
+    damaged[i] ^= 1;
+    EXPECT_FALSE(State::decode(damaged));
+    EXPECT_FALSE(State::decode(whole.substr(0, i)));
+  }
+}
+
+}  // namespace
+}  // namespace holdfast::watch
