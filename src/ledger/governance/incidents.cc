@@ -25,7 +25,8 @@ bool is_limit_refusal(std::string_view code) {
 
 /// The ledger also applies invalid entries, whose text must not reach a mail.
 std::string refusal_code(const std::string& text) {
-  const bool is_code = text.size() <= 64 && text.find_first_not_of("abcdefghijklmnopqrstuvwxyz.-") == std::string::npos;
+  const bool is_code =
+      text.size() <= 64 && text.find_first_not_of("._-abcdefghijklmnopqrstuvwxyz") == std::string::npos;
   return is_code ? text : "unknown";
 }
 

@@ -104,7 +104,7 @@ def test_a_legal_hold_outlasts_two_handovers(old):
         server.take_over()
         (found,) = App(server.start()).query("reports.queue", flow="moderation")["records"]
         assert [found[each] for each in ("subject", "data")] == [held[0][each] for each in ("subject", "data")]
-    assert audit(server, check=True).stdout.count("by a handover") == 2
+    assert audit(server, check=True).stdout.count("by a handover;") == 2
 
 
 def test_the_old_server_keeps_its_keys_until_the_successor_confirms(old):
