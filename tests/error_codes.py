@@ -195,6 +195,8 @@ def codes():
     for path in sorted((ROOT / "src").rglob("*")):
         if path.suffix not in (".h", ".cc") or re.search(r"_(test|fuzz|bench)\.", path.name) or path.name == "taxonomy_terms.cc":
             continue
+        if path.parent.name == "findings":  # It has no errors, and docs/findings.md lists its kinds.
+            continue
         text, source = path.read_text(), str(path.relative_to(ROOT))
         helpers = kind_of_helpers(path, text)
         literals.update((code, source) for token in TOKEN.finditer(text) if (match := CODE.fullmatch(token.group(0)))
