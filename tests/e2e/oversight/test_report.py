@@ -210,7 +210,7 @@ def test_without_private_parts_each_figure_is_the_auditors_or_null(audited):
     assert (public["evidence"]["verdict"], audit["evidence"]["verdict"]) == ("partly checked", "good")
     assert len(public["evidence"]["not_checked"]) == 6 and audit["evidence"]["not_checked"] == []
     found = differences(public, audit)
-    assert {path for path, value in found if value is not None} == {".evidence.verdict", ".evidence.not_checked", ".changes.what"}
+    assert {path for path, value in found if value is not None} == {".evidence.verdict", ".evidence.not_checked", ".changes.what", ".attention"}
     assert {".limits", ".notices", ".tickets.subjects", ".rights.erasures", ".recipients.subjects"} <= {path for path, _ in found}
     for told, subjects in ((public, [1, None]), (audit, [1, 2])):
         assert [flow["subjects"] for flow in told["flows"] if flow["flow"] == "support"] == subjects
