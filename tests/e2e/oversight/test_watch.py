@@ -9,6 +9,7 @@ import subprocess
 import pytest
 import yaml
 
+from custody.rig import Incumbent
 from holdfast import ROOT, disclose, run
 from mail_rig import Mailbox
 from test_emergency import PURPOSE, declare, one  # noqa: F401
@@ -113,3 +114,29 @@ def test_the_dated_checkpoint_is_a_standard_cosignature_and_is_reused(shared, tm
         subprocess.run("openssl pkeyutl -verify -pubin -inkey key -rawin -in message -sigfile signature".split(), cwd=tmp_path, check=True)
     assert max(times) - min(times) >= 5 * (len(times) - 1)
     assert anyone.call("GET", "/log/checkpoint").body.decode().count("—") == 1
+
+
+def test_without_a_certificate_it_says_what_it_cannot_check(holdfast, tmp_path):
+    holdfast.adopt(2, edit=lambda text: text + "auditors: [treasury]\n")
+    holdfast.deposit(holdfast.client("app-us"), "ana")
+    watcher = Watcher(holdfast, tmp_path / "watch")
+    told = run("watch", holdfast.evidence_url, "--once", "--state", watcher.state, *(f"--party={key}" for key in watcher.keys)).stdout
+    assert "Partly checked" in told and "Proposals are not watched" in told and watcher.metrics()["partly_checked"] == 1
+    assert watcher.once().stdout == "" and watcher.metrics()["partly_checked"] == 0
+
+
+def test_it_follows_a_successor_that_has_lost_verified_entries(tmp_path):
+    with Incumbent(tmp_path) as old:
+        copy, new = old.start().fetch(), old.successor()
+        for subject in "abc":
+            old.deposit(old.client("app-us"), subject)
+        watcher = Watcher(old, tmp_path / "watch")
+        watcher.once()
+        old.stop()
+        size, root = (copy / "log/checkpoint").read_text().splitlines()[1:3]
+        new.sign(edit=lambda text: text + f'gap: {{from: {size}, to: {int(size) + 9}, root: "{root}"}}\n')
+        new.recover(copy)
+        watcher.server = new.start()
+        assert {"log.gap", "trustee.changed"} <= {each["kind"] for each in json.loads(watcher.once("--json").stdout)["findings"]}
+        lost, = watcher.state.glob("proof/gap-*/verified-checkpoint")
+        assert int(lost.read_text().split()[1]) > int(size) and watcher.once().stdout == ""
