@@ -21,7 +21,7 @@ test("a party signs in with its key file, and begins on the findings", () => vis
   assert.ok(sent.some((body) => body.includes("\u2014 treasury")), "a signature went");
   assert.ok(!sent.some((body) => body.includes("PRIVATE")), "the key did not");
   await page.getByRole("button", { name: "Sign out" }).click();
-  await page.getByRole("link", { name: "Sign in" }).waitFor();
+  await page.getByRole("banner").getByRole("link", { name: "Sign in" }).waitFor();
   assert.deepEqual(said, []);
 }, { path: "#/sign-in" }));
 
@@ -63,7 +63,7 @@ test("a kept key signs in again, and no page can read it", () => visit(async (pa
   await page.getByRole("button", { name: "Sign in as oracle" }).click();
   await signedIn(page, "oracle");
   await page.getByRole("button", { name: "Sign out" }).click();
-  await page.getByRole("link", { name: "Sign in" }).click();
+  await page.getByRole("banner").getByRole("link", { name: "Sign in" }).click();
   const isReadable = await page.evaluate(() => new Promise((resolve) => {
     indexedDB.open("holdfast").onsuccess = ({ target }) => {
       target.result.transaction("keys").objectStore("keys").getAll().onsuccess = (event) => resolve(event.target.result.map((key) => key.extractable));
@@ -73,7 +73,7 @@ test("a kept key signs in again, and no page can read it", () => visit(async (pa
   await page.getByRole("button", { name: "Sign in as oracle" }).click();
   await signedIn(page, "oracle");
   await page.getByRole("button", { name: "Sign out" }).click();
-  await page.getByRole("link", { name: "Sign in" }).click();
+  await page.getByRole("banner").getByRole("link", { name: "Sign in" }).click();
   await page.getByRole("button", { name: "Forget this key" }).click();
   await page.getByRole("button", { name: "Sign in as oracle" }).waitFor({ state: "detached" });
 }, { path: "#/sign-in" }));

@@ -71,6 +71,7 @@ test("who answers too late is told so in French, above the server's own words", 
   const late = await ask("a login that is lost");
   await page.goto(await server.linkForParty("oracle"));
   await page.locator(".finding", { hasText: `ticket ${late}.` }).getByRole("link", { name: "Approuver …" }).click();
+  await dialog(page).waitFor();
   await callAs("bytedance", `/v1/tickets/${late}`, "DELETE");
   await sign(page, "Signer et approuver");
   await dialog(page).getByText("Ce ticket a reçu une réponse ou a pris fin entre-temps.").waitFor();

@@ -133,7 +133,7 @@ export const findings = {
     ],
     "escrow.overdue": [
       "An escrow copy is overdue",
-      "{party} was due to fetch a new backup by {due}. Without a recent copy, replacing the trustee against its will would lose data.",
+      "{party} was due to fetch a new backup by {due}. Without a recent copy, replacing the trustee against its will would lose data. The keyholder’s technical staff can fetch one.",
     ],
     "staff.delegated": ["Powers were delegated to staff", "{party} delegated to the key {key} until {until}."],
     "rehearsal.allowed": ["A recovery rehearsal was allowed", "{party} was allowed to open a backup, with all of its data, until {until}."],

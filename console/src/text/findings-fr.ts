@@ -151,7 +151,7 @@ export const findings: typeof english = {
     ],
     "escrow.overdue": [
       "Une copie sous séquestre est en retard",
-      "{party} devait récupérer une nouvelle sauvegarde avant le {due}. Sans copie récente, remplacer le tiers de confiance contre son gré ferait perdre des données.",
+      "{party} devait récupérer une nouvelle sauvegarde avant le {due}. Sans copie récente, remplacer le tiers de confiance contre son gré ferait perdre des données. L’équipe technique de cette partie peut en récupérer une.",
     ],
     "staff.delegated": ["Des pouvoirs ont été délégués", "{party} a délégué des pouvoirs à la clé {key} jusqu’au {until}."],
     "rehearsal.allowed": [
