@@ -70,7 +70,7 @@ void add_refusals(Collector& out) {
   };
   for (const Incident& each : out.incidents(Kind::refusals)) {
     out.add("refusals.burst", Severity::warning, each, out.overseers(),
-            refused(each, " in a burst, the last at {last} with the code {reason}."), values(each, "reason"));
+            refused(each, " in a burst, the last at {last} with the code '{reason}'."), values(each, "reason"));
   }
   for (const Incident& each : out.incidents(Kind::limit_refusals)) {
     out.add("limit.refused", Severity::warning, each, out.overseers(),
