@@ -254,7 +254,7 @@ demo-workload: build
 	@$$( (( EUID == 0 )) || echo sudo ) env KEEP='$(KEEP)' $(PYTHON) -B -u examples/workload/demo.py build/release/bin/holdfast
 
 deps-gitea: quick
-	@$(call INSTALL,$(WORKLOAD_PACKAGES) chromium chromium-driver ffmpeg)
+	@$(call INSTALL,$(WORKLOAD_PACKAGES) chromium chromium-driver ffmpeg python3-aiosmtpd)
 	@PYTHONPATH=examples/workload $(PYTHON) -B examples/gitea/gitea_images.py build/quick/bin/holdfast
 
 demo-gitea: deps-gitea

@@ -8,6 +8,7 @@ console:                            # web console sign-in; omit to disable
   listen: "127.0.0.1:8490"          # without tls, must be a local address, for example behind a TLS proxy
   # url: https://console.example     # public URL, used as the base of links
   # tls: {certificate: tls/console.crt, key: tls/console.key}
+  # mail: {from: my-data@example.com, user: holdfast, password-file: keys/mail.password, ca-file: tls/relay-ca.crt, mails-per-hour: 1000}
   # sign-in: {issuer: https://login.example, client-id: holdfast, client-secret: keys/openid.secret, subject: sub, name: The App}
   #   Also accepts scope and response-mode. For Apple, replace client-secret with client-key, key-id and team-id.
 tls: {certificate: tls/server.crt, key: tls/server.key, client-ca: tls/ca.crt}

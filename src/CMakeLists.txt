@@ -96,7 +96,7 @@ holdfast_room(mirror_stores DIR mirror/stores USES fetch base LIBS PkgConfig::ex
 holdfast_room(mirror USES mirror_stores workload_host importer_draft importer_postgres importer_table written ingest fetch agreement base LIBS PkgConfig::sqlite PkgConfig::utf8proc PkgConfig::sodium Boost::json fmt::fmt Threads::Threads)
 # The certificate authority and invitations, for the server and the command line.
 holdfast_room(pki USES config agreement base LIBS OpenSSL::Crypto Boost::json fmt::fmt)
-holdfast_room(server FOLDERS http routes files console cluster USES pki config openid trustee trustee_loops trustee_modules sealed analysis agreement vault evidence evidence_formats storage base LIBS PkgConfig::archive Boost::headers Boost::json Boost::url OpenSSL::SSL ZLIB::ZLIB prometheus-cpp::core spdlog::spdlog fmt::fmt Threads::Threads)
+holdfast_room(server FOLDERS http routes files console cluster USES pki config openid fetch trustee trustee_loops trustee_modules sealed analysis agreement vault evidence evidence_formats storage base LIBS PkgConfig::archive Boost::headers Boost::json Boost::url OpenSSL::SSL ZLIB::ZLIB prometheus-cpp::core spdlog::spdlog fmt::fmt Threads::Threads)
 if(TARGET server)
   if(Boost_VERSION VERSION_GREATER_EQUAL 1.83)
     # In Boost 1.83, Beast's field.hpp uses std::uint32_t without including <cstdint>.

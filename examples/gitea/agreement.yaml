@@ -4,14 +4,19 @@ agreement: gitea
 version: 1
 subjects:
   country: US
-  served-by: [gitea-us, oracle]                                   # Gitea has no link to My data, so the trustee issues them
+  served-by: [gitea-us, oracle]                                   # the trustee can issue links to My data too
   mirrored-by: {party: gitea-us, erase-within: 7d}
+  mail-sign-in:                                                   # Gitea has no link to My data
+    address: account.email
+    verified: account.is_active
+    relay: {party: mailer, host: 127.0.0.1, port: 2525}           # the demo's own SMTP server
 
 parties:
   bytedance: {role: operator,  country: CN}
   oracle:    {role: trustee,   country: US}
   treasury:  {role: overseer,  country: US}
   gitea-us:  {role: recipient, country: US, operated-by: oracle}  # the confined Gitea
+  mailer:    {role: recipient, country: US}
 
 auditors: [treasury]
 
@@ -20,10 +25,12 @@ collections:
     display-name: {en: Account, fr: Compte}
     from: [gitea-us]
     keep: 5y
+    find-by: {email: {as: email, unique: true}}
     fields:
       name:      {type: text, category: user.account.username}
       full_name: {type: text, category: user.name}
       email:     {type: text, category: user.contact.email}
+      is_active: {type: boolean, category: user.account, display-name: {en: Verified, fr: Vérifié}}
       picture:   {type: file, category: user}                     # uploads keep their metadata, so the category is the broadest
   addresses:
     display-name: {en: E-mail addresses, fr: Adresses e-mail}

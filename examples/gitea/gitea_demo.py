@@ -5,6 +5,7 @@
 import contextlib
 import os
 import pathlib
+import re
 import signal
 import zipfile
 from typing import Any
@@ -21,7 +22,7 @@ class Demo:
     def __init__(self, binary: pathlib.Path, folder: pathlib.Path, cleanup: contextlib.ExitStack) -> None:
         self.site = Site(binary, folder, cleanup)
         self.holdfast = self.site.deployment.holdfast
-        self.browser = cleanup.enter_context(contextlib.closing(webdriver.Browser(folder, 1280, 900)))
+        self.browser = cleanup.enter_context(contextlib.closing(webdriver.Browser(folder)))
 
     def show_search(self) -> Any:
         results = search(self.site, self.mira, self.noah)
@@ -33,7 +34,7 @@ class Demo:
 
     def set_up(self, cleans_up: bool) -> None:
         heading("2. The parties release Gitea, PostgreSQL and MinIO, and the trustee runs them without a network")
-        self.site.deployment.serve(0, self.site.cleanup)
+        self.site.serve()
         self.site.start()
         self.mira, self.noah, self.priya = people = [Person(self.site.administrator, name) for name in ("mira", "noah", "priya")]
         for person in people:
@@ -57,10 +58,18 @@ class Demo:
             expect(missed == {"name of deleted video"}, f"the search to find all that {person.name} has stored, but it missed {missed}")
         self.traces_of_priya = search(self.site, self.priya)
 
+    def sign_in(self, person: Person) -> None:
+        self.browser.open(self.site.deployment.started["console_url"] + "#/sign-in")
+        self.browser.type("Your e-mail address in the app", person.email + "\n")
+        mail = self.site.mailbox.next()
+        expect(mail.recipients == [person.email], f"a mail to {person.name} only")
+        print(f"The relay received, for {person.email}: {mail.text.splitlines()[0]}")
+        self.browser.type("Code from the e-mail", re.findall(r"code is (\S+)", mail.text)[0] + "\n")
+
     def export(self) -> None:
-        heading("5. The operator gets only a token of mira's address. She downloads her data in My data")
+        heading("5. The operator gets only a token of mira's address. She signs in to My data with a mailed code, and downloads her data")
         expect(self.mira.email not in self.holdfast("get", "support", self.mira.id, "--as", OPERATOR), "only a token")
-        self.browser.open(self.holdfast("console", "--subject", self.mira.id, "--as", TRUSTEE).strip())
+        self.sign_in(self.mira)
         self.browser.follow("Show all details")
         self.browser.shows(self.mira.email)
         self.browser.follow("Download")

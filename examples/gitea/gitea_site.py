@@ -1,5 +1,6 @@
 """Sets up Holdfast and the confined Gitea, and gives the trustee's access to them."""
 import contextlib
+import importlib
 import json
 import pathlib
 import secrets
@@ -15,6 +16,8 @@ from gitea_images import HERE, IMAGES, REPORT_ONLY_MAPPING
 from gitea_people import Account
 from mocks import available_port
 from site_demo import expect
+
+mail_rig: Any = importlib.import_module("mail_rig")  # site_demo has put the tests' folder on the path.
 
 WORKLOAD, PARTY = "gitea", "gitea-us"
 VOLUMES = f"state/workloads/{WORKLOAD}/volumes"
@@ -50,6 +53,18 @@ class Site:
         (folder / "secrets/storage-credentials").write_text(f"[default]\naws_access_key_id = gitea\naws_secret_access_key = {password}\n")
         (folder / "images").symlink_to(IMAGES)
         shutil.copy(HERE / "agreement.yaml", folder)
+
+    def serve(self) -> None:
+        """Starts an SMTP server, and Holdfast with it as the relay. The first start only writes holdfast.yaml."""
+        self.mailbox = self.cleanup.enter_context(mail_rig.Mailbox(self.folder))
+        agreement, config = self.folder / "agreement.yaml", self.folder / "hf/holdfast.yaml"
+        agreement.write_text(agreement.read_text().replace("port: 2525", f"port: {self.mailbox.port}"))
+        self.deployment.serve(0, self.cleanup)
+        stop_process(self.deployment.server)
+        mail = json.dumps({"from": "my-data@trustee.example", "ca-file": str(self.mailbox.ca_file)})
+        config.write_text(config.read_text().replace("console: {", f"console: {{mail: {mail}, "))
+        print(f"The trustee adds this under 'console' in holdfast.yaml, and restarts: mail: {mail}")
+        self.deployment.serve(0, self.cleanup)
 
     def release(self, mapping: str | None) -> None:
         """Releases workload.yaml under the next version, with one of the mappings in the mirror's image, or without the mirror."""

@@ -8,6 +8,7 @@
 #include "agreement/rules/other_packs.h"
 #include "agreement/sections/escrow.h"
 #include "agreement/sections/files.h"
+#include "agreement/sections/mail_sign_in.h"
 #include "agreement/signing/succession.h"
 #include "agreement/syntax/spelling.h"
 #include "agreement/syntax/terms.h"
@@ -85,6 +86,7 @@ void read_data_terms(const Node& root, const Terms& terms, Draft& draft) {
   draft.has_emergency = changes && changes->find("emergency");
   if (const Node* node = vault_section("flows", "the data that may be released")) read_flows(*node, draft);
   read_workloads(root, draft);
+  read_mail_sign_in(root, draft);
   if (const Node* node = terms.optional("under")) read_under(*node, draft);
   if (const Node* node = terms.optional("prohibitions")) read_prohibitions(*node, draft);
 }

@@ -8,6 +8,7 @@
 
 #include "agreement/checks/shares.h"
 #include "agreement/form.h"
+#include "agreement/sections/mail_sign_in.h"
 #include "agreement/taxonomy.h"
 #include "analysis/answers.h"
 #include "analysis/asked.h"
@@ -61,6 +62,7 @@ std::string workload_way_name(const Plan& plan, const Channel& channel) {
 
 std::string way_name(const Reach& reach, const Source& source) {
   if (source.channel->workload) return workload_way_name(*reach.plan, *source.channel);
+  if (is_sign_in_channel(*source.channel)) return sign_in_way_name(*source.channel);
   if (source.kind == Source::Kind::exports) return "the exports that it passes on";
   if (source.channel->kind == Channel::Kind::custody) return "custody of the vault";
   if (source.channel->kind == Channel::Kind::escrow) return "opening an escrowed backup";

@@ -6,6 +6,7 @@
 
 #include "agreement/checks/channels.h"
 #include "agreement/party_names.h"
+#include "agreement/sections/mail_sign_in.h"
 #include "agreement/span.h"
 
 namespace holdfast::analysis {
@@ -114,6 +115,13 @@ std::vector<Assurance> workload_assurances(const Plan& plan) {
   if (const auto& mirror = plan.mirrored_by) {
     out.push_back({false, fmt::format("{} {}.", party_and_countries(plan, mirror->party),
                                       describe(plan, Channel{Channel::Kind::mirror, mirror->party}))});
+  }
+  if (plan.mail_sign_in) {
+    out.push_back(
+        {false, fmt::format("Whoever sets a person's address, or carries or reads their mail, can sign in as "
+                            "that person: {}, and the person's mail provider in any country.{}",
+                            fmt::join(names_of(plan, parties_with_codes(plan)), ", "),
+                            plan.version > 1 ? " Addresses that were set under earlier versions count too." : "")});
   }
   if (plan.workloads.empty()) return out;
   for (const Workload& workload : plan.workloads) add_enforced(plan, workload, out);

@@ -7,6 +7,7 @@
 
 #include "agreement/checks/channels.h"
 #include "agreement/party_names.h"
+#include "agreement/sections/mail_sign_in.h"
 #include "agreement/span.h"
 #include "analysis/danger.h"
 
@@ -43,6 +44,8 @@ void compare_selected(const Plan& before, const Plan& after, bool (*wanted)(cons
 }
 
 bool is_audit(const Plan& /*plan*/, const Channel& channel) { return channel.kind == Channel::Kind::audit; }
+
+bool is_sign_in(const Plan& /*plan*/, const Channel& channel) { return is_sign_in_channel(channel); }
 
 bool gives_keys_of_others(const Plan& plan, const Channel& channel) {
   return channel.kind == Channel::Kind::record_keys && !returns_own_data(plan, channel);
@@ -142,6 +145,7 @@ void compare_channels(const Plan& before, const Plan& after, std::vector<Change>
   compare_auditors(before, after, out);
   compare_selected(before, after, gives_keys_of_others, Level::clear, out);
   compare_selected(before, after, shows_parents_of_others, Level::clear, out);
+  compare_selected(before, after, is_sign_in, Level::clear, out);
   compare_category("subject ids", before.id_category, after.id_category, 0, 0, out);
   for (const Collection& collection : after.collections) {
     const auto index = before.find_collection(collection.name);

@@ -291,6 +291,7 @@ class Lint {
 
   void look_at_parties() {
     std::set<PartyIndex> active(plan_.served_by.begin(), plan_.served_by.end());
+    if (plan_.mail_sign_in) active.insert(plan_.mail_sign_in->relay);
     for (const Flow& flow : plan_.flows) active.insert(flow.to);
     for (const Workload& workload : plan_.workloads) active.insert(workload.party);
     for (const Channel& channel : plan_.channels) {

@@ -171,7 +171,7 @@ bool reaches_asked(const Asked& asked, const Reach& reach, const Channel& channe
 
 bool carries_earlier_fields(const Plan& plan, const Channel& channel) {
   return plan.version > 1 && (channel.kind == Channel::Kind::exports || channel.kind == Channel::Kind::custody ||
-                              channel.kind == Channel::Kind::escrow);
+                              channel.kind == Channel::Kind::escrow || channel.kind == Channel::Kind::mailed_code);
 }
 
 std::string log_caveat(const Asked& asked, const Plan& plan) {
@@ -247,6 +247,8 @@ std::string reliance_of(const Asked& asked, const Reach& reach) {
       if (port.party) continue;
       claims.push_back(fmt::format("port '{}' of workload '{}' serves only subjects", port.name, workload.name));
     }
+    if (const auto& mail = plan.mail_sign_in; mail && plan.collections[mail->collection].has_depositor(workload.party))
+      claims.push_back(fmt::format("workload '{}' sets only people's own addresses for sign-in codes", workload.name));
     if (workload.is_kubernetes) clusters.push_back(workload.name);
     if (asked.flow || !narrows_collection(plan, workload)) continue;
     claims.push_back(fmt::format("workload '{}' collects no more than it declares", workload.name));

@@ -26,6 +26,7 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::record_ids:
     case Channel::Kind::references:
     case Channel::Kind::parent_status:
+    case Channel::Kind::sign_in_mail:
       return Source::Kind::gives;
     case Channel::Kind::lookup:
     case Channel::Kind::query:
@@ -38,6 +39,7 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::module_log:
       return Source::Kind::logs;
     case Channel::Kind::exports:
+    case Channel::Kind::mailed_code:
       return Source::Kind::exports;
     case Channel::Kind::destination:
     case Channel::Kind::published_port:
@@ -49,8 +51,6 @@ std::optional<Source::Kind> cell_kind_of(Channel::Kind kind) {
     case Channel::Kind::change_feed:
     case Channel::Kind::deposit_results:
     case Channel::Kind::missing_parent:
-    case Channel::Kind::sign_in_mail:
-    case Channel::Kind::mailed_code:
     case Channel::Kind::link:
     case Channel::Kind::shared_exports:
     case Channel::Kind::file_link:
@@ -263,7 +263,7 @@ std::string form_text(const Source& source) {
 std::string describe_source(const Plan& plan, const Source& source) {
   const std::string field = name_of(plan, source);
   const std::string to = fmt::format("'{}' (line {})", plan.parties[source.to].name, plan.parties[source.to].line);
-  if (source.kind == Source::Kind::exports) {
+  if (source.channel->kind == Channel::Kind::exports) {
     return fmt::format("{} passes on subjects' own exports (line {}), with {} in the clear", to, source.line, field);
   }
   if (source.channel->kind == Channel::Kind::escrow) {

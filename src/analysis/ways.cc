@@ -11,6 +11,7 @@
 #include "agreement/checks/shares.h"
 #include "agreement/form.h"
 #include "agreement/sections/emergency.h"
+#include "agreement/sections/mail_sign_in.h"
 #include "analysis/answers.h"
 #include "analysis/notes.h"
 
@@ -37,6 +38,7 @@ std::string title_of(const agreement::Plan& plan, const Channel& channel) {
                        until ? ", until " + until->text() : "",
                        flow.needs_consent() ? ", with the person's consent" : "");
   }
+  if (is_sign_in_channel(channel)) return sign_in_way_name(channel);
   if (channel.collection) return "its deposits";
   if (channel.kind == Channel::Kind::custody) return "custody of the vault";
   if (channel.kind == Channel::Kind::escrow) return "an escrowed backup, which needs " + describe_keyholders(plan);

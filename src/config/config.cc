@@ -326,6 +326,17 @@ void read_sign_in(Reader& reader, const Node& node, OpenIdConfig& openid) {
   }
 }
 
+void read_mail(Reader& reader, const Node& node, MailConfig& mail) {
+  reader.map(node, "console mail",
+             {{"from", true, [&](const Node& n) { reader.text(n, mail.from); }},
+              {"user", false, [&](const Node& n) { reader.text(n, mail.user); }},
+              {"password-file", false, [&](const Node& n) { reader.path(n, mail.password_file); }},
+              {"ca-file", false, [&](const Node& n) { reader.path(n, mail.ca_file); }},
+              {"mails-per-hour", false, [&](const Node& n) { mail.mails_per_hour = reader.number(n, 1, 100'000); }}});
+  if (mail.user.empty() != mail.password_file.empty())
+    reader.note("config.key.missing", node.at, "'user' and 'password-file' must be set together; give both");
+}
+
 void read_console(Reader& reader, const Node& node, ConsoleConfig& console) {
   const auto tls = [&](const Node& n) {
     ConsoleConfig::Tls& files = console.tls.emplace();
@@ -337,6 +348,7 @@ void read_console(Reader& reader, const Node& node, ConsoleConfig& console) {
              {{"listen", true, [&](const Node& n) { reader.endpoint(n, console.listen); }},
               {"url", false, [&](const Node& n) { read_url(reader, n, console.url); }},
               {"tls", false, tls},
+              {"mail", false, [&](const Node& n) { read_mail(reader, n, console.mail.emplace()); }},
               {"sign-in", false, [&](const Node& n) { read_sign_in(reader, n, console.sign_in.emplace()); }}});
   if (reader.error() || console.tls || is_own(console.listen.host)) return;
   reader.note("config.value", node.find("listen")->value.at,

@@ -36,6 +36,7 @@
 #include "report/custody_text.h"
 #include "sealed/pool.h"
 #include "sealed/worker_process.h"
+#include "server/console/code_mailer.h"
 #include "server/http/tls.h"
 #include "storage/errors.h"
 #include "storage/local/disk.h"
@@ -104,6 +105,7 @@ class Doctor {
   void examine_tls();
   void examine_rules();
   void examine_console();
+  void examine_mail(const agreement::Plan* plan);
   void examine_cores();
   /// `renewal` replaces `mend` while the certificate is still valid.
   void examine_certificate(const std::string& name, const std::string& path, const std::string& mend,
@@ -276,6 +278,10 @@ void Doctor::examine_rules() {
 /// Whoever expects a console and has none finds no trace of it otherwise.
 void Doctor::examine_console() {
   if (config_.console) {
+    if (const auto& mail = config_.console->mail) {
+      if (const auto usable = server::check_mail_config(*mail); !usable)
+        bad("sign-in mail", usable.error().text(), "correct 'mail' under 'console' in " + dir_.config());
+    }
     const auto& [host, port] = config_.console->listen;
     const std::string& url = config_.console->url;
     return good("web console", url.empty() ? fmt::format("on {}, port {}", host, port) : url);
@@ -524,14 +530,40 @@ agreement::PlanPtr read_published_plan(fetch::HttpClient& client, const std::str
   return note ? agreement::compile_adopted(note->text, server::packs_in(rules)).value_or(nullptr) : nullptr;
 }
 
-Result<json::value> read_status_as(const WorkDir& dir, const std::string& party) {
+Result<std::string> read_as(const WorkDir& dir, const std::string& party, const std::string& path) {
   ClientOptions options;
   options.dir = dir.path();
   options.as = party;
   HF_TRY(Client client, Client::create(options));
-  HF_TRY(const auto response, client.call("GET", "/v1/status"));
+  HF_TRY(const auto response, client.call("GET", path));
+  return response.body;
+}
+
+Result<json::value> read_status_as(const WorkDir& dir, const std::string& party) {
+  HF_TRY(const std::string body, read_as(dir, party, "/v1/status"));
   boost::system::error_code ignored;
-  return json::parse(response.body, ignored);
+  return json::parse(body, ignored);
+}
+
+/// `plan` is null if the server publishes none, and then it has no `mail-sign-in`.
+void Doctor::examine_mail(const agreement::Plan* plan) {
+  constexpr const char* kName = "sign-in mail";
+  constexpr std::string_view kFailing = "\nholdfast_sign_in_mails_failing ";
+  const bool is_granted = plan && plan->mail_sign_in;
+  if (!config_.console || !config_.console->mail) {
+    if (is_granted) warn(kName, "the agreement grants it, but it is off", "add 'mail' under 'console'; see sign-in.md");
+    return;
+  }
+  if (!is_granted) return warn(kName, "the agreement does not grant it", "adopt a version with 'mail-sign-in'");
+  const std::string& party = plan->parties[plan->trustee()].name;
+  const auto metrics = read_as(dir_, party, "/metrics");
+  if (!metrics) return warn(kName, "not checked: " + metrics.error().text(), "holdfast key certificate --party " + party);
+  const std::size_t at = metrics->find(kFailing);
+  if (at == std::string::npos) return warn(kName, "this server sends none", "restart it, or check the cluster's leader");
+  const double failures = std::strtod(metrics->c_str() + at + kFailing.size(), nullptr);
+  if (failures == 0) return good(kName, "no failure since the start or the last mail");
+  warn(kName, fmt::format("failures since the start or the last mail: {:.0f}", failures),
+       "the server's log has the cause, in the event sign-in.mail.failed");
 }
 
 /// True after a confirmed handover, when the keys are meant to be missing.
@@ -644,7 +676,9 @@ bool Doctor::examine_server() {
     if (const double missing = statistic_in(metrics->body, "uploaded_files_missing"); missing > 0)
       bad("uploaded files", fmt::format("missing or truncated: {:.0f}", missing), kFilesMend);
   }
-  if (const auto plan = read_published_plan(client, *url, config_.rules)) examine_custody(*plan);
+  const auto plan = read_published_plan(client, *url, config_.rules);
+  if (plan) examine_custody(*plan);
+  examine_mail(plan.get());
   const auto ready = client.get(*url + "/readyz");
   if (ready && ready->ok()) return examine_agreement(metrics ? metrics->body : ""), true;
   const Error why = ready ? error_of(*ready) : ready.error();

@@ -5,6 +5,7 @@
 #include "agreement/sections/references.h"
 #include "base/plain.h"
 #include "ledger/state.h"
+#include "ledger/subjects/mail_sign_in.h"
 
 namespace holdfast::ledger {
 
@@ -225,6 +226,7 @@ class Rules {
     HF_CHECK(for_subject());
     if (!is_partial()) HF_CHECK(not_erased(*opened.subject));
     HF_CHECK(may_receive());
+    if (entry_.party == "subject" && how == "mail") return may_sign_in_by_mail(*state_.plan, state_, entry_.at);
     const bool is_itself = entry_.party == "subject" && (how == "certificate" || how == "openid");
     return is_itself || (entry_.party != "subject" && how == "link") ? Result<void>()
                                                                      : wrong_party(entry_.party, entry_.kind());
@@ -294,7 +296,13 @@ class Rules {
   Result<void> operator()(const WorkloadChecked&) const { return of_workload(); }
   Result<void> operator()(const WorkloadSaved&) const { return of_workload(); }
   Result<void> operator()(const WorkloadRestored&) const { return of_workload(); }
-  Result<void> operator()(const SignInMailed&) const { return by_trustee(); }
+  Result<void> operator()(const SignInMailed& mailed) const {
+    HF_CHECK(version_in_force());
+    HF_CHECK(by_trustee());
+    HF_CHECK(may_sign_in_by_mail(*state_.plan, state_, entry_.at));
+    if (state_.plan->find_party(mailed.to) == state_.plan->mail_sign_in->relay) return not_erased(mailed.subject);
+    return fail(Code::refused, "sign-in.relay", shown(mailed.to), "the agreement in force names another mail relay");
+  }
   Result<void> operator()(const RecoverySettled&) const { return by_trustee(); }
 
   Result<void> operator()(const EscrowFetched&) const {

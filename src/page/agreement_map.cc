@@ -48,7 +48,7 @@ struct Stop {
   std::string name, detail, place;
   bool abroad = false, overseer = false;
   std::vector<std::size_t> flows;
-  bool exports = false;  ///< it is in `served-by`, which takes one more lane
+  const char* exports = nullptr;  ///< the label of one more lane, by which it can get all of a person's data
   std::vector<WorkloadLane> sent{};
   double height() const {
     return std::max(static_cast<double>(flows.size() + sent.size()) + (exports ? 1 : 0), overseer ? 1.0 : 0.8) * kLane;
@@ -58,7 +58,8 @@ struct Stop {
 void add_export_stops(const Sheet& sheet, std::vector<Stop>& stops, std::vector<bool>& reached) {
   const agreement::Plan& plan = *sheet.plan;
   for (const agreement::Channel& channel : plan.channels) {
-    if (channel.kind != agreement::Channel::Kind::exports || channel.to == plan.trustee()) continue;
+    const bool is_by_code = channel.kind == agreement::Channel::Kind::mailed_code;
+    if ((channel.kind != agreement::Channel::Kind::exports && !is_by_code) || channel.to == plan.trustee()) continue;
     const PartyIndex party = *channel.to;
     auto found = std::ranges::find(stops, plan.parties[party].name, &Stop::name);
     if (found == stops.end()) {
@@ -66,7 +67,7 @@ void add_export_stops(const Sheet& sheet, std::vector<Stop>& stops, std::vector<
       stops.push_back({plan.parties[party].name, role, sheet.place(party), sheet.abroad(party), false, {}});
       found = stops.end() - 1;
     }
-    found->exports = true;
+    found->exports = !is_by_code ? "exports" : found->exports ? "exports, codes" : "sign-in codes";
     reached[party] = true;
   }
 }
@@ -236,7 +237,7 @@ class Map {
     for (std::size_t i = 0; i < stop.sent.size(); ++i) {
       draw_workload_lane(stop.sent[i], y + kLane * (static_cast<double>(stop.flows.size() + i) + 0.5), x);
     }
-    if (stop.exports) draw_exports(y + height - kLane / 2, x);
+    if (stop.exports) draw_exports(stop.exports, y + height - kLane / 2, x);
     if (stop.overseer) {
       front_ += fmt::format(R"(<line class="evidence" x1="{}" x2="{}" y1="{:.1f}" y2="{:.1f}"/>)", kVaultEnd, x - 6,
                             middle, middle) +
@@ -246,10 +247,10 @@ class Map {
     return y + height;
   }
 
-  void draw_exports(double y, double x) {
+  void draw_exports(const char* label, double y, double x) {
     front_ += fmt::format(R"(<line class="lane" x1="{}" x2="{}" y1="{:.1f}" y2="{:.1f}"/>)", kVaultEnd, x - 6, y, y) +
               arrowhead(x, y) + mark_svg(Mark::asked, kVaultEnd + 8, y - 19);
-    front_ += text_at(kVaultEnd + 29, y - 6, "flow", "exports");
+    front_ += text_at(kVaultEnd + 29, y - 6, "flow", label);
     front_ += text_at(kVaultEnd + 8, y + 13, "small", "all of a person's data; no limit");
   }
 

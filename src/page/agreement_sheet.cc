@@ -6,6 +6,7 @@
 #include <map>
 
 #include "agreement/sections/emergency.h"
+#include "agreement/sections/mail_sign_in.h"
 #include "agreement/span.h"
 #include "analysis/answers.h"
 #include "base/plain.h"
@@ -58,10 +59,11 @@ Cell cell_of(const Sheet& sheet, const analysis::Cell& found) {
   if (source.kind == analysis::Source::Kind::finds) cell.form = "to find people by";
   if (source.channel->kind == agreement::Channel::Kind::count) cell.form = "exact counts";
   if (source.channel->kind == agreement::Channel::Kind::parent_status) cell.form = "that such a record exists";
-  if (source.kind == analysis::Source::Kind::exports) cell.form = "at the subject's request";
+  if (source.channel->kind == agreement::Channel::Kind::exports) cell.form = "at the subject's request";
   cell.needs_opening = source.needs_opening;
   if (source.has_flow()) cell.flow = source.flow;
   cell.way = source.has_flow() ? sheet.way(source.flow) : "its own copy";
+  if (is_sign_in_channel(*source.channel)) cell.way = sign_in_way_name(*source.channel);
   if (source.channel->workload) cell.way = analysis::workload_way_name(*reach.plan, *source.channel);
   if (const auto path = reach.path(found); !path.empty()) cell.passed_on = reach.plan->parties[path.back().from].name;
   return cell;

@@ -266,6 +266,7 @@ json::object view_of(const json::object& held) {
                                       {"query", member_text(said, "query")},
                                       {"referenced_by", member_text(said, "referenced-by")},
                                       {"is_export", member_text(said, "channel") == "exports"},
+                                      {"is_sign_in_mail", member_text(said, "channel") == "sign-in-mail"},
                                       {"is_link", member_text(said, "channel") == "link"},
                                       {"use", use ? breakable(std::string_view(use->as_string())) : ""},
                                       {"times", with_commas(said.at("times").to_number<std::uint64_t>())},

@@ -114,6 +114,7 @@ std::string gives_text(const Flow& flow) {
 }
 
 std::string how_of(const Report& report, const Disclosure& disclosure) {
+  if (disclosure.channel == "sign-in-mail") return "Requests for sign-in mail";
   if (!disclosure.flow) return disclosure.channel == "link" ? "Links to My data" : "Exports passed on";
   const std::string& channel = disclosure.channel;
   const std::string_view how = channel == "lookup"        ? "Lookups"
@@ -133,7 +134,7 @@ bool is_about_anybody(const Disclosure& disclosure) {
 }
 
 std::string learned_text(const Disclosure& disclosure) {
-  if (!disclosure.flow) return "everything that is held";
+  if (!disclosure.flow && disclosure.channel != "sign-in-mail") return "everything that is held";
   std::vector<std::string> names;
   for (const auto& [name, item] : disclosure.learned)
     names.push_back(item.category.empty() ? name + ", uncategorised" : name);

@@ -9,8 +9,10 @@
 #include "agreement/checks/channels.h"
 #include "agreement/checks/shares.h"
 #include "agreement/party_names.h"
+#include "agreement/sections/mail_sign_in.h"
 #include "base/json_access.h"
 #include "ledger/governance/custody_json.h"
+#include "ledger/subjects/mail_sign_in.h"
 #include "report/custody_text.h"
 
 namespace holdfast::report {
@@ -149,8 +151,8 @@ class AccessTracker final : public verify::Listener {
       note_workloads(ledger, next_look_);
       auto ended = std::exchange(current_, {});
       for (AccessWay& way : ways(ledger, next_look_)) {
-        const Key key{way.party, way.workload.empty() ? way.flow : endpoint_key(way.workload, way.endpoint),
-                      way.ticket};
+        const bool is_named_by_flow = way.workload.empty() && !way.is_sign_in;
+        const Key key{way.party, is_named_by_flow ? way.flow : endpoint_key(way.workload, way.endpoint), way.ticket};
         if (const auto was = ended.find(key); was != ended.end() && out_.spans[was->second].way == way) {
           current_.insert(ended.extract(was));
         } else {
@@ -193,6 +195,8 @@ class AccessTracker final : public verify::Listener {
     for (const agreement::PartyIndex party : plan.served_by) {
       out.push_back(way_to(plan.parties[party], ledger.may_receive(plan.parties[party].name, at)));
     }
+    for (const agreement::PartyIndex party : parties_with_codes(plan))
+      out.emplace_back(way_to(plan.parties[party], ledger::may_sign_in_by_mail(plan, ledger, at))).is_sign_in = true;
     for (std::size_t index = 0; index < plan.flows.size(); ++index) {
       const agreement::Flow& flow = plan.flows[index];
       if (flow.makes) continue;
@@ -300,8 +304,8 @@ Result<Access> find_access(verify::Options options, Period period) {
   });
   std::erase_if(out.spans, [](const AccessSpan& span) { return span.from == span.until && span.releases == 0; });
   std::ranges::sort(out.spans, {}, [](const AccessSpan& span) {
-    return std::tie(span.way.party, span.way.workload, span.way.endpoint, span.way.flow, span.from, span.until,
-                    span.way.ticket);
+    return std::tie(span.way.party, span.way.workload, span.way.endpoint, span.way.flow, span.way.is_sign_in,
+                    span.from, span.until, span.way.ticket);
   });
   return out;
 }

@@ -9,6 +9,7 @@
 #include "base/plain.h"
 #include "ledger/governance/delegations.h"
 #include "ledger/subjects/disclosed.h"
+#include "ledger/subjects/mail_sign_in.h"
 
 namespace holdfast::report {
 
@@ -483,6 +484,11 @@ void Counter::count(const Heard& heard, const SessionOpened& opened) {
   note(is_of_subject ? report_.sign_ins.subjects : report_.sign_ins.parties, heard);
   if (!is_of_subject || opened.how != "link") return;
   count_disclosure(heard, "link", fmt::format("link:{}@{}", heard.entry.party, heard.entry.agreement), {});
+}
+
+void Counter::count(const Heard& heard, const SignInMailed& mailed) {
+  if (!heard.within || ledger::is_mailed_to_nobody(heard.entry)) return;
+  count_disclosure(heard, "sign-in-mail", fmt::format("sign-in-mail:{}@{}", mailed.to, heard.entry.agreement), {});
 }
 
 void Counter::count(const Heard& heard, const ErasureAsked& asked) {

@@ -94,7 +94,7 @@ class Counter final : public verify::Listener {
   void count(const Heard& heard, const evidence::WorkloadRestored& restored);
   void count(const Heard& heard, const evidence::EscrowRehearsed& rehearsed);
   void count(const Heard& heard, const evidence::RecoverySettled&);
-  void count(const Heard&, const evidence::SignInMailed&) {}
+  void count(const Heard& heard, const evidence::SignInMailed& mailed);
   void count(const Heard& heard, const evidence::HandoverStarted& started);
   void count(const Heard& heard, const evidence::HandoverStopped& stopped);
   void add_custody(const ledger::Ledger& ledger, UnixMillis at);

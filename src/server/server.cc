@@ -13,6 +13,7 @@
 
 #include "agreement/errors.h"
 #include "server/cluster/relay.h"
+#include "server/console/code_mailer.h"
 #include "server/console/openid_desk.h"
 #include "server/core.h"
 #include "server/http/listen.h"
@@ -235,6 +236,10 @@ Result<std::unique_ptr<Server>> Server::create(Config config, trustee::Trustee& 
     access.listens_at(impl->console->local_endpoint(ignored).port());
     if (access.config.sign_in) {
       HF_TRY(access.openid, OpenIdDesk::create(*access.config.sign_in, access.url, impl->shared.log));
+    }
+    if (access.config.mail) {
+      HF_CHECK(check_mail_config(*access.config.mail));
+      access.mailer = std::make_shared<CodeMailer>(*access.config.mail, access.url, trustee, impl->shared.log);
     }
   }
   impl->reminder.emplace(first);

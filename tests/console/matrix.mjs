@@ -4,7 +4,8 @@ import { readFileSync } from "node:fs";
 import { createServer } from "./vite.mjs";
 
 /** The way of a cell, as `holdfast agreement show --md` names it. */
-function wayOf({ flow, by, endpoint }) {
+function wayOf({ flow, by, endpoint, signIn }) {
+  if (signIn) return signIn === "mail" ? "carrying sign-in mail" : "signing in as the person with a mailed code";
   if (!endpoint) return flow + ({ emergency: ", only in an emergency", request: ", only by request" }[by] ?? "");
   if (endpoint.kind === "logs") return `the output of workload '${endpoint.workload}' under a ticket`;
   return `${endpoint.kind} '${endpoint.name}'${endpoint.kind === "destination" ? ` (${endpoint.address})` : ""} of workload '${endpoint.workload}'`;

@@ -16,6 +16,7 @@ from gitea_images import build_images
 from gitea_search import search
 from guides.test_demo_workload import processes_with
 from holdfast import BINARY, HANG_SECONDS, ROOT
+from my_data_page import assert_brief
 
 LEFT_BY_GITEA = {
     "S3, current objects": {"video in comment", "video in guest issue"},
@@ -53,7 +54,8 @@ def test_nothing_stays_with_the_examples_mapping(tmp_path_factory):
             process.send_signal(signal.SIGINT)
             rest = process.communicate(timeout=HANG_SECONDS)[0]
     assert process.returncode == 0, rest
-    for expected in ("her avatar and her 3 videos", "finds nothing of mira", "finds nothing of noah", "a search found no more",
+    for expected in ("Your sign-in code is",
+                     "her avatar and her 3 videos", "finds nothing of mira", "finds nothing of noah", "a search found no more",
                      "priya's 6 texts and 4 files", "gitea-us claims: 2 checked\n", "GOOD"):
         assert expected in shown
     assert len(re.findall(r"files/\S+(avatar\.png|mira-name-of-video\S+\.mp4)\n", shown)) == 4
@@ -61,11 +63,13 @@ def test_nothing_stays_with_the_examples_mapping(tmp_path_factory):
     assert not [command for command in processes_with(f"TMPDIR={temporary}") if b"chrom" not in command]
 
 
-def test_leftovers_are_reported_until_a_release_switches_the_clean_up_on(demo):
+def test_leftovers_are_reported_until_a_release_switches_the_clean_up_on(demo, tmp_path):
     demo.set_up(cleans_up=False)
     preview = demo.site.execute("mirror", "holdfast", "mirror", "preview", demo.mira.id, "/srv/mirror/mirror.yaml", "--residue")
     assert b"public.action, content" in preview  # Her address is in the JSON that describes a push.
     demo.export()
+    demo.browser.call("POST", "/refresh", {})
+    print("My data:", assert_brief(demo.browser, tmp_path))
     demo.erase()
     demo.expect_leftovers_reported()
 

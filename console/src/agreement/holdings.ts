@@ -68,12 +68,13 @@ function knownTo(plan: Plan, party: string): Holding[] {
   // Several workloads can each send a share to one party, so their shares count together.
   const confined = plan.workloads.map((one) => one.party);
   const opensEscrow = plan.escrow?.keyholders.includes(party) && canOpenEscrow(plan, confined);
-  const seesAll = role === "trustee" || opensEscrow || plan.servedBy.some((one) => one.party === party);
+  const seesAll = role === "trustee" || opensEscrow || plan.servedBy.some((one) => one.party === party) || plan.mailSignIn?.parties.includes(party);
   const id = clear("id", plan.idCategory);
   const out = (workload?.collects ?? []).map((category) => clear("collected", category));
   if (opensEscrow) out.push(...collectedInSnapshots(plan).map((category) => clear("collected", category)));
   if (seesAll) out.push(id, clear("time", ACTIVITY));
   if (plan.auditors.includes(party)) out.push({ kind: "time", category: ACTIVITY, form: "token" });
+  if (plan.auditors.includes(party)) out.push(...(plan.mailSignIn?.confirmed ?? []).map((category) => clear("field", category)));
   for (const { from, fields, keyCategory, unique, indexes } of plan.collections) {
     if (!seesAll && !from.includes(party)) continue;
     // A depositor lists ids and keys and follows changes. A refused deposit confirms a unique value.

@@ -1,6 +1,7 @@
 import { type Collection, readCollections } from "./collections";
 import { findCountries } from "./control";
 import type { Gap } from "./gap";
+import { type MailSignIn, readMailSignIn } from "./mail-sign-in";
 import type { Party, Role } from "./party";
 import { countriesOf } from "./regions";
 import { hoursOf, linkSecondsOf } from "./span";
@@ -113,6 +114,7 @@ export interface Plan {
   /** The parties that read the private parts of entries. Without any, entries are not split. */
   auditors: string[];
   servedBy: { party: string; line: number }[];
+  mailSignIn: MailSignIn | undefined;
   /** The party is "" if the vault mirrors no database. */
   mirror: { party: string; eraseHours: number };
   logKey: string;
@@ -270,6 +272,7 @@ export function readPlan(document: string): Plan | undefined {
     idCategory: textAt(root, "subjects", "id-category"), auditors: readQuorum(at(root, "auditors"), parties).all,
     name: textAt(root, "agreement"), version: Number(textAt(root, "version")), until: textAt(root, "until"), subjectsCountry: textAt(root, "subjects", "country"),
     mirror: { party: textAt(root, "subjects", "mirrored-by", "party"), eraseHours: hoursOf(textAt(root, "subjects", "mirrored-by", "erase-within")) },
+    mailSignIn: readMailSignIn(root, collections),
     servedBy: listAt(root, "subjects", "served-by").map((item) => ({ party: item.text ?? "", line: item.line })),
     logKey: textAt(root, "log"), witnesses: readWitnesses(at(root, "witnesses")), parties, collections,
     flows: membersAt(root, "flows").map(({ name, line, value }) => readFlow(name, line, value, trustee, parties, collections)),

@@ -57,8 +57,9 @@ function outletsOf(plan: Plan): Outlet[] {
     const unknown = fields.filter(({ collection }) => collectionNamed(plan, collection)?.from.some((party) => party !== to));
     add(to, unknown, isCounted);
   };
-  // A party that serves subjects passes on their exports.
-  for (const { party } of plan.servedBy) for (const category of categories) out.push({ to: party, category, level: CLEAR, isCounted: false });
+  // A party that serves subjects passes on their exports, and one that can obtain a sign-in code can fetch them.
+  const exporters = [...plan.servedBy.map(({ party }) => party), ...(plan.mailSignIn?.parties ?? [])];
+  for (const to of exporters) for (const category of categories) out.push({ to, category, level: CLEAR, isCounted: false });
   for (const flow of plan.flows) {
     const inProduct = makersOf(plan, flow).flatMap(({ fields }) => fields);
     // Overseers read what a module writes to its log.

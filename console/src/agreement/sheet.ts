@@ -3,6 +3,7 @@ import { findSpread } from "./control";
 import { carriedByCount, carriedByQuery, categoryOf, givesRecordIds, isKey, revealedKeys, shownByChildren } from "./data-model";
 import { hasEnded, lastDayOf } from "./ends";
 import { holdingsOf } from "./holdings";
+import { SIGN_IN_USE } from "./mail-sign-in";
 import type { By, Field, Flow, Party, Plan } from "./plan";
 import type { Endpoint } from "./workloads";
 
@@ -41,6 +42,8 @@ export interface Cell {
   isExpired: boolean;
   /** The destination, port or log access through which a workload can send it. `flow` is then empty. */
   endpoint?: Endpoint;
+  /** The party carries sign-in mail, or can sign in with a mailed code. `flow` is then empty. */
+  signIn?: "mail" | "code";
 }
 
 export interface Sheet {
@@ -66,7 +69,7 @@ const levelOf = (mark: Mark): number => (mark === "sealed" || mark === "asked" ?
 function sourcesOf(plan: Plan, at: number): Source[] {
   const categories = new Map(plan.collections.flatMap(({ name, fields }) => fields.map((field) => [`${name}.${field.name}`, field.category])));
   const out: Source[] = [];
-  const add = (to: string, flow: Flow | undefined, name: string, mark: Mark, form: string, line: number, how: Partial<Cell> = {}): void => {
+  const add = (to: string, flow: Flow | undefined, name: string, mark: Mark, form: string, line: number, how: Partial<Source> = {}): void => {
     const isExpired = flow !== undefined && hasEnded(how.log ? plan.until : lastDayOf(plan, flow), at);
     out.push({ isExpired, to, flow: flow?.name ?? "", use: flow?.use ?? "", category: categories.get(name) ?? name, mark, form, line, level: levelOf(mark),
                passedOn: "", log: false, finds: false, by: flow?.by ?? "", ...how });
@@ -103,6 +106,11 @@ function sourcesOf(plan: Plan, at: number): Source[] {
       const isOfOthers = plan.collections.some(({ name, from }) => name === collection && from.some((party) => party !== flow.to));
       if (isOfOthers) add(flow.to, flow, `${collection}.${field}`, "clear", "clear", flow.line);
     }
+  }
+  if (plan.mailSignIn) {
+    const { relay, address, parties, line } = plan.mailSignIn;
+    add(relay, undefined, address, "clear", "clear", line, { signIn: "mail", use: SIGN_IN_USE });
+    for (const party of parties) for (const name of held) add(party, undefined, name, "asked", "", line, { signIn: "code", use: SIGN_IN_USE });
   }
   return [...out, ...sourcesOfWorkloads(plan, at)];
 }

@@ -10,10 +10,15 @@ import type { Entry } from "./entry";
 
 export type Gives = Record<string, Record<string, string>>;
 
-/** The channels by which a party receives everything about a person, outside any flow. */
-export type Handover = "exports" | "link";
+/** The channels by which a party receives data outside any flow: everything about a person, or their address with a sign-in code. */
+export type Handover = "exports" | "link" | "sign-in-mail";
 
-export function handoverOf({ kind, how, party }: Entry): Handover | undefined {
+/** A request for an unknown address is logged with a pseudonym of zeros, and no mail leaves. */
+export const isMailedToNobody = ({ kind, subject }: Entry): boolean => kind === "sign-in.mailed" && subject === "A".repeat(22);
+
+export function handoverOf(entry: Entry): Handover | undefined {
+  const { kind, how, party } = entry;
+  if (kind === "sign-in.mailed") return isMailedToNobody(entry) ? undefined : "sign-in-mail";
   if (party === "subject") return undefined;
   return kind === "subject.exported" ? "exports" : kind === "session.opened" && how === "link" ? "link" : undefined;
 }
@@ -39,8 +44,9 @@ function givesId(plan: Plan, flow: Flow, entry: Entry): boolean {
 
 /** The entry's `gives`, with the fields of a lookup or a query and the record keys, which the recipient learns in the clear. Of a file, only its field. */
 export function disclosedBy(plan: Plan | undefined, entry: Entry): Gives {
-  if (entry.file !== undefined) {
-    const [collection = "", field = ""] = entry.file.split(".");
+  const single = handoverOf(entry) === "sign-in-mail" ? plan?.mailSignIn?.address : entry.file;
+  if (single !== undefined) {
+    const [collection = "", field = ""] = single.split(".");
     return { [collection]: { [field]: "clear" } };
   }
   // A query releases records of one collection, and a reference names the person in one.
@@ -78,9 +84,11 @@ export function learnedBy(plan: Plan, entry: Entry): Learned[] {
   const keyOf = ({ name, key, keyCategory }: Collection): Learned[] => (key ? [{ ...other(`${name}.${key} (the record key)`, keyCategory), collection: name, field: key }] : []);
   const keyAndTimesOf = (one: Collection): Learned[] => [...keyOf(one), other(`the deposit times of ${one.name}`, ACTIVITY)];
   const ids = other("subject ids", plan.idCategory);
+  const activity = other("the times of a person's activity", ACTIVITY);
+  if (handoverOf(entry) === "sign-in-mail") return [...plan.collections.flatMap(fieldsOf).filter(({ name }) => name === plan.mailSignIn?.address), activity];
   if (handoverOf(entry)) {
     return [...plan.collections.flatMap((one) => [...fieldsOf(one), ...keyAndTimesOf(one)]), ids,
-            other("a person's status and choices", ""), other("the times of a person's activity", ACTIVITY)];
+            other("a person's status and choices", ""), activity];
   }
   const flow = plan.flows.find(({ name }) => name === entry.flow), fields = plan.collections.flatMap(fieldsOf);
   if (!flow) return [];

@@ -59,6 +59,7 @@ export const KINDS = [
   "workload.restored",
   "escrow.rehearsed",
   "recovery.settled",
+  "sign-in.mailed",
 ] as const;
 export type Kind = (typeof KINDS)[number];
 
@@ -122,6 +123,7 @@ export const MEMBERS: Record<Kind, string> = {
   "workload.restored": "instance snapshot workload",
   "escrow.rehearsed": "backup document result",
   "recovery.settled": "",
+  "sign-in.mailed": "subject to private? salt?",
 };
 
 /** The members that a split entry of each kind has in its private part. */
@@ -153,6 +155,7 @@ export const PRIVATE_MEMBERS: ReadonlyMap<string, readonly string[]> = new Map([
   ["workload.checked", ["findings", "listener", "salt"]],
   ["notices.reported", ["erasures", "salt"]],
   ["workload.saved", ["size", "salt"]],
+  ["sign-in.mailed", ["subject", "salt"]],
 ]);
 
 /** The kinds that have private members although they name no subject. */

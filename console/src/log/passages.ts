@@ -2,7 +2,7 @@ import type { Plan } from "../agreement/plan";
 import { findEndpoint, labelOf } from "../agreement/workloads";
 import { ENDPOINT_MARK, HANDOVER_MARK, type Passage, TREND } from "./api";
 import type { Share } from "./countries";
-import { disclosedBy, handoverOf, keyOf, placeOf } from "./disclosed";
+import { disclosedBy, handoverOf, isMailedToNobody, keyOf, placeOf } from "./disclosed";
 import type { Entry } from "./entry";
 import { isWithheld } from "./private";
 
@@ -30,10 +30,11 @@ export class Passages {
       case "released":
       case "aggregate.released":
       case "subject.exported":
+      case "sign-in.mailed":
       case "session.opened": {
         const handover = handoverOf(entry);
-        if (!handover && entry.to === undefined) return;
-        const passage = handover ? this.of(entry, HANDOVER_MARK + handover, entry.party) : this.of(entry, entry.flow, entry.to);
+        if ((!handover && entry.to === undefined) || isMailedToNobody(entry)) return;
+        const passage = handover ? this.of(entry, HANDOVER_MARK + handover, entry.to ?? entry.party) : this.of(entry, entry.flow, entry.to);
         if (isWithheld(entry)) passage.isPartial = true;
         passage.releases++;
         passage.records += entry.records ?? 0;

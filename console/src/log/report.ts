@@ -313,7 +313,7 @@ export class Reporter {
     if (right) this.rights[right].add(index);
     this.follow(index, entry);
     const handover = handoverOf(entry);
-    if (handover) this.disclose(index, entry, handover, `${handover}:${party}@${entry.agreement}`);
+    if (handover) this.disclose(index, entry, handover, `${handover}:${entry.to ?? party}@${entry.agreement}`);
     switch (kind) {
       case "released":
       case "aggregate.released": {

@@ -164,6 +164,7 @@ export class Rules {
       case "handover.started":
       case "handover.stopped":
       case "recovery.settled":
+      case "sign-in.mailed":
         return isTrustee;
       case "escrow.fetched":
       case "escrow.stored":
@@ -179,7 +180,7 @@ export class Rules {
         return name === "subject" || servesSubjects || isTrustee;
       case "session.opened":
         if (!isAboutPerson(entry)) return party !== undefined && (how === "certificate" || (how === "key" && party.key !== ""));
-        return name === "subject" ? how === "certificate" || how === "openid" : servesSubjects && how === "link";
+        return name === "subject" ? how === "certificate" || how === "openid" || how === "mail" : servesSubjects && how === "link";
       case "module.submitted":
         return Boolean(party?.key);
       case "certificate.used":
@@ -234,6 +235,8 @@ export class Rules {
 
   private judgeContent(kind: Kind, entry: Entry, plan: Plan): Code {
     if (USES_OF_FLOW.has(kind)) return judgeUseOfFlow(plan, entry);
+    if (kind === "sign-in.mailed") return plan.mailSignIn?.relay === entry.to ? undefined : "sign-in";
+    if (entry.how === "mail" && !plan.mailSignIn) return "sign-in";
     if (kind === "order.given" || kind === "session.opened") return this.knowsEntries ? this.staff.judge(entry, plan) : undefined;
     if (kind === "hold.placed") return judgeHold(plan, entry);
     if (kind === "deposited" || kind === "subjects.listed" || kind.startsWith("record.")) return judgeDeposit(plan, entry);

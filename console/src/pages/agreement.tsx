@@ -48,7 +48,8 @@ function Reason({ chosen, plan, show, close }: { chosen: Chosen; plan: Plan; sho
       <h3><MarkSign mark={cell.mark} /> {term(category)} → {plain(party.name)}</h3>
       <p><b>{t.marks[cell.mark]![0]}</b>{t.colon}{t.marks[cell.mark]![1]}.{" "}
         {cell.mark === "generalised" && <>{because.form} <code>{plain(cell.form)}</code>.</>}</p>
-      {cell.mark === "asked" && <p>{because.asked}</p>}
+      {cell.signIn && <p>{t.mailSignIn.because[cell.signIn]}</p>}
+      {cell.mark === "asked" && !cell.signIn && <p>{because.asked}</p>}
       {cell.flow && <p>{because.flow(plain(cell.flow), term(use))}{cell.by && ` ${because.opened[cell.by]}`}</p>}
       {cell.endpoint?.kind === "logs" && <p>{t.workloads.logs.because(plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
       {cell.endpoint && cell.endpoint.kind !== "logs" && <p>{t.workloads.because(plain(cell.endpoint.name), plain(cell.endpoint.workload), term(cell.endpoint.use))}</p>}
@@ -97,6 +98,7 @@ function Matrix({ plan, sheet, choose, chosen }: { plan: Plan; sheet: Sheet; cho
                       {cell.mark === "generalised" && <small>{form(cell.form)}</small>}
                       {cell.index && <small>{t.dataModel.indexes.cell[cell.index.access]}</small>}
                       {cell.by && <small>{t.agreement.because.alone[cell.by]}</small>}
+                      {cell.signIn && <small>{t.mailSignIn.ways[cell.signIn]}</small>}
                       {cell.endpoint && <small>{plain(cell.endpoint.workload)} → {plain(cell.endpoint.name)}</small>}
                       {cell.isExpired && <small class="refused">{t.ends.expired(plain(cell.endpoint?.name ?? cell.flow))}</small>}
                     </button>

@@ -151,7 +151,7 @@ function Crossing({ log }: { log: Open }): VNode {
   const link = ({ flow, party, isInForce, passage, endpoint }: Lane): string => (isOfWorkload(passage)
     ? linkTo("evidence", endpoint?.kind === "port" ? { kind: "workload.traffic", since, until } : { kind: endpoint?.kind === "logs" ? "workload.log-read" : "workload.connected", party, since, until })
     : flow.startsWith(HANDOVER_MARK)
-    ? linkTo("evidence", { kind: flow.endsWith("link") ? "session.opened" : "subject.exported", party, since, until })
+    ? linkTo("evidence", { ...(flow.endsWith("mail") ? { kind: "sign-in.mailed" } : { kind: flow.endsWith("link") ? "session.opened" : "subject.exported", party }), since, until })
     : linkTo("evidence", { kind: isInForce || passage.releases ? "" : "refused", flow, party, since, until }));
   const plans: [Plan, ...Plan[]] = [plan, ...earlier];
   const linkFor = (code: string): string => linkTo("border", { unit: route.get("unit"), at: route.time("at"), country: code });

@@ -1,5 +1,6 @@
 import { gapOfOrder } from "../agreement/gap";
 import type { Plan } from "../agreement/plan";
+import { isMailedToNobody } from "../log/disclosed";
 import type { Entry, Kind } from "../log/entry";
 import { isKind, isRestore } from "../log/entry";
 import { minutesOf } from "../log/lasts";
@@ -156,6 +157,8 @@ function ofKind(entry: Entry, words: Words, plans: Plan[]): string {
       return t.custody.says.started(party, plain(entry.to ?? ""));
     case "handover.stopped":
       return t.custody.says.stopped(party, plain(entry.to ?? ""), plain(entry.url ?? ""));
+    case "sign-in.mailed":
+      return isMailedToNobody(entry) ? t.mailSignIn.says.nobody : t.mailSignIn.says[isWithheld(entry) ? "requested" : "mailed"](plain(entry.to ?? ""));
     case "session.opened":
       if (entry.key) return t.says.signedIn(staffLabel(entry.key, namesIn(entry)[0]));
       return t.says.signedIn(isAboutPerson(entry) ? "" : party);

@@ -2,6 +2,7 @@ import type { VNode } from "preact";
 
 import { Dialog } from "../parts/dialog";
 import { useWords } from "../state";
+import { MailForm } from "./mail-form";
 import { leave, type Session } from "./session";
 import { SignInForm } from "./sign-in-form";
 
@@ -15,7 +16,7 @@ export default function Ended({ session, close }: { session: Extract<Session, { 
       {who.party ? <SignInForm only={who.party} /> : (
         <>
           {signIn?.oidc && <p><a class="button main" href="./console-api/oidc" target="_blank" rel="noopener">{t.person.oidc(signIn.oidc.name)}<span class="hidden"> ({t.newTab})</span></a></p>}
-          <p>{t.ended.person}</p>
+          {signIn?.mail ? <MailForm /> : <p>{t.ended.person}</p>}
         </>
       )}
       <button type="button" class="quiet" onClick={() => leave()}>{t.ended.leave}</button>

@@ -9,6 +9,8 @@ export interface SignIn {
   url: string;
   here: boolean;
   oidc: { name: string } | null;
+  /** People can request a code by mail. */
+  mail?: true;
 }
 
 export interface Staff {

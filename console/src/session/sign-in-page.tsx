@@ -7,6 +7,7 @@ import { Busy, NoAgreement } from "../parts/states";
 import { goHome } from "../roles";
 import { useLog, useWords } from "../state";
 import type { Refusal } from "./api";
+import { MailForm } from "./mail-form";
 import { enter, forgetLink, refusalOf, useLink, useSession } from "./session";
 import { SignInForm } from "./sign-in-form";
 
@@ -67,7 +68,7 @@ function Ways(): VNode {
         <h2 id="as-person">{t.person.title}</h2>
         <p>{t.person.text}</p>
         {signIn.oidc && <p><a class="button main" href="./console-api/oidc">{t.person.oidc(signIn.oidc.name)}</a></p>}
-        <p class="soft">{signIn.oidc ? t.person.link : t.person.linkOnly}</p>
+        {signIn.mail ? <MailForm /> : <p class="soft">{signIn.oidc ? t.person.link : t.person.linkOnly}</p>}
       </section>
       <section class="panel" aria-labelledby="as-party">
         <h2 id="as-party">{t.party.title}</h2>

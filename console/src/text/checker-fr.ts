@@ -59,6 +59,7 @@ export const ruleFindings: typeof english.ruleFindings = {
   restricted: "Elle utilise les données d’une personne dont le traitement était restreint.",
   objected: "La personne s’était opposée à cet usage.",
   unconsented: "La personne n’avait pas consenti à cet usage.",
+  "sign-in": "L’accord ne permet pas la connexion par e-mail, ou désigne un autre relais.",
   "job-running": "Elle lance un calcul alors qu’un autre fabrique le même produit.",
   "job-unknown": "Elle termine un calcul qui n’était pas en cours.",
   "job-agreement": "Elle conserve le produit d’un calcul lancé sous une autre version de l’accord.",

@@ -6,6 +6,7 @@ import { erasures } from "./erasures-en";
 import { files } from "./files-en";
 import { mySummary } from "./my-data-en";
 import { clear, findings } from "./findings-en";
+import { mailSignIn } from "./mail-sign-in-en";
 import { parties } from "./parties-en";
 import { staff, staffRemedies } from "./staff-en";
 import { workloads } from "./workloads-en";
@@ -224,7 +225,7 @@ export const en = {
   },
 
   regions: { EU: "the EU", EEA: "the EEA" } as Record<string, string>,
-  handovers: { exports: "Exports passed on", link: "Links to My data" } as Record<string, string>,
+  handovers: { exports: "Exports passed on", link: "Links to My data", "sign-in-mail": "Requests for sign-in mail" } as Record<string, string>,
   restored: {
     entry: "The server was restored from a backup: entries made after that backup are missing, unless a copy of the log supplied them",
     notice: (time: string) => `The server was restored from a backup on ${time}. Entries made after that backup are missing unless a copy of the log supplied them, so more may have happened than is shown.`,
@@ -584,7 +585,7 @@ export const en = {
     "module.log-read": "Module log read", "job.started": "Job started", "job.finished": "Job finished", "job.failed": "Job failed",
     "job.cancelled": "Job cancelled", "server.started": "Server started", "session.opened": "Console sign-in", "root-key.rotated": "Root key rotated", "backup.taken": "Backup created",
     "certificate.used": "Certificate first used",
-    "escrow.rehearsed": "Recovery rehearsed", "recovery.settled": "Recovery settled", "workload.saved": "Workload snapshot", "workload.restored": "Snapshot restored",
+    "escrow.rehearsed": "Recovery rehearsed", "sign-in.mailed": "Sign-in code requested", "recovery.settled": "Recovery settled", "workload.saved": "Workload snapshot", "workload.restored": "Snapshot restored",
     "escrow.fetched": "Keyholder’s backup fetched", "escrow.stored": "Keyholder’s backup stored", "handover.started": "Handover started", "handover.stopped": "Stopped for a handover",
     "workload.started": "Workload started", "workload.stopped": "Workload stopped", "workload.connected": "Outbound connection", "workload.reserved": "Bytes reserved",
     "workload.traffic": "Traffic totals", "workload.blocked": "Attempts blocked", "workload.log-read": "Workload output read", "workload.checked": "Cluster checked",
@@ -757,6 +758,7 @@ export const en = {
   custody,
   staff,
   erasures,
+  mailSignIn,
   parties,
 
   modules: {
@@ -858,6 +860,7 @@ export const en = {
         "workload-logs": "Can read the logs of the app’s server with approval, which may contain your data", "workload-status": "Learns whether each update of the app’s server succeeds",
         "workload-host": "Runs the app’s server and can read its output", "workload-audit": "Reads the traffic details of the app’s server, in which data could be hidden",
         "missing-parent": "Can tell whether one of your records exists when it attaches another record to it",
+        "mailed-code": "Could obtain a sign-in code, and see or delete all your data",
         "parent-status": "Can tell whether one of your records still exists from the records attached to it",
         mirror: "Keeps your data readable in the app’s own database",
         escrow: "Holds one share of the key to encrypted backups of your data",
@@ -866,6 +869,7 @@ export const en = {
     },
 
     got: {
+      mailed: "It received your address, to deliver a sign-in code.",
       exported: "It downloaded a copy of all your data. Holdfast cannot check that you asked for it.",
       link: "It received a link to this page, which shows all your data.",
       foundBy: (what: string) => `It looked you up by: ${what}`,

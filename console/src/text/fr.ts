@@ -6,6 +6,7 @@ import { erasures } from "./erasures-fr";
 import { files } from "./files-fr";
 import { mySummary } from "./my-data-fr";
 import { clear, findings } from "./findings-fr";
+import { mailSignIn } from "./mail-sign-in-fr";
 import { parties } from "./parties-fr";
 import { staff, staffRemedies } from "./staff-fr";
 import { workloads } from "./workloads-fr";
@@ -223,7 +224,7 @@ const texts: Texts = {
   },
 
   regions: { EU: "UE", EEA: "EEE" },
-  handovers: { exports: "Exports transmis", link: "Liens vers Mes données" },
+  handovers: { exports: "Exports transmis", link: "Liens vers Mes données", "sign-in-mail": "Demandes d’e-mail de connexion" },
   restored: {
     entry: "Le serveur a été restauré depuis une sauvegarde : les entrées postérieures à celle-ci manquent, sauf si une copie du journal les a fournies",
     notice: (time) => `Le serveur a été restauré depuis une sauvegarde le ${time}. Les entrées postérieures à cette sauvegarde manquent, sauf si une copie du journal les a fournies : il a pu se passer plus que ce qui est affiché.`,
@@ -576,7 +577,7 @@ const texts: Texts = {
     "module.log-read": "Journal d’un programme lu", "job.started": "Calcul commencé", "job.finished": "Calcul terminé", "job.failed": "Calcul échoué",
     "job.cancelled": "Calcul annulé", "server.started": "Serveur démarré", "session.opened": "Connexion à la console", "root-key.rotated": "Clé racine changée", "backup.taken": "Sauvegarde faite",
     "certificate.used": "Première utilisation d’un certificat",
-    "escrow.rehearsed": "Exercice de reprise", "recovery.settled": "Reprise régularisée", "workload.saved": "Instantané d’un service", "workload.restored": "Instantané restauré",
+    "escrow.rehearsed": "Exercice de reprise", "sign-in.mailed": "Code de connexion demandé", "recovery.settled": "Reprise régularisée", "workload.saved": "Instantané d’un service", "workload.restored": "Instantané restauré",
     "escrow.fetched": "Sauvegarde récupérée", "escrow.stored": "Sauvegarde conservée", "handover.started": "Transfert commencé", "handover.stopped": "Arrêt pour un transfert",
     "workload.started": "Service démarré", "workload.stopped": "Service arrêté", "workload.connected": "Connexion sortante", "workload.reserved": "Octets réservés",
     "workload.traffic": "Totaux de trafic", "workload.blocked": "Tentatives bloquées", "workload.log-read": "Sortie d’un service lue", "workload.checked": "Cluster contrôlé",
@@ -745,6 +746,7 @@ const texts: Texts = {
   custody,
   staff,
   erasures,
+  mailSignIn,
   parties,
 
   modules: {
@@ -844,6 +846,7 @@ const texts: Texts = {
         "workload-logs": "Peut lire, sur approbation, les logs du serveur de l’application, où vos données peuvent figurer", "workload-status": "Apprend si chaque mise à jour du serveur de l’application réussit",
         "workload-host": "Héberge le serveur de l’application et peut lire sa sortie", "workload-audit": "Lit le détail du trafic du serveur de l’application, où des données pourraient être cachées",
         "missing-parent": "Voit si l’une de vos fiches existe lorsqu’il y rattache une autre fiche",
+        "mailed-code": "Pourrait obtenir un code de connexion, et voir ou effacer toutes vos données",
         "parent-status": "Voit si l’une de vos fiches existe encore grâce aux fiches qui y sont rattachées",
         mirror: "Garde vos données lisibles dans la base de l’application",
         escrow: "Détient une part de la clé des sauvegardes chiffrées de vos données",
@@ -852,6 +855,7 @@ const texts: Texts = {
     },
 
     got: {
+      mailed: "Cette partie a reçu votre adresse, pour acheminer un code de connexion.",
       exported: "Il a obtenu une copie de toutes vos données. Holdfast ne peut pas vérifier que vous l’avez demandée.",
       link: "Il a obtenu un lien vers cette page, qui montre toutes vos données.",
       foundBy: (what) => `Il vous a trouvé par : ${what}`,

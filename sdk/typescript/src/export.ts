@@ -5,7 +5,7 @@ export interface ExportRecipient {
   to: string;
   /** Empty for exports and links. */
   flow: string;
-  channel?: "fields" | "module-output" | "exports" | "link" | "file-link";
+  channel?: "fields" | "module-output" | "exports" | "link" | "file-link" | "sign-in-mail";
   use?: string;
   /** By the agreement that was in force at the time, as are `countries` and `abroad`. */
   "legal-name"?: string;

@@ -9,6 +9,7 @@
 #include "agreement/form.h"
 #include "agreement/sections/files.h"
 #include "agreement/sections/indexes.h"
+#include "agreement/sections/mail_sign_in.h"
 #include "agreement/sections/parents.h"
 #include "agreement/sections/references.h"
 #include "agreement/span.h"
@@ -211,6 +212,11 @@ std::vector<Datum> logged_data(const Plan& plan, const Channel& channel) {
         out.push_back(reference_datum(index, field, channel.line));
     }
   }
+  // An auditor can request a code for any address, and read in the entry whose verified address it is.
+  if (const auto& mail = plan.mail_sign_in) {
+    for (const FieldIndex field : {mail->address, mail->verified})
+      out.push_back(added_in(3, field_datum(mail->collection, field, mail->line)));
+  }
   return out;
 }
 
@@ -345,6 +351,7 @@ std::vector<Channel> list_channels(const Plan& plan) {
   const Escrow escrow = plan.escrow.value_or(Escrow());
   for (const PartyIndex holder : escrow.keyholders) out.push_back({ChannelKind::escrow, holder, {}, {}, escrow.line});
   list_parent_channels(plan, out);
+  list_sign_in_channels(plan, out);
   list_workload_channels(plan, out);
   list_log_channels(plan, out);
   return out;
@@ -403,8 +410,10 @@ std::vector<Datum> carried_by(const Plan& plan, const Channel& channel) {
     case ChannelKind::choices:
     case ChannelKind::notices:
       return {datum(Datum::Kind::status)};
-    case ChannelKind::exports:
     case ChannelKind::sign_in_mail:
+      return {field_datum(plan.mail_sign_in->collection, plan.mail_sign_in->address, channel.line),
+              datum(Datum::Kind::activity)};
+    case ChannelKind::exports:
     case ChannelKind::mailed_code:
     case ChannelKind::link:
       return everything_held(plan, channel);
@@ -500,7 +509,9 @@ std::string_view to_string(Channel::Kind kind) {
     case ChannelKind::exports:
       return "exports";
     case ChannelKind::sign_in_mail:
+      return "sign-in-mail";
     case ChannelKind::mailed_code:
+      return "mailed-code";
     case ChannelKind::link:
       return "link";
     case ChannelKind::choices:
@@ -606,6 +617,7 @@ std::string describe(const Plan& plan, const Channel& channel) {
       return "passes on subjects' exports, with everything in the clear";
     case ChannelKind::sign_in_mail:
     case ChannelKind::mailed_code:
+      return describe_sign_in_channel(plan, channel);
     case ChannelKind::link:
       return "gets links to subjects' My data pages, which show everything in the clear";
     case ChannelKind::choices:
@@ -626,7 +638,8 @@ std::string describe(const Plan& plan, const Channel& channel) {
     case ChannelKind::receipts:
       return "reads the private parts of its own log entries";
     case ChannelKind::audit:
-      return "reads the private parts of all log entries, which link each person's entries by a pseudonym";
+      return std::string("reads the private parts of all log entries, which link each person's entries by a pseudonym") +
+             (plan.mail_sign_in ? " and confirm an address for which it requests a sign-in code" : "");
     case ChannelKind::destination:
     case ChannelKind::published_port:
     case ChannelKind::workload_host:
@@ -709,11 +722,11 @@ bool is_logged_per_subject(Channel::Kind kind) {
     case ChannelKind::subject_ids:
     case ChannelKind::exports:
     case ChannelKind::sign_in_mail:
-    case ChannelKind::mailed_code:
     case ChannelKind::link:
     case ChannelKind::query:
     case ChannelKind::record_ids:
       return true;
+    case ChannelKind::mailed_code:  // The log cannot tell such a party's sign-in from the person's own.
     case ChannelKind::file_link:  // The link is logged, but not who uses it.
     case ChannelKind::count:
     case ChannelKind::references:  // The entry names the referenced person, but the field is the other subject's.
@@ -779,6 +792,7 @@ std::vector<Channel> channels_of_release(const Plan& plan, FlowIndex flow, std::
 
 std::string_view use_of(const Plan& plan, const Channel& channel) {
   if (channel.flow) return plan.flows[*channel.flow].use;
+  if (is_sign_in_channel(channel)) return "essential.service.authentication";
   if (!channel.workload) return {};
   const Workload& workload = plan.workloads[*channel.workload];
   if (channel.kind == ChannelKind::destination) return workload.destinations[channel.endpoint].use;

@@ -113,8 +113,6 @@ Judged judge(const Plan& plan, const Channel& channel, const Datum& datum) {
     case Channel::Kind::module_output:
     case Channel::Kind::aggregate:
     case Channel::Kind::module_log:
-    case Channel::Kind::sign_in_mail:
-    case Channel::Kind::mailed_code:
     case Channel::Kind::link:  // The same party passes on exports.
     case Channel::Kind::mirror:
     case Channel::Kind::request_results:
@@ -138,6 +136,8 @@ Judged judge(const Plan& plan, const Channel& channel, const Datum& datum) {
     case Channel::Kind::references:
     case Channel::Kind::missing_parent:
     case Channel::Kind::parent_status:
+    case Channel::Kind::sign_in_mail:
+    case Channel::Kind::mailed_code:
       return Judged::always;
     case Channel::Kind::custody:
       return Judged::corrected;

@@ -10,6 +10,7 @@
 #include "agreement/checks/shares.h"
 #include "agreement/checks/spread.h"
 #include "agreement/rules/rule_items.h"
+#include "agreement/sections/mail_sign_in.h"
 #include "agreement/sections/transfers.h"
 #include "agreement/syntax/draft.h"
 
@@ -97,9 +98,9 @@ Treatment treatment_of(Channel::Kind kind) {
     case Kind::workload_audit:
     case Kind::workload_logs:
     case Kind::workload_status:
-      return Treatment::uncounted;
     case Kind::sign_in_mail:
     case Kind::mailed_code:
+      return Treatment::uncounted;
     case Kind::link:
     case Kind::mirror:
     case Kind::request_results:
@@ -182,6 +183,7 @@ class Holder {
 
   static bool is_checked_for_any_pack(const Channel& channel, const Datum& datum) {
     if (channel.workload || channel.kind == Channel::Kind::count || channel.kind == Channel::Kind::escrow) return true;
+    if (is_sign_in_channel(channel)) return true;
     if (datum.kind == Datum::Kind::field) return channel.kind == Channel::Kind::custody || datum.revision > 1;
     return datum.kind == Datum::Kind::key || datum.kind == Datum::Kind::subject_id;
   }

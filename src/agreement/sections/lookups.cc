@@ -51,8 +51,20 @@ std::optional<FindBy> read_how(const Node& node, Draft& draft) {
   return out;
 }
 
-/// "profile.email" as a field of a collection.
 std::optional<Finds> read_found_by(const Node& node, Draft& draft) {
+  const auto found = read_qualified_field(node, draft);
+  if (!found) return std::nullopt;
+  const Collection& collection = draft.plan.collections[found->collection];
+  if (collection.fields[found->field].find_by) return found;
+  draft.findings.add("agreement.find.field", node.at,
+                     fmt::format("people cannot be found by {}: it is not in the 'find-by' of '{}' (line {})", node.text,
+                                 collection.name, collection.line));
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<Finds> read_qualified_field(const Node& node, Draft& draft) {
   const std::string_view text = node.text;
   const std::size_t dot = text.find('.');
   if (dot == std::string_view::npos) {
@@ -63,16 +75,8 @@ std::optional<Finds> read_found_by(const Node& node, Draft& draft) {
   if (!collection) return std::nullopt;
   const auto field = resolve_field(text.substr(dot + 1), node.at, *collection, draft);
   if (!field) return std::nullopt;
-  if (!draft.plan.collections[*collection].fields[*field].find_by) {
-    draft.findings.add("agreement.find.field", node.at,
-                       fmt::format("people cannot be found by {}: it is not in the 'find-by' of '{}' (line {})", text,
-                                   draft.plan.collections[*collection].name, draft.plan.collections[*collection].line));
-    return std::nullopt;
-  }
   return Finds{*collection, *field, node.at.line};
 }
-
-}  // namespace
 
 std::string_view to_string(FindBy::As as) { return kAs[static_cast<std::size_t>(as)]; }
 

@@ -172,7 +172,8 @@ void read_parties(const Node& node, Draft& draft) {
 }
 
 void read_subjects(const Node& node, Draft& draft) {
-  const Terms terms(node, "subjects", {"country", "region", "served-by", "id-category", "mirrored-by"}, draft.findings);
+  const Terms terms(node, "subjects", {"country", "region", "served-by", "id-category", "mirrored-by", "mail-sign-in"},
+                    draft.findings);
   if (const Node* country = terms.required("country", "the subjects' country code, such as US")) {
     if (const std::string* text = country_of(*country, draft)) draft.plan.subjects_country = *text;
   }

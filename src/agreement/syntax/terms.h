@@ -51,6 +51,8 @@ std::optional<std::uint16_t> resolve(std::string_view name, Position at, const N
 /// A collection of this agreement, and a field of one, by name.
 std::optional<CollectionIndex> resolve_collection(std::string_view name, Position at, Draft& draft);
 std::optional<FieldIndex> resolve_field(std::string_view name, Position at, CollectionIndex collection, Draft& draft);
+/// "profile.email" as a field of a collection.
+std::optional<Finds> read_qualified_field(const Node& node, Draft& draft);
 /// "bytedance" as a party.
 std::optional<PartyIndex> resolve_party(const Node& node, Draft& draft);
 /// "user.contact.email" as a category that Fideslang or the document knows.

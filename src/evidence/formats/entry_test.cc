@@ -153,7 +153,8 @@ const std::vector<Event>& one_of_each() {
       WorkloadSaved{"web", 70, "final", 4096},
       WorkloadRestored{"web", 90, 80},
       EscrowRehearsed{kDigest, 77, "passed"},
-      RecoverySettled{}};
+      RecoverySettled{},
+      SignInMailed{kSubject, "mailer"}};
   return events;
 }
 

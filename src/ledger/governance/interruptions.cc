@@ -13,7 +13,7 @@ constexpr UnixMillis kInterruptionKept = std::chrono::milliseconds(agreement::kL
 }  // namespace
 
 void Interruptions::add(const agreement::Plan& plan, char kind, ByteView name, const Interruption& interruption) {
-  if (std::ranges::none_of(plan.collections, &agreement::Collection::has_files)) return;
+  if (!plan.mail_sign_in && std::ranges::none_of(plan.collections, &agreement::Collection::has_files)) return;
   // Old ones go once a day, so that adding takes no time in proportion to all.
   if (interruption.at / kInterruptionKept != newest_at_ / kInterruptionKept)
     std::erase_if(last_, [&](const auto& each) { return each.second.at + kInterruptionKept < interruption.at; });

@@ -8,7 +8,7 @@
 
 namespace holdfast::ledger {
 
-/// It keeps each for at least as long as a link can last, and only under an agreement that has files.
+/// It keeps each for at least as long as a link can last, and only under an agreement with files or mailed codes.
 class Interruptions {
  public:
   bool empty() const { return last_.empty(); }

@@ -5,6 +5,7 @@
 #include "agreement/sections/files.h"
 #include "agreement/sections/indexes.h"
 #include "agreement/sections/references.h"
+#include "ledger/subjects/mail_sign_in.h"
 
 namespace holdfast::ledger {
 namespace {
@@ -78,6 +79,12 @@ std::optional<Disclosed> disclosed_by(const agreement::Plan& plan, const evidenc
     return disclosed_by_release(plan, *released);
   if (const auto* answered = std::get_if<evidence::QueryAnswered>(&entry.event))
     return disclosed_by_answer(plan, *answered);
+  if (const auto* mailed = std::get_if<evidence::SignInMailed>(&entry.event)) {
+    const auto relay = plan.find_party(mailed->to);
+    if (!relay || !plan.mail_sign_in || is_mailed_to_nobody(entry)) return std::nullopt;
+    const Channel channel{Channel::Kind::sign_in_mail, relay};
+    return Disclosed{*relay, channel.kind, {}, carried_by(plan, channel)};
+  }
   const auto* const opened = std::get_if<evidence::SessionOpened>(&entry.event);
   const bool is_link = opened != nullptr && opened->how == "link";
   if (!is_link && !std::holds_alternative<evidence::SubjectExported>(entry.event)) return std::nullopt;

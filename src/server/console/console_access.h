@@ -59,6 +59,7 @@ class Tokens {
   std::unordered_map<std::string, std::set<Ending>> of_each_;
 };
 
+class CodeMailer;
 class OpenIdDesk;
 
 /// What signing in to the web console needs, shared by all cores. A restart ends every session.
@@ -82,6 +83,7 @@ struct ConsoleAccess {
   /// When the certificate ends that this address shows; 0: it has none of its own. Another one after a reload.
   std::atomic<UnixMillis> certificate_until{0};
   std::shared_ptr<OpenIdDesk> openid;  ///< null: not set up
+  std::shared_ptr<CodeMailer> mailer;  ///< null: not set up
   Tokens sessions{100'000, 16};
   Tokens links{100'000, 16};
 

@@ -11,6 +11,7 @@
 
 #include "base/json.h"
 #include "base/retry.h"
+#include "server/console/code_mailer.h"
 #include "server/console/openid_desk.h"
 #include "server/console/staff_access.h"
 #include "server/http/problem.h"
@@ -65,15 +66,16 @@ Result<void> require_own_page(const Exchange& exchange) {
               "the header 'Holdfast-Console: 1' is required, to protect against cross-site requests");
 }
 
-/// The one text member of a small JSON object.
-Result<std::string> read_member(std::string_view body, std::string_view name) {
+/// A text member of a small JSON object, which has exactly `count` members.
+Result<std::string> read_member(std::string_view body, std::string_view name, std::size_t count = 1) {
   boost::system::error_code wrong;
   const json::value parsed = json::parse({body.data(), body.size()}, wrong);
   const json::object* const members = wrong ? nullptr : parsed.if_object();
   const json::value* const said =
-      members && members->size() == 1 && json_members(body) == 1 ? members->if_contains(name) : nullptr;
+      members && members->size() == count && json_members(body) == count ? members->if_contains(name) : nullptr;
   if (said && said->is_string()) return std::string(said->get_string());
-  return fail(Code::invalid, "request.json", std::string(name), fmt::format("expected {{\"{}\": \"…\"}}", name));
+  return fail(Code::invalid, "request.json", std::string(name),
+              fmt::format("expected {{\"{}\": \"…\"{}}}", name, count > 1 ? ", …" : ""));
 }
 
 Grant grant_for(Caller who, trustee::SignIn sign_in, std::chrono::minutes lasts,
@@ -92,6 +94,8 @@ json::object describe(const Service& service, const Exchange& exchange, const Ca
     if (service.console->openid) oidc = json::object{{"name", service.console->openid->name}};
     out["sign-in"] = json::object{
         {"url", service.console->url}, {"here", exchange.door() == Door::console}, {"oidc", std::move(oidc)}};
+    if (service.console->mailer && service.trustee.console_sessions().may_mail_codes())
+      out["sign-in"].as_object()["mail"] = true;
   }
   if (caller.kind == Caller::Kind::subject) out["subject"] = caller.name;
   if (caller.kind == Caller::Kind::party) {
@@ -225,6 +229,49 @@ Task<void> enter(Service& service, Exchange& exchange) {
                    "this link was already used, has expired or is not valid; request a new one where you got it");
   }
   co_return co_await answer_opened(service, exchange, std::move(*way));
+}
+
+/// The body of a request about a mailed code.
+Task<std::string> read_mail_request(Service& service, Exchange& exchange) {
+  HF_CO_TRY(const ConsoleAccess* const access, access_of(service));
+  if (!access->mailer) co_return no_path();
+  HF_CO_CHECK(require_own_page(exchange));
+  HF_CO_CHECK(exchange.require_media(kJson));
+  co_return co_await exchange.body(kBodyBytesMax);
+}
+
+/// The random value that ties codes to this browser. It is a new one if the browser has none.
+std::string browser_token(const ConsoleAccess& access, const Exchange& exchange) {
+  constexpr std::size_t kBytes = 32;
+  const auto sent = from_base64url(cookie_in(exchange.field(http::field::cookie), access.cookie + "-mail"));
+  return to_base64url(sent && sent->size() == kBytes ? *sent : random_bytes(kBytes));
+}
+
+Task<void> request_code(Service& service, Exchange& exchange) {
+  HF_CO_TRY(const std::string body, co_await read_mail_request(service, exchange));
+  HF_CO_TRY(const std::string address, read_member(body, "address", 2));
+  HF_CO_TRY(const std::string language, read_member(body, "language", 2));
+  const ConsoleAccess& access = *service.console;
+  const std::string browser = browser_token(access, exchange);
+  HF_CO_CHECK(co_await access.mailer->request(address, browser, language));
+  const auto seconds = std::chrono::seconds(kCodeLifetime).count();
+  exchange.set_field("Set-Cookie", fmt::format("{}-mail={}; Path=/; HttpOnly; SameSite=Strict; Max-Age={}{}",
+                                               access.cookie, browser, seconds, access.secure ? "; Secure" : ""));
+  exchange.set_field("Cache-Control", "no-store");
+  exchange.answer(202, kJson, json::serialize(json::object{{"seconds", seconds}}));
+  co_return Result<void>{};
+}
+
+Task<void> enter_code(Service& service, Exchange& exchange) {
+  HF_CO_TRY(const std::string body, co_await read_mail_request(service, exchange));
+  HF_CO_TRY(const std::string address, read_member(body, "address", 2));
+  HF_CO_TRY(const std::string code, read_member(body, "code", 2));
+  HF_CO_TRY(Grant way, service.console->mailer->redeem(address, browser_token(*service.console, exchange), code));
+  const Result<void> opened = co_await answer_opened(service, exchange, std::move(way));
+  // Whoever has a former address must not learn whether the person changed it or was erased.
+  if (!opened && (opened.error().code == Code::refused || opened.error().code == Code::not_found))
+    co_return code_expired();
+  co_return opened;
 }
 
 void redirect(Exchange& exchange, std::string_view to, unsigned status = 302) {
@@ -413,6 +460,8 @@ std::vector<Operation> sign_in_routes() {
       {{"POST", "/console-api/challenge"}, Discloses::nothing(), Audience::console, challenge},
       {{"POST", "/console-api/sign-in"}, Discloses::nothing(), Audience::console, sign_in},
       {{"POST", "/console-api/enter"}, Discloses::nothing(), Audience::console, enter},
+      {{"POST", "/console-api/mail"}, Discloses::by(Via::sign_in_mail), Audience::console, request_code},
+      {{"POST", "/console-api/mail/code"}, Discloses::by(Via::mailed_code), Audience::console, enter_code},
       {{"GET", "/console-api/oidc"}, Discloses::nothing(), Audience::console, go_to_issuer},
       {{"GET", "/console-api/oidc/back", false, true}, Discloses::nothing(), Audience::console, come_from_issuer},
       {{"POST", "/console-api/oidc/back"}, Discloses::nothing(), Audience::console, relay_form_post},

@@ -1,4 +1,6 @@
+#include "server/console/code_mailer.h"
 #include "server/routes/routes.h"
+#include "trustee/rights/console_sessions.h"
 #include "trustee/trustee.h"
 
 namespace holdfast::server {
@@ -18,7 +20,13 @@ Task<void> ready(Service& service, Exchange& exchange) {
 
 Task<void> metrics(Service& service, Exchange& exchange) {
   exchange.set_field("Cache-Control", "no-store");
-  exchange.answer(200, "text/plain; version=0.0.4; charset=utf-8", service.metrics.text(service.trustee));
+  std::string text = service.metrics.text(service.trustee);
+  if (service.console && service.console->mailer && exchange.caller().kind == Caller::Kind::party &&
+      exchange.caller().staff_key.empty()) {
+    const auto standing = service.trustee.console_sessions().standing(exchange.caller().name);
+    if (standing && standing->role == "trustee") text += service.console->mailer->metrics();
+  }
+  exchange.answer(200, "text/plain; version=0.0.4; charset=utf-8", std::move(text));
   co_return Result<void>{};
 }
 

@@ -5,6 +5,7 @@
 #include "ledger/governance/interruptions.h"
 #include "trustee/files/file_name.h"
 #include "trustee/read/cursor.h"
+#include "trustee/rights/mail_sign_in.h"
 #include "vault/lifecycle/lifecycle.h"
 
 namespace holdfast::trustee {
@@ -42,6 +43,7 @@ bool party_allows(const ledger::Ledger& ledger, const Permit& permit, UnixMillis
 
 bool session_allows(const ledger::Ledger& ledger, const Permit& permit, UnixMillis now) {
   const agreement::Plan& plan = *ledger.plan();
+  if (is_mail_uninterrupted(ledger, permit.opened_by, permit.since, now)) return true;
   return is_uninterrupted(ledger, permit.opened_by, permit.since, now) &&
          std::ranges::count(plan.served_by, plan.find_party(permit.opened_by)) > 0;
 }

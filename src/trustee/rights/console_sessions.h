@@ -6,6 +6,7 @@
 
 #include "ledger/governance/delegations.h"
 #include "trustee/loops/task.h"
+#include "trustee/rights/mail_sign_in.h"
 #include "trustee/rights/sign_in.h"
 #include "trustee/trustee.h"
 
@@ -36,6 +37,14 @@ class ConsoleSessions {
   /// Checks that a member of staff has `power`. Without a power, the request is closed to staff. A refusal,
   /// "staff.route", is logged.
   Result<void> require_power(const Caller& who, std::optional<agreement::Power> power);
+
+  /// Errors: "agreement.none", "sign-in.undeclared", "party.suspended". None depends on a person.
+  Result<void> may_mail_codes() const;
+  /// Logs a request for a code, and returns the mail that may then leave. Nothing unless exactly one person has
+  /// `address` as a verified address. The public part of the entry and its time are the same in both cases.
+  Task<std::optional<CodeRecipient>> release_address(std::string address);
+  /// False if an order, an erasure or another change came while the mail waited for its turn.
+  bool may_deliver(const CodeRecipient& recipient) const;
 
  private:
   Trustee& trustee_;

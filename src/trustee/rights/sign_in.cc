@@ -5,6 +5,7 @@
 
 #include "trustee/impl.h"
 #include "trustee/rights/console_sessions.h"
+#include "trustee/rights/mail_sign_in.h"
 
 namespace holdfast::trustee {
 
@@ -18,6 +19,8 @@ std::string_view to_string(SignIn::How how) {
       return "link";
     case SignIn::How::openid:
       return "openid";
+    case SignIn::How::mail:
+      return "mail";
   }
   return "";
 }
@@ -76,6 +79,7 @@ bool ConsoleSessions::still_stands(const Caller& who, const SignIn& sign_in) con
     // The session outlives an erasure, so that the page can show its receipt, but not the reuse of the id.
     const auto held = impl_->vault->open(who.name);
     if (held ? held->pseudonym() != *sign_in.subject : !vault::is_unknown(held.error())) return false;
+    if (sign_in.mailed) return mailed_code_stands(*impl_, sign_in, held ? &*held : nullptr);
   }
   if (sign_in.asked_by.empty()) return true;
   const auto now = standing(sign_in.asked_by);

@@ -78,7 +78,7 @@ json::object describe_recipient(const Plan* plan, const evidence::Entry& entry) 
   }
   const auto disclosed = plan != nullptr ? ledger::disclosed_by(*plan, entry) : std::nullopt;
   if (!disclosed) return out;
-  if (!disclosed->flow) out = {{"to", entry.party}, {"flow", ""}, {"gives", json::object()}};
+  if (!disclosed->flow) out = {{"to", plan->parties[disclosed->to].name}, {"flow", ""}, {"gives", json::object()}};
   if (disclosed->flow) out["use"] = plan->flows[*disclosed->flow].use;
   out["channel"] = to_string(disclosed->channel);
   if (const std::string& name = plan->parties[disclosed->to].legal_name; !name.empty()) out["legal-name"] = name;

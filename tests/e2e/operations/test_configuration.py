@@ -6,7 +6,7 @@ import yaml
 from holdfast import ROOT, run
 from witnesses import Witness
 
-SECTIONS = ("", "rados", "enrolment", "console", "console tls", "console sign-in", "witnesses", "tls", "bounds", "sealed")
+SECTIONS = ("", "rados", "enrolment", "console", "console tls", "console mail", "console sign-in", "witnesses", "tls", "bounds", "sealed")
 UNITS = {"us": ("us", 1), "ms": ("us", 1000), "s": ("ms", 1000), "B": ("B", 1), "KiB": ("B", 1024), "MiB": ("KiB", 1024), "": ("", 1)}
 
 
@@ -72,6 +72,8 @@ def test_the_ranges_are_those_that_the_server_keeps(tmp_path):
         if ("witnesses", "interval") in values:
             interval = values["witnesses", "interval"]
             return config.write_text(f'{good}witnesses: [{{key: "{witness.key}", url: "{witness.url}", interval: {interval}}}]\n')
+        if limit := values.get(("console mail", "mails-per-hour")):
+            return config.write_text(good.replace("console: {", f"console: {{mail: {{from: a@example.org, mails-per-hour: {limit}}}, "))
         if ("rados", "takeover") in values:
             return config.write_text(f"{good}store: rados\nrados: {{pool: p, takeover: {values['rados', 'takeover']}}}\n")
         config.write_text(good + "".join(

@@ -10,6 +10,7 @@ import { History, otherHolders } from "../custody/history";
 import { Actions } from "./actions";
 import { AppCopy } from "./app-copy";
 import { Channels } from "./channels";
+import { CodeHolders } from "./code-holders";
 import { Contacts } from "./contacts";
 import { Destinations } from "./destinations";
 import { Erased, useErased } from "./erase";
@@ -58,6 +59,7 @@ function Everything({ copy, log, again }: { copy: Copy; log: Open; again: () => 
       <div class="fold-lines">
         <AppCopy workloads={workloads} isMirrored={plan.mirror.party !== ""} />
         <Keyholders plan={plan} />
+        <CodeHolders plan={plan} />
         {otherHolders(holders).length > 0 && <Fold title={custody.history.title}><History holders={holders} /></Fold>}
         <Channels all={held.channels?.filter(({ rehearsal }) => !rehearsal) ?? []} plan={plan} />
         <Contacts parties={held.parties ?? []} />

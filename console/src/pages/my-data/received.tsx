@@ -22,7 +22,7 @@ const spell = (gives: Received["gives"]): string =>
 function isOf(received: Received, entry: Entry, adoptions: Adoption[]): boolean {
   const plan = adoptions.find(({ version }) => version === entry.agreement)?.plan, place = placeOf(plan, received.to);
   const isSameWay = received.flow ? entry.kind === "released" && entry.flow === received.flow : handoverOf(entry) === received.channel;
-  return isSameWay && entry.party === received.to && entry.at >= received.first && entry.at <= received.last
+  return isSameWay && (entry.to ?? entry.party) === received.to && entry.at >= received.first && entry.at <= received.last
     && place?.countries.join() === received.countries?.join() && place?.abroad === received.abroad
     && (plan?.parties.find(({ name }) => name === received.to)?.legalName ?? "") === (received["legal-name"] ?? "")
     && plan?.flows.find(({ name }) => name === entry.flow)?.use === received.use
@@ -47,7 +47,7 @@ function useTimes({ held, received, own }: Properties): { found: { index: number
     if (!own) return;
     const stop = new AbortController();
     const kind = received.flow ? "released" : received.channel === "link" ? "session.opened" : "subject.exported";
-    const filter = { kind, party: received.to, flow: received.flow ?? "", subject: held.pseudonym ?? "" };
+    const filter = { ...(received.channel === "sign-in-mail" ? { kind: "sign-in.mailed" as const, party: "" } : { kind, party: received.to }), flow: received.flow ?? "", subject: held.pseudonym ?? "" };
     const found = own.entries.filter(({ entry }) => isOf(received, entry, adoptions)).map(({ index, entry }) => ({ index, at: entry.at }));
     const show = (isDone: boolean): void => setState({ found: found.toSorted((a, b) => b.index - a.index), isDone });
     const take = async (indexes: number[]): Promise<void> => {
@@ -136,7 +136,7 @@ export function Release({ held, received, own, isAbroad, showsPlace }: Propertie
   return (
     <li class="release">
       {showsPlace && received.countries && <p class="place">{countries(received.countries)}{isAbroad && `, ${common.agreement.abroad}`}</p>}
-      {!received.flow && <p>{received.channel === "link" ? t.got.link : t.got.exported}</p>}
+      {!received.flow && <p>{received.channel === "sign-in-mail" ? t.got.mailed : received.channel === "link" ? t.got.link : t.got.exported}</p>}
       {received.file && <p>{common.files.mine[received.channel === "file-link" ? "linked" : "downloaded"](fileLabel(received.file))}</p>}
       {received.linked && <p>{common.files.mine.alsoLinked(list(received.linked.map(fileLabel)))}</p>}
       {foundBy.length > 0 && <p>{t.got.foundBy(list(foundBy))}</p>}

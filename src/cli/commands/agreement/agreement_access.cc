@@ -58,6 +58,7 @@ json::object span_json(const report::AccessSpan& span) {
                    {"releases", span.releases},
                    {"grounds", std::move(grounds)}};
   if (!way.flow.empty()) out["gives"] = json::parse(way.gives);
+  if (way.is_sign_in) out["channel"] = "mailed-code";
   if (!way.besides.empty()) out["besides"] = json::value_from(way.besides);
   if (!way.workload.empty()) {
     out["workload"] = way.workload;
@@ -70,6 +71,7 @@ json::object span_json(const report::AccessSpan& span) {
 }
 
 std::string way_text(const report::AccessWay& way) {
+  if (way.is_sign_in) return "can sign in as a person with a mailed code: all their data";
   if (way.is_logs()) {
     return fmt::format("by the output of workload {}: everything that the workload holds", way.workload);
   }
@@ -82,7 +84,7 @@ std::string way_text(const report::AccessWay& way) {
 }
 
 std::string open_text(const report::AccessWay& way, std::uint64_t count) {
-  if (way.is_port) return "OPEN";
+  if (way.is_port || way.is_sign_in) return "OPEN";
   if (way.is_logs()) return "OPEN, " + counted(count, "read", "reads");
   return "OPEN, " +
          (way.workload.empty() ? counted(count, "release", "releases") : counted(count, "connection", "connections"));

@@ -7,6 +7,7 @@
 #include "base/plain.h"
 #include "cli/frame/command.h"
 #include "ledger/subjects/disclosed.h"
+#include "ledger/subjects/mail_sign_in.h"
 
 namespace holdfast::cli {
 namespace {
@@ -29,6 +30,8 @@ std::string disclosure_shape(const evidence::Entry& entry) {
   if (const auto* answered = std::get_if<evidence::QueryAnswered>(&entry.event)) {
     return fmt::format("{} {} {}", answered->flow, answered->query, answered->result);
   }
+  if (const auto* mailed = std::get_if<evidence::SignInMailed>(&entry.event))
+    return ledger::is_mailed_to_nobody(entry) ? "" : "mail to " + mailed->to;
   if (const auto* opened = std::get_if<evidence::SessionOpened>(&entry.event)) return opened->how;
   return std::holds_alternative<evidence::SubjectExported>(entry.event) ? "export" : "";
 }
@@ -94,10 +97,11 @@ void OtherDisclosures::print() const {
   for (const auto& [key, row] : rows_) {
     if (row.learned.empty()) continue;
     if (std::exchange(is_first, false)) print_line("\nAlso disclosed, in the entries that this run checked:");
-    const std::string what = row.flow.empty()
-                                 ? fmt::format("everything about a person ({})", row.channel)
-                                 : fmt::format("{}{} (flow {}{})", row.channel == "count" ? "exact counts by " : "",
-                                               fmt::join(row.learned, ", "), row.flow, row.occasion);
+    const std::string what =
+        row.channel == "sign-in-mail" ? row.learned.front() + " and a sign-in code, if the address was known"
+        : row.flow.empty()            ? fmt::format("everything about a person ({})", row.channel)
+                           : fmt::format("{}{} (flow {}{})", row.channel == "count" ? "exact counts by " : "",
+                                         fmt::join(row.learned, ", "), row.flow, row.occasion);
     print_line(to_plain(fmt::format("    to {}, {} under version {}: {}", row.to, counted(row.times, "time", "times"),
                                     row.agreement, what)));
   }
