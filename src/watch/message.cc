@@ -85,9 +85,17 @@ std::string paragraph_of(const Transfer& transfer, const Amount& amount) {
       fmt::format("To {} ({}), by {}: {}\n", transfer.to, transfer.countries, transfer.route, fmt::join(figures, ", "));
   if (transfer.is_workload)
     out += "  The gateway reports the bytes, and does not see their content. The workload holds:\n";
-  out += fmt::format("  In the clear: {}\n", transfer.clear.empty() ? "nothing" : transfer.clear);
+  const char* const if_none = transfer.is_workload && transfer.masked.empty() ? "unknown" : "nothing";
+  out += fmt::format("  In the clear: {}\n", transfer.clear.empty() ? if_none : transfer.clear);
   if (!transfer.masked.empty()) out += fmt::format("  In other forms: {}\n", transfer.masked);
   return out + "\n";
+}
+
+std::string_view abroad_summary(const Digest& digest) {
+  if (!digest.transfers.empty()) return "data went abroad";
+  if (digest.unlisted > 0) return "data may have gone abroad";
+  if (!digest.uncounted.empty()) return "no transfer abroad is logged, but access from abroad was possible";
+  return "no transfer abroad in the verified entries";
 }
 
 json::object digest_json(const Digest& digest) {
@@ -162,9 +170,9 @@ Message digest_message(const State& state, UnixMillis now) {
   std::vector<Finding> open = state.open_findings();
   std::erase_if(open, [](const Finding& each) { return each.severity == Severity::info; });
   const bool is_complete = state.freshness == Freshness::current && !state.has_skipped_damage;
-  const std::string summary = fmt::format(
-      "{}, {}{}", digest.transfers.empty() ? "no transfer abroad in the verified entries" : "data went abroad",
-      counted(open.size(), "open finding", "open findings"), is_complete ? "" : "; entries may be missing");
+  const std::string summary =
+      fmt::format("{}, {}{}", abroad_summary(digest), counted(open.size(), "open finding", "open findings"),
+                  is_complete ? "" : "; entries may be missing");
   std::string text =
       fmt::format("From {} to {}: {}.\nThe watcher is running. It verified {} and reported {}.\n\n",
                   time_text(digest.since), time_text(now), summary, counted(digest.entries, "new entry", "new entries"),

@@ -27,6 +27,12 @@ std::string own_kind(const std::string& name) { return "watch." + name; }
 
 bool is_proposal(const Finding& finding) { return finding.kind.starts_with("proposal."); }
 
+/// An emergency or a failed check can be over, and so less severe, before a round first sees it.
+bool is_urgent(const Finding& finding) {
+  return finding.severity == Severity::critical || finding.kind.starts_with("emergency.") ||
+         finding.kind == "border.failed";
+}
+
 }  // namespace
 
 Schedule::Schedule(State& state, Timing timing, const std::vector<std::string>& channels, UnixMillis now)
@@ -48,7 +54,7 @@ Schedule::Schedule(State& state, Timing timing, const std::vector<std::string>& 
 }
 
 void Schedule::gather(Outbox& outbox, const Finding& finding, Urgency urgency) const {
-  const UnixMillis wait = timing_.gather * (finding.severity == Severity::critical ? 1 : kBurstLength);
+  const UnixMillis wait = timing_.gather * (is_urgent(finding) ? 1 : kBurstLength);
   const UnixMillis due = urgency == Urgency::at_once ? now_ : now_ + wait;
   outbox.send_by = outbox.gathered.empty() ? due : std::min(outbox.send_by, due);
   outbox.last_added = now_;
@@ -115,6 +121,7 @@ void Schedule::set_clock(UnixMillis now) {
   if (now >= std::exchange(state_.round_at, now)) return;
   limit(state_.digest.since);
   limit(state_.dated_at);
+  limit(state_.damaged_since);
   for (auto* const group : {&state_.problems, &state_.violations}) {
     for (auto& [name, problem] : *group) {
       limit(problem.finding.since);
@@ -128,8 +135,7 @@ void Schedule::set_clock(UnixMillis now) {
 }
 
 bool Schedule::skips_damage(UnixMillis now) const {
-  const auto found = state_.problems.find("unreadable");
-  return found != state_.problems.end() && now - found->second.finding.since >= kRepairTime;
+  return state_.damaged_since != 0 && now - state_.damaged_since >= kRepairTime;
 }
 
 void Schedule::observe_history(const verify::Round& round, const std::string& proof_folder) {
@@ -175,12 +181,14 @@ void Schedule::observe_violations(const std::string& code, const verify::Round::
 
 void Schedule::observe_entries(const verify::Round& round) {
   if (round.damage) {
+    if (state_.damaged_since == 0) state_.damaged_since = now_;
     raise("unreadable", Severity::critical,
           fmt::format("A part of the log is missing or altered: {}. {}.", cause_of(*round.damage),
                       round.reached ? "It was skipped, so findings may be missing" : "The watcher keeps trying it"),
           Urgency::with_burst);
   }
   if (!round.reached) return;
+  if (!round.damage) state_.damaged_since = 0;
   state_.position = *round.reached;
   state_.log = round.checkpoint.origin;
   state_.verified_size = round.checkpoint.size;
@@ -207,7 +215,7 @@ void Schedule::observe_date(std::optional<UnixMillis> dated_at, UnixMillis asked
                  "The log's statement is dated in the future, so freshness is unknown. Check both machines' clocks.",
                  Urgency::with_burst);
   }
-  clear("clock", "The log's statement is no longer dated in the future.");
+  clear("clock", "The log's statement has a plausible date again.");
   if (!dated_at && state_.dated_at == 0) {
     return raise(
         "undated", Severity::info,
@@ -245,6 +253,15 @@ void Schedule::observe_ledger(const Assessment& assessment) {
     }
   }
   std::erase_if(state_.reported, [&](const auto& each) { return !ids.contains(each.first); });
+  if (assessment.newest_entry_at > now_ + kClocksApartMax) {
+    raise("postdated", Severity::critical,
+          fmt::format(
+              "The log has an entry dated {}, in the future. Limits renew and suspensions end early by that date.",
+              time_text(assessment.newest_entry_at)),
+          Urgency::with_burst);
+  } else {
+    clear("postdated", "This machine's clock has reached the date of the log's newest entry.");
+  }
   if (assessment.moved_to.empty()) return clear("moved", "The watcher follows the log at its present trustee.");
   raise("moved", Severity::critical,
         fmt::format("The log continues at the successor, {}. Restart the watcher with that address and the same state.",
@@ -255,6 +272,7 @@ void Schedule::observe_ledger(const Assessment& assessment) {
 void Schedule::observe(const Observation& seen) {
   set_clock(seen.ended);
   ++state_.rounds;
+  clear("stalled", "The watcher's rounds end in time again.");
   state_.freshness = Freshness::unknown;
   if (seen.round) {
     clear("unreachable", "The log can be read again.");
@@ -274,13 +292,28 @@ void Schedule::observe(const Observation& seen) {
       raise("proposals", Severity::warning, "The proposals cannot be read. Check the watcher's certificate.",
             Urgency::if_lasting);
     } else {
-      clear("proposals", "Reading the proposals no longer fails.");
+      clear("proposals", "The proposals can be read again.");
     }
   } else {
     ++state_.failed_rounds;
   }
   if (seen.assessment) observe_ledger(*seen.assessment);
   std::erase_if(state_.violations, [&](const auto& each) { return now_ - each.second.last_seen > kWeek; });
+  queue_digest_if_due();
+}
+
+void Schedule::observe_delay(UnixMillis started, UnixMillis now, bool is_first_round) {
+  if (now - started <= std::max(kMinute, is_first_round ? timing_.frozen_after : timing_.patience)) return;
+  now_ = now;
+  state_.freshness = Freshness::unknown;
+  raise("stalled", Severity::critical,
+        fmt::format("The watcher has been reading the log since {}, and reports no new entry until it is done.",
+                    time_text(started)),
+        Urgency::at_once);
+  queue_digest_if_due();
+}
+
+void Schedule::queue_digest_if_due() {
   if (now_ - state_.digest.since < kWeek) return;
   const Message digest = digest_message(state_, now_);
   for (const std::string& channel : channels_) state_.outboxes[channel].messages.push_back(digest);
@@ -291,13 +324,16 @@ std::optional<Message> Schedule::next(const std::string& channel, UnixMillis now
   Outbox& outbox = state_.outboxes[channel];
   std::vector<Finding>& gathered = outbox.gathered;
   const bool is_due = flushes || now >= std::min(outbox.send_by, outbox.last_added + timing_.gather * kBurstPause);
-  const bool may_try = flushes || now >= outbox.retry_at;
-  // While a channel fails, findings join the next message. A second one is made, in case only the first is rejected.
-  const bool has_room = std::ranges::count(outbox.messages, "findings", &Message::type) < 2;
+  const bool skips_queue = is_due && outbox.failures_in_a_row > 0 && std::ranges::any_of(gathered, is_urgent);
+  const bool may_try = flushes || skips_queue || now >= outbox.retry_at;
+  // While a channel fails, findings join the next message. Two an hour are made, in case only some are rejected.
+  const auto is_recent = [now](const Message& each) { return each.type == "findings" && now - each.at < kHour; };
+  const bool has_room = skips_queue || std::ranges::count_if(outbox.messages, is_recent) < 2;
   if (!gathered.empty() && is_due && may_try && has_room) {
     std::ranges::stable_sort(gathered, std::greater<>(), &Finding::severity);
     const auto end = gathered.begin() + std::min(std::ssize(gathered), kFindingsPerMessage);
-    outbox.messages.push_back(findings_message(state_, {gathered.begin(), end}, now));
+    outbox.messages.insert(skips_queue ? outbox.messages.begin() : outbox.messages.end(),
+                           findings_message(state_, {gathered.begin(), end}, now));
     gathered.erase(gathered.begin(), end);
   }
   if (outbox.messages.empty() || !may_try) return std::nullopt;

@@ -39,6 +39,8 @@ class Schedule {
 
   /// Advances the position, and queues the new findings and a digest that is due.
   void observe(const Observation& seen);
+  /// A round that began at `started` has not ended. Without this, a slow log could hold back every alarm.
+  void observe_delay(UnixMillis started, UnixMillis now, bool is_first_round);
   /// True once the trustee has had time to repair damaged files.
   bool skips_damage(UnixMillis now) const;
 
@@ -61,6 +63,7 @@ class Schedule {
   void observe_violations(const std::string& code, const verify::Round::Violations& found);
   void observe_date(std::optional<UnixMillis> dated_at, UnixMillis asked_at);
   void observe_ledger(const Assessment& assessment);
+  void queue_digest_if_due();
 
   State& state_;
   Timing timing_;

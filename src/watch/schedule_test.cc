@@ -156,6 +156,49 @@ TEST_F(Scheduling, AClockThatIsSetBackDelaysNothing) {
   EXPECT_THAT(pass(kWeek + kHour, kHour), ElementsAre(HasSubstr("1 open finding")));
 }
 
+TEST_F(Scheduling, ReportsARoundThatDoesNotEndAndStillSendsTheDigest) {
+  restart().observe_delay(now, now + 3 * kMinute, true);
+  EXPECT_FALSE(restart().next("a", now + 3 * kMinute));
+  restart().observe_delay(now, now + 3 * kMinute, false);
+  EXPECT_THAT(restart().next("a", now + 3 * kMinute).value_or(Message()).text, HasSubstr("watch.stalled"));
+  restart().observe_delay(now, now + kWeek, false);
+  EXPECT_THAT(state.outboxes["a"].messages.back().subject, HasSubstr("entries may be missing"));
+}
+
+TEST_F(Scheduling, ReportsAnEntryFromTheFuture) {
+  alter = [at = now + kHour](Observation& seen) { seen.assessment = Assessment{{}, {}, at}; };
+  EXPECT_THAT(pass(2 * kHour, kMinute), ElementsAre(HasSubstr("watch.postdated"), HasSubstr("watch.recovered")));
+}
+
+TEST_F(Scheduling, AnEmergencyThatIsOverPassesRejectedMessages) {
+  accepts = false;
+  for (const char* name : {"first", "second"}) {
+    add(name, Severity::warning);
+    pass(15 * kMinute);
+  }
+  accepts = true;
+  listed.push_back({"emergency.unreviewed", "short", Severity::warning, "It has ended."});
+  EXPECT_THAT(pass(30 * kSecond), ElementsAre(HasSubstr("It has ended"), testing::_, testing::_));
+}
+
+TEST_F(Scheduling, LaterDamageGetsItsOwnTimeForRepair) {
+  for (int i = 0; i < 2; ++i) {
+    alter = [](Observation& seen) { seen.round->damage = {"evidence.tile.missing", {}, ""}; };
+    pass(kMinute);
+    EXPECT_FALSE(restart().skips_damage(now));
+    pass(10 * kMinute);
+    EXPECT_TRUE(restart().skips_damage(now));
+    alter = [](Observation& seen) { seen.round->from = 1; };
+    pass(kMinute);
+  }
+}
+
+TEST(WatchText, TheDigestsSubjectMentionsAccessThatIsNotLogged) {
+  State state;
+  state.digest.uncounted = {"newco (FR) held all data"};
+  EXPECT_THAT(digest_message(state, 0).subject, HasSubstr("access from abroad was possible"));
+}
+
 TEST(WatchText, HasNoPseudonym) {
   for (int i = 0; i < 1000; ++i) {
     const Bytes raw(sha256(std::to_string(i)).view().substr(0, Pseudonym::kSize));

@@ -28,7 +28,7 @@ void members(auto& io, Is<Amount> auto& v) { io(v.times, v.records, v.bytes, v.i
 void members(auto& io, Is<Digest> auto& v) { io(v.since, v.entries, v.findings, v.unlisted, v.transfers, v.uncounted); }
 void members(auto& io, Is<State> auto& v) {
   io(v.position.memory, v.position.had_private_parts, v.log, v.verified_size, v.signed_size);
-  io(v.round_at, v.verified_at, v.dated_at, v.newest_entry_at, v.freshness);
+  io(v.round_at, v.verified_at, v.dated_at, v.newest_entry_at, v.damaged_since, v.freshness);
   io(v.is_partial, v.has_skipped_damage, v.sees_proposals);
   io(v.listed, v.reported, v.problems, v.violations, v.outboxes, v.digest);
   io(v.rounds, v.failed_rounds, v.violations_total, v.findings_total);

@@ -70,6 +70,7 @@ struct State {
   std::uint64_t verified_size = 0, signed_size = 0;
   UnixMillis round_at = 0, verified_at = 0, dated_at = 0;  ///< 0: never
   UnixMillis newest_entry_at = 0;
+  UnixMillis damaged_since = 0;  ///< 0 after a round without damage
   Freshness freshness = Freshness::unknown;
   bool is_partial = false, has_skipped_damage = false, sees_proposals = false;
 

@@ -13,6 +13,7 @@
 #include "base/hash.h"
 #include "base/of_file.h"
 #include "base/pause.h"
+#include "evidence/formats/private_bundle.h"
 #include "ledger/governance/custody.h"
 #include "report/counter.h"
 #include "watch/digest.h"
@@ -38,6 +39,11 @@ fetch::HttpOptions impatient(const std::optional<verify::AuditorAccess>& auditor
   return out;
 }
 
+verify::Options without_private_parts(verify::Options options) {
+  options.auditor.reset();
+  return options;
+}
+
 Result<Descriptor> lock_folder(const std::string& folder) {
   std::error_code ignored;
   std::filesystem::create_directories(folder, ignored);
@@ -56,6 +62,7 @@ Watcher::Watcher(Options options, const Clock& clock, Descriptor lock, State sta
       clock_(clock),
       lock_(std::move(lock)),
       monitor_(options_.log, options_.folder),
+      public_monitor_(without_private_parts(options_.log), options_.folder),
       server_(impatient(options_.log.auditor)),
       state_(std::move(state)),
       schedule_(state_, options_.timing, names_of(options_.channels), clock.now()) {
@@ -119,10 +126,19 @@ Result<std::string> Watcher::keep_proof(const verify::Round& round) const {
   return folder;
 }
 
+bool Watcher::gives_up_private_parts(const Error& error) {
+  if (!options_.log.auditor || error.where.find(fmt::format("/{}", evidence::kPrivateFolder)) == std::string::npos)
+    return false;
+  // A single failure is not worth reading the whole public log.
+  const std::lock_guard lock(mutex_);
+  return !state_.position.had_private_parts || state_.problems.contains("unreachable");
+}
+
 Result<void> Watcher::do_round() {
   const auto begun = std::chrono::steady_clock::now();
   Observation seen{clock_.now()};
   std::unique_lock lock(mutex_);
+  round_started_ = seen.started;
   const verify::Position position = state_.position;
   const UnixMillis previous_entry_at = state_.newest_entry_at;
   const bool skips_damage = schedule_.skips_damage(seen.started);
@@ -131,10 +147,21 @@ Result<void> Watcher::do_round() {
   lock.unlock();
 
   report::Report counted;
-  report::Counter counter(counting, counted);
-  seen.round = monitor_.advance(position, counter, skips_damage);
+  verify::Monitor* monitor = begun < private_retry_at_ ? &public_monitor_ : &monitor_;
+  const auto advance = [&] {
+    counted = {};
+    report::Counter counter(counting, counted);
+    seen.round = monitor->advance(position, counter, skips_damage);
+  };
+  advance();
+  if (!seen.round && gives_up_private_parts(seen.round.error())) {
+    options_.warn(seen.round.error());
+    private_retry_at_ = begun + std::chrono::hours(1);  // The server logs each refusal.
+    monitor = &public_monitor_;
+    advance();
+  }
   const bool is_verified = seen.round && seen.round->reached;
-  const ledger::Ledger* const ledger = monitor_.state();
+  const ledger::Ledger* const ledger = monitor->state();
   if (ledger) seen.assessment = assess(*ledger, previous_entry_at, is_verified);
   if (seen.round && !seen.round->proof.empty()) {
     const auto kept = keep_proof(*seen.round);
@@ -145,10 +172,11 @@ Result<void> Watcher::do_round() {
 
   lock.lock();
   if (is_verified && ledger) add_to_digest(state_.digest, counted, *ledger);
+  round_started_ = 0;
   schedule_.observe(seen);
   HF_CHECK(save());
   lock.unlock();
-  const Result<void> snapshot = monitor_.save_if_due();
+  const Result<void> snapshot = monitor->save_if_due();
   lock.lock();
   round_seconds_ = std::chrono::duration<double>(std::chrono::steady_clock::now() - begun).count();
   HF_CHECK(write_metrics());
@@ -162,6 +190,7 @@ Result<void> Watcher::do_round() {
 
 Result<void> Watcher::deliver(const Channel& channel, bool flushes) {
   std::unique_lock lock(mutex_);
+  if (round_started_ != 0) schedule_.observe_delay(round_started_, clock_.now(), round_seconds_ == 0);
   while (const std::optional<Message> message = schedule_.next(channel.name, clock_.now(), flushes)) {
     // Once it is saved, a repeat has the same id. A full disk must not keep it from being sent.
     if (const auto saved = save(); !saved) options_.warn(saved.error());

@@ -39,6 +39,8 @@ class Watcher {
   Watcher(Options options, const Clock& clock, Descriptor lock, State state);
 
   Result<void> do_round();
+  /// True if the public log should be read instead, because only its private parts keep failing.
+  bool gives_up_private_parts(const Error& error);
   Assessment assess(const ledger::Ledger& ledger, UnixMillis previous_entry_at, bool is_reachable);
   Result<std::string> keep_proof(const verify::Round& round) const;
   Result<void> deliver(const Channel& channel, bool flushes);
@@ -49,14 +51,16 @@ class Watcher {
   const Options options_;
   const Clock& clock_;
   const Descriptor lock_;
-  // Only the thread that does the rounds uses these two.
-  verify::Monitor monitor_;
+  // Only the thread that does the rounds uses these.
+  verify::Monitor monitor_, public_monitor_;
+  std::chrono::steady_clock::time_point private_retry_at_;
   fetch::HttpClient server_;
 
   std::mutex mutex_;  ///< guards the rest
   State state_;
   Schedule schedule_;
-  double round_seconds_ = 0;
+  UnixMillis round_started_ = 0;  ///< 0 between rounds
+  double round_seconds_ = 0;      ///< 0 until the first round has ended
 };
 
 }  // namespace holdfast::watch

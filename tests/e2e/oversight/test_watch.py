@@ -125,6 +125,16 @@ def test_without_a_certificate_it_says_what_it_cannot_check(holdfast, tmp_path):
     assert watcher.once().stdout == "" and watcher.metrics()["partly_checked"] == 0
 
 
+def test_an_overseer_that_is_no_auditor_still_watches_the_public_log(holdfast, tmp_path):
+    holdfast.adopt(2, edit=lambda text: text + "auditors: [oracle]\n")
+    holdfast.deposit(holdfast.client("app-us"), "ana")
+    watcher = Watcher(holdfast, tmp_path / "watch")
+    done = watcher.once()
+    assert "403" in done.stderr and "unknown.private" in done.stdout and "agreement.adopted" in done.stdout
+    holdfast.adopt(3, edit=lambda text: text + "auditors: [treasury]\n")
+    assert watcher.once().stderr == "" and watcher.metrics()["partly_checked"] == 0
+
+
 def test_it_follows_a_successor_that_has_lost_verified_entries(tmp_path):
     with Incumbent(tmp_path) as old:
         copy, new = old.start().fetch(), old.successor()
