@@ -15,7 +15,7 @@ KINDS = {
     "exhausted": (429, 3), "corrupt": (500, 1), "unavailable": (503, 3), "unsupported": (501, 1), "internal": (500, 1),
 }
 TOKEN = re.compile(r'//[^\n]*|R"(\w*)\(.*?\)\1"|"(?:[^"\\]|\\.)*"|\'(?:[^\'\\]|\\.)\'|.', re.S)
-CODE = re.compile(r'"([a-z]+(?:\.[a-z_-]+)+)"')
+CODE = re.compile(r'"((?:sign-in|[a-z]+)(?:\.[a-z_-]+)+)"')
 # Names of events in the server's own log; what a retry is decided by.
 NOT_ERRORS = re.compile(r"log_?\.event$|^bad_statement$|^tell$")
 # Literals of a code's shape that are none: Fideslang's terms, the engine's properties and files, fields of a statement and
@@ -248,7 +248,7 @@ def main():
     found, unexplained = codes()
     by_hand, mark, made = PAGE.read_text().partition(MARK)
     named = {code for line in by_hand.splitlines() if line.startswith("| `")
-             for code in re.findall(r"`([a-z_]+\.[a-z_.-]+)`", line.split(" | ")[0])}
+             for code in re.findall(r"`([a-z_-]+\.[a-z_.-]+)`", line.split(" | ")[0])}
     wrong = [f"{code} ({source}) has the shape of an error's code, and it is not told what it says"
              for code, source in sorted(unexplained.items())]
     wrong += [f"{code} has no sentence; write one into SAYS" for code, one in sorted(found.items())

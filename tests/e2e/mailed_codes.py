@@ -14,6 +14,7 @@ RELAY, LOGIN = "mailer", ("holdfast", "the relay's password")
 def with_codes(text, port, relay=RELAY, writer="app-us", mark="boolean"):
     document = yaml.safe_load(text)
     document["parties"].setdefault(relay, {"role": "recipient", "country": "IE"})
+    document["parties"]["oracle"]["may-delegate"] = ["read"]
     document["auditors"], document["changes"]["suspend"] = ["treasury"], {"signed-by": "overseer"}
     document["collections"]["login"] = {
         "from": [writer], "keep": "1y", "find-by": {"address": {"as": "email", "unique": True}},

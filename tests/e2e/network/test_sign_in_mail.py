@@ -7,6 +7,7 @@ import pytest
 from holdfast import ROOT, Holdfast, run
 from mail_rig import Mailbox
 from mailed_codes import JSON, RELAY, Visitor, code_in, configure, serving, set_address, with_codes
+from oversight import test_staff as staff
 from worlds.pair import campaign
 
 
@@ -122,6 +123,8 @@ def test_only_the_trustee_sees_a_failed_delivery(site):
     site.wait_for(lambda: 'holdfast_sign_in_mails_total{result="failed"} 1' in metrics())
     site.mailbox.reply = None
     assert "sign_in_mails" not in metrics(None) + metrics("bytedance")
+    staff.delegate(site, powers="read", party="oracle")
+    assert b"sign_in_mails" not in staff.sign_in(site, "oracle").call("GET", "/metrics").body
     site.wait_for(lambda: "sign-in.mail.failed" in (site.folder / "server.log").read_text())
     assert "failures since the start or the last mail: 1" in run("doctor", "--dir", site.dir, check=False).stdout
     visitor.sign_in(site.mailbox)
