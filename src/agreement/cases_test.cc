@@ -140,6 +140,7 @@ TEST(AgreementCases, CoverEverySlug) {
                                         "agreement.emergency.quorum",
                                         "agreement.log.origin",
                                         "agreement.succession.none",
+                                        "agreement.succession.relay",
                                         "agreement.offline.collections",
                                         "agreement.rehearsal.prohibited"};
   std::set<std::string> missing;

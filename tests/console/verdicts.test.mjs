@@ -29,7 +29,7 @@ const SLUGS_OF_FINDING = {
   form: ["release.form"], lookup: ["release.lookup"], size: ["release.size", "job.size"], ended: ["agreement.ended", "flow.ended"],
   query: ["release.query"], reference: ["release.reference"], hold: ["hold.undeclared"], file: ["release.file"], link: ["release.link"],
   erased: ["subject.erased"], "erasure-unasked": ["erasure.unasked"], restricted: ["subject.restricted"], objected: ["subject.objected"], unconsented: ["subject.unconsented"],
-  "sign-in": ["sign-in.undeclared", "sign-in.relay"],
+  "sign-in": ["sign-in.undeclared", "sign-in.relay"], "handover-relay": ["agreement.succession.relay"],
   "job-running": ["job.running"], "job-unknown": ["job.unknown", "job.ended"], "job-agreement": ["job.agreement"], "job-product": ["job.product"],
   workload: ["workload.undeclared"], "workload-destination": ["workload.destination"], "workload-release": ["workload.release"],
   "workload-instance": ["workload.instance.unknown"], "workload-stopped": ["workload.instance.stopped"], "workload-machine": ["workload.machine"],

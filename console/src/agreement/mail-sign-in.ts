@@ -6,6 +6,7 @@ export interface MailSignIn {
   /** Such as "profile.email". */
   address: string;
   relay: string;
+  host: string;
   /** The parties that can obtain a person's code: the relay, and those that write the address. */
   parties: string[];
   /** The categories of the address and of its mark. An auditor can confirm both by requesting a code. */
@@ -25,6 +26,7 @@ export function readMailSignIn(root: Node, collections: Collection[]): MailSignI
   return {
     address,
     relay,
+    host: textAt(term.value, "relay", "host"),
     parties: [...new Set([relay, ...(collection?.from ?? [])])],
     confirmed: fields.map(({ category }) => category),
     line: term.line,

@@ -1,7 +1,7 @@
 // Versions that replace the trustee or the log's key (src/agreement/signing/succession.cc).
 import type { Gap } from "./gap";
 import type { Party, Plan } from "./plan";
-import { membersAt, type Node, readYaml } from "./yaml";
+import { at, membersAt, type Node, readYaml } from "./yaml";
 
 export interface Version {
   plan: Plan;
@@ -47,6 +47,8 @@ function keptSections({ plan, text }: Version): Map<string, string> {
   const trustee = trusteeOf(plan).name;
   const sections = membersAt(readYaml(text)).filter(({ name }) => !REPLACEABLE_SECTIONS.includes(name));
   sections.find(({ name }) => name === "parties")?.value.members?.delete(trustee);
+  // A successor that runs the mail relay itself names its own server.
+  if (plan.mailSignIn?.relay === trustee) at(sections.find(({ name }) => name === "subjects")?.value, "mail-sign-in")?.members?.delete("relay");
   return new Map(sections.map(({ name, value }) => [name, JSON.stringify(normalise(value, name, trustee))]));
 }
 
@@ -57,6 +59,13 @@ export function changedSections(before: Version, next: Version): string[] {
   // A successor must not gain powers to delegate.
   if (trusteeOf(next.plan).delegable.some((power) => !trusteeOf(before.plan).delegable.includes(power))) fresh.delete("parties");
   return [...new Set([...old.keys(), ...fresh.keys()])].filter((name) => old.get(name) !== fresh.get(name));
+}
+
+/** True if sign-in codes would still go to the former trustee's server, although the agreement names another party for it. */
+export function keepsFormerRelay(before: Plan, { mailSignIn: now }: Plan): boolean {
+  const was = before.mailSignIn;
+  if (!was || !now || was.relay !== trusteeOf(before).name || was.host !== now.host) return false;
+  return !["localhost", "127.0.0.1", "::1"].includes(now.host) && was.relay !== now.relay;
 }
 
 /** The keys that these versions give the log. Both lists have the oldest first. */

@@ -2,7 +2,7 @@ import { hasEnded } from "../agreement/ends";
 import { type Gap, gapOfOrder } from "../agreement/gap";
 import type { Plan } from "../agreement/plan";
 import { findBrokenProhibition } from "../agreement/prohibitions";
-import { changedSections, isSuccession, newGap, trusteeOf, type Version } from "../agreement/succession";
+import { changedSections, isSuccession, keepsFormerRelay, newGap, trusteeOf, type Version } from "../agreement/succession";
 import type { DeclaredGap } from "./api";
 import { utf8 } from "./bytes";
 import type { Entry } from "./entry";
@@ -81,6 +81,7 @@ export class CustodyRules {
     if (!isSuccession(inForce.plan, next.plan)) return "successor";
     const code = judgeNextVersion(inForce, next, await signingParties(inForce.plan, await this.log.note(next.document), next.document));
     if (code) return code;
+    if (keepsFormerRelay(inForce.plan, next.plan)) return "handover-relay";
     if (changedSections(inForce, next).includes("collections")) return "handover-collections";
     if (trusteeOf(next.plan).name !== entry.to) return "successor";
     this.isStopped = entry.kind === "handover.stopped";

@@ -59,6 +59,7 @@ export const ruleFindings = {
   restricted: "It uses the data of a person whose processing was restricted.",
   objected: "The person had objected to this use.",
   unconsented: "The person had not consented to this use.",
+  "handover-relay": "Sign-in codes would still go to the former trustee’s mail server.",
   "sign-in": "The agreement grants no sign-in by mail, or names another relay.",
   "job-running": "It starts a job while another job makes the same product.",
   "job-unknown": "It ends a job that was not running.",

@@ -59,6 +59,7 @@ export const ruleFindings: typeof english.ruleFindings = {
   restricted: "Elle utilise les données d’une personne dont le traitement était restreint.",
   objected: "La personne s’était opposée à cet usage.",
   unconsented: "La personne n’avait pas consenti à cet usage.",
+  "handover-relay": "Les codes de connexion iraient encore au serveur de l’ancien tiers de confiance.",
   "sign-in": "L’accord ne permet pas la connexion par e-mail, ou désigne un autre relais.",
   "job-running": "Elle lance un calcul alors qu’un autre fabrique le même produit.",
   "job-unknown": "Elle termine un calcul qui n’était pas en cours.",

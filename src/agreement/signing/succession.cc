@@ -44,6 +44,25 @@ void encode_node(const Node& node, std::string_view term, std::string_view trust
   }
 }
 
+/// A successor that runs the mail relay itself names its own server.
+Node without_own_relay(Node subjects, std::string_view trustee) {
+  const auto term = std::ranges::find(subjects.members, "mail-sign-in", &Node::Member::key);
+  if (term == subjects.members.end()) return subjects;
+  std::erase_if(term->value.members, [&](const Node::Member& each) {
+    const Node::Member* const party = each.value.find("party");
+    return each.key == "relay" && party && party->value.text == trustee;
+  });
+  return subjects;
+}
+
+/// True if codes would still go to the former trustee's server, although the agreement names another party for it.
+bool keeps_former_relay(const Plan& before, const Plan& next) {
+  const auto &was = before.mail_sign_in, &now = next.mail_sign_in;
+  if (!was || !now || was->relay != before.trustee() || was->host != now->host) return false;
+  const bool is_local = now->host == "localhost" || now->host == "127.0.0.1" || now->host == "::1";
+  return !is_local && before.parties[was->relay].name != next.parties[now->relay].name;
+}
+
 }  // namespace
 
 bool changes_log_key(const Plan& before, const Plan& next) { return before.log && next.log && before.log != next.log; }
@@ -69,6 +88,8 @@ std::vector<std::pair<std::string, Hash>> digest_sections(const Node& root, std:
       Node others = section.value;
       std::erase_if(others.members, [&](const Node::Member& party) { return party.key == trustee; });
       encode_node(others, section.key, trustee, encoded);
+    } else if (section.key == "subjects") {
+      encode_node(without_own_relay(section.value, trustee), section.key, trustee, encoded);
     } else {
       encode_node(section.value, section.key, trustee, encoded);
     }
@@ -90,6 +111,10 @@ std::vector<std::string> changed_sections(const Plan& before, const Plan& next) 
 }
 
 Result<void> check_offline_adoption(const Plan& before, const Plan& next) {
+  if (keeps_former_relay(before, next)) {
+    return fail(Code::invalid, "agreement.succession.relay", "mail-sign-in",
+                "sign-in codes would still go to the former trustee's mail server; name the successor's as 'host'");
+  }
   if (std::ranges::count(changed_sections(before, next), "collections") == 0) return {};
   return fail(Code::invalid, "agreement.offline.collections", "collections",
               "this version is adopted while no server runs, so the stored records cannot be checked against it; "

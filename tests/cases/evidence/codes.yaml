@@ -24,4 +24,5 @@ flows:
   account: {to: app, use: essential.service, gives: {profile: {email: clear}}}
 changes:
   agreement: {signed-by: [operator, trustee, overseer]}
+  trustee: {signed-by: [operator, overseer]}
   suspend: {signed-by: overseer}
