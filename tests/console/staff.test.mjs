@@ -59,6 +59,8 @@ async function signIn(analyst) {
   await analyst.getByLabel("Remember the key").check();
   await button(analyst, "Sign in as treasury").click();
   await analyst.getByRole("banner").getByText(NAME).waitFor();
+  await analyst.getByText("Powers were delegated to staff").waitFor({ state: "attached" });
+  await checkBothLanguages(analyst, "findings");
 }
 
 async function work(analyst) {
