@@ -99,7 +99,8 @@ def test_a_session_of_the_trustees_staff_reaches_only_the_listed_routes(one):
             if path.startswith("/v1/") and b'"staff.route"' not in answer.body:
                 reached.add(f"{method} {path.removeprefix('/v1/')}")
     assert reached == {"get orders", "post orders", "get tickets", "get status", "get jobs", "get modules", "get proposals", "get proposals/{id}",
-                       "get workloads", "get workloads/{workload}/activity", "get workloads/{workload}/rollout", "post drafts/ask", "post drafts/check"}
+                       "get workloads", "get workloads/{workload}/activity", "get workloads/{workload}/rollout",
+                       "post drafts/ask", "post drafts/check"}
     assert browser.call("GET", "/log/private/entries/000.p/1").code == "caller.auditor"
     shown = run("agreement", "diff", one.folder / "agreement-1.yaml", one.folder / "agreement-2.yaml", check=False).stdout
     assert "'oracle' may delegate to its staff: read, decide-tickets" in " ".join(shown.split())

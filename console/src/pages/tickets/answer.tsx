@@ -37,7 +37,7 @@ function Engineer({ ticket }: { ticket: Ticket }): VNode {
 
 /** The approver answers by a signed order, for what was asked or for less. The page shows what would leave, and the text that is signed. */
 export default function Answer({ plan, party, does, ticket, close, done }: Properties): VNode {
-  const { t: { tickets: t, orders, says, dataModel, workloads: { logs } }, number } = useWords();
+  const { t: { tickets: t, orders, says, staff, dataModel, workloads: { logs } }, number } = useWords();
   const session = useSession();
   const most = { minutes: minutesOf(ticket.for), subjects: ticket.subjects }, approves = does === "approve";
   const [extent, setExtent] = useState({ minutes: most.minutes, subjects: String(most.subjects) });
@@ -62,7 +62,7 @@ export default function Answer({ plan, party, does, ticket, close, done }: Prope
     <Dialog title={t.answer[does](ticket.ticket)} close={close} isWide>
       <p><b>{ticket.workload ? logs.asked(plain(ticket.party), plain(ticket.workload), plain(ticket.purpose))
         : says.asked(plain(ticket.party), plain(ticket.flow), ticket.subjects, number(ticket.subjects), plain(ticket.purpose))}</b></p>
-      {ticket.workload && "who" in session && may(session.who, "read") && <Engineer ticket={ticket} />}
+      {ticket.workload && ("who" in session && may(session.who, "read") ? <Engineer ticket={ticket} /> : <p class="verdict open">{staff.engineerHidden}</p>)}
       {approves && (
         <>
           {ticket.workload ? <p>{logs.gives(plain(ticket.party))}</p> : <><p>{t.gives(plain(ticket.party))}</p><Gives fields={notFound} /></>}
