@@ -1,1 +1,0 @@
-import{q as t}from"./main-BCvJfXMG.js";const n=async()=>(await t("v1/proposals")).proposals,c=({declined:s},o)=>s.some(a=>a.party===o),r=s=>s["to-sign"].filter(o=>!c(s,o));export{n as f,c as h,r as u};

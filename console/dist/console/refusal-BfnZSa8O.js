@@ -1,3 +1,0 @@
-import{u as l,c as o,az as d,a as t,p as s}from"./main-BCvJfXMG.js";function p({refusal:e,again:r}){const{t:n}=l();if(o().phase==="in"&&e.code===d)return null;const[c,i]=n.refusals[e.code]??(e.status>=500?n.refusals.fault:n.refusals.refused);return t("section",{class:e.code==="unreachable"?"panel off":"panel bad",role:"alert",children:[t("h2",{children:c}),t("p",{children:n.remedies[e.code]??i}),e.status===429&&e.retryAfter>0&&e.retryAfter<=3600&&t("p",{children:n.retryIn(Math.ceil(e.retryAfter/60))}),e.detail&&t("p",{class:"soft small lines",children:[t("span",{lang:"en",children:e.detail.split(`
-`).map(s).join(`
-`)})," ",t("code",{children:s(e.code)})]}),r&&t("button",{type:"button",onClick:r,children:n.retry})]})}export{p as R};

@@ -1,1 +1,0 @@
-import{u as t,a}from"./main-BCvJfXMG.js";import{a as n,K as r}from"./key-form-8oxVyF-E.js";function m({only:o}){const s=t().t.signIn;return a(r,{label:s.party.go,act:n,instead:"holdfast console",...o&&{only:o}})}export{m as S};
