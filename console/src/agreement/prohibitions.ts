@@ -60,6 +60,7 @@ function outletsOf(plan: Plan): Outlet[] {
   // A party that serves subjects passes on their exports, and one that can obtain a sign-in code can fetch them.
   const exporters = [...plan.servedBy.map(({ party }) => party), ...(plan.mailSignIn?.parties ?? [])];
   for (const to of exporters) for (const category of categories) out.push({ to, category, level: CLEAR, isCounted: false });
+  for (const to of plan.auditors) for (const category of plan.mailSignIn?.confirmed ?? []) out.push({ to, category, level: CLEAR, isCounted: false });
   for (const flow of plan.flows) {
     const inProduct = makersOf(plan, flow).flatMap(({ fields }) => fields);
     // Overseers read what a module writes to its log.
