@@ -43,8 +43,10 @@ test("all is well only while the list is current and complete, and the log and t
       }
       await page.getByRole("heading", { name: unknown.text }).waitFor();
       await page.getByText("a file is damaged", { exact: true }).waitFor();
-      respond = (route) => route.fulfill({ json: status });
+      // The server recovers only after the click, because a poll that succeeded earlier would remove the button.
       await page.getByRole("button", { name: "Try again" }).click();
+      respond = (route) => route.fulfill({ json: status });
+      await pollNow(page);
       await page.getByText("All is well").waitFor();
       await new Promise((resolve) => (respond = resolve)); // this request gets no response
       await page.evaluate(() => {

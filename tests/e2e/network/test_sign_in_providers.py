@@ -38,7 +38,7 @@ def configure(server, section):
 @contextlib.contextmanager
 def serving(server, provider, secret=None, **changes):
     """Runs the server with the manual's configuration. Only the issuer's host is replaced."""
-    page = (ROOT / "docs/sign-in.md").read_text().split(f"\n## {HEADINGS[provider]}\n")[1]
+    page = (ROOT / "docs/sign-in.md").read_text().split(f"\n### {HEADINGS[provider]}\n")[1]
     section = yaml.safe_load(page.split("```")[1].removeprefix("yaml"))["sign-in"]
     issuer = provider(urllib.parse.urlsplit(section["issuer"]).path, section["client-id"])
     file = server.dir / section.get("client-secret", section.get("client-key"))
