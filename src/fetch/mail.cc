@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <clocale>
 #include <memory>
 
 #include "base/file.h"
@@ -186,7 +187,11 @@ Result<void> send_mail(const MailRelay& relay, const Mail& mail, std::stop_token
   curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
   curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, &is_mail_cancelled);
   curl_easy_setopt(curl, CURLOPT_XFERINFODATA, &stop);
+  // libcurl converts an international domain to ASCII only if the thread's locale is UTF-8.
+  static const locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  const locale_t before = uselocale(utf8);
   const CURLcode result = curl_easy_perform(curl);
+  uselocale(before);
   long reply = 0;
   curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &reply);
   return delivery_result(result, reply, relay_address(relay));

@@ -26,8 +26,6 @@ enum class Access : std::uint8_t {
 /// `text` names its values in braces. The id consists of the kind, and the incident's name and start.
 Finding make(std::string kind, Severity severity, const Incident& incident, Parties parties, std::string_view text,
              Values values);
-/// Marks a finding as past.
-void resolve(Finding& finding);
 void sort(std::vector<Finding>& findings);
 std::string joined(const Parties& parties);
 inline Incident single(std::string name, ledger::LogPosition position) { return {position, position, std::move(name)}; }

@@ -45,6 +45,9 @@ bool is_partial_for(std::string_view party, const agreement::Plan& plan);
 /// Adds the proposals in `json`, the response to GET /v1/proposals. Anything else adds "unknown.proposals".
 void add_proposals(std::vector<Finding>& findings, const agreement::Plan& plan, std::string_view json, UnixMillis now);
 
+/// Marks a finding as over, so that it asks nobody to act.
+void resolve(Finding& finding);
+
 boost::json::array to_json(std::span<const Finding> findings);
 
 }  // namespace holdfast::findings

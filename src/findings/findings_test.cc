@@ -140,8 +140,8 @@ TEST_F(FindingsTest, AnEmergencyIsStillKnownMonthsAfterItsReview) {
   const Hash opened = order("open flow rescue for 1h", {kOperator, kTrustee});
   release("rescue");
   EXPECT_EQ(first().text,
-            "An emergency declared by acme, oak opens flow rescue to acme until 2026-11-23 01:00 UTC, with 1 release "
-            "so far.");
+            "An emergency opens flow rescue to acme, with profile.email in the clear, until 2026-11-23 "
+            "01:00 UTC (declared by acme, oak; 1 release so far).");
   EXPECT_EQ(first().severity, Severity::critical);
   now += 30 * kDayMs;
   EXPECT_EQ(kinds(), "emergency.unreviewed");

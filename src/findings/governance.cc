@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "agreement/agreement.h"
+#include "agreement/checks/channels.h"
 #include "agreement/party_names.h"
 #include "agreement/sections/emergency.h"
 #include "agreement/signing/powers.h"
@@ -23,6 +24,28 @@ Parties reviewers_of(const Collector& out, const ledger::Ledger::Emergency& emer
   return alone.empty() ? out.signers(out.plan.change_agreement) : alone;
 }
 
+/// Adds the flow's recipient and clear fields to `values`, and returns the end of a sentence about them.
+std::string describe_access(const agreement::Plan& plan, agreement::FlowIndex flow, Values& values) {
+  const agreement::PartyIndex to = plan.flows[flow].to;
+  values["to"] = plan.parties[to].name;
+  std::string text = " to {to}";
+  if (plan.is_abroad(to)) {
+    values["abroad"] = joined(plan.parties[to].countries);
+    text += " (abroad: {abroad})";
+  }
+  std::vector<std::string> clear;
+  for (const agreement::Channel& channel : plan.channels) {
+    if (channel.flow != flow || channel.kind != agreement::Channel::Kind::fields) continue;
+    for (const agreement::Datum& datum : agreement::carried_by(plan, channel)) {
+      if (datum.level == agreement::Level::clear && datum.kind == agreement::Datum::Kind::field)
+        clear.push_back(agreement::name_of(plan, datum));
+    }
+  }
+  if (clear.empty()) return text;
+  values["clear"] = joined(clear);
+  return text + ", with {clear} in the clear";
+}
+
 void add_emergencies(Collector& out) {
   const Parties overseers = out.overseers();
   for (const auto& each : out.ledger.emergencies()) {
@@ -34,16 +57,19 @@ void add_emergencies(Collector& out) {
                   {"until", to_rfc3339(each.until)},
                   {"releases", std::to_string(each.releases)}};
     const auto flow = out.plan.find_flow(each.flow());
+    // A later version's terms do not say what left under an earlier one.
+    const bool has_terms = flow && (each.stands(out.now) || out.ledger.adoptions().back().at <= each.opened.since);
+    const std::string access = flow && has_terms ? describe_access(out.plan, *flow, values) : "";
     if (flow && each.stands(out.now)) {
-      values["to"] = out.plan.parties[out.plan.flows[*flow].to].name;
-      out.add("emergency.open", Severity::critical, opened, overseers,
-              "An emergency declared by {by} opens flow {flow} to {to} until {until}, with {releases release} so far.",
-              values);
-    } else {
       out.add(
-          "emergency.unreviewed", Severity::warning, opened, reviewers_of(out, each),
-          "The emergency declared by {by} on flow {flow} ended at {until} with {releases release}, and needs a review.",
+          "emergency.open", Severity::critical, opened, overseers,
+          "An emergency opens flow {flow}" + access + ", until {until} (declared by {by}; {releases release} so far).",
           values);
+    } else {
+      out.add("emergency.unreviewed", Severity::warning, opened, reviewers_of(out, each),
+              "An emergency needs a review: it opened flow {flow}" + access +
+                  ", until {until} (declared by {by}; {releases release}).",
+              values);
     }
   }
   for (const Incident& each : out.incidents(Kind::review)) {
@@ -100,12 +126,14 @@ void add_delegations(Collector& out) {
   for (const Incident& each : out.incidents(Kind::delegation)) {
     const auto order = ledger::Order::parse(each.detail);
     if (!order) continue;
-    out.add("staff.delegated", Severity::info, single(each.name, each.first), {},
-            "{party} delegated powers to the key {key} until {until}: {powers}.",
-            {{"party", each.name},
-             {"key", ledger::short_key(order->name)},
-             {"powers", joined(agreement::power_names(order->powers))},
-             {"until", to_rfc3339(order->until.value_or(0))}});
+    Finding& added = out.add("staff.delegated", Severity::info, single(each.name, each.first), {},
+                             "{party} delegated powers to the key {key} until {until}: {powers}.",
+                             {{"party", each.name},
+                              {"key", ledger::short_key(order->name)},
+                              {"powers", joined(agreement::power_names(order->powers))},
+                              {"until", to_rfc3339(order->until.value_or(0))}});
+    const ledger::Delegation* const current = out.ledger.delegations().find(order->name, out.now);
+    if (!current || current->given.entry != each.first.entry) resolve(added);
   }
 }
 

@@ -52,7 +52,7 @@ std::string coverage_of(const State& state) {
   if (state.is_partial)
     out += "Partly checked: limits, erasures and people's choices need the entries' private parts.\n";
   if (state.has_skipped_damage) out += "Partly checked: some entries could not be read.\n";
-  if (!state.sees_proposals) out += "Proposals are not watched, because the watcher has no certificate.\n";
+  if (!state.sees_proposals) out += "Proposals are not watched, because the watcher uses no certificate (--as).\n";
   if (state.violations_total > 0) out += fmt::format("Violations so far: {}.\n", with_commas(state.violations_total));
   return out;
 }
@@ -194,9 +194,10 @@ Message digest_message(const State& state, UnixMillis now) {
 }
 
 Message test_message(UnixMillis now) {
-  return compose("test", now, "Holdfast test message",
-                 "Findings and the weekly digest will arrive in the same way. This test did not read the log.\n",
-                 {{"findings", json::array()}});
+  return compose(
+      "test", now, "Holdfast test message",
+      "Findings and the weekly digest will arrive in the same way. This test did not read the log; --once does.\n",
+      {{"findings", json::array()}});
 }
 
 }  // namespace holdfast::watch

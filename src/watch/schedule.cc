@@ -155,7 +155,9 @@ void Schedule::observe_history(const verify::Round& round, const std::string& pr
   if (round.inconsistency->slug == "evidence.split-view") return stop("forked", "The log has signed two histories");
   if (round.inconsistency->slug == "evidence.rollback")
     return stop("rolled-back", "The log has lost verified entries, and the parties have declared no gap");
-  stop("unverifiable", "The log does not match its keys or its signed root");
+  stop("unverifiable", state_.verified_at == 0 ? "The log does not match the given keys or its signed root. Check "
+                                                 "--log-key, and that each signer has a --party"
+                                               : "The log does not match its keys or its signed root");
 }
 
 void Schedule::observe_violations(const std::string& code, const verify::Round::Violations& found) {
@@ -253,6 +255,12 @@ void Schedule::observe_ledger(const Assessment& assessment) {
     }
   }
   std::erase_if(state_.reported, [&](const auto& each) { return !ids.contains(each.first); });
+  for (auto& [channel, outbox] : state_.outboxes) {
+    for (Finding& each : outbox.gathered) {
+      const bool is_decided = each.kind.ends_with(".waiting") && !ids.contains(each.id);
+      if (is_decided && each.severity != Severity::info) findings::resolve(each);
+    }
+  }
   if (assessment.newest_entry_at > now_ + kClocksApartMax) {
     raise("postdated", Severity::critical,
           fmt::format(

@@ -165,6 +165,13 @@ TEST_F(Scheduling, ReportsARoundThatDoesNotEndAndStillSendsTheDigest) {
   EXPECT_THAT(state.outboxes["a"].messages.back().subject, HasSubstr("entries may be missing"));
 }
 
+TEST_F(Scheduling, DoesNotAskForADecisionThatHasBeenMade) {
+  listed.push_back({"ticket.waiting", "1", Severity::warning, "It waits.", {"treasury"}});
+  pass(10 * kSecond);
+  listed.clear();
+  EXPECT_THAT(pass(2 * kMinute), ElementsAre(AllOf(HasSubstr("[info] It waits ("), Not(HasSubstr("should act")))));
+}
+
 TEST_F(Scheduling, ReportsAnEntryFromTheFuture) {
   alter = [at = now + kHour](Observation& seen) { seen.assessment = Assessment{{}, {}, at}; };
   EXPECT_THAT(pass(2 * kHour, kMinute), ElementsAre(HasSubstr("watch.postdated"), HasSubstr("watch.recovered")));

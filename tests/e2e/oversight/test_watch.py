@@ -44,6 +44,7 @@ def test_an_emergency_and_its_refusals_become_one_mail(one, tmp_path):  # noqa: 
         mail, = mailbox.mails
         assert mail["Subject"].startswith("Holdfast critical: ") and kinds_in(mail) == {"emergency.open", "refusals.burst"}
         assert "Freshness: current" in mail.text and PURPOSE not in mail.text
+        assert "to bytedance (abroad: CN), with profile.language in the clear" in mail.text
         assert watcher.metrics()["findings_total emergency.open"] == 1
 
         later = {**os.environ, "LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0], "FAKETIME": "+8d", "DONT_FAKE_MONOTONIC": "1"}
@@ -83,9 +84,10 @@ def test_the_test_message_checks_the_login(shared, tmp_path):
         words = [*Watcher(shared, tmp_path / "watch", mailbox).words(), "--test", "--smtp-user", "watch", "--smtp-password-file", password]
         password.write_text("wrong\n")
         refused = run(*words, check=False)
-        assert refused.returncode != 0 and "mail.login" in refused.stderr
+        assert refused.returncode != 0 and "mail.login" in refused.stderr and refused.stdout == ""
         password.write_text("right\n")
-        run(*words)
+        run(*words, "--mail-to", "m@müller.example")
+        assert mailbox.mails[1].recipients == ["m@xn--mller-kva.example"]
         assert mailbox.next()["Subject"] == "Holdfast test message" and not (tmp_path / "watch").exists()
 
 

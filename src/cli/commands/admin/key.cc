@@ -54,8 +54,8 @@ Result<int> make_key(const KeyOptions& options, bool as_json) {
     print_line(key.verifier().text());
     fmt::print(
         stderr,
-        "{}: the private key, which only this party may hold; the line above is the public key, for the agreement\n",
-        path);
+        "{}: the private key, which only its owner may hold; the line above is the public key, for the {}\n",
+        path, options.name.starts_with("staff@") ? "delegation" : "agreement");
   }
   return exit_ok;
 }

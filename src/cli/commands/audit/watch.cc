@@ -68,7 +68,9 @@ Result<std::vector<watch::Channel>> watch_channels(const WatchOptions& options, 
 int send_test_message(const std::vector<watch::Channel>& channels, bool as_json) {
   const watch::Message message = watch::test_message(SystemClock().now());
   int exit_code = exit_ok;
+  if (channels.size() == 1) print_warning("messages go only to standard output; add --mail-to or --run");
   for (const watch::Channel& channel : channels) {
+    if (&channel == &channels.back() && exit_code != exit_ok) break;  // The printed message would suggest success.
     Result<void> sent = channel.send(message);
     if (sent) continue;
     sent.error().where = channel.name;

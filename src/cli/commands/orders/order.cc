@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/erase.hpp>
+#include <boost/algorithm/string/trim.hpp>
 #include <boost/json.hpp>
 #include <memory>
 #include <thread>
@@ -54,7 +56,7 @@ Result<UnixMillis> time_of(const std::string& text, UnixMillis now, int days) {
   }
   if (const auto day = days_from_date(text)) return (UnixMillis{*day} + days) * 86'400'000;
   if (const auto at = from_rfc3339(text)) return *at;
-  return fail(Code::invalid, "cli.order.time", text, "expected a time such as 4h, 2026-12-24 or 2026-12-24T08:00:00Z");
+  return fail(Code::invalid, "cli.order.time", text, "expected a time such as 4h, 90d, YYYY-MM-DD or YYYY-MM-DDThh:mm:ssZ");
 }
 
 UnixMillis next_second(UnixMillis now) { return now - now % 1000 + 1000; }
@@ -165,7 +167,7 @@ Result<Order> staff_order(const OrderOptions& options, Order::Does does, const j
   out.reason = options.reason;
   HF_CHECK(set_staff_key(options.name, standing, out));
   if (does == Order::Does::revoke) return out;
-  const auto powers = agreement::parse_powers(options.powers);
+  const auto powers = agreement::parse_powers(boost::algorithm::erase_all_copy(options.powers, " "));
   if (!powers) {
     return fail(Code::invalid, "cli.usage", "--powers",
                 "expected any of read, decide-tickets, review-emergencies and suspend, separated by commas");
@@ -173,6 +175,7 @@ Result<Order> staff_order(const OrderOptions& options, Order::Does does, const j
   out.powers = *powers;
   out.name_digest = options.staff.digest();
   HF_TRY(out.until, time_of(options.until, now, 1));
+  if (out.until <= now) return fail(Code::invalid, "cli.order.time", "--until", "this time is in the past");
   HF_CHECK(options.staff.check(out));
   return out;
 }
@@ -195,7 +198,9 @@ Result<std::vector<std::string>> emergencies_meant(const OrderOptions& options, 
   if (!out.empty()) return out;
   return fail(Code::not_found, "cli.order.none", options.name,
               list.empty() ? "no emergency is open, and none is awaiting review"
-                           : fmt::format("no emergency of this flow is {}. Current emergencies: {}", state, list.substr(2)));
+                           : fmt::format("no emergency of this flow is {}. Current emergencies: {}",
+                                         does == Order::Does::close ? state : "awaiting review; close an open one first",
+                                         list.substr(2)));
 }
 
 /// What sends or signs such an order again.
@@ -451,7 +456,7 @@ Result<int> delegate(OrderOptions options, bool as_json) {
     random_bytes(options.staff.salt.bytes.data(), Hash::kSize);
   } else {
     HF_TRY(const std::string encoded, read_file(options.written + ".name"));
-    options.staff = ledger::StaffName::decode(encoded);
+    options.staff = ledger::StaffName::decode(boost::algorithm::trim_copy(encoded));
   }
   if (!options.out.empty()) HF_CHECK(require_output(options.out + ".name", {options.key}));
   return order(std::move(options), Order::Does::delegate, as_json);

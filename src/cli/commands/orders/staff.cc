@@ -3,15 +3,14 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <boost/algorithm/string/trim.hpp>
 #include <boost/json.hpp>
 #include <memory>
 #include <vector>
 
-#include "base/file.h"
 #include "base/json_access.h"
 #include "base/plain.h"
 #include "cli/commands/orders/order_counter.h"
+#include "cli/evidence/evidence_place.h"
 #include "ledger/governance/delegations.h"
 
 namespace holdfast::cli {
@@ -43,14 +42,14 @@ Result<int> list_staff(const CounterOptions& options, bool as_json) {
   }
   if (staff.empty()) print_line("no delegation is in force");
   for (const json::value& each : staff) print_line(staff_line(each));
+  if (!staff.empty() && options.as.empty()) print_warning("to see the names of a party's staff, add --as PARTY");
   return exit_ok;
 }
 
 }  // namespace
 
 Result<void> set_staff_key(const std::string& given, const json::object* standing, ledger::Order& order) {
-  auto key = VerifierKey::parse(given);
-  if (!key) key = VerifierKey::parse(boost::algorithm::trim_copy(read_file(given).value_or("")));
+  auto key = read_verifier_key(given);
   // An id has only 32 bits, so a server could match it with a key of its own. That is harmless only in a revocation.
   if (!key && standing && order.does == ledger::Order::Does::revoke) {
     for (const json::value& each : json_items(*standing, "staff")) {
@@ -58,11 +57,12 @@ Result<void> set_staff_key(const std::string& given, const json::object* standin
       if (ledger::short_key(listed) == given) key = VerifierKey::parse(listed);
     }
   }
-  if (!key || !ledger::is_staff_key(key->name())) {
+  // The argument is not repeated, because it could be a private key.
+  if (!key) return fail(Code::invalid, "cli.staff.key", "KEY", key.error().what);
+  if (!ledger::is_staff_key(key->name())) {
     return fail(
         Code::invalid, "cli.staff.key", "KEY",
-        "expected a public key with the label staff@PARTY, or a file that contains one. Create it in the console "
-        "or with 'holdfast key new staff@PARTY'. To revoke, you can also give an id from 'holdfast staff list'");
+        "a staff key needs the label staff@PARTY; create one in the console or with 'holdfast key new staff@PARTY'");
   }
   order.what = ledger::Order::What::staff;
   order.name = key->text();
